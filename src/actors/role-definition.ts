@@ -41,8 +41,8 @@ export interface RoleDefinition {
   readonly restartPolicy?: RestartPolicy;
   /** What no run with this role can show, as a noun. Verdicts state it. */
   readonly unexplored?: string;
-  /** @internal Replaces `unexplored` in a scenario with an earlier `draws`. */
-  readonly unexploredBeforeDraws5?: string;
+  /** @internal Replaces `unexplored` in an edition without `transactionsInterleave`. */
+  readonly unexploredWithoutInterleaving?: string;
   /** Of a program: stops an attached debugger when this node next runs the program's own code. */
   readonly stopInside?: (node: NodeId) => void;
   /** Set on a program, whose records hold files. */

@@ -1,5 +1,5 @@
+import { isEnabled, type Edition } from '../kernel/editions.ts';
 /** How chaos generates faults of one kind. */
-import type { DrawsVersion } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Ways } from '../kernel/network/machines.ts';
 import type { Micros } from '../kernel/time.ts';
@@ -50,8 +50,8 @@ export interface ChaosField {
   /** All nodes, in id order. */
   readonly all: readonly NodeId[];
   readonly transports: ReadonlySet<'stream' | 'datagram'>;
-  /** The scenario's version of draws; 1 by default. */
-  readonly version?: DrawsVersion;
+  /** The scenario's edition; 1 by default. */
+  readonly version?: Edition;
   /** The nodes of each role, also of those that chaos spares. */
   readonly nodesByRole?: readonly (readonly NodeId[])[];
   /** Which nodes share a machine; absent where none do. */
@@ -86,11 +86,11 @@ export interface Strength {
 }
 
 /**
- * The nodes from which a strike separates its victims. Version 3 draws them: all, the struck roles, or any one role.
+ * The nodes from which a strike separates its victims. Later editions draw them: all, the struck roles, or any one role.
  */
 export function farSideOf({ name, who }: Pick<DrawnStrike, 'name' | 'who'>, field: ChaosField): readonly NodeId[] {
-  const { draws, all, struck, nodesByRole = [], version = 1 } = field;
-  if (version < 3) return othersThan(who, field);
+  const { draws, all, struck, nodesByRole = [], version: edition } = field;
+  if (!isEnabled('chaosReachesOtherRoles', edition)) return othersThan(who, field);
   const victims = new Set(who.kind === 'nodes' ? withMates(who.nodes, field) : []);
   const withoutVictims = (groups: readonly (readonly NodeId[])[]): NodeId[][] =>
     groups.map((nodes) => nodes.filter((node) => !victims.has(node))).filter((nodes) => nodes.length > 0);

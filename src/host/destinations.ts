@@ -1,10 +1,11 @@
 /**
  * Per receiver and message kind, the occurrence counts and draw keys of one sender's incarnation. Implements both
- * versions of draws.
+ * editions.
  */
 import type { Value } from '../kernel/codec.ts';
 import { NameTable } from '../kernel/collections/name-table.ts';
-import { childKey, numberedKey, type DrawKey, type DrawsVersion } from '../kernel/draws.ts';
+import { childKey, numberedKey, type DrawKey } from '../kernel/draws.ts';
+import { isEnabled, type Edition } from '../kernel/editions.ts';
 import { hashOfText } from '../kernel/hashing/short-hash.ts';
 import { isStrangerId, parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { rememberedByText } from '../protocols/remembered.ts';
@@ -46,7 +47,7 @@ export const linksMax = 1_024;
 
 export class Destinations {
   readonly #sender: NodeId;
-  readonly #version: DrawsVersion;
+  readonly #hasNumberedKeys: boolean;
   #root: DrawKey;
   #incarnation = -1;
   #sweepAt = linksMax;
@@ -54,10 +55,10 @@ export class Destinations {
   #life: DrawKey | undefined;
   #byReceiver = new NameTable<Destination>();
 
-  constructor(sender: NodeId, root: DrawKey, version: DrawsVersion = 1) {
+  constructor(sender: NodeId, root: DrawKey, edition?: Edition) {
     this.#sender = sender;
     this.#root = root;
-    this.#version = version;
+    this.#hasNumberedKeys = isEnabled('numberedFrameKeys', edition);
   }
 
   /** A new incarnation has sent nothing yet. */
@@ -99,13 +100,13 @@ export class Destinations {
       destination.root = this.#root;
     }
     const prefix = { low: destination.low, high: destination.high };
-    if (this.#version === 1 && key.text !== '') return numberedKey(childKey(prefix, key.text), occurrence);
+    if (!this.#hasNumberedKeys && key.text !== '') return numberedKey(childKey(prefix, key.text), occurrence);
     return numberedKey(prefix, occurrence, key.number);
   }
 
   /** Keys use node names, not indices, so removing a node leaves the draws of the others unchanged. */
   #prefixOf({ to, kind }: Destination): DrawKey {
-    if (this.#version === 1) return childKey(this.#root, `${this.#sender}#${this.#incarnation}>${to} ${kind}`);
+    if (!this.#hasNumberedKeys) return childKey(this.#root, `${this.#sender}#${this.#incarnation}>${to} ${kind}`);
     this.#life ??= numberedKey(this.#root, hashOfText(this.#sender), this.#incarnation);
     return numberedKey(this.#life, hashOfText(to), hashOfKind(kind));
   }

@@ -3,7 +3,7 @@ import type { Wrapping } from '../actors/adversaries/define.ts';
 import type { RoleDefinition } from '../actors/define.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { InputEvent, Message } from '../kernel/contract.ts';
-import type { DrawsVersion } from '../kernel/draws.ts';
+import type { Edition } from '../kernel/editions.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { DeclaredKey, MessageType } from './frames.ts';
 
@@ -19,8 +19,8 @@ export interface NodeSpecification {
   readonly isOwn?: boolean;
   /** In a branch of a search: the messages and saves of `role`, which has checked and frozen them, are not copied. */
   readonly trustsHandlers?: boolean;
-  /** How the draws about its frames follow from their identities; 1 by default. */
-  readonly draws?: DrawsVersion | undefined;
+  /** The scenario's edition; 1 by default. */
+  readonly draws?: Edition | undefined;
   /** The same node in the other versions of its role, which upgrades bring. */
   readonly versions?: readonly NodeSpecification[];
   /** For a simulated node that its steward configures again for each piece of work: the node for one of them. */

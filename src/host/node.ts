@@ -14,6 +14,7 @@ import { assert, InvariantViolation, present, unreachable } from '../kernel/asse
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Input, InputEvent, Message, SendCommand, Stamp } from '../kernel/contract.ts';
 import type { DrawKey } from '../kernel/draws.ts';
+import { isEnabled } from '../kernel/editions.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
@@ -83,7 +84,7 @@ export class HostedNode implements ChartPosition {
   readonly #ports: HostPorts;
   readonly vocabulary: Vocabulary;
   readonly #destinations: Destinations;
-  /** Whether `restored` may have `isDiskUnused`. Earlier versions of draws keep their traces without it. */
+  /** Whether `restored` may have `isDiskUnused`. Earlier editions keep their traces without it. */
   readonly asksIfDiskIsUnused: boolean;
   readonly #pure: boolean;
   /** Whether its code may change data in place, so that it must share none with its world. */
@@ -113,7 +114,8 @@ export class HostedNode implements ChartPosition {
     this.#ports = ports;
     this.vocabulary = Vocabulary.of(specification.role);
     this.#destinations = new Destinations(specification.id, root, specification.draws);
-    this.asksIfDiskIsUnused = this.role.recovery?.asksIfDiskIsUnused === true && (specification.draws ?? 1) >= 4;
+    this.asksIfDiskIsUnused =
+      this.role.recovery?.asksIfDiskIsUnused === true && isEnabled('unusedDiskIsReported', specification.draws);
     this.#pure = pure;
     this.#isolated = specification.isOwn === true && this.role.immutable !== true;
     this.#runsOnlyHandlers = this.honest && handlerCharts.has(this.role.machine);

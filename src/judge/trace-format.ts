@@ -18,7 +18,7 @@ import { decode, encode, type Value, type ValueMap } from '../kernel/codec.ts';
 import { equalBytes } from '../kernel/encoding/bytes.ts';
 import type { NodeId } from '../kernel/ids.ts';
 
-/** A run with draws of version 1 is written in format 2, so that it keeps its hash; any other in format 3. */
+/** A run of edition 1 is written in format 2, so that it keeps its hash; any other in format 3. */
 export type TraceFormat = 2 | 3;
 
 /** Records that are hashed together; the last segment of a trace may be shorter. */

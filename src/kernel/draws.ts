@@ -29,14 +29,6 @@ export interface DrawKey {
   readonly high: number;
 }
 
-/**
- * How the key of a frame follows from its identity: version 1 hashes the identity as one text, version 2 mixes it from
- * numbers (host/destinations). Version 3 has the keys of 2, and differs in what chaos draws and in when a blocked dial
- * goes on. Later versions have those keys too; docs/guides/hunting.md lists what they change. A released version never
- * changes, so that a seed that has found a bug goes on finding it.
- */
-export type DrawsVersion = 1 | 2 | 3 | 4 | 5;
-
 /** The opaque randomness of one input: 53 bits that only the functions below and kernel/node/buggify may read. */
 export type Dice = number & { readonly dice?: never };
 

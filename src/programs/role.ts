@@ -3,7 +3,7 @@ import { timerId } from '../actors/alarms.ts';
 import { act, defineRole, roleSetup, type IssuedCommand, type RoleDefinition } from '../actors/define.ts';
 import { byStanding } from '../actors/handlers/property.ts';
 import type { InputEvent, Stamp, StartInput } from '../kernel/contract.ts';
-import type { DrawsVersion } from '../kernel/draws.ts';
+import type { Edition } from '../kernel/editions.ts';
 import type { Property } from '../kernel/properties.ts';
 import { asItWas } from '../kernel/storage/recovery.ts';
 import { showProgramLog } from '../platform/user-logs.ts';
@@ -26,7 +26,7 @@ type ProgramContext = {
   readonly self: string;
   readonly incarnation: number;
   readonly known: KnownNodes;
-  readonly draws?: DrawsVersion;
+  readonly draws?: Edition;
   readonly journal: Journal;
   readonly hasExited?: true;
   readonly processSummary: Summary;
@@ -51,7 +51,7 @@ const postgresLimits = {
   unexplored:
     'races inside transactions after their first write or row lock, within one statement, or above READ COMMITTED; ' +
     'deadlocks of transactions; serialization failures',
-  unexploredBeforeDraws5: 'races inside transactions, since PostgreSQL ran one at a time: write "draws: 5"',
+  unexploredWithoutInterleaving: 'races inside transactions, since PostgreSQL ran one at a time: write "edition: 5"',
 };
 
 function firstContext({ self, incarnation, config }: StartInput): ProgramContext {
@@ -59,7 +59,7 @@ function firstContext({ self, incarnation, config }: StartInput): ProgramContext
     self,
     incarnation,
     known: config['known'] as KnownNodes,
-    ...('draws' in config && { draws: config['draws'] as DrawsVersion }),
+    ...('draws' in config && { draws: config['draws'] as Edition }),
     journal: emptyJournal,
     processSummary: firstSummary,
   };

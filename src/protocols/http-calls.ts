@@ -50,7 +50,7 @@ export const httpWords = Schema.Struct({
   headers: described(optional(Headers), 'Headers of all requests.'),
   cookies: described(
     optional(Schema.Boolean),
-    'Whether each caller keeps its cookies; by default from `draws: 5` on, or with signUp, logIn, keep or share.',
+    'Whether each caller keeps its cookies; by default from edition 5 on, or with signUp, logIn, keep or share.',
   ),
   signUp: described(
     optional(loginWords),

@@ -1,5 +1,5 @@
 import type { ValueMap } from '../kernel/codec.ts';
-import type { DrawsVersion } from '../kernel/draws.ts';
+import type { Edition } from '../kernel/editions.ts';
 
 /** What a section may consult for defaults that depend on other keys. */
 export interface DefaultsInput {
@@ -15,6 +15,6 @@ export interface DefaultsInput {
   readonly latencyUs?: number;
   /** Whether the scenario is read for a deployed node. */
   readonly isDeployed?: boolean;
-  /** The scenario's `draws`; 1 if left out. A file keeps the defaults of its version. */
-  readonly draws?: DrawsVersion;
+  /** The scenario's edition; 1 if left out. A file keeps the defaults of its edition. */
+  readonly draws?: Edition;
 }

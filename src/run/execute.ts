@@ -19,6 +19,7 @@ import { placeOfThrown, wordsOfThrown } from '../host/thrown-words.ts';
 import { withRunClock } from '../host/tripwires.ts';
 import { calledWords, concludedWords, type Finding } from '../judge/verdict.ts';
 import { InvariantViolation, present } from '../kernel/assert.ts';
+import { isEnabled } from '../kernel/editions.ts';
 import { compareNodeIds, parseNodeId, type NodeId } from '../kernel/ids.ts';
 import type { Observation } from '../kernel/properties.ts';
 import { BlobStore, diskBytesFor, largestBlobBytesIn, type Sha256 } from '../kernel/storage/blobs.ts';
@@ -157,7 +158,7 @@ export function worldOptionsOf(
     virtualTimeMaxUs,
     eventsMax,
     stalledAfterUs,
-    retriesDials: (scenario.draws ?? 1) >= 3,
+    retriesDials: isEnabled('blockedDialsGoOn', scenario.draws),
     ownRoles: new Set(Object.keys(scenario.roles)),
     nodes: specifications,
     machines: (invited?.placing ?? scenario).machines,

@@ -1,5 +1,6 @@
 /** Tells the reader of a failure what its own message cannot show: earlier damage, or why a trigger never fired. */
 import type { Finding } from '../judge/verdict.ts';
+import { isEnabled } from '../kernel/editions.ts';
 import type { Observation } from '../kernel/properties.ts';
 import { toSecondsText, type Micros } from '../kernel/time.ts';
 import { warnOnce } from '../kernel/user-code/user-calls.ts';
@@ -16,18 +17,19 @@ export function withCorruptionRemark(
   const earlier = faults.filter(({ id }) => (corruptions?.get(id) ?? Infinity) <= finding.at);
   if (earlier.length === 0) return finding;
   const remark =
-    (draws ?? 1) < 3 && earlier.some(({ drawn }) => drawn)
-      ? '(after chaos corrupted a datagram; with "draws: 3" it corrupts none)'
+    !isEnabled('chaosAltersNoDatagram', draws) && earlier.some(({ drawn }) => drawn)
+      ? '(after chaos corrupted a datagram; with "edition: 3" it corrupts none)'
       : '(after a fault corrupted a datagram)';
   // Failures without a property are grouped by their first line, so that line stays as it is.
   return withRemark(finding, `${finding.property === '' ? '\n' : ' '}${remark}`);
 }
 
-/** Before `draws: 5`, callers keep no cookies unless they are told to. */
+/** Before edition 5, callers keep no cookies unless they are told to. */
 export function withCookieRemark(finding: Finding, { draws }: ResolvedScenario): Finding {
   const isRefused =
-    (draws ?? 1) < 5 && /\(status 40[13]\)/u.test(JSON.stringify([finding.message, finding.facts.at(-1)]));
-  const remark = '\n(warning: callers keep cookies only with "draws: 5", or if `http.cookies` is true)';
+    !isEnabled('callersKeepCookies', draws) &&
+    /\(status 40[13]\)/u.test(JSON.stringify([finding.message, finding.facts.at(-1)]));
+  const remark = '\n(warning: callers keep cookies only with "edition: 5", or if `http.cookies` is true)';
   return isRefused ? withRemark(finding, remark) : finding;
 }
 

@@ -15,6 +15,7 @@ import type { TraceHeader } from '../judge/trace-format.ts';
 import { TraceWriter, type TraceHashes, type TraceWriterOptions } from '../judge/trace.ts';
 import type { Finding } from '../judge/verdict.ts';
 import type { Value } from '../kernel/codec.ts';
+import { isEnabled } from '../kernel/editions.ts';
 import { inIdOrder } from '../kernel/ids.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { BlobStore, Sha256 } from '../kernel/storage/blobs.ts';
@@ -153,7 +154,7 @@ export class JudgedRun {
     this.#ports = ports;
     this.#writer = new TraceWriter({
       header: headerOf(scenario, prepared),
-      format: (scenario.draws ?? 1) === 1 ? 2 : 3,
+      format: isEnabled('thirdTraceFormat', scenario.draws) ? 3 : 2,
       sha256,
       digest: ports.digest,
       ...(recorder === undefined ? {} : { onSegment: (segment) => recorder.appendSegment(segment) }),
@@ -180,8 +181,9 @@ export class JudgedRun {
     this.#faultIds = new Set(scenario.faults.map(({ id }) => id));
     this.#awaitsNodes = prepared.specifications.some((node) => isAwaited(node, scenario.calls !== undefined));
     this.#triggerFields = new TriggerFields(scenario);
+    const interleaves = isEnabled('transactionsInterleave', scenario.draws);
     const unexplored = [...vocabulary.roles.values()].flatMap(
-      (role) => ((scenario.draws ?? 1) < 5 ? role.unexploredBeforeDraws5 : undefined) ?? role.unexplored ?? [],
+      (role) => (interleaves ? undefined : role.unexploredWithoutInterleaving) ?? role.unexplored ?? [],
     );
     this.#unexplored = [...new Set(unexplored)];
     this.watcher = this.#makeWatcher();

@@ -10,6 +10,7 @@ import type {
 import type { HostedOperation } from '../actors/role-definition.ts';
 import { withErrorAsDecline } from '../faults/calls/expected-ends.ts';
 import { calledKind, endedKind, isFinalCall, operationsOf, type CallEnd, type CallPlan } from '../faults/calls/plan.ts';
+import { isEnabled } from '../kernel/editions.ts';
 import { observing } from '../kernel/properties.ts';
 import { printable } from '../kernel/text/plain-words.ts';
 import { microsPerMs, microsPerSecond, type Micros } from '../kernel/time.ts';
@@ -53,7 +54,7 @@ export function findServiceLearner(scenario: ResolvedScenario, { roles }: Regist
   const line = { eventually: 'recovers' };
   const added = scenario.expect.length === 0 ? { expect: [line] } : { 'expect.+': line };
   const service = { scenario, plan, operations, hasProbes: isExpected || isAdded, settings: isAdded ? added : {} };
-  const isAdjustable = (scenario.draws ?? 1) >= 5 && programs.length > 1;
+  const isAdjustable = isEnabled('slowServicesGetLowLatency', scenario.draws) && programs.length > 1;
   return {
     settings: service.settings,
     watches: [calledKind, endedKind, limitedKind, 'world-probed', 'world-fault-hit'],

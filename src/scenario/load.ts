@@ -10,12 +10,14 @@ import type { RoleDefinition } from '../actors/define.ts';
 import type { SystemDefinition } from '../actors/system.ts';
 import { present } from '../kernel/assert.ts';
 import type { ValueMap } from '../kernel/codec.ts';
+import { firstEdition } from '../kernel/editions.ts';
 import { limits } from '../kernel/limits.ts';
 import { decodeText } from '../kernel/text/text-encoding.ts';
 import { isModulePath, type OwnModule } from '../kernel/user-code/modules.ts';
 import { programFileName } from '../kernel/user-code/programs.ts';
 import { recordingName } from '../simulator/playback/recording.ts';
 import { isPublishedFile, isShipped } from './data/data-sources.ts';
+import { describeUnnamedEdition, namesEdition } from './edition-key.ts';
 import { nearestWord } from './nearest-word.ts';
 import { isUnloaded, loadStewards, loadSystems, roleNamesIn } from './needed-systems.ts';
 import type { KeyPath, Problem } from './problems.ts';
@@ -49,6 +51,8 @@ export interface LoadRequest extends ResolveOptions {
    * name.
    */
   readonly text?: string;
+  /** Whether `text` is what a user wrote into the file. Only then does a note say that it names no edition. */
+  readonly isTextOfFile?: boolean;
   /** The values of the `--set` flags, in their order. */
   readonly overrides: readonly string[];
   /** Values from another file, put in after the flags. */
@@ -129,14 +133,28 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
     if (added !== undefined) return loadScenario({ ...request, changes: [...changes, added] });
   }
 
-  loaded = { ...loaded, notes: [...(completed.notes ?? []), ...loaded.notes] };
+  const ofEdition = parts.isStored ? [] : notesOnEdition(written.root, loaded, request);
+  loaded = { ...loaded, notes: [...ofEdition, ...(completed.notes ?? []), ...loaded.notes] };
   if (loaded.scenario.carry === undefined) return loaded;
   return (await import('./machines/carrier-warnings.ts')).withCarrierWarnings(loaded, request.isDeployed === true);
 }
 
+/** Whether a path may be that of a project's own file, which is no scenario file. */
+const mayBeProjectFile = (file: string): boolean => /\.(?:toml|project)$/u.test(file);
+
+/** Tells the user of a scenario file without an edition which defaults it has. `written` has no defaults yet. */
+function notesOnEdition(
+  written: SourceNode,
+  { scenario, available }: Extract<Loaded, { kind: 'loaded' }>,
+  { file, text, isTextOfFile = text === undefined }: LoadRequest,
+): string[] {
+  if (!isTextOfFile || mayBeProjectFile(file) || namesEdition(written, available)) return [];
+  return [describeUnnamedEdition(file, scenario.draws ?? firstEdition, available)];
+}
+
 /** The text of a scenario file, or of the scenario that the file of a project stands for. */
 export async function readScenarioText(file: string): ReturnType<typeof readText> {
-  if (!/\.(?:toml|project)$/u.test(file)) return readText(file);
+  if (!mayBeProjectFile(file)) return readText(file);
   const text = (await import('./subprocesses/projects.ts')).scenarioTextOf(file);
   return text === undefined ? readText(file) : { kind: 'read', text };
 }

@@ -10,7 +10,7 @@ import { allNewcomersOf } from '../faults/members.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import { present } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
-import type { DrawsVersion } from '../kernel/draws.ts';
+import { firstEdition, isEnabled, type Edition } from '../kernel/editions.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
 import { makeNodeId, type NodeId } from '../kernel/ids.ts';
 import { blobsAttachedTo } from '../kernel/storage/attached-blobs.ts';
@@ -146,14 +146,15 @@ export function specificationsOf(
   supplies: Pick<Supplies, 'publicKeyOf' | 'honestRole'> & OpenRoster,
 ): NodeSpecification[] {
   const { counts, ids, all } = membersOf(scenario);
-  const draws: DrawsVersion = scenario.draws ?? 1;
+  const draws: Edition = scenario.draws ?? firstEdition;
   const ofSomeNodes = Object.entries(sections)
     .filter(([, section]) => section?.['ofNodes'] !== undefined)
     .map(([key, section]) => [registry.sections.get(key)?.configures ?? key, section] as const);
   const running = (role: RoleDefinition, nodes: readonly NodeId[]): NodeSpecification[] => {
     const common = configurationOf(role, sections, counts, ids);
     if (scenario.carry?.some(({ over }) => over === role.carrier?.name) === true) common['carrying'] = true;
-    if (role.isProgram === true && draws >= 4) common['draws'] = draws;
+    // A program's state holds the edition, so it is left out before the first one that changes programs.
+    if (role.isProgram === true && isEnabled('blockingTakesTime', draws)) common['draws'] = draws;
     if (role.knowsKeysOf !== undefined) {
       common['publicKeys'] = keysOf(role.knowsKeysOf, supplies.withKeys ?? ids, supplies.publicKeyOf);
     }

@@ -15,6 +15,7 @@ import { callMeasures } from '../faults/calls/measures.ts';
 import { honestService } from '../faults/kinds/flood.ts';
 import { taskNameOf } from '../host/task-runner.ts';
 import type { ValueMap } from '../kernel/codec.ts';
+import { firstEdition } from '../kernel/editions.ts';
 import type { TaskDefinition } from '../kernel/node/tasks.ts';
 import type { Property } from '../kernel/properties.ts';
 import type { OwnModule } from '../kernel/user-code/modules.ts';
@@ -115,6 +116,7 @@ export const builtInKeys: ReadonlySet<string> = new Set([
 export type YoungerKey =
   | 'dataFolder'
   | 'programFolder'
+  | 'edition'
   | 'draws'
   | 'siteRules'
   | 'warm'
@@ -134,17 +136,28 @@ export type YoungerKey =
 export const youngerKey = (name: YoungerKey, { sections }: Pick<Registry, 'sections'>): string =>
   sections.has(name) ? builtInName(name) : name;
 
+/**
+ * The key under which a scenario names its edition, and its other spelling. A user's section may also have put the name
+ * `edition` at the top of the file.
+ */
+export function editionKeys(registry: Pick<Registry, 'sections'>): readonly [key: string, otherKey: string] {
+  const isLifted = [...registry.sections.values()].some(({ topLevel = {} }) => Object.hasOwn(topLevel, 'edition'));
+  return [isLifted ? builtInName('edition') : youngerKey('edition', registry), youngerKey('draws', registry)];
+}
+
 /** The key under which a scenario names the folder of its data. */
 export const dataFolderKey = (registry: Pick<Registry, 'sections'>): string => youngerKey('dataFolder', registry);
 
 /**
- * What a scenario file says but for the paths in it, which differ between machines. `draws: 1` is left out too: a file
- * means the same without it, and a live network keeps its id when the line is added.
+ * What a scenario file says but for the paths in it, which differ between machines. The edition is spelled `draws`,
+ * and the first edition is left out, so that a live network keeps its id when that line is added or respelled.
  */
 export function wordsWithoutPaths(words: ValueMap, registry: Pick<Registry, 'sections'>): ValueMap {
   const { roles: _, [dataFolderKey(registry)]: __, [youngerKey('programFolder', registry)]: ___, ...others } = words;
-  const { [youngerKey('draws', registry)]: draws, ...unversioned } = others;
-  return draws === 1 ? unversioned : others;
+  const [key, storedKey] = editionKeys(registry);
+  const { [key]: named, [storedKey]: stored, ...withoutEdition } = others;
+  const edition = named ?? stored ?? firstEdition;
+  return edition === firstEdition ? withoutEdition : { ...withoutEdition, [storedKey]: edition };
 }
 
 /** A map that refuses a second thing under a name that is taken. */

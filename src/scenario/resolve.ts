@@ -9,7 +9,8 @@ import { generatorsOf } from '../faults/calls/plan.ts';
 import type { NetworkEnvironment } from '../faults/environment.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import type { ValueMap } from '../kernel/codec.ts';
-import { seedKey, type DrawsVersion } from '../kernel/draws.ts';
+import { seedKey } from '../kernel/draws.ts';
+import { firstEdition, type Edition } from '../kernel/editions.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { Micros } from '../kernel/time.ts';
@@ -20,6 +21,7 @@ import { hasCalls, resolveCalls, resolveInvite } from './calls/calls.ts';
 import { drawChaos, drawSingle } from './chaos/draw.ts';
 import { drawMidCall } from './chaos/mid-call.ts';
 import { readChaos, type ChaosPlan } from './chaos/read.ts';
+import { readEdition, withOneEdition } from './edition-key.ts';
 import { resolveEnvironment } from './environment.ts';
 import { checkStops } from './faults/stop-refusals.ts';
 import { resolveWrap } from './faults/wrap.ts';
@@ -111,7 +113,8 @@ export function openScenario(
 
 function decodeScenario(root: SourceNode, registry: Registry): DecodedSource {
   const schema = scenarioSchema(registry);
-  const expanded = expandShortForms(schema.ast, withOptionsOfVersions(withProjectDefaults(root, registry), registry));
+  const completed = withProjectDefaults(withOneEdition(root, registry), registry);
+  const expanded = expandShortForms(schema.ast, withOptionsOfVersions(completed, registry));
   return decodeSource(schema, expanded, (section, key) => isUsable(section, key, root, registry));
 }
 
@@ -160,14 +163,14 @@ class Resolver {
   resolve(words: ScenarioWords & Record<string, unknown>): Resolution {
     const seed = words.seed ?? this.#options.seed ?? 1;
     const salt = words.salt ?? 0;
-    const draws = this.#draws(words);
+    const edition = readEdition(words, this.#registry, this.#report);
     const cast = this.#cast(words);
     const vocabulary = vocabularyOf(this.#registry, [...cast.selectable.keys()]);
     checkOutcomes(vocabulary, this.#report);
     const sections = this.#sections({ ...words, ...cast.sections }, vocabulary);
     const virtualTimeMaxUs = resolveVirtualTime(words, this.#report);
     const environment = { ...resolveEnvironment(words, this.#report), ...this.#radio(words) };
-    this.#addDefaults(sections, environment.network, { draws, nodes: cast.selectable });
+    this.#addDefaults(sections, environment.network, { draws: edition, nodes: cast.selectable });
     const warm = this.#warm(words, seed, virtualTimeMaxUs);
     const unplaced: ResolveContext = {
       nodes: cast.placeable,
@@ -178,14 +181,14 @@ class Resolver {
       latency: environment.network.latency,
       report: this.#report,
     };
-    const placing = this.#placing(words, unplaced);
+    const placing = this.#placing(words, edition, unplaced);
     const context = { ...unplaced, ...placing, nodes: cast.selectable };
     const hasOwners = this.#options.isDeployed === true || hasCalls(words, this.#registry);
     const written =
       this.#options.isUnjudged === true ? [] : resolveExpectations(words.expect ?? [], context, hasOwners);
     const expect = expectedOfStatistics(written, context, this.#notes);
     const judged = resolveLinearizable(words, this.#registry);
-    const faults = this.#faults({ ...words, seed }, warm?.untilUs ?? 0, virtualTimeMaxUs, context);
+    const faults = this.#faults({ ...words, seed }, edition, warm?.untilUs ?? 0, virtualTimeMaxUs, context);
     const calls = resolveCalls(words, this.#registry, { faults, expect, virtualTimeMaxUs }, context);
     const properties = (this.#registry.propertyFiles ?? []).map(({ path }) => path);
     const modules = [...modelFilesOf(judged), ...generatorsOf(calls), ...properties];
@@ -194,7 +197,7 @@ class Resolver {
       about: words.about ?? '',
       seed,
       salt,
-      ...(draws === 1 ? {} : { draws }),
+      ...(edition === firstEdition ? {} : { draws: edition }),
       ...(words[youngerKey('cryptography', this.#registry)] === 'real' ? { cryptography: 'real' } : {}),
       ...(warm === undefined ? {} : { warm }),
       world: this.#options.world ?? words.world ?? 'sim',
@@ -273,11 +276,6 @@ class Resolver {
     });
   }
 
-  #draws(words: Readonly<Record<string, unknown>>): DrawsVersion {
-    const version = words[youngerKey('draws', this.#registry)];
-    return version === 2 || version === 3 || version === 4 || version === 5 ? version : 1;
-  }
-
   /** False for a live run, and for one that re-creates it. */
   #isSimulated({ world, recording }: ScenarioWords): boolean {
     return (
@@ -287,12 +285,13 @@ class Resolver {
 
   #placing(
     words: ScenarioWords & Record<string, unknown>,
+    edition: Edition,
     context: ResolveContext,
   ): Pick<ResolvedScenario, 'machines' | 'carry' | 'lines'> {
     const input = {
       isWritten: this.#isWritten,
       isDeployed: this.#options.isDeployed === true,
-      draws: this.#draws(words),
+      draws: edition,
     };
     return {
       ...resolvePlacing(words, this.#registry, context, this.#isWritten),
@@ -331,6 +330,7 @@ class Resolver {
   /** The faults of the file, and after them those that chaos draws from `fromUs` on. */
   #faults(
     words: ScenarioWords,
+    edition: Edition,
     fromUs: Micros,
     virtualTimeMaxUs: number,
     context: ResolveContext,
@@ -341,11 +341,10 @@ class Resolver {
     // Mistakes in the file would only be reported again, for faults that the file does not contain.
     if (plan === undefined || this.#problems.length > 0) return written;
     this.#options.onChaos?.(plan, context, written);
-    const version = this.#draws(words);
-    const single = words.chaos?.singles && drawSingle(plan, context, { seed: words.seed!, fromUs, version });
+    const single = words.chaos?.singles && drawSingle(plan, context, { seed: words.seed!, fromUs, version: edition });
     const durations = words.chaos?.midCall;
     const midCall = durations && drawMidCall(durations, plan, context, { seed: words.seed!, fromUs });
-    const drawn = single || midCall || drawChaos(plan, context, fromUs, version);
+    const drawn = single || midCall || drawChaos(plan, context, fromUs, edition);
     const taken = new Set(drawn.map(({ id }) => id));
     for (const [index, { id }] of written.entries()) {
       if (taken.has(id)) {

@@ -9,6 +9,7 @@ import type { Environment } from '../faults/environment.ts';
 import type { Fault, Reseed } from '../faults/faults.ts';
 import type { MeasureBound } from '../judge/measures.ts';
 import type { ValueMap } from '../kernel/codec.ts';
+import type { Edition, firstEdition } from '../kernel/editions.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { CarryRule, Machine } from '../kernel/network/machines.ts';
 import type { PropertyKind } from '../kernel/properties.ts';
@@ -62,10 +63,10 @@ export interface ResolvedScenario {
   readonly seed: number;
   readonly salt: number;
   /**
-   * The version of random draws. Left out for version 1, so that its trace headers and ids are those of runs that named
-   * none.
+   * The edition, under the name that trace headers and ids have. It is left out for the first edition, so that those
+   * are the same as in runs that named none.
    */
-  readonly draws?: 2 | 3 | 4 | 5;
+  readonly draws?: Exclude<Edition, typeof firstEdition>;
   /** Left out where it is `protected` by default. */
   readonly siteRules?: SiteRules;
   /** Left out for a cold run. */
@@ -86,7 +87,7 @@ export interface ResolvedScenario {
   readonly machines?: readonly Machine[];
   /** Left out where no frame is carried. */
   readonly carry?: readonly CarryRule[];
-  /** How default time-outs follow from the network; left out before `draws: 5`, and where no section has any. */
+  /** How default time-outs follow from the network; left out before edition 5, and where no section has any. */
   readonly lines?: { readonly keepTimeouts: readonly string[]; readonly assumeSlow?: boolean };
   /** The roles whose nodes join by invitation; left out where the roster is not signed. */
   readonly invite?: readonly string[];

@@ -1,3 +1,4 @@
+import { isEnabled } from '../kernel/editions.ts';
 /** The key `siteRules`, by which simulations from before the policies of sites keep their results. */
 import type { SiteRules } from '../protocols/sites.ts';
 import { youngerKey, type Registry } from './registry.ts';
@@ -5,7 +6,7 @@ import type { ResolvedScenario } from './resolved.ts';
 
 /** Whether a scenario has sites, and may be older than their policies. Simulated invitations came later. */
 export function mayPredatePolicies({ draws, invite, sections }: ResolvedScenario, registry: Registry): boolean {
-  if ((draws ?? 1) >= 4 || invite !== undefined) return false;
+  if (isEnabled('defaultSitePolicy', draws) || invite !== undefined) return false;
   return Object.entries(sections).some(([key, section]) => registry.sections.get(key)?.takesSiteRules?.(section));
 }
 

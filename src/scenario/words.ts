@@ -7,6 +7,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { assert } from '../kernel/assert.ts';
+import { editions, firstEdition, newestEdition } from '../kernel/editions.ts';
 import { limits } from '../kernel/limits.ts';
 import { DurationUs, DurationUsOrOff, Share, described } from '../protocols/quantities.ts';
 import { callKeys } from './calls/call-words.ts';
@@ -22,7 +23,7 @@ import { ScenarioName } from './name.ts';
 import { programWords } from './programs/program-words.ts';
 import { expectationWords, type ExpectationWords } from './properties/expectations.ts';
 import { linearizableWords } from './properties/linearizable.ts';
-import { dataFolderKey, youngerKey, type Registry } from './registry.ts';
+import { dataFolderKey, editionKeys, youngerKey, type Registry } from './registry.ts';
 import { warmWords } from './warm.ts';
 
 const optional = Schema.optionalKey;
@@ -158,16 +159,18 @@ const cryptographyWord = optional(
   }),
 );
 
-const drawsWord = optional(
-  Schema.Literals([1, 2, 3, 4, 5]).annotate({
-    description: 'The version of random draws and defaults; 1 when left out. Write 5 in new scenarios.',
+const editionWord = optional(
+  Schema.Literals(editions).annotate({
+    description: `Selects the defaults, and how a run follows from its seed; ${firstEdition} when left out. Write ${newestEdition} in new scenarios.`,
   }),
 );
+
+const drawsWord = optional(Schema.Literals(editions).annotate({ description: 'Another spelling of edition.' }));
 
 const siteRulesWord = optional(
   Schema.Literals(['protected', 'lenient', 'strict']).annotate({
     description:
-      'For a run of training whose sites have no policy. protected: the default policy, as in a deployment. lenient: no minimum counts, and sites.heldOut applies; the default of simulations with draws below 4. strict: the same, but one unfit value refuses its site.',
+      'For a run of training whose sites have no policy. protected: the default policy, as in a deployment. lenient: no minimum counts, and sites.heldOut applies; the default of simulations before edition 4. strict: the same, but one unfit value refuses its site.',
   }),
 );
 
@@ -195,10 +198,12 @@ function makeSchema(registry: Registry): LooseSchema {
       return [key, optional(schema.annotate({ description: about }))];
     }),
   );
+  const [editionKey, drawsKey] = editionKeys(registry);
   const younger = {
     [dataFolderKey(registry)]: dataFolderWord,
     [youngerKey('programFolder', registry)]: programFolderWord,
-    [youngerKey('draws', registry)]: drawsWord,
+    [editionKey]: editionWord,
+    [drawsKey]: drawsWord,
     [youngerKey('siteRules', registry)]: siteRulesWord,
     [youngerKey('cryptography', registry)]: cryptographyWord,
     ...callKeys(registry, selectorSchemas([...registry.roles.keys()])),

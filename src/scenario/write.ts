@@ -12,8 +12,10 @@ import type { Fault } from '../faults/faults.ts';
 import { waitsForWrite } from '../faults/kinds/kill.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import { assert } from '../kernel/assert.ts';
+import { firstEdition } from '../kernel/editions.ts';
 import { makeNodeId, type NodeId } from '../kernel/ids.ts';
 import { callWordsOf } from './calls/call-words.ts';
+import { namesEdition } from './edition-key.ts';
 import { environmentWordsOf } from './environment.ts';
 import { shortFault } from './faults/short-words.ts';
 import { triggerWordsOf } from './faults/triggers.ts';
@@ -24,10 +26,10 @@ import { lineWordsOf } from './machines/lines.ts';
 import { radioWordsOf } from './machines/radio.ts';
 import { roleWordsOf } from './programs/program-roles.ts';
 import { expectationWordsOf } from './properties/expectations.ts';
-import { dataFolderKey, youngerKey, type Registry } from './registry.ts';
+import { dataFolderKey, editionKeys, youngerKey, type Registry } from './registry.ts';
 import { resolvedFormat, resolvedMark } from './resolved-mark.ts';
 import type { ResolvedScenario } from './resolved.ts';
-import { nodeAt, parseSource } from './text/source.ts';
+import { parseSource } from './text/source.ts';
 import { yamlText } from './text/yaml-text.ts';
 import { scenarioSchema } from './words.ts';
 
@@ -52,17 +54,17 @@ export function toYaml(scenario: ResolvedScenario, registry: Registry): string {
 }
 
 /**
- * A user's scenario text for a copy that Orrery writes: with `draws: 1` where it names no version, and otherwise
- * unchanged.
+ * A user's scenario text for a copy that Orrery writes: with `draws: 1` where it names no edition, and otherwise
+ * unchanged. Nodes that are not upgraded yet may read the copy, and they know only this spelling.
  */
-export function withDrawsNamed(text: string, registry: Registry): string {
+export function withEditionNamed(text: string, registry: Registry): string {
   const key = youngerKey('draws', registry);
-  const asBlock = `${text}${text.endsWith('\n') ? '' : '\n'}${key}: 1\n`;
-  const asFlow = text.replace(/^\{/mu, `{ "${key}": 1,`);
+  const asBlock = `${text}${text.endsWith('\n') ? '' : '\n'}${key}: ${firstEdition}\n`;
+  const asFlow = text.replace(/^\{/mu, `{ "${key}": ${firstEdition},`);
   return (
     [text, asBlock, asFlow].find((candidate) => {
       const parsed = parseSource(candidate, '');
-      return parsed.kind === 'parsed' && nodeAt(parsed.root, [key]) !== undefined;
+      return parsed.kind === 'parsed' && namesEdition(parsed.root, registry);
     }) ?? text
   );
 }
@@ -83,7 +85,7 @@ export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry):
     about: scenario.about,
     seed: scenario.seed,
     salt: scenario.salt,
-    [youngerKey('draws', registry)]: scenario.draws ?? 1,
+    [editionKeys(registry)[0]]: scenario.draws ?? firstEdition,
     ...(scenario.siteRules && { [youngerKey('siteRules', registry)]: scenario.siteRules }),
     ...(scenario.cryptography === undefined ? {} : { [youngerKey('cryptography', registry)]: scenario.cryptography }),
     ...(warm === undefined ? {} : { [youngerKey('warm', registry)]: { until: warm.untilUs, seed: warm.seed } }),

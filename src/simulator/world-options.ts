@@ -40,7 +40,7 @@ export interface SimWorldOptions {
   readonly seed: number;
   readonly branch?: Branch | undefined;
   readonly salt: number;
-  /** Whether a dial goes on when the fault that blocks it ends, as with `draws: 3`, or only at its time-out. */
+  /** Whether a dial goes on when the fault that blocks it ends, as with `edition: 3`, or only at its time-out. */
   readonly retriesDials?: boolean | undefined;
   /** The share of buggify points that are enabled (see kernel/node/buggify); none by default. */
   readonly buggify?: number | undefined;

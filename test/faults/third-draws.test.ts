@@ -63,7 +63,7 @@ test('chaos alters no datagram', async () => {
 
 test.each([1, 2])('under version %i it does, and the failure says so', async (draws) => {
   const { findings } = await run('datagram', { chaos, draws, seed: 1 });
-  expect(findings[0]?.message).toContain('(after chaos corrupted a datagram; with "draws: 3" it corrupts none)');
+  expect(findings[0]?.message).toContain('(after chaos corrupted a datagram; with "edition: 3" it corrupts none)');
 });
 
 test.each([
@@ -114,6 +114,6 @@ test('a shrunk scenario keeps version 3, and loses the limits that its trigger d
   );
   const { stderr } = await orreryHere(['shrink', 'cut.yaml', '--seed', '1', '--out', 'small.yaml'], { folder });
   const small = readFileSync(join(folder, 'small.yaml'), 'utf8');
-  expect(small, stderr).toMatch(/^draws: 3$[^]*partition/mu);
+  expect(small, stderr).toMatch(/^edition: 3$[^]*partition/mu);
   expect(small).not.toMatch(/since:|occurrence:/u);
 });

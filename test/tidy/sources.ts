@@ -31,6 +31,7 @@ const folders = [
 const kept: ReadonlySet<string> = new Set([
   'tools/assembly',
   'test/compatibility/stored',
+  'test/compatibility/editions/programs',
   'test/compatibility/promised.json',
 ]);
 

@@ -5,6 +5,7 @@ import { createRegistry } from '../../src/scenario/registry.ts';
 import { cliReference } from './cli-reference.ts';
 import { combinationsPage } from './combinations-page.ts';
 import { detailsPage } from './details-page.ts';
+import { editionsPage } from './editions-page.ts';
 import { invitationsPage } from './invitations-page.ts';
 import { metricsPage } from './metrics-page.ts';
 import { refusalsPage } from './refusals-page.ts';
@@ -18,6 +19,7 @@ export function generatedPages(): Map<string, string> {
     ['docs/reference/cli.md', cliReference()],
     ['docs/reference/combinations.md', combinationsPage()],
     ['docs/reference/details.md', detailsPage()],
+    ['docs/reference/editions.md', editionsPage()],
     ['docs/reference/invitations.md', invitationsPage()],
     ['docs/reference/metrics.md', metricsPage()],
     ['docs/reference/refusals.md', refusalsPage()],

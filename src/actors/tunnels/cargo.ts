@@ -7,6 +7,7 @@
  */
 import { microsPerSecond } from '../../kernel/time.ts';
 import { isPrivateRef, privateHandle } from '../../kernel/vault.ts';
+import { isEnabled } from '../../protocols/tunnels/editions.ts';
 import { keepPiece } from '../../protocols/tunnels/tunnel/acts.ts';
 import { inboxPiecesMax, whyNoCarrier, whyNoRoute } from '../../protocols/tunnels/tunnel/carrying.ts';
 import { carriedPieceBytesMax } from '../../protocols/tunnels/tunnel/operations.ts';
@@ -28,7 +29,7 @@ import type { OperationEvent } from './operations.ts';
 import type { Step } from './step.ts';
 
 /** The slowest route decides, because a censor may leave only that one. */
-function figuresOf(options: TunnelOptions, { bandwidthBitsPerSecond, draws = 1 }: CarrierNetwork): CarrierFigures {
+function figuresOf(options: TunnelOptions, { bandwidthBitsPerSecond, draws }: CarrierNetwork): CarrierFigures {
   const slow = options.routes.flatMap((route) => mimicFiguresOf(route) ?? []);
   // It includes the move to another route, which loses nothing.
   const roundTripUs = Math.max(microsPerSecond / 2, ...slow.map((route) => route.roundTripUs));
@@ -39,7 +40,7 @@ function figuresOf(options: TunnelOptions, { bandwidthBitsPerSecond, draws = 1 }
     patienceUs: Math.max(30 * microsPerSecond, 2 * longestOpeningUs(options), 4 * roundTripUs),
     hops: 2,
     // Mimicry has a known pace, and pauses that would look like queues.
-    ...(draws >= 5 && !mimics(options) && { queueUsMax: 2 * microsPerSecond }),
+    ...(isEnabled('tunnelQueuesAreShort', draws) && !mimics(options) && { queueUsMax: 2 * microsPerSecond }),
   };
 }
 

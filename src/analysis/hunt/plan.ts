@@ -9,6 +9,7 @@ import type { ProjectKind, SystemDefinition } from '../../actors/system.ts';
 import type { Finding } from '../../judge/verdict.ts';
 import { assert } from '../../kernel/assert.ts';
 import { encode, type ValueMap } from '../../kernel/codec.ts';
+import { isEnabled } from '../../kernel/editions.ts';
 import { toHex } from '../../kernel/encoding/bytes.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
@@ -16,6 +17,7 @@ import { sha256Node } from '../../platform/sha256.ts';
 import { findLearner, isDecided } from '../../run/baseline.ts';
 import { chaosKindsDefault } from '../../scenario/chaos/words.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
+import { namesEdition, withOneEdition } from '../../scenario/edition-key.ts';
 import { faultKind } from '../../scenario/faults/fault-kinds.ts';
 import { codeId } from '../../scenario/identity.ts';
 import { loadScenario, readScenarioText, type Loaded, type LoadRequest } from '../../scenario/load.ts';
@@ -149,10 +151,11 @@ async function learnScenario(first: Planned, request: HuntRequest): Promise<Plan
       scenario: { ...again.scenario, givenOverrides: request.overrides },
     };
   };
-  // A project that names no version gets the latest hunt.
-  if ((scenario.draws ?? 1) < 5 && (isWritten('draws') || first.scenario.isProject !== true)) {
+  // A project that names no edition gets the latest hunt.
+  const followsEdition = namesEdition(first.writtenRoot, registry) || first.scenario.isProject !== true;
+  if (followsEdition && !isEnabled('huntsLearnFromBaseline', scenario.draws)) {
     request.baseline.tell(
-      `With "draws: 5", the hunt of ${name} would learn from a run without faults, and judge more.`,
+      `With "edition: 5", the hunt of ${name} would learn from a run without faults, and judge more.`,
     );
     return plan([], 0);
   }
@@ -187,6 +190,7 @@ export async function planScenario(
   const loaded = await loadScenario({
     file,
     text: read.text,
+    isTextOfFile: true,
     overrides: [...request.overrides, ...assumed],
     changes,
     systems,
@@ -213,7 +217,7 @@ export async function planScenario(
   const wholeText = kind ? addWords(read.text, file, stated) : read.text;
   const opened = openScenario(wholeText, file, overrides);
   if (opened.kind === 'refused') return opened;
-  const root = withProjectDefaults(opened.root, registry);
+  const root = withProjectDefaults(withOneEdition(opened.root, registry), registry);
   const keyedAssumed = assumeForProject(written.root, kind, request.runSeconds, keyedCallShare);
   const keyedOverrides = overrides.toSpliced(request.overrides.length, assumed.length, ...keyedAssumed);
   const keyed = kind && openScenario(wholeText, file, keyedOverrides);
@@ -233,7 +237,7 @@ export async function planScenario(
       namesSeed: nodeAt(opened.root, ['seed']) !== undefined,
       ...(kind && { isProject: true }),
     },
-    keyedRoot: keyed?.kind === 'opened' ? withProjectDefaults(keyed.root, registry) : root,
+    keyedRoot: keyed?.kind === 'opened' ? withProjectDefaults(withOneEdition(keyed.root, registry), registry) : root,
     writtenRoot: written.root,
     subject: { root, registry, files: data.files, scenario },
     notes: [...loaded.notes, ...data.notes],

@@ -14,13 +14,14 @@ import {
 } from '../../faults/calls/plan.ts';
 import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { firstEdition, isEnabled } from '../../kernel/editions.ts';
 import { printable } from '../../kernel/text/plain-words.ts';
 import { readTitle } from '../../kernel/user-code/modules.ts';
 import { resolveEnvironment } from '../../scenario/environment.ts';
 import { shortFault } from '../../scenario/faults/short-words.ts';
 import { roleWordsOf } from '../../scenario/programs/program-roles.ts';
 import { modelFilesOf } from '../../scenario/properties/linearizable.ts';
-import { youngerKey, findAdversary, type Registry } from '../../scenario/registry.ts';
+import { editionKeys, youngerKey, findAdversary, type Registry } from '../../scenario/registry.ts';
 import { openScenario, resolveScenario } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { eventsDefault, stalledAfterDefaultUs, virtualTimeDefaultUs } from '../../scenario/run-limits.ts';
@@ -133,7 +134,7 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
   const roles = Object.fromEntries(Object.entries(roleWordsOf(scenario.roles)).filter(([key, path]) => key !== path));
   const calls = shortCalls(scenario, words, youngerKey('operate', registry));
   const sections = Object.fromEntries(Object.keys(scenario.sections).map((key) => [key, words[key]!]));
-  const draws = youngerKey('draws', registry);
+  const [edition] = editionKeys(registry);
   const { expect, limits, ...conditions } = others;
   // Introductory keys come first, and the sections precede the environment and the faults.
   const inOrder = {
@@ -141,7 +142,7 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
     about,
     seed,
     salt,
-    [draws]: words[draws],
+    [edition]: words[edition],
     world,
     roles,
     nodes: counts,
@@ -178,10 +179,11 @@ function fixedDefaultsOf(
   scenario: ResolvedScenario,
   registry: Registry,
 ): PlainValue | undefined {
-  const { sections, draws = 1, weather } = scenario;
+  const { sections, draws = firstEdition, weather } = scenario;
   const section = sections[key];
   const complete = registry.sections.get(key)?.withDefaults;
-  if (draws < 5 || section === undefined || complete === undefined || !isWords(standard)) return standard;
+  if (!isEnabled('shrunkFilesKeepDerivedKeys', draws)) return standard;
+  if (section === undefined || complete === undefined || !isWords(standard)) return standard;
 
   const { bandwidthBitsPerSecond } = weather.network;
   const nodes = new Map(Object.entries(scenario.nodes));

@@ -1,3 +1,4 @@
+import { firstEdition } from '../../kernel/editions.ts';
 /**
  * study.resolved.yaml: everything that determined a study, as a file that can be read.
  *
@@ -14,7 +15,8 @@ const heading = '# Everything that decided one study, written by Orrery beside i
 
 /** The text of study.resolved.yaml. */
 export function resolvedStudyText(plan: StudyPlan): string {
-  const versions = [...new Set(plan.runs.map(({ scenario }) => scenario.draws ?? 1))];
+  const editions = [...new Set(plan.runs.map(({ scenario }) => scenario.draws ?? firstEdition))];
+  const edition = editions.length === 1 ? editions[0] : editions;
   const words = {
     name: plan.name,
     about: plan.about,
@@ -28,7 +30,9 @@ export function resolvedStudyText(plan: StudyPlan): string {
       ]),
     ),
     seeds: seedsText(plan.seeds),
-    draws: versions.length === 1 ? versions[0] : versions,
+    edition,
+    // Users' scripts may read the key under its first name.
+    draws: edition,
     alsoSeeded: plan.alsoSeeded,
     measures: plan.measures.map(({ column, measure, parameters }) => ({ measure, as: column, with: parameters })),
     ...(plan.contrasts && { contrasts: plan.contrasts }),

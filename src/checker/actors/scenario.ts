@@ -95,7 +95,7 @@ function textOfScenario(system: ActorSystem, path: SystemPath, property: string,
     name: `${frame.name}-counterexample`,
     about: `A path on which "${property}" does not hold, found by orrery check.`,
     seed: seedOfCrashes(system, steps),
-    [drawsKeyOf(system)]: 1,
+    [editionKeyOf(system)]: 1,
     roles: rolesOf(system, frame, modelImport),
     nodes: countsOf(system),
     ...frame.sections,
@@ -260,9 +260,9 @@ export function rolesOf(
   return Object.fromEntries([...names].filter((name) => !builtIn.includes(name)).map((name) => [name, modelImport]));
 }
 
-/** A section named `draws` goes before the scenario's key of that name (see `youngerKey` of scenario/registry). */
-export function drawsKeyOf({ system }: ActorSystem): string {
-  return youngerKeyOf(system, 'draws');
+/** A section named `edition` goes before the scenario's key of that name (see `youngerKey` of scenario/registry). */
+export function editionKeyOf({ system }: ActorSystem): string {
+  return youngerKeyOf(system, 'edition');
 }
 
 export function countsOf({ system }: ActorSystem): ValueMap {

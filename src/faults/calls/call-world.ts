@@ -23,7 +23,7 @@ export interface CallWorld {
   /** When a fault last began or ended, or a node started. It is now or later while such a change is pending. */
   lastChangeAt(): Micros;
   roleOf(node: NodeId): RoleDefinition;
-  /** The `draws` under which a program's node runs. */
+  /** The edition under which a program's node runs. */
   drawsOf?(node: NodeId): number;
   /** Gives a valid input to a node that is up. The world calls `answered`, at once or later. */
   deliver(node: NodeId, operation: Operation): void;

@@ -1,5 +1,6 @@
 /** The callers of services as users: each has a session with each role, and the ids that earlier answers gave it. */
 import type { ValueMap } from '../../kernel/codec.ts';
+import { isEnabled } from '../../kernel/editions.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import {
   keptIdsMax,
@@ -54,7 +55,8 @@ export class Callers {
   /** Undefined unless the operation is that of a service whose callers are users. */
   traitsOf({ node, name }: Pick<NextCall, 'node' | 'name'>): HttpTraits | undefined {
     const http = operationOf(this.#world.roleOf(node), name)?.http;
-    return http && (http.hasSessions || (this.#world.drawsOf?.(node) ?? 1) >= 5) ? http : undefined;
+    if (http === undefined || http.hasSessions) return http;
+    return isEnabled('callersKeepCookies', this.#world.drawsOf?.(node)) ? http : undefined;
   }
 
   #keyOf(node: NodeId, caller: string): string {

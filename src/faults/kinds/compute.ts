@@ -1,5 +1,6 @@
 /** Nodes whose tasks fail, like a processor that falls off its bus. */
 import * as Schema from 'effect/Schema';
+import { isEnabled } from '../../kernel/editions.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { Share, described } from '../../protocols/quantities.ts';
 import { defineFault } from '../define.ts';
@@ -49,9 +50,9 @@ export const compute = defineFault({
       number: 12,
       byNameOnly: true,
       begins: 'by observation too',
-      draw: ({ name, who }, { draws, strength, version = 1 }) => {
+      draw: ({ name, who }, { draws, strength, version: edition }) => {
         const percent = draws.between(`${name} fail`, 1, Math.max(1, Math.floor(strength.fail * 100)));
-        const fail = version < 3 ? percent / 100 : Math.min(percent / 100, strength.fail);
+        const fail = isEnabled('chaosKeepsStrength', edition) ? Math.min(percent / 100, strength.fail) : percent / 100;
         return fail === 0 ? undefined : { who, compute: { fail } };
       },
     },

@@ -1,5 +1,6 @@
 /** Links that lose, delay, hold, break, spoil, double or reorder frames, or carry less. */
 import * as Schema from 'effect/Schema';
+import { isEnabled } from '../../kernel/editions.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { BitsPerSecond, DurationUs, Share, described } from '../../protocols/quantities.ts';
@@ -125,9 +126,9 @@ const breakingChance = 0.5;
 
 /** Senders and receivers: two struck roles, or in version 3 a struck role and any role. Empty if there is no link. */
 function drawnEnds(name: string, field: ChaosField): readonly (readonly NodeId[])[] {
-  const { draws, roles, nodesByRole = [], version = 1 } = field;
+  const { draws, roles, nodesByRole = [], version: edition } = field;
   const near = draws.pick(`${name} from`, roles).nodes;
-  if (version < 3) return [near, draws.pick(`${name} to`, roles).nodes];
+  if (!isEnabled('chaosReachesOtherRoles', edition)) return [near, draws.pick(`${name} to`, roles).nodes];
   const linked = nodesByRole.filter((nodes) => nodes.some((node) => node !== near[0]));
   if (linked.length === 0) return [];
   const far = draws.pick(`${name} to`, linked);
@@ -136,7 +137,7 @@ function drawnEnds(name: string, field: ChaosField): readonly (readonly NodeId[]
 
 /** Makes links worse between two whole roles. */
 function drawnLink({ name }: DrawnStrike, field: ChaosField): FieldsOf<LinkEffect> | undefined {
-  const { draws, strength, transports, version = 1 } = field;
+  const { draws, strength, transports, version: edition } = field;
   const [from, to] = drawnEnds(name, field);
   if (from === undefined || to === undefined) return undefined;
   const share = (what: string, greatest: number): number =>
@@ -144,7 +145,8 @@ function drawnLink({ name }: DrawnStrike, field: ChaosField): FieldsOf<LinkEffec
   const loss = share('loss', strength.loss);
   const breaking =
     transports.has('stream') && draws.chance(`${name} breaks`, breakingChance) ? share('break', strength.break) : 0;
-  const datagrams = transports.has('datagram') ? ['duplicate', 'reorder', ...(version < 3 ? ['corrupt'] : [])] : [];
+  const altering = isEnabled('chaosAltersNoDatagram', edition) ? [] : ['corrupt'];
+  const datagrams = transports.has('datagram') ? ['duplicate', 'reorder', ...altering] : [];
   const harm: LinkFault = {
     delayUs: draws.between(`${name} delay`, 0, strength.delay),
     ...(loss > 0 ? { loss } : {}),

@@ -34,7 +34,7 @@ export interface RecoveryRule {
   readonly folderFiles?: readonly string[];
   /**
    * Whether `restored` distinguishes a disk that was never written from one that was lost, after a restart under
-   * `draws: 4`. Only for a role that never removes its last record.
+   * `edition: 4`. Only for a role that never removes its last record.
    */
   readonly asksIfDiskIsUnused?: boolean;
   readonly amend?: (stored: Stored, restoring: Restoring) => Stored;

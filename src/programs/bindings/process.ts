@@ -76,7 +76,7 @@ function processMethods(runtime: Runtime): object {
   };
 }
 
-/** Processor time is a clock too, on which a program may wait. Before `draws: 4` it stays at 0. */
+/** Processor time is a clock too, on which a program may wait. Before edition 4 it stays at 0. */
 function readProcessorTime({ machine: { clock } }: Runtime, into: Float64Array): void {
   if (!clock.countsAllWork) return;
   clock.spend(1);

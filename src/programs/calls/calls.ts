@@ -48,7 +48,7 @@ export class Calls {
     resume(exchanges.next());
   }
 
-  /** Whether a path is fixed, and no operation could create it. Before `draws: 5`, only such a 404 is reported. */
+  /** Whether a path is fixed, and no operation could create it. Before edition 5, only such a 404 is reported. */
   #mustExist(operation: HttpOperation): boolean {
     const onlyReads = Object.keys(this.#http.operations).every(
       (name) => operationIn(this.#http, name).method === 'GET',

@@ -18,7 +18,7 @@ export class Clock {
   monoUs: Micros = 0;
   /** All the time that the process has spent. */
   busyUs: Micros = 0;
-  /** Whether every synchronous file call takes time, and short waits add up over steps, as from `draws: 4` on. */
+  /** Whether every synchronous file call takes time, and short waits add up over steps, as from edition 4 on. */
   readonly countsAllWork: boolean;
   readonly #block: () => void;
   /** The busy time for which the world has not yet been made to wait. */

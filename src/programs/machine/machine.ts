@@ -5,7 +5,8 @@
  * on after its process has ended, as a kernel does.
  */
 import type { InputEvent, Stamp } from '../../kernel/contract.ts';
-import { expand, type DrawsVersion } from '../../kernel/draws.ts';
+import { expand } from '../../kernel/draws.ts';
+import { isEnabled, type Edition } from '../../kernel/editions.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { StepCommand } from '../../kernel/step.ts';
 import { interruptedKind } from '../../kernel/storage/saves.ts';
@@ -31,7 +32,7 @@ export interface MachineIdentity {
   readonly incarnation: number;
   readonly known: KnownNodes;
   /** The scenario's version of draws. It is left out before version 4, since those are alike for a program. */
-  readonly draws?: DrawsVersion | undefined;
+  readonly draws?: Edition | undefined;
 }
 
 export type MachineInput = InputEvent & Stamp;
@@ -70,7 +71,7 @@ export class Machine {
 
   constructor(identity: MachineIdentity, wakeEvent: string, files: BundleFiles = {}) {
     this.identity = identity;
-    this.clock = new Clock((identity.draws ?? 1) >= 4, () => {
+    this.clock = new Clock(isEnabled('blockingTakesTime', identity.draws), () => {
       this.block();
       this.#mustWait = true;
     });

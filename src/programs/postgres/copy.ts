@@ -102,7 +102,7 @@ export class Copy {
   }
 }
 
-/** What a second backend must not run before `draws: 5`, although a read-only transaction allows it. */
+/** What a second backend must not run before edition 5, although a read-only transaction allows it. */
 export const effectPattern = /\b(?:pg_(?:try_)?advisory\w*|pg_notify|pg_sleep\w*|pg_backend_pid|set_config)\b/i;
 const obstaclesToReads = `${unloggedTables}
   union all select 1 from pg_catalog.pg_proc where oid >= 16384 and prorettype <> 'trigger'::regtype
@@ -110,7 +110,7 @@ const obstaclesToReads = `${unloggedTables}
 /** The SQLSTATEs of a write in a read-only transaction, and of `currval` without a value. */
 const mainBackendCodes = new Set(['25006', '55000']);
 
-/** Before `draws: 5`, a copy answers only reads outside of transactions. Undefined if the batch is no such read. */
+/** Before edition 5, a copy answers only reads outside of transactions. Undefined if the batch is no such read. */
 export function readCommitted(open: () => Copy, session: Session, batch: readonly Buffer[]): Outcome | undefined {
   const isRead = (text: string): boolean => /^(?:select|with|show)\b/i.test(text) && !effectPattern.test(text);
   if (!listStatements(session, batch).every(isRead)) return undefined;

@@ -17,7 +17,7 @@ import { readTexts, reply, request, typeOf } from './wire.ts';
 /** What a database needs of its node. */
 export interface World extends Surroundings {
   /**
-   * Whether transactions interleave, as they do from `draws: 5` on. If not, add no query, hook or allocation, which
+   * Whether transactions interleave, as they do from edition 5 on. If not, add no query, hook or allocation, which
    * would change stored traces: queries read the clock, and padding in the write-ahead log holds addresses of the heap.
    */
   readonly interleaves: boolean;
@@ -62,11 +62,11 @@ export class Database {
   readonly #sessions = new Set<Session>();
   /** The names with a dot that SQL may have set, such as `app.tenant`. */
   readonly #customNames = new Set<string>();
-  /** Before `draws: 5`: the messages that began a transaction which was rolled back to wait for a lock. */
+  /** Before edition 5: the messages that began a transaction which was rolled back to wait for a lock. */
   readonly #beginnings = new WeakMap<Session, Buffer[]>();
   /** The session whose state the backend has. */
   #entered: Session | undefined;
-  /** Before `draws: 5`: the session that has last called `nextval`. */
+  /** Before edition 5: the session that has last called `nextval`. */
   #nextvalCaller: Session | undefined;
   #journal: Journal | undefined;
   /** What the open transaction has run so far. */
@@ -118,7 +118,7 @@ export class Database {
       refuseSecondOwner();
     }
     if ((this.#nextvalCaller ?? session) !== session && currentValuePattern.test(statements[0] ?? '')) {
-      throw new Unsupported("currval or lastval after another connection's nextval", 'write "draws: 5"');
+      throw new Unsupported("currval or lastval after another connection's nextval", 'write "edition: 5"');
     }
     for (const text of statements) this.#scanForSideEffects(text, batch);
     this.#sessions.add(session);
@@ -236,7 +236,7 @@ export class Database {
     if (hasCommitted) this.#saveSession(session);
   }
 
-  /** Before `draws: 5`, a transaction can wait for a lock only at its beginning. */
+  /** Before edition 5, a transaction can wait for a lock only at its beginning. */
   #keepBeginning(session: Session, replies: readonly Buffer[]): void {
     const { statements, messages } = this.#transaction;
     const hasCommitted = replies.some((one) => typeOf(one) === reply.complete && readTexts(one)[0] === 'COMMIT');

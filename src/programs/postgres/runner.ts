@@ -37,7 +37,7 @@ export function rollBack(backend: Backend): void {
   backend.send(Buffer.concat([rollback, sync, rollback]));
 }
 
-/** A `serial` backend is the main one before `draws: 5`. It has no hooks. */
+/** A `serial` backend is the main one before edition 5. It has no hooks. */
 type Kind = 'main' | 'copy' | 'serial';
 
 /** The main backend or a copy, and the attempt that runs in it. */

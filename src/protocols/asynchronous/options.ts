@@ -63,7 +63,7 @@ const AsynchronousWords = Schema.Struct({
   ),
   weighting: described(
     Schema.optionalKey(Schema.Literals(['across-buffers', 'within-buffer'])),
-    'Among which updates a site counts by its rows. From draws 5 on, the default is across-buffers.',
+    'Among which updates a site counts by its rows. From edition 5 on, the default is across-buffers.',
   ),
   stalenessMax: described(
     withDefault(between(0, 1_000_000), 20),
@@ -200,7 +200,7 @@ function siteDefaults(section: ValueMap, { isUntunedTable, isWritten, siteCount 
 function adviseOnWeighting({ dataset, aggregate, weighting, buffer }: Words, sites: number): string[] {
   if (dataset !== 'sites' || aggregate !== 'mean' || weighting !== undefined || buffer >= sites) return [];
   const effect = buffer === 1 ? 'all count the same' : 'small sites count too much';
-  const remedy = 'Write weighting: across-buffers, the default from draws: 5 on.';
+  const remedy = 'Write weighting: across-buffers, the default from edition 5 on.';
   return [`Sites count by their rows within a buffer, so with asynchronous.buffer ${buffer} ${effect}. ${remedy}`];
 }
 

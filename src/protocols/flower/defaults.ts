@@ -2,7 +2,7 @@
 
 /** A wait for a message's default TTL of 12 hours is no stall, so only the end of a day stops a run. */
 export const projectDefaults = {
-  draws: 4,
+  edition: 4,
   nodes: { superlink: 1, supernode: 4 },
   limits: { virtualTime: '24h', stalledAfter: 'off' },
   expect: [{ eventually: 'the ServerApp ends' }],

@@ -71,7 +71,7 @@ const Words = Schema.Struct({
   minGroup,
   joinTimeout: described(
     Schema.optionalKey(DurationUs),
-    'How long the first round waits for all peers, except in a queue. With sites, from draws 5 on, 30s.',
+    'How long the first round waits for all peers, except in a queue. With sites, from edition 5 on, 30s.',
   ),
   groupWait: key(
     Period,

@@ -11,7 +11,8 @@ import { effectOf } from '../../faults/effects.ts';
 import type { Fault, FaultEffect, Selection, Trigger } from '../../faults/faults.ts';
 import { drawKillPoint } from '../../faults/kinds/kill.ts';
 import { assert } from '../../kernel/assert.ts';
-import { childKey, drawUniform, purposes, type DrawKey, type DrawsVersion } from '../../kernel/draws.ts';
+import { childKey, drawUniform, purposes, type DrawKey } from '../../kernel/draws.ts';
+import { firstEdition, isEnabled, type Edition } from '../../kernel/editions.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { rankedByHash } from '../faults/selectors.ts';
@@ -36,7 +37,7 @@ interface Begun {
   readonly dies: boolean;
 }
 
-/** Before version 3, strikes at observations are brief, so that many rounds can have one. */
+/** Before edition 3, strikes at observations are brief, so that many rounds can have one. */
 const awaitedLastingUsMax: Micros = 1_000_000;
 /** How often a strike begins at an observation, in the manners that leave it open. */
 const awaitingChance = { anybody: 0.25, 'the same': 0.5 } as const;
@@ -44,7 +45,7 @@ const awaitingChance = { anybody: 0.25, 'the same': 0.5 } as const;
 const occurrenceBounds = { fromStart: [1, 4, 16, 64], fromDrawnTime: [1, 1, 4, 16] } as const;
 /** How often a crash that may be a death is one. */
 const deathChance = 0.15;
-/** From version 4 on: how often a timed crash of a program falls inside a file call. */
+/** From edition 4 on: how often a timed crash of a program falls inside a file call. */
 const inWriteChance = 0.5;
 
 /** The faults of the seed whose key the context holds, in the order of their numbers. None is timed before `fromUs`. */
@@ -52,16 +53,16 @@ export function drawChaos(
   plan: ChaosPlan,
   context: ResolveContext,
   fromUs: Micros = 0,
-  version: DrawsVersion = 1,
+  edition: Edition = firstEdition,
 ): Fault[] {
-  return new Drawing(plan, context, fromUs, version).faults();
+  return new Drawing(plan, context, fromUs, edition).faults();
 }
 
 /** The one fault that a seed has under `chaos.singles`; undefined for later seeds. */
 export function drawSingle(
   plan: ChaosPlan,
   context: ResolveContext,
-  { seed, fromUs, version }: { readonly seed: number; readonly fromUs: Micros; readonly version: DrawsVersion },
+  { seed, fromUs, version }: { readonly seed: number; readonly fromUs: Micros; readonly version: Edition },
 ): Fault[] | undefined {
   const kinds = plan.kinds.filter((one) => !stands(one));
   const kind = [...kinds, ...kinds][seed - 1];
@@ -112,7 +113,7 @@ function stopTimesOf(node: NodeId, faults: readonly Fault[]): Micros[] {
 class Drawing {
   readonly #plan: ChaosPlan;
   readonly #fromUs: Micros;
-  readonly #version: DrawsVersion;
+  readonly #edition: Edition;
   readonly #draws: ChaosDraws;
   readonly #field: ChaosField;
   readonly #kinds: readonly ChaosKind[];
@@ -122,14 +123,14 @@ class Drawing {
   readonly #roles: ResolveContext['vocabulary']['roles'];
   readonly #awaited = new Set<string>();
 
-  constructor(plan: ChaosPlan, context: ResolveContext, fromUs: Micros, version: DrawsVersion) {
-    this.#version = version;
+  constructor(plan: ChaosPlan, context: ResolveContext, fromUs: Micros, edition: Edition) {
+    this.#edition = edition;
     this.#fromUs = fromUs;
     this.#plan = plan;
     this.#roles = context.vocabulary.roles;
-    this.#draws = new ChaosDraws(context.key, version);
+    this.#draws = new ChaosDraws(context.key, edition);
     this.#kinds = this.#swarm();
-    this.#field = { ...chaosFieldOf(plan, context), draws: this.#draws, version };
+    this.#field = { ...chaosFieldOf(plan, context), draws: this.#draws, version: edition };
     this.#occupied = new Map(plan.roles.map(({ role, atOnceMax }) => [role, new Occupancy(atOnceMax)]));
   }
 
@@ -141,7 +142,8 @@ class Drawing {
       .sort((a, b) => a.number - b.number)
       .map((kind) => this.#standing(kind));
     const strikes = numbers.flatMap((number) => this.#strike(number));
-    return [...standing, ...(this.#version < 4 ? strikes : strikes.map((one) => this.#aimAtWrite(one, strikes)))];
+    const aimsAtWrites = isEnabled('killsInsideFileCalls', this.#edition);
+    return [...standing, ...(aimsAtWrites ? strikes.map((one) => this.#aimAtWrite(one, strikes)) : strikes)];
   }
 
   /**
@@ -346,10 +348,13 @@ class Drawing {
     const soon = this.#draws.between(`${name} soon`, 1, 60_000);
     const offsetUs = this.#draws.pick(`${name} offset`, [0, soon, this.#draws.between(`${name} later`, 1, 500_000)]);
     const longestUs = Math.max(lastingUs.min, Math.floor((untilUs - this.#fromUs) / 2));
-    const forUs = this.#lasting(name, this.#version < 3 ? awaitedLastingUsMax : longestUs);
+    const lastsAsWritten = isEnabled('awaitedFaultsLastAsWritten', this.#edition);
+    const forUs = this.#lasting(name, lastsAsWritten ? longestUs : awaitedLastingUsMax);
     const beforeUs = untilUs - offsetUs - forUs;
     if (beforeUs < 0) return undefined;
-    const match = this.#version < 3 ? this.#firstOfRound(name, role, manner, record) : this.#anyMatch(name, beforeUs);
+    const match = isEnabled('chaosAwaitsAnyOccurrence', this.#edition)
+      ? this.#anyMatch(name, beforeUs)
+      : this.#firstOfRound(name, role, manner, record);
     if (match === undefined) return undefined;
     // Rounds may follow each other faster than strikes end, and the struck nodes are known only then.
     const isOpen = manner === 'by state at observations' && atOnceMax < Infinity;
@@ -386,11 +391,11 @@ class Drawing {
 export class ChaosDraws implements StrikeDraws {
   /** What further keys are derived from. */
   readonly key: DrawKey;
-  readonly #version: DrawsVersion;
+  readonly #edition: Edition;
 
   /** `run` is the key of seed and salt. */
-  constructor(run: DrawKey, version: DrawsVersion = 1) {
-    this.#version = version;
+  constructor(run: DrawKey, edition: Edition = firstEdition) {
+    this.#edition = edition;
     this.key = childKey(run, 'chaos');
   }
 
@@ -401,7 +406,8 @@ export class ChaosDraws implements StrikeDraws {
 
   /** A whole number from `min` to `max`, both included; `min` where they are the wrong way round. */
   between(name: string, min: number, max: number): number {
-    const width = this.#version < 3 ? max - min : Math.floor(max - min); // A bound of strength may be a fraction.
+    // A bound of strength may be a fraction.
+    const width = isEnabled('chaosKeepsStrength', this.#edition) ? Math.floor(max - min) : max - min;
     return min + Math.floor(this.uniform(name) * Math.max(1, width + 1));
   }
 

@@ -4,6 +4,7 @@
  */
 import type { CarrierFigures } from '../../actors/carrier.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { isEnabled, newestEdition } from '../../kernel/editions.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import { Ways, type CarryRule } from '../../kernel/network/machines.ts';
@@ -113,7 +114,7 @@ function fitToCarrier(rule: CarryRule, scenario: ResolvedScenario, registry: Reg
   return { sections: fitted, notes: [...warnings, ...describeRaised(open, fitted, rule.over)] };
 }
 
-/** Fits the waits between machines that no carrier joins. A file before `draws: 5` is only warned. */
+/** Fits the waits between machines that no carrier joins. A file before edition 5 is only warned. */
 function fitToNetwork(scenario: ResolvedScenario, registry: Registry, sections: Sections): Fitted {
   const { lines } = scenario;
   const line = lineOf(scenario);
@@ -123,7 +124,7 @@ function fitToNetwork(scenario: ResolvedScenario, registry: Registry, sections: 
   const waits = listWaits({ keepTimeouts: lines?.keepTimeouts ?? [] }, scenario, registry, sections);
   const isKept = ({ path }: Wait): boolean => lines === undefined || lines.keepTimeouts.includes(path);
   const slow = waits.filter((wait) => minimumTimeoutUs(wait, figures) > plainExchangeUsMax);
-  const remedy = lines === undefined ? 'use the default of "draws: 5"' : 'use the default';
+  const remedy = lines === undefined ? 'use the default of "edition: 5"' : 'use the default';
   const warnings = checkStated(slow.filter(isKept), undefined, figures, remedy);
 
   const open = slow.filter((wait) => !isKept(wait));
@@ -153,9 +154,9 @@ function overLine(figures: CarrierFigures, { bandwidthBitsPerSecond, latencyUs }
 }
 
 function warnOfEarlierCarrier(rule: CarryRule, scenario: ResolvedScenario, registry: Registry): CarrierNote[] {
-  if ((scenario.draws ?? 1) >= 5 || !isSlow(lineOf(scenario))) return [];
-  if (figuresOf(rule, { ...scenario, draws: 5 }, registry).queueUsMax === undefined) return [];
-  const message = `${rule.over} may give up working links on so slow a line: write "draws: 5", with which they adapt to it`;
+  if (isEnabled('timeoutsFollowLines', scenario.draws) || !isSlow(lineOf(scenario))) return [];
+  if (figuresOf(rule, { ...scenario, draws: newestEdition }, registry).queueUsMax === undefined) return [];
+  const message = `${rule.over} may give up working links on so slow a line: write "edition: 5", with which they adapt to it`;
   return [{ path: ['network'], message }];
 }
 

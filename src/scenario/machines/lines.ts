@@ -1,5 +1,6 @@
 /** What a scenario says, or leaves open, about the lines between its machines. Default time-outs follow from that. */
 import type { Latency } from '../../faults/environment.ts';
+import { isEnabled } from '../../kernel/editions.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { DefaultsInput } from '../../protocols/section-defaults.ts';
 import type { EnvironmentWords } from '../environment.ts';
@@ -26,10 +27,10 @@ export function usualLatencyUs(latency: Latency): Micros {
 export function resolveLines(
   { network = {} }: EnvironmentWords,
   context: ResolveContext,
-  { isWritten, isDeployed, draws = 1 }: Pick<DefaultsInput, 'isWritten' | 'isDeployed' | 'draws'>,
+  { isWritten, isDeployed, draws }: Pick<DefaultsInput, 'isWritten' | 'isDeployed' | 'draws'>,
 ): Pick<ResolvedScenario, 'lines'> {
-  if (draws < 5) {
-    if (network.assumeSlow === true) context.report(['network', 'assumeSlow'], 'needs "draws: 5"');
+  if (!isEnabled('timeoutsFollowLines', draws)) {
+    if (network.assumeSlow === true) context.report(['network', 'assumeSlow'], 'needs "edition: 5"');
     return {};
   }
 

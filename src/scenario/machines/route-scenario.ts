@@ -1,6 +1,7 @@
 /** Makes a route (protocols/roster/route.ts) of a deployed scenario, and the scenario of a site's carrier of that. */
 import { join } from 'node:path';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { isEnabled } from '../../kernel/editions.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { Ways } from '../../kernel/network/machines.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
@@ -16,7 +17,7 @@ export function routeOf(
   { scenario, registry, words }: Extract<Loaded, { kind: 'loaded' }>,
   files: ReadonlyMap<string, string>,
 ): Route | undefined {
-  const { machines = [], draws = 1 } = scenario;
+  const { machines = [], draws } = scenario;
   const carry = scenario.carry?.map(({ nodes, over, carriers }) => ({ nodes, over, carriers }));
   if (carry === undefined) return undefined;
 
@@ -35,7 +36,7 @@ export function routeOf(
     machines,
     carry,
     certificates,
-    ...(draws >= 5 && { draws }),
+    ...(draws !== undefined && isEnabled('routesKeepEdition', draws) && { draws }),
   };
 }
 

@@ -14,11 +14,12 @@ import type { SystemDefinition } from '../../actors/system.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { isModulePath } from '../../kernel/user-code/modules.ts';
+import { namesEdition } from '../edition-key.ts';
 import { nearestWord } from '../nearest-word.ts';
 import type { Position, Problem } from '../problems.ts';
 import { progressKeys } from '../properties/expectations.ts';
 import type { Registry } from '../registry.ts';
-import { idOf, nodeAt, parseSource, plainValue, type SourceNode } from './source.ts';
+import { idOf, nodeAt, parseSource, plainValue, type SourceEntry, type SourceNode } from './source.ts';
 
 export type Overridden =
   | { readonly kind: 'overridden'; readonly root: SourceNode }
@@ -108,7 +109,8 @@ export function findProjectSystem(
 }
 
 /** The scenario with the defaults for the project that it names, if any. `chaos` may be false, and then also true. */
-export function withProjectDefaults(root: SourceNode, { systems, own }: Registry): SourceNode {
+export function withProjectDefaults(root: SourceNode, registry: Registry): SourceNode {
+  const { systems, own } = registry;
   const defaults = own.size === 0 ? findProjectSystem(root, systems)?.projectDefaults : undefined;
   if (root.kind !== 'map') return root;
 
@@ -119,7 +121,8 @@ export function withProjectDefaults(root: SourceNode, { systems, own }: Registry
   if (defaults === undefined) return written !== undefined && chaos === false ? { ...root, entries } : root;
 
   // Nodes come with the project's file, so that a variant of `shrink` does not get back a role that it has removed.
-  const { nodes: _, ...words } = defaults.words;
+  const { nodes: _, edition, ...others } = defaults.words;
+  const words = edition === undefined || namesEdition(root, registry) ? others : { edition, ...others };
   const expected = entries.get('expect');
   if (expected !== undefined) entries.set('expect', { ...expected, node: withProgress(expected.node, words) });
   return withDefaults({ ...root, entries }, { ...words, ...(chaos !== false && { chaos: defaults.chaos }) });
@@ -192,8 +195,13 @@ function put(
   const old = entries.get(step);
   const child: SourceNode = old?.node ?? { kind: 'map', at, entries: new Map() };
   const replaced = put(child, rest, value, at, depth + 1);
-  entries.set(step, { keyAt: old === undefined || rest.length === 0 ? at : old.keyAt, node: replaced });
+  const keyAt = old === undefined || rest.length === 0 ? at : old.keyAt;
+  entries.set(step, { keyAt, node: replaced, ...(depth === 0 && { overrideNumber: nextOverrideNumber(entries) }) });
   return { ...node, entries };
+}
+
+function nextOverrideNumber(entries: ReadonlyMap<string, SourceEntry>): number {
+  return 1 + [...entries.values()].reduce((highest, { overrideNumber = 0 }) => Math.max(highest, overrideNumber), 0);
 }
 
 function putIntoList(

@@ -75,5 +75,5 @@ test.each(sound)('%s passes under chaos', async (way) => {
 test('an earlier draws keeps one transaction at a time, and says so', async () => {
   const { verdict, execution } = await race('lost-update', { draws: 4 });
   expect(verdict).toBe('pass');
-  expect(String(execution.evidence.unexplored)).toContain('write "draws: 5"');
+  expect(String(execution.evidence.unexplored)).toContain('write "edition: 5"');
 });

@@ -52,16 +52,16 @@ test('a deployed node allows for a slow line, unless its file says otherwise', a
 
 test.for([
   ['training.roundTimeout=4s', /allows 4s, but .* need at least 40\.\ds.* or use the default,/u],
-  ['draws=4', /allows 4s, but .* "draws: 5"/u],
+  ['draws=4', /allows 4s, but .* "edition: 5"/u],
 ] as const)('with %s, a short time-out stays and is named', async ([set, message]) => {
   const { training, warnings } = await prepare([slow, set]);
   expect(training['roundTimeout']).toBe(4_000_000);
   expect(warnings).toContainEqual({ path: ['training', 'roundTimeout'], message: expect.stringMatching(message) });
 });
 
-test.for([slow, 'network.latency=600ms'])('an earlier file with tunnels and %s is told of draws: 5', async (line) => {
+test.for([slow, 'network.latency=600ms'])('an earlier file with tunnels and %s is told of edition 5', async (line) => {
   const { warnings } = await prepare([line, 'draws=4'], textOf('tunnels'));
-  expect(warnings).toEqual([{ path: ['network'], message: expect.stringContaining('"draws: 5"') }]);
+  expect(warnings).toEqual([{ path: ['network'], message: expect.stringContaining('"edition: 5"') }]);
 });
 
 test.for(['none', 'tunnels'] as const)(

@@ -1,6 +1,6 @@
 name: averaging
 about: Four learners fit a line while some of them crash or straggle.
-draws: 5
+edition: 6
 roles: { server: ../src/averaging.ts, learner: ../src/averaging.ts }
 nodes: { server: 1, learner: 4 }
 network: { profile: lan }

@@ -1,6 +1,6 @@
 name: store
 about: Four clients write and read while the store is killed and loses power.
-draws: 5
+edition: 6
 roles:
   store:
     program: ../src/store.ts

@@ -5,7 +5,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 export const usualChain = {
   name: 'chain',
   about: 'Validators keep a ledger.',
-  draws: 3,
+  edition: 3,
   nodes: { validator: 4 },
   simplex: { delta: '1s', emptyBlockAfter: '500ms' },
   chain: { keepBlocks: 2_048 },

@@ -5,6 +5,7 @@ import type { OperationOutcome } from '../../../host/operations.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { SectionRefused } from '../../../protocols/define.ts';
+import { isEnabled } from '../../../protocols/learning/editions.ts';
 import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { roleOf } from '../../../protocols/roster/signed-roster.ts';
 import type { PreparedRun } from '../../../scenario/invitations/stewardship.ts';
@@ -60,7 +61,7 @@ export class SimulatedOwner implements OwnerPort {
   readonly #parts: SupervisorParts;
   /** The numbers of the trainings for which a line answers. */
   readonly #scripted: readonly number[];
-  /** Before `draws: 5`, a run asks no owner whom no line names. */
+  /** Before edition 5, a run asks no owner whom no line names. */
   readonly #followsPolicy: boolean;
 
   constructor(node: NodeId, { calls, draws }: ResolvedScenario, parts: SupervisorParts) {
@@ -69,7 +70,7 @@ export class SimulatedOwner implements OwnerPort {
     this.#node = node;
     this.#parts = parts;
     this.#scripted = calls?.written.filter(isOwn).map(({ input }) => Number(input['number'])) ?? [];
-    this.#followsPolicy = (draws ?? 1) >= 5;
+    this.#followsPolicy = isEnabled('ownersFollowPolicy', draws);
   }
 
   /** Whether the site needs its owner's approval for the training of this specification. */

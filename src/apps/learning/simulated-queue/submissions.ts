@@ -2,14 +2,16 @@
 import { dirname, resolve } from 'node:path';
 import { expectsAnswer } from '../../../faults/calls/plan.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { isEnabled } from '../../../protocols/learning/editions.ts';
 import type { Refusal } from '../../../protocols/learning/queue/supervision.ts';
+import { withOneEdition } from '../../../scenario/edition-key.ts';
 import { planOf } from '../../../scenario/invitations/check.ts';
 import type { OpenedSource } from '../../../scenario/invitations/stewardship.ts';
 import { readText } from '../../../scenario/load.ts';
 import { timeoutPathsOf } from '../../../scenario/machines/carry.ts';
 import { withPlacedSections } from '../../../scenario/machines/placed-sections.ts';
 import type { Problem, ReportProblem } from '../../../scenario/problems.ts';
-import { vocabularyOf, youngerKey, type Registry } from '../../../scenario/registry.ts';
+import { editionKeys, vocabularyOf, youngerKey, type Registry } from '../../../scenario/registry.ts';
 import { openScenario, resolveScenario, type Resolution } from '../../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
 import { programKey } from '../../../scenario/subprocesses/programs.ts';
@@ -37,10 +39,21 @@ function keysOfTraining(vocabulary: Registry): string[] {
   return ['name', 'network', ...sections.flatMap(({ key, topLevel = {} }) => [key, ...Object.keys(topLevel)])];
 }
 
-/** From 5 on, `draws` decides defaults of a training, and is always kept. */
-function wordsWhere(root: SourceNode, isKept: (key: string) => boolean): ValueMap {
-  const entries = Object.entries(plainValue(root) as ValueMap);
-  return Object.fromEntries(entries.filter(([key, value]) => isKept(key) || (key === 'draws' && Number(value) >= 5)));
+/**
+ * Also keeps an edition that decides defaults of a training. The words may become part of the scenario, and so of its
+ * id, so the edition always has the same spelling in them.
+ */
+function wordsWhere(root: SourceNode, registry: Registry, isKept: (key: string) => boolean): ValueMap {
+  const spellings = editionKeys(registry);
+  const words = plainValue(withOneEdition(root, registry)) as ValueMap;
+  const isAmbiguous = new Set(spellings.flatMap((key) => words[key] ?? [])).size > 1;
+  const entries = Object.entries(words).flatMap(([key, value]) => {
+    if (!spellings.includes(key)) return isKept(key) ? [[key, value]] : [];
+    // Spellings that disagree stay as they are, so that they are refused.
+    if (isAmbiguous) return [[key, value]];
+    return isEnabled('submissionsKeepEdition', Number(value)) ? [[youngerKey('draws', registry), value]] : [];
+  });
+  return Object.fromEntries(entries);
 }
 
 /** Replaces a path, or a missing `scenario`, by the text. A stored run then needs no other file. */
@@ -48,7 +61,7 @@ export async function inlineSubmissions(written: SourceNode, file: string, regis
   const key = youngerKey('operate', registry);
   const listed = nodeAt(written, [key]);
   const lines = listed === undefined ? [] : plainValue(listed);
-  const ownText = JSON.stringify(wordsWhere(written, (name) => keysOfTraining(registry).includes(name)));
+  const ownText = JSON.stringify(wordsWhere(written, registry, (name) => keysOfTraining(registry).includes(name)));
 
   let root = written;
   for (const [index, line] of (Array.isArray(lines) ? lines : []).entries()) {
@@ -91,7 +104,7 @@ function resolveWords({ scenario = '', set = [] }: SubmitInput, nodes: ValueMap,
     return { kind: 'refused', problems: [{ ...placeOf(opened.root, [idle]), message }] };
   }
 
-  const words = { ...wordsWhere(opened.root, (key) => !ignored.includes(key)), nodes };
+  const words = { ...wordsWhere(opened.root, registry, (key) => !ignored.includes(key)), nodes };
   const own = openScenario(JSON.stringify(words), 'the scenario');
   return own.kind === 'refused' ? own : resolveScenario(own.root, registry, { isUnjudged: true });
 }

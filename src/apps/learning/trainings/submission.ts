@@ -8,6 +8,7 @@ import { nodeIdsOf } from '../../../live/service/network/roster.ts';
 import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
 import { SectionRefused } from '../../../protocols/define.ts';
 import { readDataFiles } from '../../../scenario/data/data-files.ts';
+import { withOneEdition } from '../../../scenario/edition-key.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
 import { openScenario } from '../../../scenario/resolve.ts';
 import { warningsOfProgram } from '../../../scenario/subprocesses/programs.ts';
@@ -47,7 +48,7 @@ export const withoutRunKeys = (words: ValueMap): ValueMap => without(words, runK
 export function wordsOf(text: string, file: string, set: readonly string[] = []): ValueMap {
   const opened = openScenario(text, file, set);
   if (opened.kind === 'refused') throw new TrainingRefused(opened.problems);
-  return plainValue(opened.root) as ValueMap;
+  return plainValue(withOneEdition(opened.root, { sections: new Map() })) as ValueMap;
 }
 
 /** The value of a scenario's `nodes` for these nodes. */

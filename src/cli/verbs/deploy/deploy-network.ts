@@ -24,7 +24,7 @@ import { toAsciiName } from '../../../scenario/name.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
 import { warningText } from '../../../scenario/warnings.ts';
-import { withDrawsNamed } from '../../../scenario/write.ts';
+import { withEditionNamed } from '../../../scenario/write.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import {
   imageOf,
@@ -88,7 +88,7 @@ export async function deployNetwork(
     operated: [...registry.roles.values()]
       .filter((role) => isOperated(role) || hostedOf(role) !== undefined)
       .map(({ name }) => name),
-    scenarioText: withDrawsNamed(await textOf(file!), registry),
+    scenarioText: withEditionNamed(await textOf(file!), registry),
     overrides: [...flags.set, ...codeOverrides(loaded, file!, flags.target)],
     folder: flags.out,
     isCheckout: isOwnRepository(),

@@ -1,9 +1,10 @@
 /**
- * How sites learn from tables, from `draws: 5` on. test/protocols/learning/learner/pooled-study.long.test.ts compares
+ * How sites learn from tables, from edition 5 on. test/protocols/learning/learner/pooled-study.long.test.ts compares
  * these defaults with training on pooled rows.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { DefaultsInput } from '../../section-defaults.ts';
+import { isEnabled } from '../editions.ts';
 
 /** What a section may consult for its own defaults at sites. */
 export interface SiteDefaultsInput {
@@ -26,7 +27,8 @@ export function withSiteDefaults(
   input: DefaultsInput,
   { key, role, siteDefaults }: { readonly key: string; readonly role: string; readonly siteDefaults?: SiteDefaults },
 ): ValueMap {
-  if ((input.draws ?? 1) < 5 || section['dataset'] !== 'sites' || siteDefaults === undefined) return section;
+  if (!isEnabled('siteDefaults', input.draws)) return section;
+  if (section['dataset'] !== 'sites' || siteDefaults === undefined) return section;
 
   const isWritten = (word: string): boolean => input.isWritten([key, word]);
   const isTable = (section['sites'] as ValueMap | undefined)?.['columns'] !== undefined;
@@ -55,6 +57,6 @@ export function adviseOnSlowSteps(words: StepWords, key: string, steps: number):
   if (dataset !== 'sites' || rate !== 'auto' || !isSlow || steps >= slowStepsMin) return [];
 
   const how = optimizer === 'sgd' ? 'sgd without momentum' : `${optimizer} at 0.001`;
-  const remedy = 'Write a higher rate. For tables without privacy, the defaults of draws: 5 learn faster.';
+  const remedy = 'Write a higher rate. For tables without privacy, the defaults of edition: 5 learn faster.';
   return [`${key}.rate is auto, and ${how} may learn little by step ${steps}, the last. ${remedy}`];
 }

@@ -5,6 +5,7 @@ import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import { addUp } from '../../../ml/training/held-out-sums.ts';
 import type { DeliveredResult, ReadBlob, ResultWatch } from '../../result.ts';
+import { isEnabled } from '../editions.ts';
 import { defined } from '../round-commit/carried.ts';
 import { listedSitesMax, type Contributions } from '../training/contributions.ts';
 import { countRows, differsFromFirst, scoreModel, type DealtOptions, type Scores } from './dealt-data.ts';
@@ -18,7 +19,7 @@ type Measures = DeliveredResult['measures'];
 export class DealtWatch implements ResultWatch {
   readonly #section: ValueMap & DealtOptions;
   readonly #way: ResultWay;
-  readonly #draws: number;
+  readonly #edition: number;
   readonly #rounds = new ObservedRounds();
   readonly #storedRows = new Map<NodeId, number>();
   /** The models of the highest round, by their SHA-256. Gossip, and a swarm that has split, have several. */
@@ -29,10 +30,10 @@ export class DealtWatch implements ResultWatch {
   #hasLearned = false;
   #firstFailure: string | undefined;
 
-  constructor(section: ValueMap, way: ResultWay, draws: number) {
+  constructor(section: ValueMap, way: ResultWay, edition: number) {
     this.#section = section as ValueMap & DealtOptions;
     this.#way = way;
-    this.#draws = draws;
+    this.#edition = edition;
   }
 
   /** Whether the result lists the workers: not if they are too many, or for the quadratic model, which has no data. */
@@ -82,7 +83,7 @@ export class DealtWatch implements ResultWatch {
   end(model: string | null, latest: Measures, read: ReadBlob): DeliveredResult {
     const described = model === null ? { measures: latest } : this.#describe(model, latest, read);
     // An earlier scenario may rehearse a training that visibly ends without a model.
-    const isJudged = model !== null || this.#draws >= 5;
+    const isJudged = model !== null || isEnabled('failedTrainingsDoNotPass', this.#edition);
     if (this.#hasLearned || this.#firstFailure === undefined || !isJudged) return described;
     return { ...described, whyFruitless: `no worker contributed to the training (${this.#firstFailure})` };
   }

@@ -4,6 +4,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { SectionRefused } from '../../define.ts';
 import type { DefaultsInput } from '../../section-defaults.ts';
 import type { SiteRules } from '../../sites.ts';
+import { isEnabled } from '../editions.ts';
 import type { EarlyStopping } from './early-stopping.ts';
 
 export const siteMetricsWords = {
@@ -11,7 +12,7 @@ export const siteMetricsWords = {
     description: 'Whether sites send their metrics to be pooled; local with privacy, and otherwise shared.',
   }),
   result: Schema.optionalKey(Schema.Literals(['full', 'brief'])).annotateKey({
-    description: "With full, sites pool sums and each one's share is counted. From draws 5 on, that is the default.",
+    description: "With full, sites pool sums and each one's share is counted. From edition 5 on, that is the default.",
   }),
 } as const;
 
@@ -26,12 +27,13 @@ type Words = Schema.Struct.Type<typeof siteMetricsWords> & {
 export const sharesMetrics = ({ siteMetrics, privacy }: Words): boolean =>
   siteMetrics === undefined ? privacy === undefined : siteMetrics === 'shared';
 
-/** Whether nodes exchange what a full result needs. Those of a release without `draws: 5` cannot. */
+/** Whether nodes exchange what a full result needs. Those of a release without edition 5 cannot. */
 export const hasFullResult = ({ result }: Pick<Words, 'result'>): boolean => result === 'full';
 
 /** Adds the default of `result` to a section. */
-export function withDefaultResult(section: ValueMap, { draws = 1 }: DefaultsInput): ValueMap {
-  const isWanted = draws >= 5 && section['dataset'] === 'sites' && section['statistics'] === undefined;
+export function withDefaultResult(section: ValueMap, { draws }: DefaultsInput): ValueMap {
+  const isWanted =
+    isEnabled('sitesPoolResults', draws) && section['dataset'] === 'sites' && section['statistics'] === undefined;
   return isWanted ? { result: 'full', ...section } : section;
 }
 

@@ -397,7 +397,7 @@ function notesOnRules(words: Words, input: Files): string[] {
 
   const { groupMin } = defaultPolicy;
   const effect = `holds out rows of its own choice, and trains on no class or batch of fewer than ${groupMin} rows`;
-  const remedy = 'To simulate that, write siteRules: protected, which is the default from draws: 4 on.';
+  const remedy = 'To simulate that, write siteRules: protected, which is the default from edition 4 on.';
   return [
     `warning: in this run, sites whose values all fit the scenario follow no policy. A live site ${effect}. ${remedy}`,
   ];

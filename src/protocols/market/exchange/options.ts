@@ -17,6 +17,7 @@ import { Name } from '../../personal-data/documents.ts';
 import { described, DurationUs, withDefault } from '../../quantities.ts';
 import { checkTrade, roleOfSide, tradeAdvice } from '../economy/trade.ts';
 import { jobCountOf, providerStakeOf, workloadOf, type Workload } from '../economy/workload.ts';
+import { isEnabled } from '../editions.ts';
 import { jobsPerSponsorMax } from '../jobs/jobs.ts';
 import { packTable } from '../posting/material.ts';
 import { networkLimits } from '../work-proof/contracts.ts';
@@ -42,11 +43,11 @@ const Words = Schema.Struct({
   }),
   result: described(
     Schema.optionalKey(Schema.Literals(['full', 'brief'])),
-    "With full, `market.model` gives a job's result, and a run fails if no node served its orders. The default from draws 5 on.",
+    "With full, `market.model` gives a job's result, and a run fails if no node served its orders. The default from edition 5 on.",
   ),
   tuning: described(
     Schema.optionalKey(Schema.Literals(['scaled', 'fixed'])),
-    "With scaled, a post's default rate grows with its providers, and a linear lease's epochs with its ε. The default from draws 5 on.",
+    "With scaled, a post's default rate grows with its providers, and a linear lease's epochs with its ε. The default from edition 5 on.",
   ),
   seed: option(between(0, 0xffff_ffff), 1, "Seed of the data, and of each job's rows and first weights."),
   batch: option(between(1, networkLimits.batch), jobDefaults.batch, 'Samples of one step.'),
@@ -207,7 +208,8 @@ export const requestersSection: SectionDefinition = {
   about:
     'The data, the models and the consents of the jobs that requesters post. The jobs themselves are under `market`.',
   schema: Words as unknown as SectionDefinition['schema'],
-  withDefaults: (section, { draws = 1 }) => (draws >= 5 ? { result: 'full', tuning: 'scaled', ...section } : section),
+  withDefaults: (section, { draws }) =>
+    isEnabled('requestersStateResults', draws) ? { result: 'full', tuning: 'scaled', ...section } : section,
   files: (section) => [
     ...new Set([...allWordsOf(section).map(dataFiles), wordsOf(section).leaseTestData ?? []].flat()),
   ],

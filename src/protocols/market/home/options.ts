@@ -7,6 +7,7 @@ import { installingHooks, ModelFiles, trainerModel } from '../../learning/learne
 import { PolicyWords } from '../../learning/training/site-policy-words.ts';
 import { trainerWords } from '../../learning/training/trainer.ts';
 import { described, withDefault } from '../../quantities.ts';
+import { isEnabled } from '../editions.ts';
 import { ownerAdvice } from './operations.ts';
 
 const Words = Schema.Struct({
@@ -28,11 +29,11 @@ const Words = Schema.Struct({
   ),
   result: described(
     Schema.optionalKey(Schema.Literals(['full', 'brief'])),
-    "With full, an owner holds persons out, and gives the model's noised score on them. The default with a policy, and from draws 5 on.",
+    "With full, an owner holds persons out, and gives the model's noised score on them. The default with a policy, and from edition 5 on.",
   ),
   counts: described(
     Schema.optionalKey(Schema.Literals(['persons', 'rows'])),
-    'What a product publishes as its size, and weighs in a joint lease. By default persons; rows only in a simulation before draws 5 without a policy.',
+    'What a product publishes as its size, and weighs in a joint lease. By default persons; rows only in a simulation before edition 5 without a policy.',
   ),
   roundGflopMax: described(
     withDefault(between(1, 1_000_000_000), 100),
@@ -55,7 +56,8 @@ export const ownerSection: SectionDefinition = {
   about: 'The models that an owner of data has installed. It runs no code of a requester.',
   schema: Words,
   ...installingHooks,
-  withDefaults: (section, { draws = 1 }) => (draws >= 5 ? { result: 'full', counts: 'persons', ...section } : section),
+  withDefaults: (section, { draws }) =>
+    isEnabled('ownersCountPersons', draws) ? { result: 'full', counts: 'persons', ...section } : section,
   advise: (section) => listPolicyWarnings((section as OwnerOptions).policy),
   followPolicy: (policy) => ({
     options: { policy },

@@ -7,6 +7,7 @@ import { notWith } from '../../idle-keys.ts';
 import { installingHooks, ModelFiles, OrderedModel } from '../../learning/learner/installed-models.ts';
 import { trainerWords } from '../../learning/training/trainer.ts';
 import { described, withDefault } from '../../quantities.ts';
+import { isEnabled } from '../editions.ts';
 import { trainingLimits, whyNotAllowed } from './rules.ts';
 
 /** The built-in models that an owner may allow. */
@@ -52,7 +53,7 @@ const Workload = Schema.Struct({
   result: Schema.optionalKey(
     described(
       Schema.Literals(['full', 'brief']),
-      "With full, a coordinator counts each peer's share and gives a result with its model. The default from draws 5 on.",
+      "With full, a coordinator counts each peer's share and gives a result with its model. The default from edition 5 on.",
     ),
   ),
   control: described(
@@ -98,7 +99,8 @@ export const peerWorkSection: SectionDefinition = {
     }
     return installingHooks.prepare(section, input);
   },
-  withDefaults: (section, { draws = 1 }) => (draws >= 5 ? { result: 'full', ...section } : section),
+  withDefaults: (section, { draws }) =>
+    isEnabled('peersStateResults', draws) ? { result: 'full', ...section } : section,
   misbehaviours(section, { peer: nodes = [] }) {
     const { control, rounds } = section as Workload;
     if (!control || rounds === 0 || nodes.length < 2) return [];

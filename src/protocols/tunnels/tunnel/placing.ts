@@ -5,6 +5,7 @@ import { slowestLine } from '../../carried-timeouts.ts';
 import { SectionRefused } from '../../define.ts';
 import type { CarrierPace, PlacedInput } from '../../placed-sections.ts';
 import type { DefaultsInput } from '../../section-defaults.ts';
+import { isEnabled } from '../editions.ts';
 import { carriedFlightMax } from './delivery.ts';
 import { defaultRoute, isRealRoute, type Route, type RouteTimes, type TunnelOptions } from './options.ts';
 import { mimicFiguresOf, mimicTimes } from './paces.ts';
@@ -68,8 +69,8 @@ const isFast = (route: Route): boolean =>
 const crossingsOfOpening = 50;
 
 /** A link stays open as long as a far or narrow line needs. That delays no other route. */
-function withLineDefaults(section: ValueMap, { isWritten, draws = 1, latencyUs = 0 }: DefaultsInput): ValueMap {
-  if (draws < 5) return section;
+function withLineDefaults(section: ValueMap, { isWritten, draws, latencyUs = 0 }: DefaultsInput): ValueMap {
+  if (!isEnabled('tunnelsWaitForLines', draws)) return section;
 
   // The server closes a link that has been silent for `forgetAfter`.
   const probeSlowEvery = Math.min(5 * microsPerSecond, inWholeMs((section as TunnelOptions).forgetAfter / 4));

@@ -29,6 +29,7 @@ const appliedEverywhere = [
   'about',
   'seed',
   'salt',
+  'edition',
   'draws',
   'nodes',
   'roles',

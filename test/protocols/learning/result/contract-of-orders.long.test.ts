@@ -96,7 +96,7 @@ test.each([
   ['a sharded job', orderJob(table, { layers: [4_000], steps: 13, providers: 2 })],
   ['a joint lease', orderLease(products, shape, { rounds: 2, model: 'mlp', hidden: 4_000 }, '30s')],
 ])('%s of 100 kB finishes in the market of chain init, at 100 kbit/s and 600 ms', async (_, scenario) => {
-  const { draws, simplex, ledger } = usualMarket;
+  const { edition: draws, simplex, ledger } = usualMarket;
   const faults = [{ id: 'line', at: '0s', link: { from: 'all', to: 'all', bandwidth: '100kbit/s', delay: '600ms' } }];
   const nodes = { ...scenario.nodes, ...('auditor' in scenario.nodes && { auditor: 3 }) };
   const limits = { ...scenario.limits, virtualTime: '10m' };

@@ -87,7 +87,7 @@ async function prepare(
 }
 
 async function load(file: string, text: string, overrides: readonly string[]): Promise<LoadedScenario> {
-  const loaded = await loadScenario({ file, text, overrides, systems, isUnjudged: true });
+  const loaded = await loadScenario({ file, text, isTextOfFile: true, overrides, systems, isUnjudged: true });
   if (loaded.kind === 'refused') throw new TrainingRefused(loaded.problems);
   const problems = deploymentProblems(loaded);
   if (problems.length > 0) throw new TrainingRefused(problems);

@@ -1,6 +1,7 @@
 /** Drafts the scenario of an existing service. */
 import { basename } from 'node:path';
 import { Document, isMap, isPair, visit } from 'yaml';
+import { newestEdition } from '../../../../kernel/editions.ts';
 import { counted } from '../../../../kernel/text/plain-words.ts';
 import { findOpenApi, OpenApi, type Part } from './openapi.ts';
 import { OperationDrafter, toCamelCase } from './operations.ts';
@@ -106,7 +107,7 @@ export function draftService(project: Project): ServiceDraft {
   };
   const text = writeYaml({
     name,
-    draws: 5,
+    edition: newestEdition,
     roles: { api, ...(schema && { postgres: { program: schema } }) },
     nodes: { api: 1, ...(hasDatabase && { postgres: 1 }) },
     ...(hasDatabase && { network: { latency: '1ms' } }),

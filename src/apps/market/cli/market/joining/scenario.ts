@@ -31,7 +31,7 @@ function scenarioText({ network }: OpenGenesis, file: string, strangerRole: stri
   }
   const words = {
     name: 'market',
-    draws: 3,
+    edition: 3,
     nodes: Object.fromEntries([...byRole].map(([role, nodes]) => [role, nodes.length])),
     simplex: { steadyBlocks: true },
     chain: { statusEvery: `${network.statusEveryUs}us` },

@@ -1,0 +1,30 @@
+/** What each edition changes in trainings. */
+import { defineBehaviours } from '../../kernel/editions.ts';
+
+/** The behaviours of trainings. */
+export const { behaviours, isEnabled } = defineBehaviours({
+  siteDefaults: {
+    since: 5,
+    about:
+      'Swarms, FedBuff and gossip averaging have ' +
+      '[defaults for unequal sites](../learning/ways-of-training.md#defaults-at-sites).',
+  },
+  sitesPoolResults: {
+    since: 5,
+    about: 'A training at sites has `result: full`, and so states [one result](../learning/evaluation.md).',
+  },
+  failedTrainingsDoNotPass: {
+    since: 5,
+    about: "A run fails if every worker's training failed, even where the training visibly ends without a model.",
+  },
+  ownersFollowPolicy: {
+    since: 5,
+    about:
+      'A simulated site [asks its owner](../learning/site-policy.md#approval-in-a-run) whenever its policy ' +
+      'requires approval. In earlier editions it asks only if a line of `operate` answers.',
+  },
+  submissionsKeepEdition: {
+    since: 5,
+    about: 'A training that a simulation submits has the edition of its scenario, instead of the first.',
+  },
+});

@@ -1,0 +1,18 @@
+/** What each edition changes in the market. */
+import { defineBehaviours } from '../../kernel/editions.ts';
+
+/** The behaviours of the market. */
+export const { behaviours, isEnabled } = defineBehaviours({
+  requestersStateResults: {
+    since: 5,
+    about:
+      'Requesters have `result: full` and `tuning: scaled`: a job states its result, and ' +
+      '[its rate grows with its providers](../systems/market/jobs.md#defaults).',
+  },
+  ownersCountPersons: {
+    since: 5,
+    about:
+      'Owners have `result: full` and `counts: persons`: a product publishes its number of persons, and ' +
+      '[a leased model is scored](../systems/market/data-leases.md#scoring-the-model).',
+  },
+});

@@ -1,0 +1,63 @@
+/** What holds each behaviour of an edition in place: pinned traces, or a test where the behaviour marks no trace. */
+
+/** Scenarios in the folder `editions`. The trace of each must change when the behaviour is turned off. */
+interface Pins {
+  readonly pins: readonly string[];
+}
+
+/** A test, by its path below `test` and a part of its title. */
+interface NamedTest {
+  readonly file: string;
+  readonly title: string;
+}
+
+const pinnedBy = (...names: readonly string[]): Pins => ({ pins: names.map((name) => `${name}.yaml`) });
+
+/** By the names of behaviours. */
+export const guards: Readonly<Record<string, Pins | NamedTest>> = {
+  numberedFrameKeys: pinnedBy('numbered-keys'),
+  thirdTraceFormat: pinnedBy('numbered-keys'),
+
+  chaosAltersNoDatagram: pinnedBy('drawn-faults'),
+  chaosReachesOtherRoles: pinnedBy('drawn-faults'),
+  chaosAwaitsAnyOccurrence: pinnedBy('drawn-faults'),
+  awaitedFaultsLastAsWritten: pinnedBy('drawn-faults'),
+  chaosKeepsStrength: pinnedBy('drawn-faults'),
+  blockedDialsGoOn: pinnedBy('blocked-dial'),
+
+  killsInsideFileCalls: pinnedBy('file-calls'),
+  blockingTakesTime: pinnedBy('file-calls'),
+  unusedDiskIsReported: pinnedBy('early-restart'),
+  defaultSitePolicy: pinnedBy('default-policy'),
+
+  transactionsInterleave: pinnedBy('transactions'),
+  callersKeepCookies: pinnedBy('cookies'),
+  timeoutsFollowLines: pinnedBy('slow-line', 'slow-tunnel'),
+  routesKeepEdition: {
+    file: 'scenario/lines/timeouts.test.ts',
+    title: "an invited site's tunnel has the defaults of its network",
+  },
+  huntsLearnFromBaseline: { file: 'scenario/edition-commands.long.test.ts', title: 'learns from a run without faults' },
+  slowServicesGetLowLatency: { file: 'run/service-baseline.test.ts', title: 'a slow service gets a low latency' },
+  shrunkFilesKeepDerivedKeys: { file: 'analysis/shrink/tell.test.ts', title: 'keeps what sites would replace' },
+  siteDefaults: pinnedBy('swarm-of-sites', 'fedbuff-of-sites', 'gossip-of-sites'),
+  sitesPoolResults: pinnedBy('rounds-of-sites'),
+  failedTrainingsDoNotPass: {
+    file: 'protocols/learning/result/contract.test.ts',
+    title: 'does not pass if every training fails',
+  },
+  ownersFollowPolicy: pinnedBy('approved-training'),
+  submissionsKeepEdition: pinnedBy('approved-training'),
+  requestersStateResults: pinnedBy('posted-job'),
+  ownersCountPersons: pinnedBy('data-lease'),
+  peersStateResults: pinnedBy('peers-result'),
+  tunnelQueuesAreShort: pinnedBy('slow-tunnel'),
+  tunnelsWaitForLines: pinnedBy('slow-tunnel'),
+};
+
+/** The behaviours that a scenario of the folder pins. */
+export function listPinnedBy(scenario: string): string[] {
+  return Object.entries(guards).flatMap(([name, guard]) =>
+    'pins' in guard && guard.pins.includes(scenario) ? [name] : [],
+  );
+}
