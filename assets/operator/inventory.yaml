@@ -106,6 +106,14 @@ entries:
     retention: Until the operator removes them.
     deletion: Remove the files.
   - kind: file
+    names: [erased-persons.json*, last-site.json*]
+    roles: [worker, async-worker, swarm-peer, gossip-learner]
+    holds: The ids of the persons who were erased at a site, and the path of the site's data
+    personal: derived
+    purpose: The site leaves out the rows of these persons, which its owner's files may still hold.
+    retention: Until the operator removes them.
+    deletion: Remove an id from the list once no export of the site's data has that person's rows.
+  - kind: file
     names: [earlier-memberships/*]
     holds: The key, records, journals and results that a node had before it joined again
     personal: derived

@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input 60c77d9dc3035529d5b0c0cabba1bbc2d5eddc81233c93b17ffbd9a71736b4be.
+// Written by `npm run freeze` from the input 7a4c9f3595b3d13b7cd9d28dd0944c9e17ca3821077831051616876b145197b3.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -15771,6 +15771,8 @@ type PrivacyRevokeResponse struct {
 	JSON200 *struct {
 		Result []struct {
 			DataProduct string `json:"dataProduct"`
+			Files       any    `json:"files,omitempty"`
+			Ids         any    `json:"ids,omitempty"`
 			IsNew       any    `json:"isNew"`
 		} `json:"result"`
 	}
@@ -15780,6 +15782,8 @@ type PrivacyRevokeResponse struct {
 func (r PrivacyRevokeResponse) GetJSON200() *struct {
 	Result []struct {
 		DataProduct string `json:"dataProduct"`
+		Files       any    `json:"files,omitempty"`
+		Ids         any    `json:"ids,omitempty"`
 		IsNew       any    `json:"isNew"`
 	} `json:"result"`
 } {
@@ -19481,6 +19485,8 @@ func ParsePrivacyRevokeResponse(rsp *http.Response) (*PrivacyRevokeResponse, err
 		var dest struct {
 			Result []struct {
 				DataProduct string `json:"dataProduct"`
+				Files       any    `json:"files,omitempty"`
+				Ids         any    `json:"ids,omitempty"`
 				IsNew       any    `json:"isNew"`
 			} `json:"result"`
 		}

@@ -26,6 +26,8 @@ export interface SiteOwner {
 }
 
 interface SitePorts {
+  /** The ids of the persons whom the site's owner has erased. */
+  readonly erased?: readonly string[];
   readonly gunzip: (bytes: Uint8Array) => Uint8Array;
   readonly write: (bytes: Uint8Array) => BlobRef;
 }

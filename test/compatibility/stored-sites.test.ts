@@ -1,7 +1,8 @@
-/** The statistics and the policies that a run of version 0.1.2 has stored. */
+/** The statistics and the policies that a run of version 0.1.2 has stored, and the files of a site's erasures. */
 import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { readErased, readLastSite } from '../../src/apps/learning/node/erased-persons.ts';
 import { pooledStatistics } from '../../src/protocols/learning/training/statistics-results.ts';
 import { patients, SiteProject, tableSites } from '../support/learning/site-project.ts';
 
@@ -14,6 +15,11 @@ test('statistics.json is shown with all its columns', () => {
   expect(table.rows.map((row) => row.slice(0, 3))).toContainEqual(['crp', 2_741, 625]);
   expect(block.join()).toContain('age: { mean: 63.2, deviation: 11.3 }');
   expect(charts).toHaveLength(5);
+});
+
+test("a site's erased persons and the place of its data are read", () => {
+  expect(readErased(stored('site-folder'))).toEqual(['007', 'José 9']);
+  expect(readLastSite(stored('site-folder'))).toMatchObject({ site: '/srv/ward', isReadByTrainer: false });
 });
 
 test('the stored policies apply to the sites of their names', async () => {

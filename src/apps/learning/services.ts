@@ -13,8 +13,8 @@ const resultNames = [...(trainingWork.results ?? []), 'earlier-models'];
 const nodeFiles: NodeFiles = {
   ofNetwork: ['models', 'trained-models', ...resultNames],
   ofMember: ['trainings.json', 'trainings', 'approval-request.json', 'approval.json'],
-  kept: ['releases.jsonl', 'last-policy.json'],
-  backedUp: ['trainings.json', 'releases.jsonl', 'last-policy.json'],
+  kept: ['releases.jsonl', 'last-policy.json', 'last-site.json', 'erased-persons.json'],
+  backedUp: ['trainings.json', 'releases.jsonl', 'last-policy.json', 'erased-persons.json'],
   ownPathsUnder(name, list) {
     if (resultNames.includes(name)) return [];
     if (name === 'trainings') {

@@ -279,15 +279,19 @@ export class BlobStore {
   collect(roots: Iterable<Value>): void {
     const alive = new Set<string>();
     for (const root of this.#blobs.size === 0 ? [] : roots) forEachBlobRef(root, (ref) => alive.add(ref.blob));
-    for (const [blob, bytes] of this.#blobs) {
-      if (alive.has(blob)) continue;
-      this.#blobs.delete(blob);
-      releaseBuffer(bytes);
-      this.#sharedWith.delete(blob);
-      this.#residentBytes -= bytes.length;
-      if (bytes.length >= limits.largeBlobBytes) this.#largeBlobs -= 1;
-    }
+    for (const blob of this.#blobs.keys()) if (!alive.has(blob)) this.remove(blob);
     this.#bytesSinceCollection = 0;
+  }
+
+  /** @internal Frees one blob, which no value that is still alive may name. */
+  remove(blob: string): void {
+    const bytes = this.#blobs.get(blob);
+    if (bytes === undefined) return;
+    this.#blobs.delete(blob);
+    releaseBuffer(bytes);
+    this.#sharedWith.delete(blob);
+    this.#residentBytes -= bytes.length;
+    if (bytes.length >= limits.largeBlobBytes) this.#largeBlobs -= 1;
   }
 
   /** All blobs as plain values in name order, for a checkpoint. */

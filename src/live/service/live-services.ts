@@ -1,7 +1,8 @@
 /** What a system adds to its services (scenario/services.ts) for live nodes. Each function loads its code on demand. */
 import type { RoleDefinition } from '../../actors/define.ts';
 import type { NodeSpecification } from '../../host/node.ts';
-import type { Value } from '../../kernel/codec.ts';
+import type { OperationOutcome } from '../../host/operations.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { BlobStore } from '../../kernel/storage/blobs.ts';
 import type { Route } from '../../protocols/roster/route.ts';
@@ -74,6 +75,16 @@ export interface PlayExtension {
   readonly loaded: LoadedNode;
   /** Is called while the node's folder is still locked. */
   readonly incarnationEnded: () => void;
+  /** Whether the next incarnation must not begin with the data in `loaded`. Throws `NodeRefused`. */
+  readonly isStale?: () => boolean;
+  /** Renews a stale `loaded`. No incarnation runs then, and all tasks and programs of the node have ended. */
+  readonly reload?: () => Promise<void>;
+  /** Takes each operation of the node's owner in place of the actor. `toActor` passes it on. */
+  readonly operate?: (
+    name: string,
+    input: ValueMap,
+    toActor: () => Promise<OperationOutcome>,
+  ) => Promise<OperationOutcome>;
   readonly close?: () => Promise<void>;
 }
 

@@ -50,6 +50,16 @@ export const Timestamp = Schema.String.check(
   Schema.makeFilter(isCalendarDay, { expected: 'a day that its month has' }),
 );
 
+/** A day means its beginning in UTC. Any other text stays as it is. */
+export const expandDay = (text: string): string => (text.length === 10 ? `${text}T00:00:00Z` : text);
+
+const dayForm = 'a day or a time in UTC, such as 2030-01-31 or 2030-01-31T12:00:00Z';
+
+/** A text that `expandDay` turns into a `Timestamp`. */
+export const DayOrTimestamp = Schema.String.annotate({ expected: dayForm }).check(
+  Schema.makeFilter((text: string) => Schema.is(Timestamp)(expandDay(text)), { expected: dayForm }),
+);
+
 export const nameForm = 'a name of 1 to 128 letters, digits and . _ : @ -';
 
 /** Of a person, a data product or a purpose. */

@@ -21,15 +21,31 @@ import {
 const Revocation = Schema.Struct({
   dataProduct: Schema.String,
   isNew: described(Schema.Boolean, 'False if it was revoked before.'),
+  files: described(
+    Schema.optionalKey(Schema.Array(Schema.String)),
+    "Only for the data product `site` of a deployed site: its own files that still hold the person's rows.",
+  ),
+  ids: described(
+    Schema.optionalKey(Schema.Array(Schema.String)),
+    "Likewise: the person's ids as those files spell them.",
+  ),
 });
 export type Revocation = typeof Revocation.Type;
+
+/** The ids in a site's own files need not be names of enrolled persons. */
+export const Subject = Schema.String.check(
+  Schema.makeFilter((id: string) => id.length >= 1 && id.length <= 256, { expected: 'an id of 1 to 256 characters' }),
+);
+
+/** The reason with which a site declines `privacy.revoke`. The message says why, and what to do. */
+export const siteNotErased = 'siteNotErased';
 
 export const revocationOperations = {
   'privacy.revoke': {
     about: "Revokes a person's consents, and answers when that is on disk. The list is empty for an unknown person.",
     changes: true,
     input: Schema.Struct({
-      subject: Name,
+      subject: Subject,
       dataProduct: Schema.optionalKey(Name),
       delete: described(
         Schema.optionalKey(Schema.Boolean),
@@ -42,7 +58,7 @@ export const revocationOperations = {
     }),
     result: Schema.Array(Revocation),
     privateFields: ['subject', 'withdrawal'],
-    whyEmpty: 'no such person is enrolled there',
+    whyEmpty: 'no such person is enrolled there, and only a deployed site erases persons of its own files',
   },
 } as const;
 
@@ -100,7 +116,7 @@ function takeWithdrawal(vault: ActContext, { subject, dataProduct: only }: Revoc
 export function applyRevocation(vault: ActContext, input: RevocationInput, at: string): Omit<Revoked, 'places'> {
   const { subject, dataProduct = null, withdrawal, delete: deletes = false } = input;
   if (deletes && dataProduct !== null) throw new ActRefused('deleteTakesAllProducts');
-  if (!hasPersonalData(vault)) return { revocations: [] };
+  if (!hasPersonalData(vault) || !Schema.is(Name)(subject)) return { revocations: [] };
   const signed = withdrawal === undefined ? undefined : takeWithdrawal(vault, input, withdrawal);
   if (signed !== undefined && !deletes) return { revocations: [signed] };
   const all = revokeConsents(vault, subject, dataProduct, at);

@@ -1042,7 +1042,12 @@ class TrainingReadResult(TypedDict):
     content: bytes
 
 
-class PrivacyRevokeResultItem(TypedDict):
+class _PrivacyRevokeResultItem(TypedDict, total=False):
+    files: List[str]
+    ids: List[str]
+
+
+class PrivacyRevokeResultItem(_PrivacyRevokeResultItem):
     dataProduct: str
     isNew: bool
 

@@ -5,10 +5,12 @@ import { peekVaultFile } from '../../../live/node/storage/vault-file.ts';
 import type { NodeConfiguration } from '../../../live/service/configuration/node-configuration.ts';
 import type { LoadedScenario } from '../../../live/service/data/node-needs.ts';
 import { specificationOf } from '../../../live/service/network/live-network.ts';
+import { NodeRefused } from '../../../live/service/node-refused.ts';
 import type { LoadedNode, NodeLoaded } from '../../../live/service/start/load-node.ts';
 import { ownersNoteSeparator } from '../../../protocols/learning/learner/site-limit.ts';
 import { federatedRounds } from '../../../protocols/learning/training/site-options.ts';
-import { withSite, type WithSite } from './site.ts';
+import { problemText } from '../../../scenario/problems.ts';
+import { withSite, type SiteSource, type WithSite } from './site.ts';
 
 const limitsOf = ({ epsilonMax, masks }: NodeConfiguration): NodeSpecification['config'] => ({
   ...(epsilonMax !== undefined && { epsilonMax }),
@@ -21,6 +23,8 @@ export interface SiteNode extends LoadedNode {
   readonly siteRefusal?: string | undefined;
   /** Set if its site takes part in a submitted training only with its owner's approval: what it found in its data. */
   readonly notesForApproval?: readonly string[] | undefined;
+  /** Set if the node is a site in its scenario. `repeat` reads the site as it is then, and throws `NodeRefused`. */
+  readonly siteReading?: { readonly source: SiteSource; readonly repeat: () => Promise<SiteNode> } | undefined;
 }
 
 /** Gives a `SiteNode`. */
@@ -31,12 +35,38 @@ export async function completeNode(
 ): Promise<NodeLoaded> {
   const site = await withSite(scenario, configuration, node.network, node.program);
   if ('message' in site) return { kind: 'refused', problems: [site] };
+  let completed: NodeLoaded;
   try {
-    return applySite(node, configuration, site);
+    completed = applySite(node, configuration, site);
   } catch (error) {
     if (error instanceof NodeFolderRefused) return refusedBy(configuration, error.message);
     throw error;
   }
+  if (completed.kind === 'refused' || site.source === undefined) return completed;
+  const repeat = (): Promise<SiteNode> => readSiteAgain(node, configuration, scenario);
+  const withReading: SiteNode = { ...completed.node, siteReading: { source: site.source, repeat } };
+  return { kind: 'loaded', node: withReading };
+}
+
+/**
+ * The same for a node that is running. One that would not start any more, as with a spent budget, only leaves its
+ * training. Its notes are those of the site alone. Throws `NodeRefused`.
+ */
+async function readSiteAgain(
+  node: LoadedNode,
+  configuration: NodeConfiguration,
+  scenario: LoadedScenario,
+): Promise<SiteNode> {
+  const read = await withSite(scenario, configuration, node.network, node.program);
+  if ('message' in read) throw new NodeRefused(problemText(read));
+  const repeat = (): Promise<SiteNode> => readSiteAgain(node, configuration, scenario);
+  const siteReading = { source: read.source!, repeat };
+
+  const applied = applySite({ ...node, notes: [] }, configuration, read);
+  if (applied.kind === 'loaded') return { ...applied.node, siteReading };
+  const [refused = '', ...details] = applied.problems[0]!.message.split('. ');
+  const { sections, notes } = read.refusing?.({ refused, notes: details }) ?? read;
+  return { ...node, network: { ...node.network, sections }, notes, siteReading };
 }
 
 const refusedBy = ({ scenario: file }: NodeConfiguration, message: string): NodeLoaded => ({

@@ -1,7 +1,9 @@
-/** What learning adds to a deployed node: the provenance of its records, its model files, and its log of releases. */
+/** What learning adds to a deployed node: the provenance of its records, its model files, its log of releases, and erasures at its site. */
 import type { SettingsExchange } from '../../../live/node/transport/settings.ts';
 import type { PlayExtension } from '../../../live/service/live-services.ts';
 import type { Play } from '../../../live/service/supervisor/play.ts';
+import { findWayOfRole } from '../../../protocols/learning/training/site-options.ts';
+import { ErasingSite } from './erasing-site.ts';
 import { ModelKeeper } from './model-keeper.ts';
 import { openProvenance, type ProvenanceKeeper } from './provenance-keeper.ts';
 import { ReleaseLog } from './release-log.ts';
@@ -27,7 +29,20 @@ export async function extendPlay(play: Play): Promise<PlayExtension> {
   play.watch(models);
 
   const transportOptions = { ...loaded.transportOptions, ...(keeper && { settings: exchangeOf(keeper, play) }) };
-  return { loaded: { ...loaded, transportOptions }, incarnationEnded: () => models.write() };
+  const extended = { ...loaded, transportOptions };
+  const incarnationEnded = (): void => models.write();
+  if (findWayOfRole(specification.role.name) === undefined) return { loaded: extended, incarnationEnded };
+
+  const site = new ErasingSite(play, extended);
+  return {
+    get loaded() {
+      return site.loaded;
+    },
+    incarnationEnded,
+    isStale: () => site.isStale(),
+    reload: () => site.reload(),
+    operate: (...request) => site.operate(...request),
+  };
 }
 
 function exchangeOf(keeper: ProvenanceKeeper, { supervisor }: Play): SettingsExchange {

@@ -12,6 +12,7 @@ import type { BlobStore } from '../../../kernel/storage/blobs.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import type { NodeConfiguration } from '../../../live/service/configuration/node-configuration.ts';
 import type { LoadedScenario } from '../../../live/service/data/node-needs.ts';
+import { fewOf } from '../../../ml/data/own-samples.ts';
 import { gunzipData } from '../../../platform/gunzip.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { linesOf } from '../../../platform/subprocesses/program-output.ts';
@@ -21,12 +22,27 @@ import { readNamedFiles } from '../../../scenario/data/data-files.ts';
 import type { Problem } from '../../../scenario/problems.ts';
 import type { PolicyFile } from '../../../scenario/site-policy-file.ts';
 import type { Program } from '../../../scenario/subprocesses/programs.ts';
+import { erasedFileOf, readErased, type SiteLocation } from './erased-persons.ts';
 import { loadPolicy } from './last-policy.ts';
 import { whyLogIsUnwritable } from './release-log.ts';
+import { findRows, locateSite } from './site-erasure.ts';
 
 type Sections = Readonly<Record<string, ValueMap>>;
 
+/** What a reading of a site was based on. */
+export interface SiteSource {
+  /** The key of the section that has the site's data. */
+  readonly key: string;
+  readonly location: SiteLocation;
+  /** The ids of the persons that it has left out. */
+  readonly erased: readonly string[];
+  /** When it began, in milliseconds since 1970. */
+  readonly readAtMs: number;
+}
+
 export interface WithSite {
+  /** Set if the node is a site in this scenario. */
+  readonly source?: SiteSource;
   readonly sections: Sections;
   readonly notes: readonly string[];
   /** Why the node takes no part. It quotes nothing of the site, so it may be passed on; the notes may not. */
@@ -57,6 +73,15 @@ async function loadOwnersPolicy(settings: SiteSettings): Promise<PolicyFile | Pr
   }
 }
 
+function loadErased({ id, data }: SiteSettings): readonly string[] | Problem {
+  try {
+    return readErased(data);
+  } catch (error) {
+    if (!(error instanceof FolderRefused)) throw error;
+    return wrongKey('data', `${id} cannot read a file in its folder`, [error.message]);
+  }
+}
+
 /** The sections with the node's own data, whose blobs land in `shared`. */
 export async function withSite(
   { scenario, registry }: LoadedScenario,
@@ -77,9 +102,14 @@ export async function withSite(
     const ofLog = whyLogIsUnwritable(settings.data);
     if (ofLog !== undefined) return wrongKey('data', `${id} cannot write its log of releases`, [ofLog]);
 
+    const erased = loadErased(settings);
+    if ('message' in erased) return erased;
+
+    const location = locateSite(settings, definition.data === undefined);
+    const source = { key, location, erased, readAtMs: Date.now() };
     const section = sections[key]!;
     const owner = { written: owners?.policy, installed };
-    const read = await readSite(definition, { site, owner, section, shared, program });
+    const read = await readSite(definition, { site, folder: settings.data, erased, owner, section, shared, program });
     const withOwn = (options: ValueMap): Sections => ({
       ...sections,
       [key]: { ...section, ofNodes: { [id]: options } },
@@ -89,13 +119,13 @@ export async function withSite(
     const refusing = ({ refused, notes: details }: Refusal): WithSite => {
       const lines = [`${id} is refused: ${refused}.`, ...details].filter((line) => line !== '');
       const notes = lines.map((line) => printable(`warning: ${line}`));
-      return { sections: withOwn(definition.refusing(refused)), notes, refused, needsApproval };
+      return { sections: withOwn(definition.refusing(refused)), notes, refused, needsApproval, source };
     };
     if ('refused' in read) return refusing(read);
 
     const ofPolicy = owners === undefined ? 'This site has the default policy.' : `This site follows ${owners.file}.`;
     const notes = [ofPolicy, ...read.notes].map((note) => printable(note));
-    return { sections: withOwn(read.options), notes, needsApproval, refusing };
+    return { sections: withOwn(read.options), notes, needsApproval, refusing, source };
   }
 
   // A trainer could read the site's data in such a scenario too, past the policy.
@@ -125,6 +155,9 @@ function applyPolicy(
 
 interface SiteInput {
   readonly site: string | undefined;
+  /** The node's own folder. */
+  readonly folder: string;
+  readonly erased: readonly string[];
   readonly owner: SiteOwner;
   readonly section: ValueMap;
   readonly shared: BlobStore;
@@ -136,19 +169,48 @@ async function readSite(definition: SiteDefinition, input: SiteInput): Promise<S
   const { owner, section, program } = input;
   const admitted = definition.admit(section, owner);
   if ('refused' in admitted) return admitted;
+  const ofErasures = await checkErasures(definition, input);
+  if (ofErasures !== undefined) return ofErasures;
   const data = await readData(definition, { ...input, section: { ...section, ...admitted.options } });
   if ('refused' in data) return data;
   const whole = { options: { ...admitted.options, ...data.options }, notes: [...admitted.notes, ...data.notes] };
   return (await checkProgram(program, definition, section)) ?? whole;
 }
 
-async function readData({ data }: SiteDefinition, { site, section, shared }: SiteInput): Promise<SiteRead> {
+/** Refuses if the training could use rows of erased persons. Other nodes do not hear that there are such persons. */
+async function checkErasures({ data }: SiteDefinition, input: SiteInput): Promise<Refusal | undefined> {
+  const { site, folder, erased, owner } = input;
+  if (erased.length === 0) return undefined;
+  const refusal = (note: string): Refusal => ({ refused: 'its owner must change its files first', notes: [note] });
+  const uncheckable = (why: string): Refusal =>
+    refusal(`It cannot keep its erased persons out: ${why}. If their rows are gone, remove ${erasedFileOf(folder)}.`);
+
+  const column = owner.written?.['person'];
+  if (site === undefined) return uncheckable('the node key site names no data');
+  if (typeof column !== 'string') return uncheckable('its policy names no person');
+  if (data !== undefined) return undefined;
+  try {
+    const { files } = await findRows(resolve(site), column, erased);
+    if (files.length === 0) return undefined;
+    const names = fewOf(files.map((file) => basename(file)));
+    return refusal(`Its trainer reads the data itself, and would use erased persons: remove their rows from ${names}.`);
+  } catch (error) {
+    if (!(error instanceof FolderRefused)) throw error;
+    return uncheckable(error.message);
+  }
+}
+
+async function readData({ data }: SiteDefinition, { site, erased, section, shared }: SiteInput): Promise<SiteRead> {
   if (data === undefined || site === undefined) return { options: {}, notes: [] };
   const path = resolve(site);
   const name = data.fileOf(basename(path));
   const { files, problems, notes } = await readNamedFiles([name], { folders: undefined, beside: dirname(path) });
   if (problems.length > 0) return { refused: 'its data cannot be read', notes: problems };
-  const read = data.read(section, files.get(name)!, { gunzip: gunzipData, write: (bytes) => shared.put(bytes) });
+  const read = data.read(section, files.get(name)!, {
+    erased,
+    gunzip: gunzipData,
+    write: (bytes) => shared.put(bytes),
+  });
   return { ...read, notes: [...notes, ...read.notes] };
 }
 

@@ -21,6 +21,7 @@ import type { Membership } from '../../../live/service/membership/membership.ts'
 import { loadNodeOf, type LoadNodeOptions, type NodeLoaded } from '../../../live/service/start/load-node.ts';
 import type { MemberHandle, MemberLoaded } from '../../../live/service/supervisor/member.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
+import { findWayOfRole } from '../../../protocols/learning/training/site-options.ts';
 import { personalHandles } from '../../../protocols/personal-data/store.ts';
 import { deploymentProblems } from '../../../scenario/live-refusals.ts';
 import { loadScenario } from '../../../scenario/load.ts';
@@ -139,10 +140,11 @@ async function loadIdleNode(configuration: NodeConfiguration, membership: Member
   const { role: name, index } = parseNodeId(configuration.id)!;
   const machine = roleSetup().createMachine({ id: name, context: {}, initial: 'idle', states: { idle: {} } });
   const idle: RoleDefinition = { name, about: 'Waits for a training.', machine, protocols: [], knows: [], tasks: [] };
+  const isSite = configuration.site !== undefined && findWayOfRole(name) !== undefined;
   const loaded = await loadScenario({
     file: 'idle',
     text: JSON.stringify({ name: 'idle', nodes: { [name]: [index] } }),
-    givenRoles: [hasPersons(configuration.data) ? takingRevocations(idle) : idle],
+    givenRoles: [isSite || hasPersons(configuration.data) ? takingRevocations(idle) : idle],
     overrides: [],
     systems: [],
     isUnjudged: true,

@@ -56,7 +56,8 @@ export class Play {
   readonly view: NodeView;
   readonly clock: ClockWatch;
   readonly reach: ReachWatch;
-  readonly compute: NodeCompute;
+  /** It is replaced when the node's data are, since threads and programs may keep the earlier ones. */
+  compute: NodeCompute;
   /** The current states of the node's chart. */
   states: readonly string[] = [];
   /** For whom the actor has waited for some seconds, if it has. */
@@ -157,13 +158,27 @@ export class Play {
     this.watch(new StepSpans(run, id, this.#exporter.push));
   }
 
+  #findStale(): PlayExtension | undefined {
+    return this.#extensions.find((extension) => extension.isStale?.() === true);
+  }
+
+  async #reload(extension: PlayExtension): Promise<void> {
+    await this.compute.close();
+    await extension.reload?.();
+    this.compute = new NodeCompute(this.loaded);
+    await this.#accelerate();
+  }
+
   async #begin(report: Report): Promise<RosterNode> {
+    await this.#accelerate();
+    // Nothing is awaited between the last check and the lock on the folder, so no command changes it unnoticed.
+    for (let stale = this.#findStale(); stale !== undefined; stale = this.#findStale()) await this.#reload(stale);
+
     const { configuration, log, links, isEmbedded, embedding } = this.#parts;
     const { data: folder, journal } = configuration;
     const { network, specification, self, secret, transportOptions } = this.loaded;
     const { role } = specification;
     const operations = publicOperationsOf(role, this.operate);
-    await this.#accelerate();
 
     return startRosterNode(network, {
       specification: this.#purpose === 'stopWork' ? stopping(specification, this.work.asker) : specification,
@@ -221,7 +236,8 @@ export class Play {
   /** Gives an operation of the node's owner to the actor. */
   readonly operate = (name: string, input: ValueMap, signal?: AbortSignal): Promise<OperationOutcome> => {
     const { privateFields = [] } = this.loaded.specification.role.hostedOperations?.[name] ?? {};
-    return this.supervisor.operate(name, input, privateFields, signal);
+    const toActor = (): Promise<OperationOutcome> => this.supervisor.operate(name, input, privateFields, signal);
+    return this.#extensions.find(({ operate }) => operate !== undefined)?.operate?.(name, input, toActor) ?? toActor();
   };
 
   /** Starts the network's work, or joins it if it is already running; returns the reason if the node cannot. */

@@ -114,6 +114,13 @@ export class Supervisor<Incarnation extends { readonly node: LiveNode }> {
     if (this.isActive) this.start();
   }
 
+  /** Calls `restart`, and resolves when the next incarnation runs, or when none will. */
+  async restartAndWait(): Promise<void> {
+    const earlier = this.#current;
+    this.restart();
+    while (this.isActive && (this.living === undefined || this.living === earlier)) await this.#changes.next();
+  }
+
   /** Waits through a start or a restart. Undefined if the actor rests or has ended, or if the signal fires first. */
   async running(signal?: AbortSignal): Promise<Incarnation | undefined> {
     while (this.isActive) {

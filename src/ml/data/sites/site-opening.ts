@@ -18,6 +18,7 @@ import { declaredColumns, samplesOfColumns, wantedColumns, type DeclaredColumn }
 import { assignFileRoles } from './file-roles.ts';
 import { mergeRareSpellings } from './rare-spellings.ts';
 import { isTokenId } from './scaled-part.ts';
+import { assignPersons } from './site-persons.ts';
 import { allowsColumn, allowsFile, type SitePolicy } from './site-policy.ts';
 import { SiteRefused } from './site-refused.ts';
 import {
@@ -28,9 +29,9 @@ import {
   type Persons,
   type SplitRules,
 } from './site-split.ts';
-import { readSiteTable, selectRows, type SiteColumn, type SiteTable } from './site-table.ts';
+import { readSiteTable, type SiteTable } from './site-table.ts';
 
-/** How a site reads its files. All but the policy comes from the scenario. */
+/** How a site reads its files. All but the policy and the erased persons comes from the scenario. */
 export interface SiteReading extends SplitRules {
   readonly format: OwnFormat;
   readonly encoding: Encoding;
@@ -42,6 +43,8 @@ export interface SiteReading extends SplitRules {
   readonly treatsRowsSingly?: boolean;
   /** Whether the scenario asks to hold nothing out. */
   readonly wantsAllRows?: boolean;
+  /** The ids of the persons whom the site's owner has erased. They count only with the policy's `person`. */
+  readonly erased?: readonly string[] | undefined;
   readonly gunzip: Gunzip;
 }
 
@@ -94,7 +97,8 @@ export function openSiteTable(site: FolderEntry, reading: SiteReading): OpenedSi
   const { files, notes } = assignFileRoles(allowed.entries);
   const ofPersons = policy.person === undefined ? [] : [{ name: policy.person, as: 'category' } as const];
   const whole = readSiteTable(files, [...wanted, ...ofPersons], options, gunzip);
-  const { table, persons, warnings: ofUnnamed } = assignPersons(whole, whole.columns[wanted.length]);
+  const assigned = assignPersons(whole, whole.columns[wanted.length], policy, reading.erased);
+  const { table, persons } = assigned;
   if (reading.treatsRowsSingly !== true) {
     const rules = { persons, groupMin: policy.groupMin, isTyped: files.every(({ bytes }) => isTypedTable(bytes)) };
     for (const [at, { known }] of wanted.entries()) mergeRareSpellings(table.columns[at]!, [...(known ?? [])], rules);
@@ -112,36 +116,14 @@ export function openSiteTable(site: FolderEntry, reading: SiteReading): OpenedSi
     misfits: weighMisfits(columns, persons, table.rows),
     persons,
     split,
-    notes: [...notes, ...allowed.notes],
+    notes: [...assigned.notes, ...notes, ...allowed.notes],
     warnings: [
-      ...ofUnnamed,
+      ...assigned.warnings,
       ...columns.flatMap((column) => checkValues(column, table)),
       ...columns.filter(({ name }) => reading.scaledColumns?.includes(name)).flatMap(checkScale),
       ...checkPersons(table, persons, split),
     ],
   };
-}
-
-/** So many rows without a person are named by their place. */
-const namedRowsMax = 20;
-
-/** Leaves out the rows without an id. Each could be of any person, who would then count twice. */
-function assignPersons(
-  whole: SiteTable,
-  column: SiteColumn | undefined,
-): { table: SiteTable; persons: Persons; warnings: string[] } {
-  if (column === undefined) return { table: whole, persons: onePersonEachRow, warnings: [] };
-  const { categories: ids, values } = column;
-  const { named = [], unnamed } = Object.groupBy(values.keys(), (row) =>
-    Number.isNaN(values[row]) ? 'unnamed' : 'named',
-  );
-  const persons = { ids, of: (row: number): number => values[named[row]!]! };
-  if (unnamed === undefined) return { table: whole, persons, warnings: [] };
-
-  const places = unnamed.slice(0, namedRowsMax).map(whole.placeOf).join(', ');
-  const more = unnamed.length > namedRowsMax ? ', …' : '';
-  const warning = `It leaves out ${counted(unnamed.length, 'row')} without a person: ${places}${more}. Fill in the id.`;
-  return { table: selectRows(whole, named), persons, warnings: [warning] };
 }
 
 /** A person's rows weigh 1 together, so that one with many rows cannot decide whether the site is refused. */

@@ -2,6 +2,7 @@
 import { ShortHash } from '../../../kernel/hashing/short-hash.ts';
 import type { Gunzip } from '../datasets.ts';
 import { fewOf, type DataFile } from '../own-samples.ts';
+import { meaningOfColumn } from '../persons/column-names.ts';
 import { wordsOf } from '../split-names.ts';
 import { columnNamed } from '../table/layout.ts';
 import { NamedColumns, type ColumnValues, type WantedColumn } from '../table/named-columns.ts';
@@ -26,6 +27,8 @@ export interface SiteTable {
   readonly columns: readonly SiteColumn[];
   /** Columns that were not asked for, and whose name and repeated values suggest that they name persons. */
   readonly likelyPersonColumns: readonly string[];
+  /** The columns whose names speak of consent, asked for or not. A row whose file lacks one has Infinity there. */
+  readonly consentColumns: readonly (SiteColumn & { readonly name: string })[];
   /** File and line or row, for the site's owner. */
   readonly placeOf: (row: number) => string;
   /** A hash of each row's cells, also of those that were not asked for. It reads the files again. */
@@ -72,13 +75,14 @@ function hashRowsOf(file: TableFile): number[] {
 
 /** The table with only these rows, which are in ascending order. */
 export function selectRows(table: SiteTable, rows: readonly number[]): SiteTable {
-  const { firstTested, columns } = table;
+  const { firstTested, columns, consentColumns } = table;
   const select = (all: ArrayLike<number>): number[] => rows.map((row) => all[row]!);
   return {
     ...table,
     rows: rows.length,
     firstTested: firstTested && rows.filter((row) => row < firstTested).length,
     columns: columns.map((column) => ({ ...column, values: Float64Array.from(select(column.values)) })),
+    consentColumns: consentColumns.map((column) => ({ ...column, values: Float64Array.from(select(column.values)) })),
     placeOf: (row) => table.placeOf(rows[row]!),
     hashRows: () => select(table.hashRows()),
   };
@@ -98,6 +102,15 @@ function requireColumns(file: string, columns: readonly string[], names: readonl
   throw new SiteRefused(`its table lacks the ${lacking.length === 1 ? 'column' : 'columns'} ${fewOf(lacking)}`, detail);
 }
 
+/** The names that speak of consent among the columns of these files, each in its first spelling. */
+function consentColumnsIn(tables: readonly TableFile[]): string[] {
+  const names: string[] = [];
+  for (const name of new Set(tables.flatMap(({ layout }) => layout.columns))) {
+    if (meaningOfColumn(name) !== undefined && columnNamed(name, names, name) < 0) names.push(name);
+  }
+  return names;
+}
+
 /**
  * Throws `SiteRefused` for a missing column and `DatasetRefused` for a file that is no table. No single cell, and no
  * choice of columns or options, makes it refuse or leaves out a row. A column may be asked for twice.
@@ -113,24 +126,38 @@ export function readSiteTable(
   const taken = new Set(requireColumns(first.name, first.layout.columns, names));
   const suspects = first.layout.columns.filter((column, at) => !taken.has(at) && isNamedForPersons(column));
 
+  const tables = files.map((file, at) => (at === 0 ? first : openTableFile(file, null, gunzip)));
+  const ofConsent = consentColumnsIn(tables);
+
   // With a decimal mark of its choice, the coordinator could turn a single cell into a misfit.
-  const ofSuspects = suspects.map((name) => ({ name, as: 'category' }) as const);
-  const read = new NamedColumns([...wanted, ...ofSuspects], { trustsFiles: true });
+  const unasked = [...suspects, ...ofConsent].map((name) => ({ name, as: 'category' }) as const);
+  const read = new NamedColumns([...wanted, ...unasked], { trustsFiles: true });
+  const firstOfConsent = wanted.length + suspects.length;
+  const absences: { readonly column: number; readonly start: number; readonly end: number }[] = [];
   let firstTested: number | undefined;
-  for (const file of files) {
-    const table = file === files[0] ? first : openTableFile(file, null, gunzip);
+  for (const [at, table] of tables.entries()) {
     const { columns } = table.layout;
-    const order = [...requireColumns(file.name, columns, names), ...suspects.map((name) => columns.indexOf(name))];
-    if (file.isTest) firstTested ??= read.rows;
+    const order = [
+      ...requireColumns(table.name, columns, names),
+      ...suspects.map((name) => columns.indexOf(name)),
+      ...ofConsent.map((name) => columnNamed(table.name, columns, name)),
+    ];
+    const start = read.rows;
+    if (files[at]!.isTest) firstTested ??= start;
     read.addFile(table, order, options.decimal);
+    for (let column = firstOfConsent; column < order.length; column += 1) {
+      if (order[column]! < 0) absences.push({ column, start, end: read.rows });
+    }
   }
 
   const columns = read.columns.map((column, at) => withOneSpelling(column, wanted[at]?.known));
+  for (const { column, start, end } of absences) columns[column]!.values.fill(Infinity, start, end);
   return {
     rows: read.rows,
     firstTested,
     columns: columns.slice(0, wanted.length),
     likelyPersonColumns: suspects.filter((_, at) => hasRepeats(columns[wanted.length + at]!)),
+    consentColumns: ofConsent.map((name, at) => ({ name, ...columns[firstOfConsent + at]! })),
     placeOf: (row) => read.placeOf(row),
     hashRows: () => files.flatMap((file) => hashRowsOf(openTableFile(file, null, gunzip))),
   };

@@ -191,7 +191,7 @@ export function learnerSection<Words extends LearnerWords>(definition: LearnerSe
     modules: (section) => [...modelModules(wordsOf(section)), ...(definition.modules?.(wordsOf(section)) ?? [])],
     notesOnFiles(section, input) {
       const words = wordsOf(section);
-      const ofPersons = isLocal ? [...notesOnTables(words, input), ...notesOnDelta(words, input)] : [];
+      const ofPersons = isLocal ? [...notesOnTables(words, { ...input, way }), ...notesOnDelta(words, input)] : [];
       return [...notesOnData(words, { ...input, way }), ...ofPersons].map(renamed);
     },
     program: (section) => programOf(wordsOf(section), role),

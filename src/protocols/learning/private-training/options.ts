@@ -14,7 +14,7 @@ import { accountingRanges } from '../../../ml/privacy/mechanism.ts';
 import { refusalOf, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { SectionRefused, type SectionDefinition } from '../../define.ts';
 import { Delta, Epsilon, isWithin, type Charge, type Limit } from '../../personal-data/budget.ts';
-import { Name } from '../../personal-data/documents.ts';
+import { DayOrTimestamp, Name } from '../../personal-data/documents.ts';
 import { personsMax } from '../../personal-data/store.ts';
 import { described, DurationUs, Share, switchable, withDefault } from '../../quantities.ts';
 import { rememberedByText } from '../../remembered.ts';
@@ -98,6 +98,10 @@ const ConsentWords = Schema.Struct({
   tables: optional(
     Schema.Array(Table).check(Schema.isMaxLength(10_000)),
     'Of dealt rows: your own persons in place of made-up ones, one table for each worker in order.',
+  ),
+  date: optional(
+    DayOrTimestamp,
+    'The day on which the manifests of tables must hold, such as 2030-01-31. Without it, a run does not judge their dates.',
   ),
   rowsPerPerson: optional(Positive, "Of dealt rows: by default 1 under dp-sgd, and otherwise a worker's whole share."),
   retention: optional(DurationUs, 'Of dealt rows: how long the made-up consents last; by default a year.'),
@@ -245,6 +249,10 @@ function prepareConsent(
     );
   }
   const consent = words.consent ?? Schema.decodeUnknownSync(ConsentWords)({});
+  if (consent.date !== undefined && !consent.tables?.some(({ consents }) => consents !== undefined)) {
+    const why = 'only the manifests of consent.tables are judged by this day, and a deployed worker reads its clock';
+    refuse(`${why}: remove this key`, 'consent', 'date');
+  }
   if (consent.rows === 'enrolled') {
     const idle = (['tables', 'rowsPerPerson', 'retention', 'withdrawals'] as const).find((key) => key in consent);
     if (idle !== undefined) {

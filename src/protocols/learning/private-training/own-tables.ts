@@ -3,62 +3,142 @@ import * as Schema from 'effect/Schema';
 import { primitivesPure } from '../../../crypto/primitives-pure.ts';
 import { encode, type ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId } from '../../../kernel/ids.ts';
-import { printable } from '../../../kernel/text/plain-words.ts';
+import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { decodeText } from '../../../kernel/text/text-encoding.ts';
-import { DatasetRefused, encodeDataset, type NamedFile } from '../../../ml/data/dataset.ts';
+import { DatasetRefused, encodeDataset, type Dataset, type NamedFile } from '../../../ml/data/dataset.ts';
 import { parseJson } from '../../../ml/data/encoding.ts';
+import { fewOf } from '../../../ml/data/own-samples.ts';
+import { checkSpellings } from '../../../ml/data/persons/spelling.ts';
 import { quoted } from '../../../ml/data/table/values.ts';
 import { SectionRefused, type PrepareInput } from '../../define.ts';
-import { isConsent } from '../../personal-data/consent.ts';
-import { Name } from '../../personal-data/documents.ts';
+import { consentFaults, isConsent, type AnyConsent } from '../../personal-data/consent.ts';
+import { expandDay, Name } from '../../personal-data/documents.ts';
+import {
+  describeNearMatches,
+  describeUnmatched,
+  judgeConsents,
+  whyTooManyPersons,
+  type Verdict,
+} from '../../personal-data/screening.ts';
 import { hasWrongSignature } from '../../personal-data/signatures.ts';
+import { federatedRounds, type WithWay } from '../training/site-options.ts';
 import type { ConsentOptions, PrivateWords } from './options.ts';
-import { readPersonalRows, rowFormOf, type RowForm } from './personal-rows.ts';
+import { readPersonalRows, rowFormOf, type PersonalRows, type RowForm } from './personal-rows.ts';
 
-/** The subjects who consent to this use. A run has neither the date nor a site's key, so it checks neither. */
-function readConsenting({ name, bytes }: NamedFile, { purpose, dataProduct }: ConsentOptions): Set<string> {
+/** A run has no site's key, so it does not check for which site a manifest is signed. */
+function readManifests({ name, bytes }: NamedFile): AnyConsent[] {
   const decoded = decodeText(bytes);
   if (decoded.kind === 'refused') throw new DatasetRefused(name, decoded.message);
   const text = decoded.text.trim();
   const documents = parseJson(text) ?? text.split(/[\r\n]\s*/u).map(parseJson);
-  const manifests = [documents].flat().map((value, at) => {
+  return [documents].flat().map((value, at) => {
     if (isConsent(value) && !hasWrongSignature(primitivesPure, value)) return value;
     const fault = isConsent(value) ? 'has a wrong signature' : 'does not match its schema or hash';
     throw new DatasetRefused(name, `manifest ${at + 1} ${fault}: replace or remove it`);
   });
-  const ofUse = manifests.filter((one) => one.purpose === purpose && one.dataProduct === dataProduct);
-  const subjects = new Set(ofUse.map(({ subject }) => subject));
-  for (const { subject, revocation } of ofUse) if (revocation !== null) subjects.delete(subject);
-  return subjects;
 }
 
 type Files = Pick<PrepareInput, 'files' | 'gunzip'>;
 type TableWords = Parameters<typeof rowFormOf>[0] & PrivateWords;
+type Verdicts = ReadonlyMap<string, Verdict>;
 
-/** Reads one worker's table. Throws `DatasetRefused`. */
-function readPersons(consent: ConsentOptions, index: number, form: RowForm, { files, gunzip }: Files) {
-  const { rows, consents, subjectColumn } = consent.tables![index]!;
-  const fileOf = (name: string): NamedFile => ({ name, bytes: files.get(name)! });
-  const subjects = consents === undefined ? undefined : readConsenting(fileOf(consents), consent);
-  const isExcluded = subjects && ((subject: string): boolean => subject !== '' && !subjects.has(subject));
-  const { persons, excluded, notes } = readPersonalRows(fileOf(rows), form, subjectColumn, gunzip, isExcluded);
-  if (persons.has('')) throw new DatasetRefused(rows, `there is no column ${quoted(subjectColumn)}: set subjectColumn`);
-  if (persons.size === 0) {
-    throw new DatasetRefused(rows, `no person consents to ${consent.purpose} on ${consent.dataProduct} in ${consents}`);
-  }
-  const unfit = [...persons.keys()].find((subject): boolean => !Schema.is(Name)(subject));
-  if (unfit !== undefined) throw new DatasetRefused(rows, `${quoted(unfit)} cannot be a subject: use a pseudonym`);
-  const consented = `${persons.size} of ${persons.size + excluded.size} persons consent.`;
-  return { persons, notes: [consented, ...notes].map((note) => printable(`${rows}: ${note}`)) };
+/** A run reads no clock, so without `consent.date` it can only say what the dates are. */
+function describeUndated(verdicts: Verdicts, key: string): string[] {
+  const retentions = [...verdicts.values()].flatMap(({ consent, fault }) => (fault ? [] : consent.retention));
+  const lastStart = retentions.reduce((latest, { from }) => (from > latest ? from : latest), '');
+  const firstEnd = retentions.reduce((first, { until }) => (until < first ? until : first), '9999');
+  const unchecked = 'A run reads no clock, so it also trains on consents that have lapsed or not begun';
+  const range = `The last one begins ${lastStart.slice(0, 10)}, and the first one ends ${firstEnd.slice(0, 10)}`;
+  return [`${unchecked}. ${range}. Write the day of the training as ${key}.consent.date.`];
 }
 
-/** Says which persons and rows of the tables are left out. Empty for unusable tables, which `dealTables` reports. */
-export function notesOnTables(words: TableWords, input: Files): string[] {
+function describeFaults(verdicts: Verdicts, date: string | undefined): string[] {
+  const faulty = [...verdicts.keys()].filter((subject) => verdicts.get(subject)!.fault !== undefined);
+  const byFault = Map.groupBy(faulty, (subject) => verdicts.get(subject)!.fault!);
+  return Array.from(byFault, ([fault, subjects]) => {
+    const when = fault === 'expired' || fault === 'notYetValid' ? ` on ${date}` : '';
+    return `It leaves out ${counted(subjects.length, 'person')}, because ${consentFaults[fault]}${when}: ${fewOf(subjects)}.`;
+  });
+}
+
+/** Tells of the manifests that `orrery privacy enrol` would refuse, although a run can go on with them. */
+function describeRefusable(verdicts: Verdicts, read: PersonalRows, rows: string, isDated: boolean): string[] {
+  const { persons, excluded } = read;
+  const consenting = [...verdicts.keys()].filter((subject) => verdicts.get(subject)!.fault === undefined);
+  const unmatched = consenting.filter((subject) => !persons.has(subject) && !excluded.has(subject));
+  const doubled = consenting.filter((subject) => verdicts.get(subject)!.second !== undefined);
+  const refused = 'which `orrery privacy enrol` refuses';
+  const sentences: string[] = [];
+  if (unmatched.length > 0) {
+    const near = describeNearMatches(unmatched, [...persons.keys(), ...excluded]);
+    sentences.push(`In ${rows} ${describeUnmatched(unmatched)}, ${refused}.${near && ` ${near}.`}`);
+  }
+  // Without a day, the first of two consents may have ended.
+  if (doubled.length > 0 && isDated) sentences.push(`It has a second consent of ${fewOf(doubled)}, ${refused}.`);
+  return sentences;
+}
+
+function refuseUnusable({ persons }: PersonalRows, rows: string, subjectColumn: string): void {
+  if (persons.has('')) throw new DatasetRefused(rows, `there is no column ${quoted(subjectColumn)}: set subjectColumn`);
+  const unfit = [...persons.keys()].find((subject): boolean => !Schema.is(Name)(subject));
+  if (unfit !== undefined) throw new DatasetRefused(rows, `${quoted(unfit)} cannot be a subject: use a pseudonym`);
+  const tooMany = whyTooManyPersons(persons.size);
+  if (tooMany !== undefined) throw new DatasetRefused(rows, `${tooMany}: divide the table among more workers`);
+}
+
+interface WorkersTable {
+  readonly persons: ReadonlyMap<string, Dataset>;
+  readonly notes: readonly string[];
+}
+
+/** Reads one worker's table. Throws `DatasetRefused`. */
+function readTable(consent: ConsentOptions, index: number, form: RowForm, input: WithWay<Files>): WorkersTable {
+  const { files, gunzip, way = federatedRounds } = input;
+  const { purpose, dataProduct, date } = consent;
+  const { rows, consents, subjectColumn } = consent.tables![index]!;
+  const fileOf = (name: string): NamedFile => ({ name, bytes: files.get(name)! });
+  const use = { purpose, dataProduct, at: date && expandDay(date) };
+  const verdicts = consents === undefined ? undefined : judgeConsents(readManifests(fileOf(consents)), use);
+  const consentsTo = (subject: string): boolean => verdicts?.has(subject) === true && !verdicts.get(subject)!.fault;
+  const isExcluded = verdicts && ((subject: string): boolean => subject !== '' && !consentsTo(subject));
+  const read = readPersonalRows(fileOf(rows), form, subjectColumn, gunzip, isExcluded);
+  refuseUnusable(read, rows, subjectColumn);
+
+  const { persons, excluded } = read;
+  const ofRows = [...read.warnings, ...checkSpellings(persons.keys())];
+  const ofManifests = verdicts
+    ? [...describeFaults(verdicts, date), ...describeRefusable(verdicts, read, rows, date !== undefined)]
+    : [];
+  if (persons.size === 0) {
+    const reasons = [...ofManifests, ...ofRows].map((sentence) => ` ${sentence}`).join('');
+    const where = consents === undefined ? '' : ` in ${consents}`;
+    throw new DatasetRefused(rows, `no person consents to ${purpose} on ${dataProduct}${where}.${reasons}`);
+  }
+
+  const ofDates = verdicts && date === undefined ? describeUndated(verdicts, way.key) : [];
+  const consented = `${persons.size} of ${persons.size + excluded.size} persons consent.`;
+  const notes = [
+    ...[consented, ...read.notes].map((note) => `${rows}: ${note}`),
+    ...ofRows.map((warning) => `warning: ${rows}: ${warning}`),
+    ...[...ofManifests, ...ofDates].map((warning) => `warning: ${consents}: ${warning}`),
+  ];
+  return { persons, notes };
+}
+
+/** Says which tables, persons and rows are left out. Empty for unusable tables, which `dealTables` reports. */
+export function notesOnTables(words: TableWords, input: WithWay<Files & Pick<PrepareInput, 'indices'>>): string[] {
   const { consent } = words;
   if (consent?.tables === undefined) return [];
+  const { role } = input.way ?? federatedRounds;
+  const workers = new Set(input.indices?.[role] ?? consent.tables.keys());
   try {
     const form = rowFormOf(words, input);
-    return consent.tables.flatMap((_, index) => readPersons(consent, index, form, input).notes);
+    const notes = consent.tables.flatMap(({ rows }, index) => {
+      if (workers.has(index)) return readTable(consent, index, form, input).notes;
+      const remedy = `raise nodes.${role}, or remove the table`;
+      return `warning: ${rows}: This table is unused, because there is no ${makeNodeId(role, index)}: ${remedy}.`;
+    });
+    return notes.map((note) => printable(note));
   } catch (error) {
     if (error instanceof DatasetRefused || error instanceof SectionRefused) return [];
     throw error;
@@ -75,7 +155,7 @@ export function dealTables(words: TableWords, input: PrepareInput, role: string)
     const entries = indices.map((index) => {
       const node = makeNodeId(role, index);
       if (index >= consent.tables!.length) throw new DatasetRefused(node, 'it has no table: add one');
-      const { persons } = readPersons(consent, index, form, input);
+      const { persons } = readTable(consent, index, form, input);
       const pairs = Array.from(persons, ([subject, data]) => [subject, encodeDataset(data)]);
       return [node, { ownPersons: input.write(encode(pairs)) }];
     });

@@ -16,12 +16,14 @@ import {
 import { findDataset, type Gunzip } from '../../../ml/data/datasets.ts';
 import { labelsOf } from '../../../ml/data/labels.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
+import { meaningOfColumn } from '../../../ml/data/persons/column-names.ts';
+import { screenRows, type ScreenedRows } from '../../../ml/data/persons/consent-columns.ts';
 import { scaledRows } from '../../../ml/data/standardised-features.ts';
 import { columnNamed, layoutOf, type Layout } from '../../../ml/data/table/layout.ts';
 import type { FeatureReading, TableOptions } from '../../../ml/data/table/reading.ts';
 import { isBlank, rowsOf } from '../../../ml/data/table/rows.ts';
 import { decimalOf } from '../../../ml/data/table/table-files.ts';
-import { openText } from '../../../ml/data/table/text.ts';
+import { openText, type TableText } from '../../../ml/data/table/text.ts';
 import {
   categoryText,
   isMissing,
@@ -80,9 +82,12 @@ export function rowFormOf(
 export interface PersonalRows {
   /** By subject; under '' if the file has no column of subjects. */
   readonly persons: ReadonlyMap<string, Dataset>;
-  /** The subjects whose rows were not read, because the caller excludes them. */
+  /** The subjects whose rows were not read, because the caller excludes them or they are `unconsenting`. */
   readonly excluded: ReadonlySet<string>;
+  /** The subjects of whom a column of the file itself says that they do not consent. */
+  readonly unconsenting: ReadonlySet<string>;
   readonly notes: readonly string[];
+  readonly warnings: readonly string[];
 }
 
 /** A column of the file, with the lists of names that it may hold; a column of numbers has none. */
@@ -202,9 +207,28 @@ function refuseUnnamed(where: string, column: string, canSkip: boolean): never {
   throw new DatasetRefused(where, `column ${quoted(column)} is empty: name the person, or remove the row${remedy}`);
 }
 
+/** Judges the columns about consent among those that are not `used` as data. */
+function screenFile(
+  name: string,
+  text: TableText,
+  layout: Layout,
+  subject: number,
+  used: ReadonlySet<number>,
+): ScreenedRows {
+  const places = [...layout.columns.keys()].filter((at) => !used.has(at) && meaningOfColumn(layout.columns[at]!));
+  const columns = places.map((at) => ({ name: layout.columns[at]!, at, cells: [] as string[] }));
+  const persons: string[] = [];
+  for (const { line, fields } of columns.length === 0 ? [] : rowsOf(name, text.pieces(), layout.separator)) {
+    if (line < layout.firstLine || isBlank(fields)) continue;
+    persons.push(visibleText(fields[subject] ?? ''));
+    for (const { at, cells } of columns) cells.push(fields[at] ?? '');
+  }
+  return screenRows(columns, persons);
+}
+
 /**
  * Throws `DatasetRefused`. Nothing is left out in silence: a row that does not fit refuses the whole file, unless its
- * subject `isExcluded`. A row without a subject is asked for as ''.
+ * subject `isExcluded` or does not consent by the file itself. A row without a subject is asked for as ''.
  */
 export function readPersonalRows(
   file: NamedFile,
@@ -222,6 +246,8 @@ export function readPersonalRows(
   const numeric = new Set(read.filter(({ names }) => names.length === 0).map(({ at }) => at));
   const decimal =
     form.decimal ?? decimalOf(name, text, layout, new Set([...layout.columns.keys()].filter((at) => !numeric.has(at))));
+  const used = new Set([subject, ...layout.index, ...read.map(({ at }) => at)]);
+  const { unconsenting, warnings } = screenFile(name, text, layout, subject, used);
   const bySubject = new Map<string, ReadRow[]>();
   const skipped: number[] = [];
   const filled: number[] = [];
@@ -243,6 +269,10 @@ export function readPersonalRows(
       continue;
     }
     if (subject >= 0 && person === '') refuseUnnamed(where, subjectColumn, isExcluded !== undefined);
+    if (unconsenting.has(person)) {
+      excluded.add(person);
+      continue;
+    }
     const found = read.map((column) => valueOf(where, fields, column, decimal, source.name));
     const values = found.map((value, at) => value ?? features[at - outputs.length]?.fill);
     const gap = read[values.indexOf(undefined)];
@@ -260,11 +290,12 @@ export function readPersonalRows(
       .push({ outputs: values.slice(0, outputs.length) as number[], features: Float64Array.from(encoded) });
   }
   if (bySubject.size + excluded.size === 0) throw new DatasetRefused(name, 'there is no row with all values');
-  const used = new Set([subject, ...layout.index, ...read.map(({ at }) => at)]);
   const surplus = layout.columns.filter((column, at) => !used.has(at) && !form.unused.includes(column));
   return {
     persons: new Map(Array.from(bySubject, ([person, rows]) => [person, datasetOf(name, rows, form)])),
     excluded,
+    unconsenting,
+    warnings,
     notes: [
       ...noteLines('Rows that name no person are left out', unnamed),
       ...noteLines('Rows that lack a value are left out', skipped),

@@ -14,6 +14,7 @@ import { packedFolderName } from '../../../ml/data/folder-names.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { unpackFolder, type FolderEntry } from '../../../ml/data/packed-folder.ts';
 import { countUnits, readSite, type SiteParts } from '../../../ml/data/sites/site-data.ts';
+import type { SiteReading } from '../../../ml/data/sites/site-opening.ts';
 import {
   defaultPolicy,
   openPolicy,
@@ -190,7 +191,7 @@ function readOneSite(
   encoding: Encoding,
   site: FolderEntry,
   policy: SitePolicy | 'none',
-  { gunzip, way }: Pick<Files, 'gunzip' | 'way'>,
+  { gunzip, way, erased }: Pick<Files, 'gunzip' | 'way'> & Pick<SiteReading, 'erased'>,
   wanted: WantedStatistics | undefined,
 ): ReadSite | SiteRefused {
   const { privacy } = words;
@@ -204,6 +205,7 @@ function readOneSite(
     treatsRowsSingly: privacy?.mechanism === 'dp-sgd' && Number(privacy.epsilon) <= protectingEpsilonMax,
     wantsAllRows: words.sites?.heldOut === 0,
     policy: policy === 'none' ? openPolicy : policy,
+    erased,
     gunzip,
     sha256: sha256Pure,
   };
@@ -452,13 +454,13 @@ function siteOfNode(words: Words, node: string, way: TrainingWay): SiteDefinitio
   };
   if (formatOf(words.sites) === null) return common;
 
-  const read: NonNullable<SiteDefinition['data']>['read'] = (prepared, bytes, { gunzip, write }) => {
+  const read: NonNullable<SiteDefinition['data']>['read'] = (prepared, bytes, { gunzip, write, erased }) => {
     const { model, modelProvenance } = trainedOf(prepared);
     const wanted = wantedStatistics(words, { prepared: model });
     const encoding = (wanted?.of === 'columns' ? declaredEncoding(words) : parseEncoding(modelProvenance?.encoding))!;
     const policy = policyOf(prepared);
     const site = sitesIn(folderOf(words), bytes)[0]!;
-    const parts = readOneSite(words, encoding, site, policy, { gunzip, way }, wanted);
+    const parts = readOneSite(words, encoding, site, policy, { gunzip, way, erased }, wanted);
     if (parts instanceof SiteRefused) return { refused: parts.message, notes: [parts.detail] };
     const warnings = parts.warnings.map((warning) => `warning: ${site.name}: ${warning}`);
     const notes = [`This site has ${describeParts(parts, words, policy)}`, ...warnings];

@@ -1,6 +1,7 @@
 /** Every file that protects a site's data, against every accident that a file can have. */
 import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { assert, describe, expect, test } from 'vitest';
+import { addErased } from '../../../../src/apps/learning/node/erased-persons.ts';
 import { ReleaseLog } from '../../../../src/apps/learning/node/release-log.ts';
 import { readAnswer, saveAnswer } from '../../../../src/apps/learning/trainings/approval.ts';
 import { openNodeFolder } from '../../../../src/live/node/storage/open-node-folder.ts';
@@ -102,6 +103,15 @@ const protections: Readonly<Record<string, Protection>> = {
   },
   'a named policy': { ...atStart, file: policy, use: (study) => study.whyNoStart({ policy: study.path(policy) }) },
   'the copy of a policy': { ...atStart, file: `${data}/last-policy.json`, harmless: ['renamed', 'gone'] },
+  'the list of erased persons': {
+    ...atStart,
+    file: `${data}/erased-persons.json`,
+    async prepare(study) {
+      await study.deploySite();
+      addErased(study.path(data), 'p7');
+    },
+    harmless: ['renamed', 'gone'],
+  },
   'a budget at a start': { ...atStart, file: vault },
   'a budget in a backup': { ...inBackup, file: vault },
   'consents to enrol': {

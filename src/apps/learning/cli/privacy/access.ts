@@ -11,6 +11,7 @@ import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import { now, writePrivately } from './document-files.ts';
 import { nameOf } from './flag-values.ts';
+import { siteOfFolder } from './running-node.ts';
 import { loadTraining, rowFormIn } from './training-scenario.ts';
 import { findWorkerFolder, StoppedWorker, workerOf } from './worker-folder.ts';
 
@@ -137,6 +138,13 @@ export async function access(
     worker.close();
   }
   if (dataProducts.length === 0) {
+    const site = await siteOfFolder(folder, terminal);
+    if (site !== undefined) {
+      const files = site.site === undefined ? 'the files that its trainer reads' : site.site;
+      throw new CommandRefused(
+        `${folder} is the folder of a site, which enrols no rows: look for ${subject} in ${files}`,
+      );
+    }
     throw new CommandRefused(`${folder} holds nothing about ${subject}: see \`orrery privacy spent\``);
   }
   const [text, { out }] = [JSON.stringify({ subject, worker: node, at, dataProducts }, null, 2), flags];

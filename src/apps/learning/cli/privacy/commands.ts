@@ -151,9 +151,24 @@ function addEnrolling(privacy: Command, surroundings: Surroundings, end: End): v
     .argument('[subject...]', 'the pseudonyms of the persons')
     .option('--subjects <file>', 'take the persons from a CSV table, or from a list with one on each line')
     .option('--subject-column <name>', 'the column that names them (default: subject)')
-    .option('--consent-column <name>', 'a column of yes and no (default: all have consented)')
+    .option(
+      '--consent-column <name>',
+      'a column of yes and no (default: one named like "consent", or else all consent)',
+    )
+    .option('--withdrawal-column <name>', 'a column with a yes or a day for each person who has withdrawn')
     .option('--from-column <name>', "a column with each person's --from")
     .option('--until-column <name>', "a column with each person's --until")
+    .option(
+      '--ignore-column <name>',
+      'a column that says nothing about this consent; may be repeated',
+      (name: string, names: readonly string[] = []) => [...names, name],
+    )
+    .addOption(
+      new Option('--date-order <order>', 'whether the day or the month comes first in 01/02/2030').choices([
+        'dmy',
+        'mdy',
+      ]),
+    )
     .option('--key <file>', "sign with the person's own key, from `orrery privacy key`")
     .option('--site <key>', 'with --key: the public key or the folder of the only node that may use the rows')
     .option('--until <time>', 'when the rows are to be deleted: 2030-01-31, or 2030-01-31T12:00:00Z, in UTC')
@@ -247,7 +262,7 @@ function addWithdrawing(privacy: Command, surroundings: Surroundings, end: End):
   privacy
     .command('delete')
     .description(
-      "destroy a person's key and rows at a worker or an owner, which may be running, and in copies of its folder",
+      "destroy a person's key and rows at a worker or an owner, or keep a site from using them; the node may be running",
     )
     .argument('<subject>', 'the pseudonym of the person')
     .argument('<folder>', 'the folder of the worker')

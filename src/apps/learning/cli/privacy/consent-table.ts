@@ -1,87 +1,147 @@
 /** Reads who has consented, and for which time, from a table or a list of names. */
+import { counted } from '../../../../kernel/text/plain-words.ts';
 import { DatasetRefused } from '../../../../ml/data/dataset.ts';
+import { fewOf } from '../../../../ml/data/own-samples.ts';
+import { readAnswer } from '../../../../ml/data/persons/answers.ts';
+import { findUnconsenting, type TextColumn } from '../../../../ml/data/persons/consent-columns.ts';
+import { checkSpellings, groupSpellings, listSpellings } from '../../../../ml/data/persons/spelling.ts';
 import { columnNamed, layoutOf } from '../../../../ml/data/table/layout.ts';
 import { isBlank, rowsOf } from '../../../../ml/data/table/rows.ts';
 import { openText } from '../../../../ml/data/table/text.ts';
-import { quoted, visibleText } from '../../../../ml/data/table/values.ts';
+import { isMissing, quoted, visibleText } from '../../../../ml/data/table/values.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
+import { chooseColumns, type ChosenColumns, type ConsentColumns } from './consent-column-choice.ts';
 import { readBytes } from './document-files.ts';
-import { nameOf, timeOf } from './flag-values.ts';
+import { nameOf } from './flag-values.ts';
+import { inferDateOrder, readTableTime, type DateOrder } from './table-dates.ts';
 
-/** The flags that name the table's columns. */
-export type ConsentColumns = { readonly [Name in `${'subject' | 'consent' | 'from' | 'until'}Column`]?: string };
+/** The flags that say how to read the table. */
+export type TableFlags = ConsentColumns & { readonly dateOrder?: DateOrder };
 
-/** What a table says of one person. An empty cell says nothing, since another row of the person may have the value. */
-export type Answer = { agrees?: boolean; from?: string; until?: string };
+/** The times that a table gives for one person. An empty cell says nothing, since another row may have the time. */
+export type Period = { from?: string; until?: string };
 
-/** The cells of some columns; undefined for a column that is not wanted. */
-type Cells = { readonly where: string; readonly cells: readonly (string | undefined)[] };
+type Say = (line: string) => void;
 
-function readCells(name: string, wanted: readonly [string, ...(string | undefined)[]]): Cells[] {
-  const { pieces } = openText({ name, bytes: readBytes(name, 512) }, gunzipData);
+/** The rows of a table that name a person. `places` has the file and line of each. */
+interface Table {
+  readonly places: readonly string[];
+  readonly subjects: readonly string[];
+  /** All other columns. */
+  readonly columns: readonly TextColumn[];
+}
+
+type Line = { readonly line: number; readonly fields: readonly string[] };
+type Lines = { readonly names: readonly string[]; readonly subject: number; readonly lines: readonly Line[] };
+
+function readLines(file: string, subjectColumn: string): Lines {
+  const { pieces } = openText({ name: file, bytes: readBytes(file, 512) }, gunzipData);
   const head = pieces()[Symbol.iterator]().next().value ?? '';
-  if (!/[,;\t|][ "]*[^\s,;|"]/u.test(head) && wanted.slice(1).every((column) => column === undefined)) {
-    const names = Array.from(rowsOf(name, pieces(), head.includes(';') ? 'semicolon' : 'comma'));
-    const header = names.findIndex(({ fields }) => columnNamed(name, fields, wanted[0]) === 0);
-    if (header < 0 && wanted[0] !== 'subject') {
-      throw new DatasetRefused(name, `there is no column ${quoted(wanted[0])}`);
+  const isList = !/[,;\t|][ "]*[^\s,;|"]/u.test(head);
+  if (!isList) {
+    const { columns, separator, firstLine } = layoutOf(file, pieces, subjectColumn);
+    const lines = Array.from(rowsOf(file, pieces(), separator)).filter(({ line }) => line >= firstLine);
+    return { names: columns, subject: columnNamed(file, columns, subjectColumn), lines };
+  }
+
+  const all = Array.from(rowsOf(file, pieces(), head.includes(';') ? 'semicolon' : 'comma'));
+  const header = all.findIndex(({ fields }) => columnNamed(file, fields, subjectColumn) === 0);
+  if (header < 0 && subjectColumn !== 'subject') {
+    throw new DatasetRefused(file, `there is no column ${quoted(subjectColumn)}`);
+  }
+  return { names: [subjectColumn], subject: 0, lines: all.slice(header + 1) };
+}
+
+function readTable(file: string, subjectColumn: string, say: Say): Table {
+  const { names, subject, lines } = readLines(file, subjectColumn);
+  const cellOf = ({ fields }: Line, at: number): string => visibleText(fields[at] ?? '');
+  const named: Line[] = [];
+  for (const row of lines.filter(({ fields }) => !isBlank(fields))) {
+    const where = `${file}:${row.line}`;
+    if (!isBlank(row.fields.slice(names.length))) throw new DatasetRefused(where, 'this line has too many cells');
+    if (cellOf(row, subject) === '') say(`warning: ${where} names no person, and is left out.`);
+    else named.push(row);
+  }
+
+  const places = named.map(({ line }) => `${file}:${line}`);
+  const columns = names.map((name, at) => ({ name, cells: named.map((row) => cellOf(row, at)) }));
+  const subjects = columns[subject]!.cells.map((cell, row) => nameOf(`${places[row]}: the subject`, cell));
+  return { places, subjects, columns: columns.filter((_, at) => at !== subject) };
+}
+
+function refuseDisagreement(where: string, subject: string): never {
+  throw new DatasetRefused(where, `an earlier row of ${subject} states another consent: make them agree`);
+}
+
+/** The owner can correct a table of consents, so an unknown word or a contradiction is refused here. */
+function requireClearAnswers({ places, subjects }: Table, { name, cells }: TextColumn): void {
+  const earlier = new Map<string, string>();
+  for (const [row, subject] of subjects.entries()) {
+    const answer = readAnswer(cells[row]!);
+    if (answer === 'blank') continue;
+    if (answer === 'unknown') {
+      const problem = `${quoted(cells[row]!)} in the column ${quoted(name)} is neither yes nor no`;
+      throw new DatasetRefused(places[row]!, `${problem}: correct it, or name another with --consent-column`);
     }
-    const listed = names.slice(header + 1).filter(({ fields }) => !isBlank(fields));
-    return listed.map(({ line, fields }) => ({ where: `${name}:${line}`, cells: [visibleText(fields[0]!)] }));
+    if ((earlier.get(subject) ?? answer) !== answer) refuseDisagreement(places[row]!, subject);
+    earlier.set(subject, answer);
   }
-
-  const { columns, separator, firstLine } = layoutOf(name, pieces, wanted[0]);
-  const places = wanted.map((column) => (column === undefined ? undefined : columnNamed(name, columns, column)));
-  if (places.includes(-1)) throw new DatasetRefused(name, `there is no column ${quoted(wanted[places.indexOf(-1)]!)}`);
-  const found: Cells[] = [];
-  for (const { line, fields } of rowsOf(name, pieces(), separator)) {
-    if (line < firstLine || isBlank(fields)) continue;
-    const where = `${name}:${line}`;
-    if (!isBlank(fields.slice(columns.length))) throw new DatasetRefused(where, 'this line has too many cells');
-    found.push({ where, cells: places.map((at) => (at === undefined ? undefined : visibleText(fields[at] ?? ''))) });
-  }
-  return found;
 }
 
-function readYesOrNo(where: string, cell: string): boolean {
-  if (/^(?:y|yes|true|1(?:[.,]0+)?|ja|wahr|oui|vrai)$/iu.test(cell)) return true;
-  if (/^(?:n|no|false|0(?:[.,]0+)?|nein|falsch|non|faux)$/iu.test(cell)) return false;
-  throw new DatasetRefused(where, `${quoted(cell)} is neither yes nor no: correct it`);
+/** The period of each person who is not in `leftOut`. */
+function readPeriods(
+  { places, subjects }: Table,
+  { starts, ends }: ChosenColumns,
+  leftOut: ReadonlySet<string>,
+  stated: DateOrder | undefined,
+): Map<string, Period> {
+  const inferred = inferDateOrder([starts, ends].flatMap((column) => (column?.cells ?? []) as string[]));
+  const periods = new Map<string, Period>();
+  for (const [row, subject] of subjects.entries()) {
+    if (leftOut.has(subject)) continue;
+    const period = periods.get(subject) ?? {};
+    for (const key of ['from', 'until'] as const) {
+      const cell = (key === 'from' ? starts : ends)?.cells[row] ?? '';
+      if (isMissing(cell)) continue;
+      const time = readTableTime(places[row]!, cell, { stated, inferred });
+      if ((period[key] ?? time) !== time) refuseDisagreement(places[row]!, subject);
+      period[key] = time;
+    }
+    periods.set(subject, period);
+  }
+  return periods;
 }
 
-/** Takes the spellings in which day and month cannot be confused. */
-function readTime(where: string, cell: string): string {
-  const text = cell
-    .replace(/^(\d\d?)\.(\d\d?)\.(\d{4})/u, '$3-$2-$1')
-    .replace(/^(\d{4})[/.](\d\d?)[/.]/u, '$1-$2-')
-    .replaceAll(/\b\d\b/gu, '0$&')
-    .replace(
-      /[ T](\d\d:\d\d)(:\d\d)?(?:\.\d+)?(?:Z|\+00:00)?$/u,
-      (_, minute, second = ':00') => `T${minute}${second}Z`,
+/** Tells of ids that differ only in spelling, among the persons who consent and among those who are left out. */
+function checkIds(consenting: Iterable<string>, leftOut: ReadonlySet<string>): string[] {
+  const groups = groupSpellings(leftOut);
+  const ofLeftOut = `These ids differ only in spelling, and a no under one holds for all: ${listSpellings(groups)}.`;
+  return [...checkSpellings(consenting), ...(groups.length === 0 ? [] : [ofLeftOut])];
+}
+
+/** The persons who consent, by subject. `say` is told how that was decided. Throws `DatasetRefused` or `CommandRefused`. */
+export function readConsenting(file: string, flags: TableFlags, say: Say): Map<string, Period> {
+  const table = readTable(file, flags.subjectColumn ?? 'subject', say);
+  const chosen = chooseColumns(file, table.columns, flags);
+  for (const note of chosen.notes) say(note);
+
+  const { answers, withdrawals } = chosen;
+  if (answers !== undefined) requireClearAnswers(table, answers);
+  const leftOut = new Set(answers && findUnconsenting(answers, table.subjects));
+  const withdrawn = new Set(withdrawals.flatMap((column) => [...findUnconsenting(column, table.subjects)]));
+  for (const subject of withdrawn) leftOut.add(subject);
+  const periods = readPeriods(table, chosen, leftOut, flags.dateOrder);
+
+  const assumed = answers === undefined && table.columns.length > 0 ? ' No column of answers says otherwise.' : '';
+  say(`${file}: ${periods.size} of ${counted(periods.size + leftOut.size, 'person')} consented.${assumed}`);
+  if (withdrawn.size > 0) {
+    say(
+      `${file}: Withdrawn: ${fewOf([...withdrawn])}. An earlier enrolment stays in use until \`orrery privacy revoke\`.`,
     );
-  return timeOf(`${where}: the time`, /^\d{4}-/u.test(text) ? text : cell);
-}
-
-/** By subject. A row without a person is named, and left out. Throws `DatasetRefused` or `CommandRefused`. */
-export function readAnswers(name: string, flags: ConsentColumns, warn: (line: string) => void): Map<string, Answer> {
-  const { subjectColumn = 'subject', consentColumn, fromColumn, untilColumn } = flags;
-  const answers = new Map<string, Answer>();
-  for (const { where, cells } of readCells(name, [subjectColumn, consentColumn, fromColumn, untilColumn])) {
-    const [subject, agrees = 'yes', from, until] = cells;
-    if (!subject) {
-      warn(`warning: ${where} names no person, and is left out.`);
-      continue;
-    }
-    const answer: Answer = {
-      ...(agrees ? { agrees: readYesOrNo(where, agrees) } : {}),
-      ...(from ? { from: readTime(where, from) } : {}),
-      ...(until ? { until: readTime(where, until) } : {}),
-    };
-    const merged = { ...answer, ...answers.get(nameOf(`${where}: the subject`, subject)) };
-    if (Object.entries(answer).some(([key, value]) => merged[key as keyof Answer] !== value)) {
-      throw new DatasetRefused(where, `an earlier row of ${subject} states another consent: make them agree`);
-    }
-    answers.set(subject, merged);
   }
-  return answers;
+  for (const warning of checkIds(periods.keys(), leftOut)) say(`warning: ${file}: ${warning}`);
+  if (flags.dateOrder !== undefined && (chosen.starts ?? chosen.ends) === undefined) {
+    say('warning: --date-order has no effect, because no column of dates is read.');
+  }
+  return periods;
 }

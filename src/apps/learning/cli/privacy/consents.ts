@@ -1,18 +1,20 @@
 /** `orrery privacy consent`: writes manifests. */
-import { counted } from '../../../../kernel/text/plain-words.ts';
 import { DatasetRefused } from '../../../../ml/data/dataset.ts';
+import { fewOf } from '../../../../ml/data/own-samples.ts';
+import { checkSpellings } from '../../../../ml/data/persons/spelling.ts';
 import { primitivesNode } from '../../../../platform/primitives.ts';
 import { grantConsent } from '../../../../protocols/personal-data/consent.ts';
+import { whyTooManyPersons } from '../../../../protocols/personal-data/screening.ts';
 import { signConsent } from '../../../../protocols/personal-data/signatures.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
-import { readAnswers, type Answer, type ConsentColumns } from './consent-table.ts';
+import { readConsenting, type Period, type TableFlags } from './consent-table.ts';
 import { now, writeLines } from './document-files.ts';
 import { nameOf, timeOf } from './flag-values.ts';
 import { readSecret, siteKeyOf } from './signing.ts';
 
-export interface ConsentFlags extends ConsentColumns {
+export interface ConsentFlags extends TableFlags {
   readonly subjects?: string;
   readonly key?: string;
   readonly site?: string;
@@ -27,28 +29,43 @@ function refuse(message: string): never {
   throw new CommandRefused(message);
 }
 
+const tableFlags = [
+  'subjectColumn',
+  'consentColumn',
+  'withdrawalColumn',
+  'fromColumn',
+  'untilColumn',
+  'ignoreColumn',
+  'dateOrder',
+] as const;
+
 /** The persons who consent, from the arguments or a file. */
 function readPersons(
   subjects: readonly string[],
   flags: ConsentFlags,
   say: (line: string) => void,
-): [string, Answer][] {
-  const { subjects: file, subjectColumn, consentColumn, fromColumn, untilColumn } = flags;
+): [string, Period][] {
+  const { subjects: file } = flags;
   if ((file === undefined) === (subjects.length === 0)) refuse('name the persons either as arguments or by --subjects');
   if (file === undefined) {
-    if (subjectColumn ?? consentColumn ?? fromColumn ?? untilColumn) refuse('a column needs a table: give --subjects');
+    if (tableFlags.some((flag) => flags[flag] !== undefined)) refuse('a column needs a table: give --subjects');
+    for (const warning of checkSpellings(subjects)) say(`warning: ${warning}`);
     return Array.from(new Set(subjects), (subject) => [nameOf('A subject', subject), {}]);
   }
   try {
-    const all = [...readAnswers(file, flags, say)];
-    const agreeing = all.filter(([, { agrees }]) => agrees === true);
-    say(`${file}: ${agreeing.length} of ${counted(all.length, 'person')} consented.`);
+    const agreeing = [...readConsenting(file, flags, say)];
     return agreeing.length > 0 ? agreeing : refuse(`${file} has no consent, so nothing is written`);
   } catch (error) {
     // The table's reader finds the header by the subjects' column, which it calls the label.
     if (error instanceof DatasetRefused) refuse(error.message.replace('for the label', 'for --subject-column'));
     throw error;
   }
+}
+
+/** A column that no flag names may shorten a consent, but not prolong it. */
+function chooseEnd(ofTable: string | undefined, ofFlag: string | undefined, flags: ConsentFlags): string | undefined {
+  if (ofTable === undefined || !ofFlag) return ofTable ?? ofFlag;
+  return flags.untilColumn !== undefined || ofTable < ofFlag ? ofTable : ofFlag;
 }
 
 export function consent(subjects: readonly string[], flags: ConsentFlags, { terminal }: Surroundings): number {
@@ -64,15 +81,29 @@ export function consent(subjects: readonly string[], flags: ConsentFlags, { term
     dataProduct: nameOf('--data-product', flags.dataProduct),
     purpose: nameOf('--purpose', flags.purpose),
   };
-  const manifests = persons.map(([subject, { from = usual.from, until = usual.until }]) => {
+  const lapsed: string[] = [];
+  const manifests = persons.flatMap(([subject, period]) => {
+    const from = period.from ?? usual.from;
+    const until = chooseEnd(period.until, usual.until, flags);
     if (!from) refuse(`say when ${subject} consented: give --from, or a day in --from-column`);
     if (!until) refuse(`the consent of ${subject} needs an end: give --until, or a day in --until-column`);
+    const hasLapsed = period.until !== undefined && period.until <= at;
+    if (until <= from && hasLapsed && period.from === undefined) {
+      lapsed.push(subject);
+      return [];
+    }
     if (until <= from) {
       refuse(`${subject}: the consent would end at ${until}, and begins at ${from}: give a later --until`);
     }
     const granted = grantConsent({ subject, ...terms, retention: { from, until } });
     return key === undefined ? granted : signConsent(primitivesNode, readSecret(key), granted, siteKeyOf(site!), at);
   });
+  if (lapsed.length > 0) {
+    terminal.words(`warning: the consents of ${fewOf(lapsed)} ended before --from, and are left out.`);
+  }
+  if (manifests.length === 0) refuse('all consents have ended, so nothing is written');
+  const tooMany = whyTooManyPersons(manifests.length);
+  if (tooMany !== undefined) terminal.words(`warning: ${tooMany}: divide the table among several workers.`);
   const ends = manifests
     .map(({ retention }) => retention.until)
     .filter((until) => until <= at)

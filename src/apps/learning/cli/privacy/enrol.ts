@@ -10,6 +10,7 @@ import { makeNodeId, parseNodeId, type NodeId } from '../../../../kernel/ids.ts'
 import { counted } from '../../../../kernel/text/plain-words.ts';
 import { DatasetRefused, decodeDataset, encodeDataset, selectSamples } from '../../../../ml/data/dataset.ts';
 import { fewOf } from '../../../../ml/data/own-samples.ts';
+import { checkSpellings, makeSpellingFinder } from '../../../../ml/data/persons/spelling.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
 import { largeDelta } from '../../../../protocols/learning/private-training/delta-advice.ts';
@@ -19,17 +20,22 @@ import type { TrainingOptions } from '../../../../protocols/learning/training/op
 import { budgetFaults, type Limit } from '../../../../protocols/personal-data/budget.ts';
 import {
   consentFaults,
-  faultOfConsent,
   signedConsentSchemaId,
   type AnyConsent,
   type Use,
 } from '../../../../protocols/personal-data/consent.ts';
 import {
+  describeNearMatches,
+  describeUnmatched,
+  judgeConsents,
+  whyTooManyPersons,
+} from '../../../../protocols/personal-data/screening.ts';
+import {
   accountsOf,
+  enrolledPersons,
   enrolPerson,
   openRows,
   personalHandles,
-  personsMax,
   sealRows,
   signedBeforeAdvice,
   whyOutdated,
@@ -71,10 +77,25 @@ type Enrolled = NonNullable<ReturnType<StoppedWorker['enrolled']>>;
 
 const otherDataRemedy = 'enrol all persons in one command, or use a new data product';
 const staysEnrolled = 'An earlier enrolment stays in use until `orrery privacy revoke`.';
-const revokedWords = 'has revoked their consent: only a new one that begins after the revocation counts';
+const revokedWords =
+  'has revoked their consent, under this id or another spelling of it: only a new one that begins after the revocation counts';
 
 function refuse(message: string): never {
   throw new CommandRefused(`${message}. No person was enrolled.`);
+}
+
+/**
+ * Why each consent cannot be enrolled. A new id also takes over the revocations of its other spellings, or another
+ * export of the same table would undo them.
+ */
+function findOutdated(vault: ActContext, consents: readonly AnyConsent[]): ReturnType<typeof whyOutdated>[] {
+  const enrolled = new Set(enrolledPersons(vault).map(({ subject }) => subject));
+  const findAlike = makeSpellingFinder(enrolled);
+  return consents.map((consent) => {
+    const alike = enrolled.has(consent.subject) ? [] : findAlike(consent.subject);
+    const isRevoked = alike.some((subject) => whyOutdated(vault, { ...consent, subject }) === 'revoked');
+    return isRevoked ? 'revoked' : whyOutdated(vault, consent);
+  });
 }
 
 /** Decides who is left out of an enrolment at the node with this folder, and tells its owner. */
@@ -106,13 +127,16 @@ export class Screening {
   skipOutdated(consents: readonly AnyConsent[]): void {
     const folder = this.skipsUnconsented ? this.#folder() : undefined;
     if (folder === undefined) return;
-    const faults = peek(findWorkerFolder(folder, undefined, true), (vault) =>
-      consents.map((one) => whyOutdated(vault, one)),
-    );
+    const faults = peek(findWorkerFolder(folder, undefined, true), (vault) => findOutdated(vault, consents));
     for (const [at, { subject }] of consents.entries()) {
       if (faults[at] === 'signedBefore') this.leaveOut(subject, signedBeforeAdvice);
       if (faults[at] === 'revoked') this.leaveOut(subject, `this person ${revokedWords}`, 'Their rows stay unused.');
     }
+  }
+
+  /** Removes the persons who are left out so far. */
+  dropLeftOut(consents: Map<string, AnyConsent>): void {
+    for (const subject of this.leftOut) consents.delete(subject);
   }
 
   /** The checked manifest, unless it is signed wrongly or for another site. */
@@ -146,33 +170,30 @@ export function readConsents(
       : [path],
   );
   if (files.length === 0) refuse(`${path} has no .json or .jsonl file: \`orrery privacy consent\` writes manifests`);
-  const consents = new Map<string, AnyConsent>();
   const all = files.flatMap(readDocuments).flatMap((found) => screening?.check(found) ?? checkedConsent(found));
-  const signers = new Set(all.flatMap(({ value }) => (value.signed === undefined ? [] : value.subject)));
-  for (const { where, value: consent } of all) {
-    const { subject, purpose, dataProduct, signed, revocation } = consent;
-    const { from } = consent.retention;
-    // A person's own manifest replaces the one from a table, but hides no revocation.
-    if (signed === undefined && revocation === null && signers.has(subject)) continue;
-    const [first = consent] = consents.values();
-    const use = { purpose: first.purpose, dataProduct: first.dataProduct, ...wanted };
-    const source = wanted.purpose === undefined ? 'the first one covers' : 'the scenario needs';
-    const fault = faultOfConsent(consent, subject, { ...use, at: from > use.at ? from : use.at });
-    const uses = `: it covers ${purpose} on ${dataProduct}, and ${source} ${use.purpose} on ${use.dataProduct}`;
-    if (fault !== undefined && screening?.skipsUnconsented) {
-      screening.leaveOut(subject, `${where}: ${consentFaults[fault]}`);
+  const places = new Map(all.map(({ where, value }) => [value, where]));
+  const manifests = [...places.keys()];
+  const first = manifests.find(({ revocation }) => revocation === null) ?? manifests[0];
+  if (first === undefined) refuse(`${path} has no consent that holds here`);
+  const use = { purpose: first.purpose, dataProduct: first.dataProduct, ...wanted };
+  const source = wanted.purpose === undefined ? 'the first one covers' : 'the scenario needs';
+
+  const consents = new Map<string, AnyConsent>();
+  for (const [subject, { consent, fault, second }] of judgeConsents(manifests, use)) {
+    if (second !== undefined) refuse(`${places.get(second)} is a second consent of ${subject}: keep one of them`);
+    if (fault === undefined || fault === 'notYetValid') {
+      consents.set(subject, consent);
       continue;
     }
-    if (fault !== undefined) {
-      refuse(`${where} (${subject}): ${consentFaults[fault]}${fault === 'otherUse' ? uses : ': get a new consent'}`);
-    }
-    if ((consents.get(subject) ?? consent).hash !== consent.hash) {
-      refuse(`${where} is a second consent of ${subject}: keep one of them`);
-    }
-    consents.set(subject, consent);
+    const where = places.get(consent)!;
+    const why = consentFaults[fault] + (consent.subject === subject ? '' : ` under the spelling ${consent.subject}`);
+    const uses = `it covers ${consent.purpose} on ${consent.dataProduct}, and ${source} ${use.purpose} on ${use.dataProduct}`;
+    const remedy = fault === 'otherUse' ? uses : 'get a new consent, or give --skip-unconsented';
+    if (screening?.skipsUnconsented !== true) refuse(`${where} (${subject}): ${why}: ${remedy}`);
+    screening.leaveOut(subject, `${where}: ${why}`);
   }
   screening?.skipOutdated([...consents.values()]);
-  for (const subject of screening?.leftOut ?? []) consents.delete(subject);
+  screening?.dropLeftOut(consents);
   return consents.size > 0 ? consents : refuse(`${path} has no consent that holds here`);
 }
 
@@ -193,7 +214,7 @@ function readRows(
     : readRowsOf(subjects, name, rowFormIn(training), flags.subjectColumn, say, screening);
 }
 
-/** Encoded data sets, by subject. Throws `CommandRefused`. */
+/** Encoded data sets, by subject. `screening` may leave out further persons. Throws `CommandRefused`. */
 export function readRowsOf(
   subjects: ReadonlySet<string>,
   name: string,
@@ -206,7 +227,9 @@ export function readRowsOf(
     const file = { name, bytes: readBytes(name, 512) };
     const isExcluded = (subject: string): boolean =>
       subject === '' ? screening?.skipsUnconsented === true : !subjects.has(subject);
-    const { persons, excluded, notes } = readPersonalRows(file, form, subjectColumn, gunzipData, isExcluded);
+    const read = readPersonalRows(file, form, subjectColumn, gunzipData, isExcluded);
+    const { persons, excluded, unconsenting, notes, warnings } = read;
+    for (const warning of warnings) say(`warning: ${name}: ${warning}`);
     if (persons.has('') && (subjects.size + (screening?.leftOut.size ?? 0) > 1 || subjectColumn !== 'subject')) {
       refuse(
         `${name} has no column "${subjectColumn}" that says whose each row is: add it, or name another with --subject-column`,
@@ -214,11 +237,21 @@ export function readRowsOf(
     }
     const [only] = subjects;
     const rows = new Map(Array.from(persons, ([subject, data]) => [subject || only!, encodeDataset(data)]));
-    const strangers = [...excluded].filter((subject) => !screening?.leftOut.has(subject));
+    const contradicted = [...subjects].filter((subject) => unconsenting.has(subject) || excluded.has(''));
+    if (contradicted.length > 0 && screening?.skipsUnconsented !== true) {
+      const words = `${name} says that ${fewOf(contradicted)} did not consent, although there is a manifest`;
+      refuse(`${words}: correct one of the two, or give --skip-unconsented`);
+    }
+    for (const subject of contradicted) screening?.leaveOut(subject, `${name} says that this person does not consent`);
+
+    const strangers = [...excluded].filter((subject) => subject !== '' && !screening?.leftOut.has(subject));
     if (strangers.length > 0) {
       const words = `${name} has rows of ${fewOf(strangers)}, who gave no consent`;
-      if (!screening?.skipsUnconsented) refuse(`${words}: add the manifests, or give --skip-unconsented`);
-      say(`${words}: ${counted(strangers.length, 'person')} left out. ${staysEnrolled}`);
+      const near = describeNearMatches(strangers, subjects);
+      if (!screening?.skipsUnconsented) {
+        refuse(`${words}: add the manifests, or give --skip-unconsented${near && `. ${near}`}`);
+      }
+      say(`${words}: ${counted(strangers.length, 'person')} left out. ${staysEnrolled}${near && ` ${near}.`}`);
     }
     for (const note of notes) say(`${name}: ${note}`);
     return rows;
@@ -259,13 +292,14 @@ function enrolAll(vault: ActContext, before: Enrolled, enrolment: Enrolment, not
   const holding = new Set(kept.filter((one) => one.dataProduct === dataProduct).map(({ subject }) => subject));
   const lacking = [...consents.keys()].filter((subject) => !rows.has(subject) && !holding.has(subject));
   if (lacking.length > 0) {
-    refuse(`there are no rows of ${fewOf(lacking)}: give them with --rows, or leave those manifests out`);
+    refuse(`${describeUnmatched(lacking)}: give the rows with --rows, or leave those manifests out`);
   }
-  if (kept.length + rows.size > personsMax) {
-    refuse(`a worker holds at most ${personsMax} persons: enrol the others at another worker`);
-  }
-  for (const consent of consents.values()) {
-    const fault = whyOutdated(vault, consent);
+  const tooMany = whyTooManyPersons(kept.length + rows.size);
+  if (tooMany !== undefined) refuse(`${tooMany}: enrol the others at another worker`);
+  const given = [...consents.values()];
+  const faults = findOutdated(vault, given);
+  for (const [at, consent] of given.entries()) {
+    const fault = faults[at];
     if (fault === 'signedBefore') refuse(`${consent.subject}: ${signedBeforeAdvice}`);
     if (fault === 'revoked') refuse(`${consent.subject} ${revokedWords}. --skip-unconsented enrols the others`);
     enrolPerson(vault, node, consent, limit);
@@ -296,13 +330,14 @@ function enrolAll(vault: ActContext, before: Enrolled, enrolment: Enrolment, not
 function remarksOn(accounts: readonly Account[], { limit, use, consents }: Enrolment, key: string): string[] {
   const own = accounts.filter(({ subject, dataProduct }) => dataProduct === use.dataProduct && consents.has(subject));
   const remark = (words: string, applies: (account: Account) => boolean): string[] => {
-    const subjects = own.filter(applies).map(({ subject }) => subject);
-    return subjects.length === 0 ? [] : [`${fewOf(subjects)}: ${words}.`];
+    const concerned = own.filter(applies).map(({ subject }) => subject);
+    return concerned.length === 0 ? [] : [`${fewOf(concerned)}: ${words}.`];
   };
   const faults = limit === null ? [] : (['missingBudget', 'damagedBudget', 'foreignBudget'] as const);
-  const persons = accounts.filter(({ dataProduct }) => dataProduct === use.dataProduct).length;
+  const subjects = accounts.filter(({ dataProduct }) => dataProduct === use.dataProduct).map(({ subject }) => subject);
+  const warnings = [...checkSpellings(subjects), ...largeDelta(limit?.delta ?? 0, subjects.length, 'person', key)];
   return [
-    ...largeDelta(limit?.delta ?? 0, persons, 'person', key).map((sentence) => `warning: ${sentence}`),
+    ...warnings.map((sentence) => `warning: ${sentence}`),
     ...remark(consentFaults.notYetValid, ({ consent }) => consent === 'notYetValid'),
     ...remark(
       'the budget keeps its earlier limit and all its charges',
@@ -368,6 +403,8 @@ export async function enrol(
   const screening = new Screening(() => folder, flags, terminal.words);
   const consents = readConsents(flags.consent, use, screening);
   const read = readRows(training, new Set(consents.keys()), flags, terminal.words, screening);
+  screening.dropLeftOut(consents);
+  if (consents.size === 0) refuse(`${flags.consent} has no consent that holds here`);
   const enrolment = { node, use, limit, consents, rows: read, encoding: modelProvenance?.encoding };
   const worker = new StoppedWorker(folder);
   try {

@@ -1,7 +1,7 @@
 /** Checks the values of flags and arguments. Each function throws `CommandRefused`. */
 import * as Schema from 'effect/Schema';
 import { printableJson } from '../../../../kernel/text/plain-words.ts';
-import { Name, nameForm, Timestamp } from '../../../../protocols/personal-data/documents.ts';
+import { expandDay, Name, nameForm, Timestamp } from '../../../../protocols/personal-data/documents.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 
 export type Range = readonly [min: number, max: number];
@@ -31,7 +31,7 @@ export function nameOf(flag: string, text: string): string {
 
 /** A day means its beginning in UTC. */
 export function timeOf(flag: string, text: string): string {
-  const time = text.length === 10 ? `${text}T00:00:00Z` : text;
+  const time = expandDay(text);
   if (isTimestamp(time)) return time;
   throw refused(flag, 'a day or time of the calendar in UTC, such as 2030-01-31 or 2030-01-31T12:00:00Z', text);
 }

@@ -16,12 +16,15 @@ import { membersIn } from '../../../../live/service/machine/member-places.ts';
 import {
   revocationOperations,
   revocationRefusals,
+  siteNotErased,
   type Revocation,
   type RevocationInput,
 } from '../../../../protocols/personal-data/revocation.ts';
 import { problemText } from '../../../../scenario/problems.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
+import type { SiteLocation } from '../../node/erased-persons.ts';
+import { findSiteOf } from '../../node/site-erasure.ts';
 import { workerOf } from './worker-folder.ts';
 
 export interface ControlFlags {
@@ -40,14 +43,25 @@ async function configurationBeside(folder: string, { environment }: Terminal): P
     : undefined;
 }
 
+/** The folder of the process that runs a node: that of its machine, or its own. */
+function processFolderOf(folder: string): string {
+  const parent = dirname(resolve(folder));
+  const isMember = membersIn(parent).includes(basename(resolve(folder))) && existsSync(join(parent, 'node.lock'));
+  return isMember ? parent : folder;
+}
+
+/** Where the node with this folder has its own data; undefined if it is no site. Throws `FolderRefused`. */
+export async function siteOfFolder(folder: string, terminal: Terminal): Promise<SiteLocation | undefined> {
+  return findSiteOf(folder, await configurationBeside(processFolderOf(folder), terminal));
+}
+
 async function clientOf(
   folder: string,
   flags: ControlFlags,
   terminal: Terminal,
 ): Promise<ControlClient<typeof revocationOperations>> {
-  const parent = dirname(resolve(folder));
-  const isMember = membersIn(parent).includes(basename(resolve(folder))) && existsSync(join(parent, 'node.lock'));
-  const ofProcess = isMember ? parent : folder;
+  const ofProcess = processFolderOf(folder);
+  const isMember = ofProcess !== folder;
   const node = await configurationBeside(ofProcess, terminal);
   const { host, port } = node?.control ?? {};
   const address = flags.control ?? (host && `${host.includes(':') ? `[${host}]` : host}:${port}`);
@@ -81,6 +95,7 @@ export async function revokeAtRunning(
     return await client.call('privacy.revoke', input, { signal: terminal.interrupted });
   } catch (error) {
     if (!(error instanceof NodeApiError)) throw error;
+    if (error instanceof Declined && error.declined === siteNotErased) throw new CommandRefused(error.message);
     const why = error instanceof Declined ? revocationRefusals[error.declined ?? ''] : undefined;
     if (why !== undefined) throw new CommandRefused(`${folder} is unchanged, because ${why}`);
     throw new CommandRefused(`the revocation is not confirmed (${error.message}): try again, ${otherwise}`);

@@ -1,25 +1,35 @@
 /** `orrery privacy revoke`, `delete` and `reset`. */
-import { counted } from '../../../../kernel/text/plain-words.ts';
+import * as Schema from 'effect/Schema';
+import { counted, printable } from '../../../../kernel/text/plain-words.ts';
 import { isVaultLost } from '../../../../live/node/storage/vault-mark.ts';
+import { fewOf } from '../../../../ml/data/own-samples.ts';
+import { makeSpellingFinder } from '../../../../ml/data/persons/spelling.ts';
+import { FolderRefused } from '../../../../platform/refused.ts';
 import { resetSiteAccount } from '../../../../protocols/learning/private-training/site-budget.ts';
 import { resetSpending } from '../../../../protocols/learning/private-training/step-count.ts';
 import { forgetRounds } from '../../../../protocols/learning/secure-sum/client.ts';
 import {
   applyRevocation,
+  Subject,
   type Revocation,
   type RevocationInput,
 } from '../../../../protocols/personal-data/revocation.ts';
+import { enrolledPersons, personalHandles } from '../../../../protocols/personal-data/store.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
+import type { SiteLocation } from '../../node/erased-persons.ts';
+import { eraseAtSite } from '../../node/site-erasure.ts';
 import { now, readOneConsent } from './document-files.ts';
 import { nameOf } from './flag-values.ts';
-import { revokeAtRunning, type ControlFlags } from './running-node.ts';
+import { revokeAtRunning, siteOfFolder, type ControlFlags } from './running-node.ts';
+import { describeSiteErasure } from './site-withdrawal.ts';
 import {
   blobOfRows,
   findWorkerFolder,
   isOfTraining,
+  peek,
   StoppedWorker,
   workerFoldersIn,
   workerOf,
@@ -27,22 +37,84 @@ import {
 } from './worker-folder.ts';
 
 const listingWords = '`orrery privacy spent` lists the persons';
+const checkingWords = "compare the id with those in the site's files";
 const learnedWords = 'Models, checkpoints and updates keep what they learned from these rows.';
 
 /** The flags that `revoke` and `delete` share. */
 export type WithdrawalFlags = ControlFlags & { readonly withdrawal?: string };
 
 const readRequest = (subject: string, { withdrawal }: WithdrawalFlags): RevocationInput => ({
-  subject: nameOf('The subject', subject),
+  subject,
   ...(withdrawal !== undefined && { withdrawal: JSON.stringify(readOneConsent(withdrawal)) }),
 });
 
+/** One request at the node with one folder. */
+interface Request {
+  readonly input: RevocationInput;
+  readonly folder: string;
+  /** Set if the request also concerns the node's own files. */
+  readonly site: SiteLocation | undefined;
+  readonly terminal: Terminal;
+}
+
+/** A site has neither data products nor signed consents, and its ids need not be names. Throws `CommandRefused`. */
+async function requestAt(folder: string, input: RevocationInput, terminal: Terminal): Promise<Request> {
+  const found = await siteOfFolder(folder, terminal);
+  const site = (input.dataProduct ?? input.withdrawal) === undefined ? found : undefined;
+  if (found !== undefined && site === undefined) {
+    terminal.words(`warning: with --data-product or --withdrawal, the rows in the site's own files stay in use.`);
+  }
+  if (site === undefined || !Schema.is(Subject)(input.subject)) nameOf('The subject', input.subject);
+  return { input, folder, site, terminal };
+}
+
+const isOfSite = ({ files }: Revocation): boolean => files !== undefined;
+
+/** Erases at the site of a node whose folder is locked. If the person was enrolled there, a failure is only a warning. */
+async function eraseAtStoppedSite(request: Request, isEnrolled: boolean): Promise<readonly Revocation[]> {
+  const { input, folder, site, terminal } = request;
+  if (site === undefined) return [];
+  try {
+    return (await eraseAtSite(folder, site, input.subject)).revocations;
+  } catch (error) {
+    if (!(error instanceof FolderRefused) || !isEnrolled) throw error;
+    terminal.words(`warning: ${error.message}.`);
+    return [];
+  }
+}
+
+/** Says what has happened at the site, unless the person is only an enrolled one. Returns whether the site knew them. */
+function reportSite(
+  { input, folder, site, terminal }: Request,
+  revocations: readonly Revocation[],
+  isEnrolled: boolean,
+): boolean {
+  const erasure = revocations.find(isOfSite);
+  if (site === undefined || (erasure === undefined && isEnrolled)) return false;
+  for (const line of describeSiteErasure(input.subject, folder, site, erasure)) terminal.result(line);
+  return erasure !== undefined;
+}
+
+/** Another spelling may be another person, whose key cannot be brought back. So it is only named. */
+function warnOfSpellings({ input: { subject }, folder, terminal }: Request): void {
+  if (isVaultLost(folder)) return;
+  const alike = peek(folder, (vault) => {
+    const withKeys = enrolledPersons(vault).filter((person) => vault.get(personalHandles.key(person)) !== undefined);
+    return makeSpellingFinder(withKeys.map((person) => person.subject))(subject);
+  });
+  if (alike.length === 0) return;
+  const remedy = 'If that is the same person, repeat the command with that id';
+  terminal.words(`warning: ${folder} has rows of ${fewOf(alike)}, which differs only in spelling. ${remedy}.`);
+}
+
 /** Undefined if the node is running. */
-function revokeAtStopped(folder: string, input: RevocationInput): readonly Revocation[] | undefined {
+async function revokeAtStopped(request: Request): Promise<readonly Revocation[] | undefined> {
+  const { input, folder } = request;
   let worker: StoppedWorker | undefined;
   try {
     worker = new StoppedWorker(folder);
-    return worker.change((vault) => applyRevocation(vault, input, now()).revocations);
+    const enrolled = worker.change((vault) => applyRevocation(vault, input, now()).revocations);
+    return [...enrolled, ...(await eraseAtStoppedSite(request, enrolled.length > 0))];
   } catch (error) {
     if (error instanceof WorkerRunning) return undefined;
     throw error;
@@ -60,18 +132,23 @@ export async function revoke(
   const only = flags.dataProduct === undefined ? null : nameOf('--data-product', flags.dataProduct);
   const input = { ...readRequest(subject, flags), ...(only !== null && { dataProduct: only }) };
   const folder = findWorkerFolder(given);
-  const revocations = revokeAtStopped(folder, input) ?? (await revokeAtRunning(folder, input, flags, terminal));
+  const request = await requestAt(folder, input, terminal);
+  const revocations = (await revokeAtStopped(request)) ?? (await revokeAtRunning(folder, input, flags, terminal));
+  const enrolled = revocations.filter((one) => !isOfSite(one));
+  reportSite(request, revocations, enrolled.length > 0);
+  warnOfSpellings(request);
   if (revocations.length === 0) {
+    const advice = request.site === undefined ? listingWords : checkingWords;
     throw new CommandRefused(
-      `${folder} has no consent of ${subject}${only === null ? '' : ` to ${only}`}: ${listingWords}`,
+      printable(`${folder} has no consent of ${subject}${only === null ? '' : ` to ${only}`}: ${advice}`),
     );
   }
-  for (const { dataProduct, isNew } of revocations) {
+
+  for (const { dataProduct, isNew } of enrolled) {
     terminal.result(`The consent of ${subject} to ${dataProduct} ${isNew ? 'is' : 'was already'} revoked.`);
   }
-  terminal.result(
-    `No further round uses the rows. They stay stored, encrypted, until \`orrery privacy delete\`. ${learnedWords}`,
-  );
+  const stored = 'No further round uses the rows. They stay stored, encrypted, until `orrery privacy delete`.';
+  terminal.result(enrolled.length > 0 ? `${stored} ${learnedWords}` : learnedWords);
   return exitCodes.pass;
 }
 
@@ -86,44 +163,50 @@ function destroyKey(
   return { hadKey: isErased === true, isEnrolled: revocations.length > 0 };
 }
 
-/** Deletes at a stopped node, or else through the running one. Returns whether it knew the person. */
-async function deleteAt(
-  input: RevocationInput,
-  folder: string,
-  flags: ControlFlags,
-  terminal: Terminal,
-): Promise<boolean> {
-  try {
-    return await deleteIn(input, folder, terminal.result);
-  } catch (error) {
-    if (!(error instanceof WorkerRunning)) throw error;
-  }
-  const isKnown = (await revokeAtRunning(folder, input, flags, terminal)).length > 0;
+/** Where a node knew the person. */
+type Known = { readonly isEnrolled: boolean; readonly isAtSite: boolean };
+
+async function deleteAtRunning(request: Request, flags: ControlFlags): Promise<Known> {
+  const { input, folder, site, terminal } = request;
+  const revocations = await revokeAtRunning(folder, input, flags, terminal);
+  const isEnrolled = !revocations.every(isOfSite);
   const done = `the key of ${input.subject} is destroyed, so the running node can no longer read the rows`;
-  terminal.result(`${folder}: ${isKnown ? done : `it has no key of ${input.subject}`}.`);
-  return isKnown;
+  if (isEnrolled) terminal.result(`${folder}: ${done}.`);
+  else if (site === undefined) terminal.result(`${folder}: it has no key of ${input.subject}.`);
+  return { isEnrolled, isAtSite: reportSite(request, revocations, isEnrolled) };
 }
 
-/** Returns whether the folder knew the person. The key goes first, so that damaged records cannot keep it alive. */
-async function deleteIn(input: RevocationInput, given: string, say: (line: string) => void): Promise<boolean> {
+/** Returns whether the person was enrolled. The key goes first, so that damaged records cannot keep it alive. */
+async function deleteEnrolled({ input, folder, site, terminal }: Request, worker: StoppedWorker): Promise<boolean> {
   const { subject } = input;
-  const folder = findWorkerFolder(given);
-  const worker = new StoppedWorker(folder);
+  const { hadKey, isEnrolled } = destroyKey(input, folder, worker);
+  if (hadKey) terminal.result(`${folder}: the key of ${subject} is destroyed.`);
+  else if (site === undefined) terminal.result(`${folder}: it has no key of ${subject}.`);
+  const before = worker.enrolled();
+  if (before === undefined) {
+    throw new CommandRefused(`the rows in ${folder} are damaged or of a later Orrery, and stay as they are`);
+  }
+  const kept = before.rows.filter((one) => one.subject !== subject);
+  const hadRows = kept.length < before.rows.length;
+  // Also when the rows are gone, since an earlier attempt may have ended before it compacted the file.
+  if (hadRows || (isEnrolled && worker.hasRecords)) await worker.keepRows(blobOfRows(kept, before.encodings));
+  if (hadRows) terminal.result(`${folder}: the encrypted rows are removed.`);
+  return hadKey || isEnrolled || hadRows;
+}
+
+/** Undefined if the node is running. */
+async function deleteAtStopped(request: Request): Promise<Known | undefined> {
+  let worker: StoppedWorker | undefined;
   try {
-    const { hadKey, isEnrolled } = destroyKey(input, folder, worker);
-    say(`${folder}: ${hadKey ? `the key of ${subject} is destroyed` : `it has no key of ${subject}`}.`);
-    const before = worker.enrolled();
-    if (before === undefined) {
-      throw new CommandRefused(`the rows in ${folder} are damaged or of a later Orrery, and stay as they are`);
-    }
-    const kept = before.rows.filter((one) => one.subject !== subject);
-    const hadRows = kept.length < before.rows.length;
-    // Also when the rows are gone, since an earlier attempt may have ended before it compacted the file.
-    if (hadRows || (isEnrolled && worker.hasRecords)) await worker.keepRows(blobOfRows(kept, before.encodings));
-    if (hadRows) say(`${folder}: the encrypted rows are removed.`);
-    return hadKey || isEnrolled || hadRows;
+    worker = new StoppedWorker(request.folder);
+    const isEnrolled = await deleteEnrolled(request, worker);
+    const revocations = await eraseAtStoppedSite(request, isEnrolled);
+    return { isEnrolled, isAtSite: reportSite(request, revocations, isEnrolled) };
+  } catch (error) {
+    if (error instanceof WorkerRunning) return undefined;
+    throw error;
   } finally {
-    worker.close();
+    worker?.close();
   }
 }
 
@@ -136,26 +219,34 @@ export async function deleteEverywhere(
 ): Promise<number> {
   const input = { ...readRequest(subject, flags), delete: true };
   const failed: string[] = [];
-  let isKnown = false;
+  const outcomes: Known[] = [];
+  let advice = listingWords;
   for (const folder of folders.flatMap(workerFoldersIn)) {
     try {
-      isKnown = (await deleteAt(input, folder, flags, terminal)) || isKnown;
+      const request = await requestAt(findWorkerFolder(folder), input, terminal);
+      if (request.site !== undefined) advice = checkingWords;
+      outcomes.push((await deleteAtStopped(request)) ?? (await deleteAtRunning(request, flags)));
+      warnOfSpellings(request);
     } catch (error) {
       if (!(error instanceof CommandRefused) && (error as Error).name !== 'FolderRefused') throw error;
       terminal.words(`orrery: ${(error as Error).message}`);
       failed.push(folder);
     }
   }
+
+  const isEnrolled = outcomes.some((known) => known.isEnrolled);
+  const isKnown = isEnrolled || outcomes.some(({ isAtSite }) => isAtSite);
   if (isKnown) {
-    terminal.result(
-      `${learnedWords} Nothing is deleted from them, nor from copies of the vault that were not named here.`,
-    );
+    const copies = isEnrolled ? ', nor from copies of the vault that were not named here' : '';
+    terminal.result(`${learnedWords} Nothing is deleted from them${copies}.`);
   }
   if (failed.length > 0) {
     throw new CommandRefused(`the deletion is not complete: mend ${failed.join(', ')}, and repeat the command`);
   }
-  if (!isKnown) throw new CommandRefused(`no folder knows ${subject}, so nothing was deleted: ${listingWords}`);
-  terminal.result(`The pseudonym ${subject} stays in the vault, with the revoked consent and the budget.`);
+  if (!isKnown) throw new CommandRefused(printable(`no folder knows ${subject}, so nothing was deleted: ${advice}`));
+  if (isEnrolled) {
+    terminal.result(`The pseudonym ${subject} stays in the vault, with the revoked consent and the budget.`);
+  }
   return exitCodes.pass;
 }
 

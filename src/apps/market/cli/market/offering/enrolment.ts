@@ -3,6 +3,7 @@ import { encode } from '../../../../../kernel/codec.ts';
 import { limits } from '../../../../../kernel/limits.ts';
 import { decodeText } from '../../../../../kernel/text/text-encoding.ts';
 import { fewOf } from '../../../../../ml/data/own-samples.ts';
+import { checkSpellings } from '../../../../../ml/data/persons/spelling.ts';
 import { SectionRefused } from '../../../../../protocols/define.ts';
 import { largeDelta } from '../../../../../protocols/learning/private-training/delta-advice.ts';
 import type { RowForm } from '../../../../../protocols/learning/private-training/personal-rows.ts';
@@ -132,7 +133,9 @@ export function readEnrolment(
   }
   if (consents.size > personsMax) throw new CommandRefused(ownerAdvice.tooManyPersons);
   const table = readTable(flags, new Set(consents.keys()), say, screening);
-  for (const sentence of largeDelta(delta, consents.size, 'person')) say(`warning: ${sentence}`);
+  screening.dropLeftOut(consents);
+  const warnings = [...checkSpellings(consents.keys()), ...largeDelta(delta, consents.size, 'person')];
+  for (const sentence of warnings) say(`warning: ${sentence}`);
   const batches = groupsOf(consents.values(), table).map((group) => ({
     product,
     epsilon,

@@ -1,0 +1,118 @@
+/**
+ * Takes `privacy.revoke` at a running site.
+ *
+ * The actor has the site's rows as encoded blobs in its configuration, and knows no ids. So the node ends the actor's
+ * incarnation and its tasks, reads the site again without the erased persons, and begins the next incarnation.
+ */
+import type { OperationOutcome } from '../../../host/operations.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { forEachBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
+import type { PlayExtension } from '../../../live/service/live-services.ts';
+import { logNotes } from '../../../live/service/monitoring/node-log.ts';
+import { NodeRefused } from '../../../live/service/node-refused.ts';
+import type { Play } from '../../../live/service/supervisor/play.ts';
+import { FolderRefused } from '../../../platform/refused.ts';
+import { siteNotErased, type Revocation, type RevocationInput } from '../../../protocols/personal-data/revocation.ts';
+import { forActors } from '../../../scenario/prepare.ts';
+import type { SiteNode } from './complete-node.ts';
+import { readErased, rememberSite } from './erased-persons.ts';
+import { eraseAtSite, findSiteOf } from './site-erasure.ts';
+
+/** The node with the site's data of a new reading. The blobs of the earlier reading leave its store. */
+function withReading(node: SiteNode, fresh: SiteNode): SiteNode {
+  const { network, specification } = node;
+  const { key } = node.siteReading!.source;
+  const earlier = network.sections[key]!;
+  const section: ValueMap = { ...earlier, ofNodes: fresh.network.sections[key]!['ofNodes']! };
+
+  const replaced = new Map<string, BlobRef>();
+  forEachBlobRef(earlier, (ref) => replaced.set(ref.blob, ref));
+  forEachBlobRef(section, (ref) => replaced.delete(ref.blob));
+  for (const { blob } of replaced.values()) network.shared.remove(blob);
+
+  return {
+    ...node,
+    siteReading: fresh.siteReading,
+    network: { ...network, sections: { ...network.sections, [key]: section } },
+    specification: {
+      ...specification,
+      config: { ...specification.config, [key]: forActors(section, specification.id) },
+    },
+  };
+}
+
+/** The part of a play's extension that keeps erased persons out. Between two trainings, it only lists them. */
+export class ErasingSite implements Pick<PlayExtension, 'loaded' | 'isStale' | 'reload' | 'operate'> {
+  loaded: SiteNode;
+  readonly #play: Play;
+  /** Set if the owner has changed the site's files since they were read, and has asked for an erasure. */
+  #areFilesNewer = false;
+
+  constructor(play: Play, loaded: SiteNode) {
+    this.#play = play;
+    this.loaded = loaded;
+    try {
+      if (loaded.siteReading !== undefined) rememberSite(play.folder, loaded.siteReading.source.location);
+    } catch (error) {
+      if (!(error instanceof FolderRefused)) throw error;
+      play.log.say('warn', `${error.message}. \`orrery privacy delete\` may not find the site of the stopped node`);
+    }
+  }
+
+  /** `privacy delete` also lists persons while no incarnation holds the folder. Throws `NodeRefused`. */
+  isStale(): boolean {
+    const { siteReading } = this.loaded;
+    if (siteReading === undefined) return false;
+    try {
+      const isSameList = JSON.stringify(readErased(this.#play.folder)) === JSON.stringify(siteReading.source.erased);
+      return this.#areFilesNewer || !isSameList;
+    } catch (error) {
+      throw error instanceof FolderRefused ? new NodeRefused(error.message, { cause: error }) : error;
+    }
+  }
+
+  async reload(): Promise<void> {
+    const { log } = this.#play;
+    log.say('info', 'reads its site again, because of an erasure');
+    this.#areFilesNewer = false;
+    const fresh = await this.loaded.siteReading!.repeat();
+    logNotes(log, fresh.notes);
+    this.loaded = withReading(this.loaded, fresh);
+  }
+
+  /** A node can have both enrolled persons and a site, so its actor gets the operation too. */
+  async operate(name: string, given: ValueMap, toActor: () => Promise<OperationOutcome>): Promise<OperationOutcome> {
+    if (name !== 'privacy.revoke') return toActor();
+    const { subject, dataProduct, withdrawal } = given as RevocationInput;
+    const outcome = await toActor();
+    // A site has neither data products nor signed consents.
+    if ((dataProduct ?? withdrawal) !== undefined) return outcome;
+    if ('declined' in outcome && outcome.declined !== 'nodeStopped') return outcome;
+
+    const enrolled = 'result' in outcome ? (outcome.result as readonly Revocation[]) : [];
+    try {
+      const atSite = await this.#erase(subject);
+      return atSite === undefined ? outcome : { result: [...enrolled, ...atSite] };
+    } catch (error) {
+      if (!(error instanceof FolderRefused)) throw error;
+      if (enrolled.length === 0) return { declined: siteNotErased, message: error.message };
+      this.#play.log.say('warn', `has erased an enrolled person, but not at its site: ${error.message}`);
+      return outcome;
+    }
+  }
+
+  /** Resolves when no task can have the person's rows any more. Undefined if the node is no site. */
+  async #erase(subject: string): Promise<readonly Revocation[] | undefined> {
+    const { folder, configuration, supervisor } = this.#play;
+    const source = this.loaded.siteReading?.source;
+    const location = source?.location ?? findSiteOf(folder, configuration);
+    if (location === undefined) return undefined;
+
+    const { revocations, changedAtMs } = await eraseAtSite(folder, location, subject);
+    if (source === undefined) return revocations;
+    // The node still has the rows that the owner has removed from the files meanwhile.
+    if (changedAtMs >= source.readAtMs) this.#areFilesNewer = true;
+    if (this.isStale()) await supervisor.restartAndWait();
+    return revocations;
+  }
+}

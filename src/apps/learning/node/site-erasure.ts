@@ -1,0 +1,122 @@
+/**
+ * Erases a person at a site, whose node may run or be stopped.
+ *
+ * The site's files belong to its owner, and Orrery never changes them. An erasure lists the person in the node's folder,
+ * and every later reading of the site leaves that person's rows out (ml/data/sites/site-persons.ts).
+ */
+import { existsSync, statSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { DatasetRefused } from '../../../ml/data/dataset.ts';
+import type { FolderEntry } from '../../../ml/data/packed-folder.ts';
+import { spellingKeyOf } from '../../../ml/data/persons/spelling.ts';
+import { SiteRefused } from '../../../ml/data/sites/site-refused.ts';
+import { readSiteTable } from '../../../ml/data/sites/site-table.ts';
+import { partitionKeysOf } from '../../../ml/data/table/partition-keys.ts';
+import { quoted } from '../../../ml/data/table/values.ts';
+import { gunzipData } from '../../../platform/gunzip.ts';
+import { FolderRefused } from '../../../platform/refused.ts';
+import { PolicyWords } from '../../../protocols/learning/training/site-policy-words.ts';
+import type { Revocation } from '../../../protocols/personal-data/revocation.ts';
+import { readSitePolicy, type SitePaths } from '../../../scenario/site-policy-file.ts';
+import { readSiteTables } from '../data/site-tables.ts';
+import { addErased, readErased, readLastSite, type SiteLocation } from './erased-persons.ts';
+
+/** What a site's tables hold of some persons. */
+export interface FoundRows {
+  /** The paths of the files with their rows. */
+  readonly files: readonly string[];
+  /** Their ids as those files spell them. */
+  readonly ids: readonly string[];
+  /** When any table of the site last changed, in milliseconds since 1970. */
+  readonly changedAtMs: number;
+}
+
+/** The ids in one file. Undefined if it has no such column, or is set aside and is no table. */
+function readIds(entry: FolderEntry, column: string): readonly string[] | undefined {
+  const file = { ...entry, isTest: false, keys: partitionKeysOf(entry.name) };
+  try {
+    return readSiteTable([file], [{ name: column, as: 'category' }], {}, gunzipData).columns[0]!.categories;
+  } catch (error) {
+    if (error instanceof SiteRefused || (error instanceof DatasetRefused && entry.aside !== undefined)) {
+      return undefined;
+    }
+    throw error;
+  }
+}
+
+/**
+ * Looks for these persons, in any spelling, in all tables of a site, also in those that no training reads. `column`
+ * has the ids. Throws `FolderRefused`.
+ */
+export async function findRows(site: string, column: string, persons: readonly string[]): Promise<FoundRows> {
+  const keys = new Set(persons.map(spellingKeyOf));
+  try {
+    const { entries } = await readSiteTables(dirname(site), basename(site), {});
+    const isFolder = statSync(site).isDirectory();
+    const tables = entries.flatMap((entry) => {
+      const ids = readIds(entry, column)?.filter((id) => keys.has(spellingKeyOf(id)));
+      return ids === undefined ? [] : [{ path: isFolder ? join(site, entry.name) : site, ids }];
+    });
+    if (tables.length === 0) throw new FolderRefused(`${site} has no table with the column ${quoted(column)}`, site);
+
+    const holding = tables.filter(({ ids }) => ids.length > 0);
+    const changes = [site, ...tables.map(({ path }) => path)].map((path) => statSync(path).ctimeMs);
+    return {
+      files: holding.map(({ path }) => path),
+      ids: [...new Set(holding.flatMap(({ ids }) => ids))],
+      changedAtMs: changes.reduce((latest, time) => Math.max(latest, time)),
+    };
+  } catch (error) {
+    if (!(error instanceof DatasetRefused) && (error as NodeJS.ErrnoException).syscall === undefined) throw error;
+    throw new FolderRefused(`${site} cannot be read (${(error as Error).message})`, site);
+  }
+}
+
+/** Makes the paths of a node's keys absolute. */
+export function locateSite({ site, policy }: SitePaths, isReadByTrainer: boolean): SiteLocation {
+  return {
+    ...(site !== undefined && { site: resolve(site) }),
+    ...(policy !== undefined && { policy: resolve(policy) }),
+    isReadByTrainer,
+  };
+}
+
+/**
+ * The site of a node that is in no training: the one that it last read, or else the one that its configuration names.
+ * Undefined if the node is no site. Throws `FolderRefused`.
+ */
+export function findSiteOf(folder: string, configured: SitePaths | undefined): SiteLocation | undefined {
+  const last = readLastSite(folder);
+  const isLastThere = last?.site !== undefined && existsSync(last.site);
+  return isLastThere || configured?.site === undefined ? last : locateSite(configured, last?.isReadByTrainer ?? false);
+}
+
+/** The outcome of an erasure. */
+export interface SiteErasure extends Pick<FoundRows, 'changedAtMs'> {
+  /** Empty if the site has no rows of the person, and has not erased that person before. */
+  readonly revocations: readonly Revocation[];
+}
+
+const byHand = "remove the person's rows from the site's own files, and start the node again";
+
+async function readPersonColumn(location: SiteLocation & { readonly site: string }): Promise<string> {
+  const column = (await readSitePolicy(location, PolicyWords))?.policy['person'];
+  if (typeof column === 'string') return column;
+  const remedy = `name the column of ids as person in its policy.yaml and repeat this, or ${byHand}`;
+  throw new FolderRefused(`the site cannot tell whose the rows in ${location.site} are: ${remedy}`, location.site);
+}
+
+/** Lists a person as erased, unless the site has no rows of that person. Throws `FolderRefused`. */
+export async function eraseAtSite(folder: string, location: SiteLocation, subject: string): Promise<SiteErasure> {
+  const { site } = location;
+  if (site === undefined) {
+    throw new FolderRefused(`only the site's trainer knows where its data are: ${byHand}`, folder);
+  }
+  const column = await readPersonColumn({ ...location, site });
+  const { files, ids, changedAtMs } = await findRows(site, column, [subject]);
+
+  const isNew = !readErased(folder).some((id) => spellingKeyOf(id) === spellingKeyOf(subject));
+  if (isNew && files.length === 0) return { revocations: [], changedAtMs };
+  if (isNew) addErased(folder, subject);
+  return { revocations: [{ dataProduct: 'site', isNew, files, ids }], changedAtMs };
+}

@@ -1,0 +1,83 @@
+/** Decides to whom the rows of a site's table belong, and whose rows the site must not use. */
+import { counted } from '../../../kernel/text/plain-words.ts';
+import { screenRows, type TextColumn } from '../persons/consent-columns.ts';
+import { checkSpellings, spellingKeyOf } from '../persons/spelling.ts';
+import { allowsColumn, type SitePolicy } from './site-policy.ts';
+import { onePersonEachRow, type Persons } from './site-split.ts';
+import { selectRows, type SiteColumn, type SiteTable } from './site-table.ts';
+
+/** The rows that a site may use. The sentences are for its owner alone. */
+export interface AssignedRows {
+  readonly table: SiteTable;
+  readonly persons: Persons;
+  readonly notes: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/** So many rows without a person are named by their place. */
+const namedRowsMax = 20;
+
+/** A column that the policy lists under `columns` is data, whatever its name. */
+function consentColumnsOf({ consentColumns }: SiteTable, policy: SitePolicy): TextColumn[] {
+  return consentColumns
+    .filter(({ name }) => policy.columns === undefined || !allowsColumn(policy, name))
+    .map(({ name, categories, values }) => ({
+      name,
+      cells: Array.from(values, (place) => (place === Infinity ? undefined : (categories[place] ?? ''))),
+    }));
+}
+
+function screenSingleRows(whole: SiteTable, columns: readonly TextColumn[]): AssignedRows {
+  const common = { table: whole, persons: onePersonEachRow, notes: [] };
+  if (columns.length === 0) return { ...common, warnings: [] };
+
+  const ids = Array.from({ length: whole.rows }, (_, row) => String(row));
+  const { unconsenting, warnings } = screenRows(columns, ids);
+  const kept = [...ids.keys()].filter((row) => !unconsenting.has(ids[row]!));
+  return { ...common, table: selectRows(whole, kept), warnings };
+}
+
+function describeUnnamed({ placeOf }: SiteTable, unnamed: readonly number[]): string[] {
+  if (unnamed.length === 0) return [];
+  const places = unnamed.slice(0, namedRowsMax).map(placeOf).join(', ');
+  const more = unnamed.length > namedRowsMax ? ', …' : '';
+  return [`It leaves out ${counted(unnamed.length, 'row')} without a person: ${places}${more}. Fill in the id.`];
+}
+
+/**
+ * Leaves out the rows of persons who do not consent or are `erased`, as if the files did not have them. It also leaves
+ * out the rows without an id: each could be of any person, who would then count twice. `column` has the ids.
+ */
+export function assignPersons(
+  whole: SiteTable,
+  column: SiteColumn | undefined,
+  policy: SitePolicy,
+  erased: readonly string[] = [],
+): AssignedRows {
+  const consentColumns = consentColumnsOf(whole, policy);
+  if (column === undefined) return screenSingleRows(whole, consentColumns);
+
+  const idOfRow = Array.from(column.values, (place) => column.categories[place] ?? '');
+  const { unconsenting, warnings } = screenRows(consentColumns, idOfRow);
+  const erasedKeys = new Set(erased.map(spellingKeyOf));
+  const erasedIds = new Set(
+    erased.length === 0 ? [] : column.categories.filter((id) => erasedKeys.has(spellingKeyOf(id))),
+  );
+
+  const rows = [...idOfRow.keys()];
+  const isLeftOut = (id: string): boolean => id === '' || unconsenting.has(id) || erasedIds.has(id);
+  const kept = rows.filter((row) => !isLeftOut(idOfRow[row]!));
+  const ids = [...new Set(kept.map((row) => idOfRow[row]!))];
+  const numberOfId = new Map(ids.map((id, number) => [id, number]));
+  const numberOfRow = Uint32Array.from(kept, (row) => numberOfId.get(idOfRow[row]!)!);
+
+  const unnamed = rows.filter((row) => idOfRow[row] === '');
+  const erasedRows = rows.filter((row) => erasedIds.has(idOfRow[row]!)).length;
+  const ofErased = `It leaves out ${counted(erasedRows, 'row')} of erased persons, which its files still hold.`;
+  return {
+    table: kept.length === whole.rows ? whole : selectRows(whole, kept),
+    persons: { ids, of: (row) => numberOfRow[row]! },
+    notes: erasedRows === 0 ? [] : [ofErased],
+    warnings: [...describeUnnamed(whole, unnamed), ...warnings, ...checkSpellings(ids)],
+  };
+}

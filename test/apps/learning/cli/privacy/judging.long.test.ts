@@ -1,0 +1,220 @@
+/** `privacy consent`, `enrol`, `delete` and `consent.tables` judge persons and consents alike. */
+import { expect, test } from 'vitest';
+import { grantConsent, revokeConsent } from '../../../../../src/protocols/personal-data/consent.ts';
+import { timestampOf } from '../../../../../src/protocols/personal-data/documents.ts';
+import { runScenario } from '../../../../../src/testing/run-scenario.ts';
+import { clinic, PrivateProject } from '../../../../support/learning/private-project.ts';
+
+async function consentFrom(table: string, flags = '') {
+  const project = new PrivateProject();
+  project.write('table.csv', table);
+  const ended = await project.orrery(
+    `privacy consent --subjects table.csv --from 2020-01-01 --until 2999-01-01${flags}`,
+  );
+  const manifests = ended.stdout.split('\n').flatMap((line) => (line === '' ? [] : JSON.parse(line)));
+  return { ...ended, manifests, subjects: manifests.map(({ subject }) => subject) };
+}
+
+test.each([
+  ['subject,ward,consent\nada,north,yes\nbo,south,no', '', '"consent" counts as --consent-column'],
+  ['subject;Einwilligung\nada;ja\nbo;nein\ncy;', '', '1 of 3 persons'],
+  ['subject,research_consent\nada,t\nbo,f', '', 'counts as --consent-column'],
+  ['subject,consent,consent_marketing\nada,sí,no\nbo,no,sí', '', '"consent" counts as'],
+  ['subject,opt_out\nada,no\nbo,yes', '', 'counts as --withdrawal-column'],
+  ['subject,in,withdrawn\nada,1,\nbo,1,2026-03-01\nbo,1,', ' --consent-column in', 'Withdrawn: "bo"'],
+  ['subject,left\nada,\nbo,by phone', ' --withdrawal-column left', 'privacy revoke'],
+  ['subject,consent\nada,yes\n007,yes\n7.0,no', '', 'a no under one holds for all: "007" and "7.0"'],
+  ['subject,expires\nada,2090-01-01\nbo,2019-01-01', '', '"bo" ended before --from'],
+  ['subject,consent\nada,no', ' --ignore-column consent', '1 of 1 person'],
+])('of %j%s only ada gets a manifest', async (table, flags, words) => {
+  const { subjects, stderr } = await consentFrom(table, flags);
+  expect(subjects).toEqual(['ada']);
+  expect(stderr).toContain(words);
+});
+
+test.each([
+  ['subject,consent\nada,yes\nbo,pending', '', 'table.csv:3: "pending" in the column "consent" is neither'],
+  ['subject,consent\nada,kyllä\nbo,ehkä', '', 'neither yes nor no'],
+  ['subject,consent\nada,yes\nada,no', '', 'table.csv:3: an earlier row of ada'],
+  ['subject,consent_a,consent_b\nada,yes,no', '', 'name one with --consent-column'],
+  ['subject,day,q7\nada,2026-01-01,yes\nbo,2026-01-02,no', '', '"q7" has answers to an unknown question'],
+  ['subject,opt_out\nada,yes', ' --consent-column opt_out', 'name it with --withdrawal-column'],
+  ['subject,ward\nada,north', ' --ignore-column wart', 'there is no column "wart"'],
+  ['subject,until\nada,1/2/2031', '', '--date-order dmy'],
+  ['subject,until\nada,1/2/2031\nbo,1/31/2031\ncy,31/1/2031', '', '--date-order dmy'],
+  ['subject,until\nada,1/31/2031', ' --date-order dmy', 'table.csv:2: the time "1/31/2031"'],
+  ['subject,until\nada,2/30/2031', '', 'table.csv:2: the time'],
+])('%j%s is refused', async (table, flags, words) => {
+  const { exitCode, subjects, stderr } = await consentFrom(table, flags);
+  expect([exitCode, subjects]).toEqual([2, []]);
+  expect(stderr).toContain(words);
+});
+
+test.each([
+  ['subject,age,q7\nada,31,yes\nbo,62,no', /warning: .*"q7" may say who does not consent.*--consent-column/u],
+  ['subject,age,q7\nada,31,yes\nbo,62,', /warning: .*"q7" may say who does not consent/u],
+  ['subject,status\nada,active\nbo,withdrawn', /warning: .*"status" may say who has withdrawn/u],
+  ['subject,consent_date\nada,2026-01-01\nbo,', /warning: .*--from-column/u],
+  ['subject\n7\n7.0', /warning: .*differ only in spelling.*"7" and "7.0"/u],
+])('%j keeps both persons, with a warning', async (table, words) => {
+  const { subjects, stderr } = await consentFrom(table);
+  expect(subjects).toHaveLength(2);
+  expect(stderr).toMatch(words);
+});
+
+test.each([
+  ['1/31/2031', '', '2031-01-31T00:00:00Z'],
+  ['31/01/2031', '', '2031-01-31T00:00:00Z'],
+  ['31-01-2031 17:30', '', '2031-01-31T17:30:00Z'],
+  ['1/31/2031 12:05:09 AM', '', '2031-01-31T00:05:09Z'],
+  ['1/31/2031 5:30 PM', '', '2031-01-31T17:30:00Z'],
+  ['2031-01-31 00:30:00+01', '', '2031-01-30T23:30:00Z'],
+  ['2031-01-31T00:30:00.000-03:30', '', '2031-01-31T04:00:00Z'],
+  ['31-Jan-2031', '', '2031-01-31T00:00:00Z'],
+  ['"March 2, 2031"', '', '2031-03-02T00:00:00Z'],
+  ['20310131', '', '2031-01-31T00:00:00Z'],
+  ['2/2/2031', '', '2031-02-02T00:00:00Z'],
+  ['1/2/2031', ' --date-order dmy', '2031-02-01T00:00:00Z'],
+  ['1/2/2031', ' --date-order mdy', '2031-01-02T00:00:00Z'],
+  ['1/2/2031\nbo,1/31/2031', '', '2031-01-02T00:00:00Z'],
+  ['1/2/2031\nbo,31/1/2031', '', '2031-02-01T00:00:00Z'],
+])('the end %j%s is %s', async (cell, flags, until) => {
+  const { manifests } = await consentFrom(`subject,last\nada,${cell}`, ` --until-column last${flags}`);
+  expect(manifests[0].retention.until).toBe(until);
+});
+
+test('a column that no flag names shortens a consent, and never prolongs it', async () => {
+  const { manifests } = await consentFrom('subject,valid_until\nada,2090-01-01\nbo,3000-01-01');
+  expect(manifests.map(({ retention }) => retention.until.slice(0, 4))).toEqual(['2090', '2999']);
+});
+
+// A rehearsal and an enrolment.
+
+function manifest(subject: string, from = 2020, until = 2999, purpose = 'training') {
+  const retention = { from: `${from}-01-01T00:00:00Z`, until: `${until}-01-01T00:00:00Z` };
+  return grantConsent({ subject, purpose, dataProduct: 'training-data', retention });
+}
+const revoked = (subject: string) => revokeConsent(manifest(subject), '2021-01-01T00:00:00Z');
+const enrol = 'privacy enrol clinic.yaml nodes/worker-00 --consent given.jsonl --rows visits.csv';
+
+function makeClinic(subjects: readonly string[], manifests: readonly object[], refusing?: string): PrivateProject {
+  const project = new PrivateProject();
+  const lines = subjects.map((subject) => `${subject},31,70,1.7,north,low,${subject === refusing ? 'no' : 'yes'}`);
+  project.write('visits.csv', ['subject,age,pulse,height,site,label,consent', ...lines].join('\n'));
+  project.write('given.jsonl', manifests.map((one) => JSON.stringify(one)).join('\n'));
+  return project;
+}
+
+const tables = [{ rows: 'visits.csv', consents: 'given.jsonl' }];
+
+async function rehearse(project: PrivateProject, consent: object): Promise<string> {
+  project.write('rehearsal.yaml', clinic({ consent: { tables, ...consent } }, 1));
+  const { stdout, stderr } = await project.orrery('run rehearsal.yaml --no-report --out run');
+  return stdout + stderr;
+}
+
+test('a rehearsal on the present day trains on exactly the persons whom an enrolment can use', async () => {
+  const subjects = [
+    'valid',
+    'lapsed',
+    'later',
+    'renewed',
+    'shortened',
+    'other',
+    'both',
+    'revoked',
+    'Eve',
+    'none',
+    'no',
+  ];
+  const manifests = [
+    [manifest('valid'), manifest('lapsed', 2020, 2022), manifest('later', 2900)],
+    [manifest('renewed', 2020, 2022), manifest('renewed', 2022)],
+    [manifest('shortened'), manifest('shortened', 2020, 2022)],
+    [manifest('other', 2020, 2999, 'marketing'), manifest('both', 2020, 2999, 'marketing'), manifest('both')],
+    [manifest('revoked'), revoked('revoked'), manifest('Eve'), revoked('eve'), manifest('no')],
+  ].flat();
+  const project = makeClinic(subjects, manifests, 'no');
+  const consenting = ['both', 'renewed', 'valid'];
+
+  await project.output(`${enrol} --skip-unconsented`);
+  const accounts = Object.values(await project.accounts());
+  expect(accounts.filter(({ consent }) => consent === 'valid').map(({ subject }) => subject)).toEqual(consenting);
+
+  const date = timestampOf(Date.now() * 1_000).slice(0, 10);
+  const scenario = JSON.parse(clinic({ consent: { tables, date } }, 1));
+  const { observations } = await runScenario(scenario, { folder: project.folder });
+  expect(observations.find(({ kind }) => kind === 'rows-opened')!.data['persons']).toHaveLength(3);
+  const told = await rehearse(project, { date });
+  expect(told).toContain(`the retention has ended on ${date}: "lapsed", "shortened"`);
+  expect(told).toContain(`not valid yet on ${date}: "later"`);
+  expect(told).toContain('the consent was revoked: "revoked", "Eve", "eve"');
+  expect(told).toContain('another purpose or data product: "other"');
+  expect(told).toContain('"consent" has no clear yes of 1 person');
+});
+
+test.each([
+  ['2021-12-31', '2 of 2 persons consent'],
+  ['2022-01-01', '1 of 2 persons consent'],
+  ['2019-12-31', 'no person consents'],
+  ['2022-02-30', 'a day or a time in UTC'],
+  [undefined, 'the first one ends 2022-01-01. Write the day of the training as training.consent.date'],
+])('a run on the day %s says %j', async (date, words) => {
+  const project = makeClinic(['ada', 'bo'], [manifest('ada'), manifest('bo', 2020, 2022)]);
+  expect(await rehearse(project, { date })).toContain(words);
+});
+
+test('a day without manifests is refused', async () => {
+  const consent = { date: '2030-01-01', tables: [{ rows: 'visits.csv' }] };
+  expect(await rehearse(makeClinic(['ada'], []), consent)).toContain('only the manifests of consent.tables');
+});
+
+test('both tell of manifests without rows, and of the other spelling', async () => {
+  const project = makeClinic(['ada', '007'], [manifest('ada'), manifest('7')]);
+  const enrolling = await project.refusal(`${enrol} --skip-unconsented`);
+  for (const told of [enrolling, await rehearse(project, {})]) {
+    expect(told).toContain('there are no rows of "7"');
+    expect(told).toMatch(/differ only in spelling: "0*7" and "0*7"/u);
+  }
+});
+
+test('ids in two spellings stay two persons, and each command says so', async () => {
+  const project = makeClinic(['7', '7.0'], [manifest('7'), manifest('7.0')]);
+  const warning = /warning: .*count as different persons: "7(?:\.0)?" and "7(?:\.0)?"/u;
+  expect(await rehearse(project, {})).toMatch(warning);
+  expect((await project.orrery(enrol)).stderr).toMatch(warning);
+  expect((await project.orrery('privacy delete 7 nodes/worker-00')).stderr).toContain('has rows of "7.0"');
+  expect(await project.refusal('privacy delete 007 nodes/worker-00')).toContain('has rows of "7.0"');
+  expect(await project.accounts()).toMatchObject({ '7': { hasKey: false }, '7.0': { hasKey: true } });
+});
+
+test('another spelling does not undo a deletion, and a manifest does not outweigh a no among the rows', async () => {
+  const project = makeClinic(['ada', 'bo'], [manifest('ada'), manifest('bo')], 'bo');
+  expect(await project.refusal(enrol)).toContain('says that "bo" did not consent');
+  await project.output(`${enrol} --skip-unconsented`);
+  await project.output('privacy delete ada nodes/worker-00');
+
+  const export2 = makeClinic(['ADA'], [manifest('ADA')]);
+  for (const name of ['visits.csv', 'given.jsonl']) project.write(name, export2.read(name));
+  expect(await project.refusal(enrol)).toContain('ADA has revoked');
+});
+
+test('a table without a worker is named', async () => {
+  const told = await rehearse(makeClinic(['ada'], []), { tables: [{ rows: 'rows.csv' }, { rows: 'visits.csv' }] });
+  expect(told).toContain('warning: visits.csv: This table is unused, because there is no worker-01');
+});
+
+test('the limit on persons is named before anything is trained or stored', async () => {
+  const project = makeClinic(
+    Array.from({ length: 20_001 }, (_, person) => `p${person}`),
+    [],
+  );
+  const limit = 'a worker holds at most 20000 persons, and these are 20001';
+  expect(await rehearse(project, { tables: [{ rows: 'visits.csv' }] })).toContain(limit);
+  const { stdout, stderr } = await project.orrery(
+    'privacy consent --subjects visits.csv --from 2020-01-01 --until 2999-01-01',
+  );
+  expect(stderr).toContain(limit);
+  project.write('given.jsonl', stdout);
+  expect(await project.refusal(enrol)).toContain(limit);
+});
