@@ -33,7 +33,7 @@ export type Ended =
 const shownFailuresMax = 10;
 
 /** Maximum number of notes on scenarios that are shown: cells repeat them with other numbers. */
-const shownNotesMax = 3;
+const shownNotesMax = 4;
 
 export class StudySession {
   readonly #flags: StudyFlags;

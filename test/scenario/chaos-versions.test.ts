@@ -1,4 +1,4 @@
-/** What docs/guides/hunting.md says of `draws: 3` holds for any seed, and earlier versions keep their faults. */
+/** What docs/reference/editions.md says of edition 3 holds for any seed, and earlier editions keep their faults. */
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import type { BasicEffect } from '../../src/faults/define.ts';

@@ -14,7 +14,7 @@ npx orrery run my-scenario.yaml --set edition=${newestEdition}   # tries the new
 \`\`\`
 
 - A file that names no edition has edition ${firstEdition}, or edition 4 if it names a [Flower project](../start/from-flower.md).
-  Commands say so in one line on standard error.
+  Commands say so in one line on standard error. \`hunt\` and \`study\` leave it out with \`--quiet\`, like all their notes.
 - \`draws\` is another spelling of the key. Both give the same run, and \`--set\` with either overrides the file. A file
   that gives them different values is refused.
 - If one of your roles has a section named \`edition\` or \`draws\`, that spelling becomes \`built-in-edition\` or
