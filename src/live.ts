@@ -4,6 +4,9 @@
  * @module orrery/live
  */
 
+// This import comes first, so that an unsupported runtime gets the remedy before any other module fails.
+import './platform/newer-node.ts';
+
 // Starting a node and calling it
 export { startNode, type DeployedNodeOptions } from './live/service/embedded/start-node.ts';
 export type { StartNodeOptions } from './live/service/embedded/start-options.ts';

@@ -1,8 +1,8 @@
 /** Chooses the subject of `shrink`, `why` and `replay` when the command names none. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { shellWord } from '../kernel/text/plain-words.ts';
 import { listSetFlags } from '../platform/masking.ts';
+import { shellWord } from '../platform/user-shell.ts';
 import { huntFailure, type HuntFailure } from '../report/hunt/latest-failure.ts';
 import { followLink } from '../run/folder/links.ts';
 import { latestPath, runFiles } from '../run/folder/place.ts';

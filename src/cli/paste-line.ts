@@ -1,6 +1,6 @@
-/** The command to paste that repeats a run, quoted for a POSIX shell. */
-import { shellWord } from '../kernel/text/plain-words.ts';
 import { listSetFlags } from '../platform/masking.ts';
+/** The command to paste that repeats a run, quoted for a POSIX shell. */
+import { shellWord } from '../platform/user-shell.ts';
 import { scenarioArgument } from '../scenario/project-name.ts';
 
 /** The arguments of a run on the command line. */

@@ -6,7 +6,8 @@
  * `replay`, or a misspelt verb, must not leave it empty. Verbs that normally print no verdict print none
  * here.
  */
-import { printableJson, shellWord } from '../kernel/text/plain-words.ts';
+import { printableJson } from '../kernel/text/plain-words.ts';
+import { shellWord } from '../platform/user-shell.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { systemVerbs } from './system-verbs.ts';
 import { invalidVerdict, verdictLine } from './verdict-line.ts';

@@ -1,6 +1,6 @@
 /** The target `compose` of a deployment: all of its files, as names and texts. The keys are made elsewhere. */
 import { parseNodeId } from '../kernel/ids.ts';
-import { shellWord } from '../kernel/text/plain-words.ts';
+import { isWindows, shellWord } from '../platform/user-shell.ts';
 import { composeText, controlPorts, peerPorts, type ComposePlan } from './compose-network.ts';
 import { imageWords } from './image.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
@@ -33,6 +33,10 @@ function readme(plan: ComposePlan): string {
   const { folder, scenario, nodes } = plan;
   const ids = processesOf(plan);
   const tooMany = `These are ${ids.length} containers, and one bridge of Linux takes ${containersMax}: give the network another driver.`;
+  const file = shellWord(`${folder}/compose.yaml`);
+  // The shells of Windows share no way to set a variable or to write a loop.
+  const compose = isWindows() ? `docker compose -f ${file}` : 'docker compose';
+  const replaceNode = `${compose} up --detach --no-deps --wait`;
   const lines = [
     `A live network of ${scenario} in containers of one machine: ${countWords(nodes)}.`,
     ...(ids.length > containersMax ? [tooMany] : []),
@@ -45,22 +49,24 @@ function readme(plan: ComposePlan): string {
     nodesWith('entrance', plan).length === 0
       ? 'Start it:'
       : 'Start it; the others wait until the bootstraps are healthy:',
-    `  export COMPOSE_FILE=${shellWord(folder)}/compose.yaml`,
-    '  docker compose up --detach',
+    ...(isWindows() ? [] : [`  export COMPOSE_FILE=${file}`]),
+    `  ${compose} up --detach`,
     '',
     'Show its status and the log of a node:',
-    '  docker compose ps',
-    `  docker compose logs --follow --tail=20 ${ids[0]}`,
+    `  ${compose} ps`,
+    `  ${compose} logs --follow --tail=20 ${ids[0]}`,
     ...statusWords(plan),
     '',
     'Stop it; records and journals stay in the volumes, and the next start goes on from there:',
-    '  docker compose down',
+    `  ${compose} down`,
     deletionWords(plan),
-    '  docker compose down --volumes',
+    `  ${compose} down --volumes`,
     '',
     'Rolling upgrade: deploy again, build the image under the same name, and replace one node after the other, each when',
     'the one before is healthy. After a change of node.yaml, scenario.yaml or roster.json add --force-recreate:',
-    '  for node in $(docker compose config --services); do docker compose up --detach --no-deps --wait $node || break; done',
+    isWindows()
+      ? `  ${replaceNode} NODE`
+      : `  for node in $(${compose} config --services); do ${replaceNode} $node || break; done`,
     '',
     ...membershipWords(plan),
     `The containers run as the user who owns the keys, ${plan.user} (compose.yaml, x-node).`,

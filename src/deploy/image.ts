@@ -6,7 +6,8 @@
  * files, so all of them run one image. This file does not build it.
  */
 import { posix } from 'node:path';
-import { shellWord } from '../kernel/text/plain-words.ts';
+import { shellWord as posixShellWord } from '../kernel/text/plain-words.ts';
+import { shellWord } from '../platform/user-shell.ts';
 
 /** The working folder in the image. */
 export const imageFolder = '/srv/orrery';
@@ -140,7 +141,7 @@ function pythonLines({ pip }: ImageContents): string[] {
   if (pip === undefined) return [];
   return [
     'ENV PATH=/srv/python/bin:$PATH',
-    `RUN python3 -m venv /srv/python && /srv/python/bin/pip install --no-cache-dir ${pip.map(shellWord).join(' ')}`,
+    `RUN python3 -m venv /srv/python && /srv/python/bin/pip install --no-cache-dir ${pip.map(posixShellWord).join(' ')}`,
   ];
 }
 
@@ -204,7 +205,7 @@ export function imageWords({ image, folder, needsData, contents = onlyOrrery }: 
   const data = ['', 'The image lacks data files. Put them into the project, and deploy with --include FOLDER.'];
   return [
     `Build the image in the folder with package.json${where}:`,
-    `  docker build -f ${shellWord(folder)}/Dockerfile${context}${secret} -t ${image} .${push}`,
+    `  docker build -f ${shellWord(`${folder}/Dockerfile`)}${context}${secret} -t ${image} .${push}`,
     'It holds only what the Dockerfile lists. Repeat orrery deploy when your code or packages change.',
     ...(needsData ? data : []),
   ];

@@ -6,10 +6,10 @@
  */
 import type { Value } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { shellWord } from '../kernel/text/plain-words.ts';
 import { membersPath } from '../live/node/control/answers.ts';
 import { keyFileOf, tokenFile } from '../live/service/network/key-files.ts';
 import { nodeIdsOf } from '../live/service/network/roster.ts';
+import { shellWord } from '../platform/user-shell.ts';
 import { imageWords } from './image.ts';
 import { balancedPorts } from './kubernetes-access.ts';
 import {
@@ -145,7 +145,7 @@ function readme(plan: KubernetesPlan): string {
     `  kubectl get pods ${selector}`,
     `  kubectl logs ${pod} --follow --tail=20`,
     `  kubectl port-forward ${pod} ${controlPort} &`,
-    `  npx orrery status 127.0.0.1:${controlPort} --token-file ${shellWord(folder)}/keys/${tokenFile}`,
+    `  npx orrery status 127.0.0.1:${controlPort} --token-file ${shellWord(`${folder}/keys/${tokenFile}`)}`,
     '',
     'Stop it; records and journals stay in the volumes, and the next start goes on from there:',
     `  kubectl delete -k ${shellWord(folder)}`,

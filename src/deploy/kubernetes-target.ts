@@ -4,7 +4,7 @@
  * kubernetes-job.ts defines the Jobs and image.ts the image; this file turns them into text and adds a
  * README.txt with the commands to type. It writes no file, and none of the texts contains a secret.
  */
-import { shellWord } from '../kernel/text/plain-words.ts';
+import { shellWord } from '../platform/user-shell.ts';
 import { imageFiles, imageWords, type ImageUse } from './image.ts';
 import { kubernetesJobs, type KubernetesHunt } from './kubernetes-job.ts';
 import { portableYaml } from './portable-yaml.ts';
@@ -52,7 +52,7 @@ export function kubernetesFiles(target: KubernetesTarget): DeploymentFiles {
 
 function readme(target: KubernetesTarget, files: readonly string[]): string {
   const { name, folder, completions, queueSecret } = target;
-  const apply = files.map((file) => `  kubectl apply -f ${shellWord(folder)}/${file}`);
+  const apply = files.map((file) => `  kubectl apply -f ${shellWord(`${folder}/${file}`)}`);
   const lines = [
     `A hunt of ${target.scenarios.join(', ')}, seeds ${target.seeds}, as Kubernetes Jobs (Kubernetes 1.33 or later).`,
     '',
@@ -61,7 +61,7 @@ function readme(target: KubernetesTarget, files: readonly string[]): string {
     ...(queueSecret === undefined ? sliceWords(name, completions, apply) : queueWords(name, queueSecret, apply)),
     '',
     'Delete it:',
-    ...files.map((file) => `  kubectl delete -f ${shellWord(folder)}/${file}`),
+    ...files.map((file) => `  kubectl delete -f ${shellWord(`${folder}/${file}`)}`),
   ];
   return `${lines.join('\n')}\n`;
 }

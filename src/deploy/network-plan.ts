@@ -8,12 +8,12 @@
 import type { RoleDuties } from '../actors/system.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Machine } from '../kernel/network/machines.ts';
-import { shellWord } from '../kernel/text/plain-words.ts';
 import { addressAt, addressOfPeer, type NodePlace } from '../live/node/node-address.ts';
 import type { WrittenNodeWords } from '../live/service/configuration/node-words.ts';
 import { summaryFile } from '../live/service/data/data-summary.ts';
 import type { SystemDeployment } from '../live/service/live-services.ts';
 import { nodeIdsOf, rosterText } from '../live/service/network/roster.ts';
+import { shellWord } from '../platform/user-shell.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { yamlText } from '../scenario/text/yaml-text.ts';
 import { dataFolder, entryOf, imageFiles, type ImageUse } from './image.ts';

@@ -13,6 +13,7 @@ import { addressAt, type NodePlace } from '../live/node/node-address.ts';
 import { nodeEnvironment } from '../live/service/configuration/node-environment.ts';
 import type { NodeWords } from '../live/service/configuration/node-words.ts';
 import { tokenFile } from '../live/service/network/key-files.ts';
+import { isWindows } from '../platform/user-shell.ts';
 import { yamlText } from '../scenario/text/yaml-text.ts';
 import { objectName, type DeploymentFiles } from './kubernetes-target.ts';
 import {
@@ -186,6 +187,7 @@ function readme(plan: SystemdPlan, hosts: readonly string[], places: ReadonlyMap
   ];
   const lines = [
     `A live network of ${scenario} on ${hosts.join(', ')}: ${countWords(nodes)}.`,
+    ...(isWindows() ? ['The commands below are for a shell on Linux: paste them on those machines, or in WSL.'] : []),
     ...dataParagraph(plan),
     ...machinesParagraph(plan),
     ...(others.length === 0 ? [] : travel),

@@ -40,6 +40,8 @@ export interface FailureReportInput {
   readonly virtualUs: Micros;
   /** Commands to paste, each with its purpose: `['replay', 'npx orrery replay …']`. */
   readonly commands: readonly (readonly [purpose: string, command: string])[];
+  /** Whether the user's shell does not continue a line after a backslash, so that each command needs one line. */
+  readonly keepsCommandsWhole?: boolean;
 }
 
 export const reportColumnsMax = 100;
@@ -77,7 +79,10 @@ export function failureReport(input: FailureReportInput): string {
     `id ${input.id}, ${input.events} events${numbers} in ${time}`,
   ];
   // The commands matter most, so the middle part is shortened to make room for them.
-  const commands = input.commands.flatMap(([purpose, command]) => [`to ${purpose}:`, ...commandLines(command)]);
+  const commands = input.commands.flatMap(([purpose, command]) => [
+    `to ${purpose}:`,
+    ...(input.keepsCommandsWhole === true ? [`  ${command}`] : commandLines(command)),
+  ]);
   const room = Math.max(2, reportLinesMax - commands.length);
   const kept =
     lines.length <= room ? lines : [...withoutOpenHeading(lines.slice(0, room - 3)), '  …', ...lines.slice(-2)];

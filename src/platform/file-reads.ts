@@ -1,7 +1,8 @@
 /** Notices which files this thread reads or imports. */
 import fs from 'node:fs';
-import { registerHooks, syncBuiltinESMExports } from 'node:module';
+import { syncBuiltinESMExports } from 'node:module';
 import { fileURLToPath } from 'node:url';
+import { registerHooks } from './newer-node.ts';
 
 type Functions = Record<string, (...given: unknown[]) => unknown>;
 

@@ -1,8 +1,8 @@
 /** Starts a module of Orrery as a process or thread, with the code cache that the command line has. */
 import { fork, type ChildProcess, type ForkOptions } from 'node:child_process';
-import { flushCompileCache } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { Worker, type WorkerOptions } from 'node:worker_threads';
+import { flushCompileCache } from './newer-node.ts';
 
 /** A module by its path without an ending, which is .ts in a checkout and .js in a package. */
 export function ownModule(path: string, from: string): URL {

@@ -2,11 +2,12 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { toHex } from '../kernel/encoding/bytes.ts';
-import { abridged, counted, printable, shellWord } from '../kernel/text/plain-words.ts';
+import { abridged, counted, printable } from '../kernel/text/plain-words.ts';
 import { collectCredentials, maskFinding, maskText } from '../platform/masking.ts';
 import { addVersion, addVersionInPieces } from '../platform/model-version.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { answersFolder } from '../platform/subprocesses/kept-answers.ts';
+import { shellWord } from '../platform/user-shell.ts';
 import { version } from '../platform/version.ts';
 import type { RunArtifact } from '../protocols/define.ts';
 import { runId } from '../scenario/identity.ts';

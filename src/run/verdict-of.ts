@@ -10,8 +10,8 @@ import {
   type Finding,
   type VerdictClass,
 } from '../judge/verdict.ts';
-import { shellWord } from '../kernel/text/plain-words.ts';
 import { microsPerSecond } from '../kernel/time.ts';
+import { isWindows, shellWord } from '../platform/user-shell.ts';
 import { programsAmong } from '../scenario/programs/program-roles.ts';
 import type { ResolvedScenario, Wrap } from '../scenario/resolved.ts';
 import { verdictFormat, type VerdictFile } from './folder/verdict-file.ts';
@@ -94,6 +94,7 @@ export function reportOf(
   const commands = isWhole ? folderCommands(verdict.verdict, shellWord(folder)) : [];
   commands.push(['run it again', verdict.replay]);
   return failureReport({
+    keepsCommandsWhole: isWindows(),
     verdict: verdict.verdict,
     scenario: verdict.scenario,
     seed: verdict.seed,

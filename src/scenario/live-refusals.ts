@@ -3,14 +3,23 @@
  */
 import type { AdversaryDefinition } from '../actors/adversaries/define.ts';
 import { radioUseOf, type RoleDefinition } from '../actors/define.ts';
+import type { FaultEffect } from '../faults/faults.ts';
 import { faultWords } from '../faults/naming.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import { isWindows, wslRemedy } from '../platform/user-shell.ts';
 import type { Loaded } from './load.ts';
 import { listObjectionsToInviting } from './machines/joining-refusals.ts';
 import { hasFixedLinks } from './machines/radio.ts';
 import type { Problem } from './problems.ts';
 import type { ResolvedScenario } from './resolved.ts';
+
+/** Why this operating system cannot inject a fault into a node's process; undefined if it can. */
+export function describeMissingSignal(effect: FaultEffect): string | undefined {
+  const { nodeState, needsOwnProcess } = faultKindOf(effect);
+  const stopsProcess = nodeState === 'paused' || needsOwnProcess === true;
+  return stopsProcess && isWindows() ? `Windows has no signal that suspends a process, so ${wslRemedy}` : undefined;
+}
 
 /** The reasons why a scenario cannot run in its live world, one sentence each; none where it can. */
 export function liveRefusals(
@@ -19,7 +28,8 @@ export function liveRefusals(
   roles: ReadonlyMap<string, RoleDefinition> = new Map(),
 ): string[] {
   const refusals = faults.flatMap((fault) => {
-    const why = faultKindOf(fault.effect).liveRefusal?.(fault.effect, world);
+    const ofSystem = world === 'tcp' ? describeMissingSignal(fault.effect) : undefined;
+    const why = faultKindOf(fault.effect).liveRefusal?.(fault.effect, world) ?? ofSystem;
     const advice = fault.drawn ? '. This fault was drawn by chaos: list only other kinds in chaos.kinds' : '';
     return why === undefined ? [] : [`faults.${fault.id} (${faultWords(fault)}): ${why}${advice}`];
   });

@@ -1,3 +1,4 @@
+import { isWindows } from '../platform/user-shell.ts';
 /** The two examples at the end of every `--help`. A test parses each of them with the program. */
 import { helpColumns } from './help-layout.ts';
 
@@ -14,7 +15,8 @@ export function examples(first: Example, second: Example): string {
 
 function linesOf([purpose, command]: Example): string[] {
   const comment = filled(purpose.split(' '), helpColumns - '  # '.length);
-  const parts = filled(command.match(shellPart) ?? [], helpColumns - '     \\'.length);
+  // The shells of Windows share no sign that continues a line.
+  const parts = isWindows() ? [command] : filled(command.match(shellPart) ?? [], helpColumns - '     \\'.length);
   return [...comment.map((line) => `  # ${line}`), `  ${parts.join(' \\\n    ')}`];
 }
 

@@ -6,6 +6,9 @@
  * @module orrery/testing
  */
 
+// This import comes first, so that an unsupported runtime gets the remedy before any other module fails.
+import '../platform/newer-node.ts';
+
 // One actor
 export { actorHarness, ActorHarness, type HarnessOptions } from './actor-harness.ts';
 export { modelTest, type ModelStep, type ModelTestOptions } from './model-test.ts';

@@ -11,6 +11,7 @@ import { cpSync, existsSync, globSync, mkdirSync, mkdtempSync, rmSync, symlinkSy
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { preloadFlag } from '../support/fake-runtime.ts';
 import { skipWithout } from '../support/platform.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
@@ -96,6 +97,67 @@ describe('under a Node that is new enough', () => {
     writeFileSync(join(root, 'src', 'cli', 'main.ts'), 'throw new Error("the sources were read");');
     const result = spawnSync(process.execPath, [join(root, 'bin', 'orrery.mjs'), '0'], { encoding: 'utf8' });
     expect({ status: result.status, stderr: result.stderr }).toEqual({ status: 0, stderr: '' });
+  });
+});
+
+describe('under another runtime or installer', () => {
+  const asBun = "process.versions.bun = '1.5.0';";
+  const asDeno = (state: string) =>
+    `process.versions.deno = '2.9.6'; globalThis.Deno = { permissions: { querySync: () => ({ state: '${state}' }) } };`;
+  const asYarn = (api: string) => `process.getBuiltinModule('node:module').findPnpApi = () => ${api};`;
+  const start = (fake: string, ...words: string[]) =>
+    spawnSync(process.execPath, [preloadFlag(fake), ...words], { encoding: 'utf8' });
+
+  function expectRefusal({ status, stdout, stderr }: ReturnType<typeof start>, remedy: string): void {
+    expect({ status, stdout }).toEqual({ status: 2, stdout: '' });
+    expect(stderr.split('\n')).toEqual([expect.stringContaining(remedy), '']);
+  }
+
+  test.each([
+    ['Bun', asBun],
+    ['Deno', asDeno('granted')],
+  ])('%s hands both commands to the bundled Node, without its own flags', (_, fake) => {
+    const launcher = layOut(folder, false);
+    linkBundledNode();
+    const exitUnlessNode = 'if (process.versions.bun ?? process.versions.deno) process.exit(1);';
+    writeFileSync(join(folder, 'src/cli/main.ts'), exitUnlessNode + commandLine);
+    expect(start(fake, launcher, '23').status).toBe(23);
+    const asked = start(
+      fake,
+      join(folder, 'bin/orrery-node.mjs'),
+      '-p',
+      'process.versions.bun ?? process.versions.deno',
+    );
+    expect(asked.stdout).toBe('undefined\n');
+  });
+
+  test.each([
+    ['Bun without a bundled Node', asBun, 'this is Bun 1.5.0: install it from https://nodejs.org and use "npx orrery"'],
+    ['Deno without permissions', asDeno('prompt'), 'use "deno run -A"'],
+    ["Yarn's Plug'n'Play", asYarn('({})'), 'run "yarn config set nodeLinker node-modules"'],
+  ])('%s gets one line with the remedy', (_, fake, remedy) => {
+    expectRefusal(start(fake, layOut(folder, false), '0'), remedy);
+  });
+
+  test('a copy that Yarn did not install runs in a script of Yarn', () => {
+    expect(start(asYarn('null'), layOut(folder, false), '23').status).toBe(23);
+  });
+
+  test('a missing dependency gets one line with the remedy', () => {
+    const launcher = layOut(folder, false);
+    writeFileSync(join(folder, 'src/cli/main.ts'), "import 'commander';");
+    expectRefusal(start('', launcher), 'needs the package commander, which is not installed: run "npm install"');
+  });
+
+  test('a bundled Node that the system cannot start gets one line with the remedy', () => {
+    skipWithout('linux');
+    const launcher = layOut(folder, false);
+    const bundled = join(folder, 'node_modules', `node-linux-${process.arch}`);
+    mkdirSync(bundled, { recursive: true });
+    writeFileSync(join(bundled, 'package.json'), '{ "version": "24.0.0", "bin": { "node": "node" } }');
+    // Its interpreter is missing, as the loader of glibc is on Alpine.
+    writeFileSync(join(bundled, 'node'), '#!/absent\n', { mode: 0o755 });
+    expectRefusal(start(asBun, launcher), 'install Node 24 or later for this system');
   });
 });
 

@@ -54,6 +54,19 @@ const mechanisms: readonly Mechanism[] = [
     ],
   },
   {
+    usesIn: (source) => imported(source, /\/plain-words\.ts$/u, /^shellWord$/u),
+    home: 'src/platform/user-shell.ts',
+    exceptions: [
+      'src/deploy/image.ts', // A Dockerfile's commands run on Linux.
+      'src/deploy/systemd-target.ts', // So do those for systemd.
+    ],
+  },
+  {
+    usesIn: (source) => imported(source, /^node:/u, /^(?:flushCompileCache|registerHooks|globSync|matchesGlob)$/u),
+    home: 'src/platform/newer-node.ts',
+    exceptions: [],
+  },
+  {
     usesIn: (source) => imported(source, /\/live-node\.ts$/u, /^LiveNode$/u),
     home: 'src/live/service/incarnation.ts',
     exceptions: [],

@@ -10,8 +10,8 @@ import type { Model, ModelPath } from '../../checker/model.ts';
 import { changesBetween, describeState, pathText, type Change } from '../../checker/path.ts';
 import { hasOpportunities } from '../../checker/walks/opportunities.ts';
 import { pathOfTrail, trailOfPath } from '../../checker/walks/trail.ts';
-import { shellWord } from '../../kernel/text/plain-words.ts';
 import { listSetFlags } from '../../platform/masking.ts';
+import { shellWord } from '../../platform/user-shell.ts';
 import { messageOf, type CheckRequest, type DoneCheck } from './conduct.ts';
 import type { LoadedModel } from './load-model.ts';
 

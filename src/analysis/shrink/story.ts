@@ -3,8 +3,9 @@
  * sure one may be that nothing of it could go.
  */
 import { messageLine } from '../../kernel/node/timer-names.ts';
-import { counted, printable, shellWord } from '../../kernel/text/plain-words.ts';
+import { counted, printable } from '../../kernel/text/plain-words.ts';
 import { toSecondsText } from '../../kernel/time.ts';
+import { shellWord } from '../../platform/user-shell.ts';
 import { appendToName } from '../../scenario/name.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { removalWords } from './removals.ts';

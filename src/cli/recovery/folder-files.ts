@@ -2,13 +2,14 @@
  * The files of a network's folder that its roles want in a backup, such as wallets. They travel among the files of one
  * node, so they are checked and encrypted with it.
  */
-import { existsSync, globSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { decode, encode } from '../../kernel/codec.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { readBackedUp, type BackedUpNode } from '../../live/node/storage/backup.ts';
 import { gitIgnoreName } from '../../platform/git-ignore.ts';
+import { globSync } from '../../platform/newer-node.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { createFile, isDraft } from '../../platform/whole-file.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';

@@ -2,9 +2,9 @@
  * Finds the absolute paths that a run depends on. Missing files are included, because creating one may repair the run.
  */
 import { readFileSync, readdirSync, statSync } from 'node:fs';
-import { registerHooks } from 'node:module';
 import { dirname, extname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { registerHooks } from '../../platform/newer-node.ts';
 import { dataFileNames } from '../../scenario/data/data-files.ts';
 import { lastFoldersOf, splitFolders } from '../../scenario/data/data-folders.ts';
 import { dataSourceOf, isModel } from '../../scenario/data/data-sources.ts';

@@ -1,7 +1,7 @@
 /** Makes one script of a program and its packages, or else an image. */
 import { readFileSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { build, transform, type BuildFailure, type BuildOptions, type Message, type Metafile } from 'esbuild';
+import { build, transform, version, type BuildFailure, type BuildOptions, type Message, type Metafile } from 'esbuild';
 import { isImage, programFolder, type Bundle, type Image } from '../program.ts';
 import { hasMetadataCompiler, hasTopLevelAwait, isAwaitFailure, needsMetadata } from './image/compile.ts';
 import { readOutline } from './image/imports.ts';
@@ -193,6 +193,22 @@ function listMetadataWarnings(bundle: Bundle, root: string, inputs: ReadonlySet<
   return [`runs without emitDecoratorMetadata in ${nameIn(root, lacking)}, ${loss}: ${advice}`];
 }
 
+/** Starts esbuild's process. If its binary is missing or does not run here, gives the end of a sentence about that. */
+async function startBundler(): Promise<string | undefined> {
+  try {
+    await transform('');
+    return undefined;
+  } catch (error) {
+    const [reason] = String((error as Error).message)
+      .trim()
+      .split(/\.?(?:\n|$)/u);
+    return (
+      `cannot be bundled, because esbuild does not start on ${process.platform}-${process.arch} (${reason}): ` +
+      `run "npm install --include=optional", or name a binary of esbuild ${version} in ESBUILD_BINARY_PATH`
+    );
+  }
+}
+
 /**
  * The bundle of what `program` names, or what is wrong with it. That, and each of the `warnings` that it adds, is the
  * end of a sentence. It fills `inputs`.
@@ -205,7 +221,8 @@ export async function makeBundle(
   start?: string,
 ): Promise<Bundle | string> {
   // The bundler's process starts in the working directory of its import, which may be gone by a later program.
-  await transform('');
+  const startFailure = await startBundler();
+  if (startFailure !== undefined) return startFailure;
   try {
     const bundle = namesFile(program)
       ? await bundleFile(program, dataFiles, inputs, warnings)

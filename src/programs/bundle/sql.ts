@@ -1,8 +1,9 @@
 /** The bundle of a PostgreSQL node. It has no code, only the SQL that gives the schema and the first rows. */
-import { globSync, readFileSync, statSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { decodeText } from '../../kernel/text/text-encoding.ts';
 import { isEmptyPostgres } from '../../kernel/user-code/program-placeholders.ts';
+import { globSync } from '../../platform/newer-node.ts';
 import { programLimits } from '../limits.ts';
 import { programFolder } from '../program.ts';
 import { digestOfBundle, type FoundBundle } from './cache.ts';

@@ -2,8 +2,9 @@
 import type { FailureSketch } from '../../analysis/results/story.ts';
 import type { SearchTally } from '../../analysis/search/types.ts';
 import { builtInInvariants } from '../../judge/built-in-invariants.ts';
-import { grouped, shellWord } from '../../kernel/text/plain-words.ts';
+import { grouped } from '../../kernel/text/plain-words.ts';
 import { listSetFlags } from '../../platform/masking.ts';
+import { shellWord } from '../../platform/user-shell.ts';
 import { scenarioArgument } from '../../scenario/project-name.ts';
 import type { SourceNode } from '../../scenario/text/source.ts';
 

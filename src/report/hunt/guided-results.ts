@@ -7,8 +7,8 @@ import {
   type SearchOutcome,
   type SpentTime,
 } from '../../analysis/hunt/guided/outcome.ts';
-import { shellWord } from '../../kernel/text/plain-words.ts';
 import { maskKnown } from '../../platform/masking.ts';
+import { shellWord } from '../../platform/user-shell.ts';
 import { jsonKind } from '../file-kinds.ts';
 
 export const guidedJsonKind = jsonKind('summary of a guided hunt', 'hunt', 'search');

@@ -2,10 +2,10 @@
 import { appendFileSync, existsSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { TraceReader } from '../../judge/trace-reader.ts';
-import { shellWord } from '../../kernel/text/plain-words.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
+import { shellWord } from '../../platform/user-shell.ts';
 import { readProgress, type PartOfFile, type RunProgressFile } from './progress-file.ts';
 import { storedVerdict } from './succession.ts';
 import { FileSource, traceFileNames } from './trace-files.ts';

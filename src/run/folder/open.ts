@@ -11,8 +11,8 @@ import { contradiction, parseSegmentTable, type SegmentTable } from '../../judge
 import { TraceOfOtherFormat, TraceRefused, type ChainName } from '../../judge/trace-format.ts';
 import { TraceReader, type ByteSource } from '../../judge/trace-reader.ts';
 import type { Sha256 } from '../../kernel/storage/blobs.ts';
-import { shellWord } from '../../kernel/text/plain-words.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
+import { shellWord } from '../../platform/user-shell.ts';
 import { runFiles } from './place.ts';
 import { FileSource, traceFileNames, type ReadingWatch } from './trace-files.ts';
 import { parseVerdictFile, type VerdictFile } from './verdict-file.ts';

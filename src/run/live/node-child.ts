@@ -6,6 +6,7 @@ import { lastLinesMax, withLastLines } from '../../live/service/monitoring/last-
 import { guardProcess } from '../../platform/guard.ts';
 import { forkOwn, ownModule } from '../../platform/own-processes.ts';
 import { forwardLogs } from '../../platform/user-logs.ts';
+import { isWindows } from '../../platform/user-shell.ts';
 import type { FromNodeProcess, ToNodeProcess } from './process-messages.ts';
 
 /** The end of what a process wrote, kept to be shown when it fails. */
@@ -125,7 +126,8 @@ export class NodeChild {
     // A process that is still loading its code has no node that could lose anything, and one without power must not
     // wake up for this.
     if (!this.#isReady || this.#isDark) return this.kill();
-    this.signal('SIGCONT'); // A stopped process handles no messages.
+    // A stopped process handles no messages. Windows stops none, and throws at the name of this signal.
+    if (!isWindows()) this.signal('SIGCONT');
     this.tell({ kind: 'leave' });
     const late = setTimeout(() => this.#process.kill('SIGKILL'), leaveMsMax);
     await this.#closed.promise;

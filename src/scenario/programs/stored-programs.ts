@@ -1,8 +1,8 @@
 /** The bundles of a run's programs, kept in its folder so that it can be replayed where the project is not. */
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
-import { shellWord } from '../../kernel/text/plain-words.ts';
 import { emptyPostgres, isEmptyPostgres } from '../../kernel/user-code/program-placeholders.ts';
+import { shellWord } from '../../platform/user-shell.ts';
 import { isSecret, type CopiedFile, type RoleCopies } from '../roles/stored-roles.ts';
 import { importedProgram, type ProgramReads } from './program-imports.ts';
 import { isProgramPath, withProgramFile } from './program-roles.ts';

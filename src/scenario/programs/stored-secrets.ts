@@ -1,6 +1,7 @@
 /** Finds the credentials of a stored run that are not in its scenario. It executes nothing of that run. */
-import { existsSync, globSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { globSync } from '../../platform/newer-node.ts';
 import { readOpeningHead } from '../../platform/subprocesses/kept-answers.ts';
 import { dataFilesOf } from '../../programs/bundle/data-files.ts';
 import { projectRootOf } from '../../programs/bundle/project.ts';

@@ -6,9 +6,10 @@
  * checkout and in a folder without node_modules.
  */
 import { existsSync, readFileSync, readdirSync, realpathSync } from 'node:fs';
-import { registerHooks, type LoadHookSync } from 'node:module';
+import { type LoadHookSync } from 'node:module';
 import { dirname, join, posix, relative, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { registerHooks } from '../../platform/newer-node.ts';
 import {
   dividedFolders,
   formerPaths,

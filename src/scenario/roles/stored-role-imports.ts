@@ -6,10 +6,10 @@
  * roles are always its own, since what two copies of a library make does not fit together.
  */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
-import { registerHooks } from 'node:module';
 import { join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { concatBytes, toHex } from '../../kernel/encoding/bytes.ts';
+import { registerHooks } from '../../platform/newer-node.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { exportOfOrrery, orreryModule, resolveOwn, type ResolveHook } from './moved-modules.ts';
 import { isInside, type StoredRoles } from './stored-roles.ts';

@@ -12,8 +12,8 @@ import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
-import { shellWord } from '../../kernel/text/plain-words.ts';
 import { IgnoreRules } from '../../platform/ignored-files.ts';
+import { shellWord } from '../../platform/user-shell.ts';
 
 /** The folder of a run with copies of the scenario's own roles. */
 export const rolesFolder = 'roles';

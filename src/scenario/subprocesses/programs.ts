@@ -23,7 +23,8 @@ import { AnswersInFolder, answersFolder, openingKey } from '../../platform/subpr
 import { isCommand } from '../../platform/subprocesses/program-environment.ts';
 import { linesOf } from '../../platform/subprocesses/program-output.ts';
 import { ProgramPool, stopIdlePrograms, type ProgramSites } from '../../platform/subprocesses/program-pool.ts';
-import { commandWords } from '../../platform/subprocesses/site-command.ts';
+import { commandWords, launchAt } from '../../platform/subprocesses/site-command.ts';
+import { isWindows, wslRemedy } from '../../platform/user-shell.ts';
 import { SectionRefused, type ProgramDefinition } from '../../protocols/define.ts';
 import { digestOfFile } from '../prepare.ts';
 import type { KeyPath, Problem } from '../problems.ts';
@@ -244,6 +245,19 @@ type Parts = Pick<Program, 'pool' | 'stored' | 'isForeign'> & Required<Pick<Prog
 
 const noReply: ProgramReply = { head: {}, body: new Uint8Array(0) };
 
+/** Why this operating system cannot start the program; undefined if nothing is known against it. */
+function describeMissingShell(
+  { key, command }: ProgramDefinition,
+  folder: string,
+  sites: ProgramSites | undefined,
+): string | undefined {
+  if (!isWindows()) return undefined;
+  const siteCommands = [...(sites?.byNode.values() ?? [])].map((site) => launchAt(site, command, folder).command);
+  // Flower's commands begin with `exec`, and at a site the program's own files are found through a variable.
+  const needsPosix = command.startsWith('exec ') || siteCommands.some((atSite) => atSite !== command);
+  return needsPosix ? `this ${key} is started by a POSIX shell, which Windows lacks: ${wslRemedy}` : undefined;
+}
+
 async function started(
   definition: ProgramDefinition & { readonly isLive: boolean; readonly isHunt: boolean },
   folder: string,
@@ -252,6 +266,9 @@ async function started(
   signal?: AbortSignal,
 ): Promise<Parts> {
   const { key, command, timeoutMs } = definition;
+  const missingShell = describeMissingShell(definition, folder, sites);
+  if (missingShell !== undefined) throw new StartFailed(missingShell, []);
+
   const pool = new ProgramPool({ ...definition, folder, sites });
   if (pool.python !== undefined && !isCommand(pool.python)) {
     const remedy = "install Python, activate the project's environment, or name its Python in ORRERY_PYTHON";
@@ -328,7 +345,13 @@ async function fromRunFolder(
     folder,
   );
   const changed = before.find(([name, digest]) => now[name] !== digest)?.[0];
-  if (changed === undefined) return { ...parts, pool: new ProgramPool({ ...definition, folder, sites: findSites() }) };
+  if (changed === undefined) {
+    const sites = findSites();
+    return {
+      ...parts,
+      pool: describeMissingShell(definition, folder, sites) ?? new ProgramPool({ ...definition, folder, sites }),
+    };
+  }
   const refusal = `${resolve(folder, changed)} has changed or gone since the run, so the ${key} is not started`;
   return { ...parts, pool: printable(refusal) + advice };
 }

@@ -1,7 +1,7 @@
 /** Errors for a file of the wrong kind, which name the command that takes it. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { shellWord } from '../../kernel/text/plain-words.ts';
+import { shellWord } from '../../platform/user-shell.ts';
 import type { Problem } from '../problems.ts';
 import type { SourceNode } from './source.ts';
 

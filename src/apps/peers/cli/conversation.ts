@@ -4,6 +4,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
+import { shellWord } from '../../../platform/user-shell.ts';
 import { interruption } from '../../../terminal/interruption.ts';
 import { OperationRefused } from '../refused.ts';
 import type { Call } from '../routes.ts';
@@ -136,7 +137,7 @@ export class Conversation {
         ? 'The first peer that calls is accepted'
         : 'Discovery is on, so a stranger needs your /accept';
       this.#notice(`Waiting. ${rule}. The other person runs:`);
-      this.#output.notice(`  orrery chat '${invitation}'`);
+      this.#output.notice(`  orrery chat ${shellWord(invitation)}`);
       for (const chat of chats.filter(isOpen)) {
         this.#notice(`A chat with ${membersOf(chat)} is still open: /resume ${chat.chat}`);
       }

@@ -1,9 +1,10 @@
 /** `orrery peer …`: sends one operation to the running peer, and prints its result. */
 import { createReadStream } from 'node:fs';
 import type { Command } from 'commander';
-import { printable, printableJson, shellWord } from '../../../kernel/text/plain-words.ts';
+import { printable, printableJson } from '../../../kernel/text/plain-words.ts';
 import { keepEarlierContent, isReplaceable, type FileKind } from '../../../platform/own-files.ts';
 import { FolderRefused, orRefuse } from '../../../platform/refused.ts';
+import { shellWord } from '../../../platform/user-shell.ts';
 import { replaceFile } from '../../../platform/whole-file.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../terminal/terminal.ts';

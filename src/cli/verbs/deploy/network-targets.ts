@@ -2,7 +2,7 @@
  * The targets of `orrery deploy` for live networks: they turn flags into files, and say where nodes
  * read their secrets. Each target checks the flags before any key is made.
  */
-import { chownSync, existsSync, globSync } from 'node:fs';
+import { chownSync, existsSync } from 'node:fs';
 import { basename, dirname, join, posix, resolve } from 'node:path';
 import { controlPorts, peerPorts, type ComposePlan } from '../../../deploy/compose-network.ts';
 import { composeFiles } from '../../../deploy/compose-target.ts';
@@ -28,6 +28,7 @@ import { hasRunIn } from '../../../live/service/machine/member-places.ts';
 import { keyFileOf, makeTokenFile, newToken, tokenFile } from '../../../live/service/network/key-files.ts';
 import { nodeIdsOf } from '../../../live/service/network/roster.ts';
 import { keepFileOutOfGit, keepPathsOutOfGit } from '../../../platform/git-ignore.ts';
+import { globSync } from '../../../platform/newer-node.ts';
 import { namedProgram } from '../../../scenario/subprocesses/programs.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { contentOf } from '../../../terminal/deployment-record.ts';

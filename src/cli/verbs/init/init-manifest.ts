@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { shellWord } from '../../../kernel/text/plain-words.ts';
+import { shellWord } from '../../../platform/user-shell.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 
 /** The folder of the running Orrery, built or not. */

@@ -8,7 +8,8 @@
 import { existsSync, lstatSync, readFileSync, readdirSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
 import { assert } from '../../../kernel/assert.ts';
-import { printable, shellWord } from '../../../kernel/text/plain-words.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
+import { shellWord } from '../../../platform/user-shell.ts';
 import { createFile, replaceFile } from '../../../platform/whole-file.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import type { Surroundings } from '../../../terminal/surroundings.ts';

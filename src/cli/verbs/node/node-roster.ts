@@ -1,11 +1,12 @@
 /** `orrery node invite`, `remove` and `roster`: requests to the control API of the registrar. */
 import { existsSync } from 'node:fs';
 import { parseNodeId } from '../../../kernel/ids.ts';
-import { printable, printableJson, shellWord } from '../../../kernel/text/plain-words.ts';
+import { printable, printableJson } from '../../../kernel/text/plain-words.ts';
 import { dimensions, readQuantity } from '../../../kernel/text/units.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import { keepFileOutOfGit } from '../../../platform/git-ignore.ts';
 import { FolderRefused, orRefuse } from '../../../platform/refused.ts';
+import { shellWord } from '../../../platform/user-shell.ts';
 import { createFile } from '../../../platform/whole-file.ts';
 import { invitationFileOf } from '../../../protocols/roster/invitation.ts';
 import { invitationSecondsMax, rosterOperations } from '../../../protocols/roster/operations.ts';

@@ -5,9 +5,9 @@
  * that reports print; it means the same as `run --twice` and needs no folder of an earlier run.
  */
 import { stat } from 'node:fs/promises';
-import { shellWord } from '../../../kernel/text/plain-words.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { showingProgramLogs } from '../../../platform/user-logs.ts';
+import { shellWord } from '../../../platform/user-shell.ts';
 import { openInspector, type BreakPoint } from '../../../run/break-point.ts';
 import { namedRun } from '../../../run/folder/named-run.ts';
 import { dataFoldersOf } from '../../../scenario/data/data-folders.ts';

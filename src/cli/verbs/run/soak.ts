@@ -5,13 +5,14 @@ import { join, resolve } from 'node:path';
 import type { SystemDefinition } from '../../../actors/system.ts';
 import { endedKind, hasOrdinaryCalls, type CallPlan } from '../../../faults/calls/plan.ts';
 import { measureWords } from '../../../judge/measures.ts';
-import { counted, printableJson, shellWord } from '../../../kernel/text/plain-words.ts';
+import { counted, printableJson } from '../../../kernel/text/plain-words.ts';
 import { dimensions, writeQuantity } from '../../../kernel/text/units.ts';
 import { rolesReadBy } from '../../../kernel/verdicts/node-states.ts';
 import { JournalRefused } from '../../../live/node/storage/refused.ts';
 import { unappliedKeyNotes } from '../../../live/service/configuration/unapplied-keys.ts';
 import { nodeIdsOf } from '../../../live/service/network/roster.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
+import { shellWord } from '../../../platform/user-shell.ts';
 import { replaceFile } from '../../../platform/whole-file.ts';
 import { SectionRefused } from '../../../protocols/define.ts';
 import { runSoak, type SoakRequest } from '../../../run/soak/run-soak.ts';
@@ -21,7 +22,7 @@ import { soakExitCodes } from '../../../run/soak/soak-verdict.ts';
 import { needsEnding } from '../../../scenario/calls/ending.ts';
 import { readDataFiles } from '../../../scenario/data/data-files.ts';
 import { dataFoldersOf, shippedFolder } from '../../../scenario/data/data-folders.ts';
-import { liveRefusals } from '../../../scenario/live-refusals.ts';
+import { describeMissingSignal, liveRefusals } from '../../../scenario/live-refusals.ts';
 import { loadScenario } from '../../../scenario/load.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
 import { youngerKey, type Registry } from '../../../scenario/registry.ts';
@@ -156,6 +157,10 @@ async function networkOf(
   if (data.kind === 'refused') throw refused(data.problems);
   const { faultEvery = defaultFaultEveryUs } = flags;
   const drawn = faultEvery === 'off' ? [] : drawSoakFaults({ ...scenario, seed }, registry, durationUs, faultEvery);
+  const [missingSignal] = drawn.flatMap(({ effect }) => describeMissingSignal(effect) ?? []);
+  if (missingSignal !== undefined) {
+    throw new CommandRefused(`a soak pauses nodes and cuts their power: ${missingSignal}, or pass --fault-every off`);
+  }
   // The soak alone decides the duration, but a stored scenario is valid only if its faults lie within its limit.
   const soaked = {
     ...scenario,

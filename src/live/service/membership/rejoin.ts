@@ -5,12 +5,13 @@
  * key leaves first and the new one arrives last: in between no node starts, and `orrery node join` can be repeated.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { dirname, join, matchesGlob } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fromHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { RecoveryRule } from '../../../kernel/storage/recovery.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
 import { gitIgnoreName } from '../../../platform/git-ignore.ts';
+import { matchesGlob } from '../../../platform/newer-node.ts';
 import { orRefuse } from '../../../platform/refused.ts';
 import { publishDraft, syncFolder } from '../../../platform/whole-file.ts';
 import { publicKeyOf, type Invitation } from '../../../protocols/roster/invitation.ts';

@@ -1,6 +1,7 @@
 /** Follows the commands that prepare a start: builds, copies of files, and tools that cannot run in a simulation. */
-import { existsSync, globSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
+import { globSync } from '../../../platform/newer-node.ts';
 import { isLeftOut, listDataFiles } from '../data-files.ts';
 import { isFile, readJson } from '../image/project-files.ts';
 import { findOutputFolder } from '../tsconfig.ts';

@@ -1,7 +1,8 @@
 /** Finds the projects in which a command of npm, Yarn or pnpm runs. */
-import { globSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { dirname, join, posix, resolve, sep } from 'node:path';
 import { parseDocument } from 'yaml';
+import { globSync } from '../../../platform/newer-node.ts';
 import { isFile, readJson, readManifest } from '../image/project-files.ts';
 import { findProject, refuse, takeValues } from './plan.ts';
 

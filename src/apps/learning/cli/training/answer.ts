@@ -1,9 +1,10 @@
 /** `orrery node training approve` and `decline`: a site's owner answers for the training that its node waits with. */
 import { hostname } from 'node:os';
-import { printable, printableLines, shellWord } from '../../../../kernel/text/plain-words.ts';
+import { printable, printableLines } from '../../../../kernel/text/plain-words.ts';
 import { readNodeConfiguration } from '../../../../live/service/configuration/node-configuration.ts';
 import { memberFoldersIn } from '../../../../live/service/machine/member-places.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
+import { shellWord } from '../../../../platform/user-shell.ts';
 import { yamlText } from '../../../../scenario/text/yaml-text.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';

@@ -2,11 +2,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OperationDefinitions } from '../../../../actors/define.ts';
 import { parseNodeId, type NodeId } from '../../../../kernel/ids.ts';
-import { printable, shellWord } from '../../../../kernel/text/plain-words.ts';
+import { printable } from '../../../../kernel/text/plain-words.ts';
 import { ControlClient, type ResultOf } from '../../../../live/client/control-client.ts';
 import { Declined, NoAnswer, NodeApiError, Refused, Unauthorized } from '../../../../live/client/errors.ts';
 import { readToken } from '../../../../live/service/configuration/secret-file.ts';
 import type { ControlledPlace } from '../../../../live/service/control/control-addresses.ts';
+import { shellWord } from '../../../../platform/user-shell.ts';
 import { problemText } from '../../../../scenario/problems.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { folderOf, type Call } from '../../../chain/cli/flags.ts';

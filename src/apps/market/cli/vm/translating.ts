@@ -1,6 +1,7 @@
 /** `orrery vm assemble` and `orrery vm disassemble`. */
 import { extname } from 'node:path';
-import { printableJson, shellWord } from '../../../../kernel/text/plain-words.ts';
+import { printableJson } from '../../../../kernel/text/plain-words.ts';
+import { shellWord } from '../../../../platform/user-shell.ts';
 import { bytecodeVersion } from '../../../../protocols/market/vm/bytecode.ts';
 import { disassemble } from '../../../../protocols/market/vm/disassembler.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';

@@ -1,8 +1,8 @@
 /** `orrery tunnel init` and `orrery tunnel add-client`. */
 import { isIP } from 'node:net';
 import { dirname, join } from 'node:path';
-import { shellWord } from '../../../../kernel/text/plain-words.ts';
 import { isLoopback } from '../../../../live/node/control/loopback.ts';
+import { shellWord } from '../../../../platform/user-shell.ts';
 import { carrierNames, shapings, type CarrierName } from '../../../../protocols/tunnels/tunnel/addresses.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
