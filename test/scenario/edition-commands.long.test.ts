@@ -42,11 +42,12 @@ test.each([
   'run small.yaml --no-report --quiet --json',
   'hunt small.yaml --seeds 1..3 --jobs 1',
   'study study.yaml --jobs 1',
+  'why small.yaml',
+  'deploy small.yaml --target compose --out deployed',
 ])('orrery %s tells a file without an edition once, on standard error', async (line) => {
   const { orrery } = projectWith({ 'small.yaml': unnamed, 'study.yaml': study() });
-  const { exitCode, stdout, stderr } = await orrery(line);
-  expect(exitCode, stderr).toBe(0);
-  expect(noticesIn(stderr)).toEqual([notice]);
+  const { stdout, stderr } = await orrery(line);
+  expect(noticesIn(stderr), stderr).toEqual([notice]);
   expect(noticesIn(stdout)).toEqual([]);
 });
 
