@@ -5,6 +5,7 @@
  * and nodes with operations are published on the machine's loopback. published-ports.ts says what peers can reach.
  * Settings that all services share are written once, under `x-node`. Fields as in the Compose Specification.
  */
+import { posix } from 'node:path';
 import { Document, type YAMLMap } from 'yaml';
 import type { NodeId } from '../kernel/ids.ts';
 import { isLoopback } from '../live/node/control/loopback.ts';
@@ -19,10 +20,12 @@ import {
   controlPort,
   mayDownload,
   mountedFiles,
+  mountedSharesFolder,
   nodesWith,
   nodesWithToken,
   processesOf,
   processOf,
+  sharesOf,
   stopSeconds,
   type NetworkPlan,
 } from './network-plan.ts';
@@ -94,6 +97,9 @@ export function composeText(plan: ComposePlan): string {
       configs: Object.fromEntries(mountedFiles(plan).map((file) => [file, { file: `./${file}` }])),
       secrets: {
         ...Object.fromEntries(nodeIdsOf(plan.nodes).map((id) => [id, { file: `./keys/${keyFileOf(id)}` }])),
+        ...Object.fromEntries(
+          sharesOf(plan, nodeIdsOf(plan.nodes)).map((path) => [posix.basename(path), { file: `./${path}` }]),
+        ),
         ...(ports.size > 0 ? { [tokenFile]: { file: `./keys/${tokenFile}` } } : {}),
       },
     },
@@ -149,6 +155,9 @@ function service(plan: ComposePlan, id: NodeId, port: number | undefined, forPee
     source,
     target: `${dataFolder}/${members.length === 1 ? 'identity.pem' : mountedKeyOf(position)}`,
   }));
+  const shares = sharesOf(plan, members)
+    .map((path) => posix.basename(path))
+    .map((source) => ({ source, target: `${mountedSharesFolder}/${source}` }));
   const downloads = mayDownload(plan, id);
   const ofHub = downloads ? { XDG_CACHE_HOME: cacheFolder, ...hubVariables } : {};
   const data = (plan.mounts ?? [])
@@ -163,7 +172,7 @@ function service(plan: ComposePlan, id: NodeId, port: number | undefined, forPee
   const own = {
     environment: { ...nodeEnvironment, ORRERY_NODE_ID: id, ORRERY_VAULT_PASSPHRASE: null, ...ofHub },
     volumes: [`${id}:${dataFolder}`, ...(downloads ? [`${cacheVolume}:${cacheFolder}`] : []), ...data],
-    secrets: keys,
+    secrets: [...keys, ...shares],
     ...(Object.keys(labels).length > 0 && { labels }),
     ...(ports.length > 0 && { ports }),
   };
@@ -172,7 +181,7 @@ function service(plan: ComposePlan, id: NodeId, port: number | undefined, forPee
   return {
     ...own,
     environment: { ...own.environment, ORRERY_NODE_CONTROL: `0.0.0.0:${controlPort}`, ORRERY_NODE_TOKEN_FILE: token },
-    secrets: [...keys, { source: tokenFile, target: token }],
+    secrets: [...own.secrets, { source: tokenFile, target: token }],
     ports: [`127.0.0.1:${port}:${controlPort}`, ...ports],
   };
 }

@@ -9,6 +9,7 @@ import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import { isMap, parseDocument } from 'yaml';
 import { fromHex, toHex } from '../kernel/encoding/bytes.ts';
+import { isShareFile } from '../live/service/data/share-files.ts';
 import { parseRosterText } from '../live/service/membership/roster-store.ts';
 import { rosterText } from '../live/service/network/roster.ts';
 import { foundersOf, isSignedFormat } from '../protocols/roster/signed-roster.ts';
@@ -86,6 +87,8 @@ export function decide(name: string, found: Content, wanted: Content, versions: 
   const isUnedited = ofFound === ofWanted || versions.some(({ digest }) => digest === ofFound);
   if (isUnedited) return { content: wanted, kept: [] };
   if (versions.length === 0) return { content: wanted, kept: [], conflict: 'was not written by orrery deploy' };
+  // No node can use an edited share.
+  if (isShareFile(name)) return { content: wanted, kept: [], conflict: 'was changed' };
   // A signed roster is the newest of the folder, or has taken over the edits of an unsigned one.
   if (isRoster(name) && isSignedFormat(textOf(wanted))) return { content: wanted, kept: [] };
   const wantedParts = partsOf(name, wanted);

@@ -107,6 +107,8 @@ const secrets = [
   'records.sqlite*',
   '*.journal',
   'prepared.cbor*',
+  '*.share',
+  '*.share.[0-9a-f]*',
   'addresses.txt*',
   'control.json',
   '*-[0-9]*.cbor',

@@ -17,6 +17,7 @@ import {
   controlName,
   keysName,
   kubernetesNetwork,
+  listShareSecrets,
   sharedName,
   type KubernetesPlan,
 } from './kubernetes-network.ts';
@@ -34,6 +35,7 @@ import {
   nodePort,
   processOf,
   sharedFiles,
+  sharesOf,
   type RegistrarAccess,
 } from './network-plan.ts';
 import { portableYaml } from './portable-yaml.ts';
@@ -94,12 +96,14 @@ function kustomization(plan: KubernetesPlan, resources: readonly string[]): Read
     );
     return { name: keysName(name, component), files, options };
   });
+  // The name of a share's Secret changes with its content, so that a pod restarts with its new share.
+  const shares = podSetsOf(plan).flatMap((set) => listShareSecrets(plan, set));
   return {
     apiVersion: 'kustomize.config.k8s.io/v1beta1',
     kind: 'Kustomization',
     resources: [...resources],
     configMapGenerator: [{ name: sharedName(name), files: [...mountedFiles(plan)] }],
-    secretGenerator: [{ name: controlName(name), files: [`keys/${tokenFile}`], options }, ...keys],
+    secretGenerator: [{ name: controlName(name), files: [`keys/${tokenFile}`], options }, ...keys, ...shares],
   };
 }
 
@@ -160,6 +164,9 @@ function readme(plan: KubernetesPlan): string {
     '',
     'A network policy blocks all other traffic to the nodes: a monitor that reads /metrics has to be added to network-policy.yaml.',
     `Two Secrets are optional: ${name}-hub with HF_TOKEN or HF_ENDPOINT, and ${name}-vault with ORRERY_VAULT_PASSPHRASE.`,
+    ...(sharesOf(plan, ids).length === 0
+      ? []
+      : [`The Secrets of earlier shares, ${name}-*-share-*, stay in the cluster until you delete them.`]),
     ...(plan.signed === undefined ? [] : [listeningSiteWords, '']),
     ...membershipWords(plan, (registrar) => accessTo(registrar, plan)),
   ];

@@ -17,8 +17,10 @@ import {
   configurationFolder,
   controlPort,
   mayDownload,
+  mountedSharesFolder,
   nodePort,
   sharedFiles,
+  sharesOf,
   stopSeconds,
   type NetworkPlan,
 } from './network-plan.ts';
@@ -38,6 +40,15 @@ const keyMount = '/run/orrery/identity.pem';
 export const sharedName = (name: string): string => `${name}-network`;
 export const controlName = (name: string): string => `${name}-control`;
 export const keysName = (name: string, role: string): string => `${name}-${role}-keys`;
+
+/** The Secrets with the shares of a set's nodes, each with its one file. */
+export function listShareSecrets(
+  plan: KubernetesPlan,
+  { component, pods }: PodSet,
+): { name: string; files: string[] }[] {
+  const nameOf = (index: number): string => `${plan.name}-${component}-share-${index}`;
+  return sharesOf(plan, pods.flat()).map((path, index) => ({ name: nameOf(index), files: [path] }));
+}
 
 /** Files of the folder whose names a role could have. */
 const otherFiles = new Set([...sharedFiles, 'kustomization.yaml', 'network-policy.yaml', 'disruption-budget.yaml']);
@@ -128,6 +139,7 @@ const downloads = (plan: KubernetesPlan, { pods }: PodSet): boolean =>
 
 function pod(plan: KubernetesPlan, set: PodSet): Fields {
   const { name } = plan;
+  const sources = listShareSecrets(plan, set).map((secret) => ({ secret: { name: secret.name } }));
   return {
     // Kubernetes would set thousands of variables for services, which a node does not use.
     enableServiceLinks: false,
@@ -149,6 +161,7 @@ function pod(plan: KubernetesPlan, set: PodSet): Fields {
       { name: 'keys', secret: { secretName: keysName(name, set.component), defaultMode: ownerAndGroup } },
       { name: 'control', secret: { secretName: controlName(name), defaultMode: ownerAndGroup } },
       { name: 'network', configMap: { name: sharedName(name) } },
+      ...(sources.length > 0 ? [{ name: 'shares', projected: { sources, defaultMode: ownerAndGroup } }] : []),
       { name: 'scratch', emptyDir: { sizeLimit: '1Gi' } },
       ...(downloads(plan, set) ? [{ name: 'cache', emptyDir: {} }] : []),
     ],
@@ -204,6 +217,7 @@ function ownKey({ image }: KubernetesPlan, { roles: { length: count } }: PodSet)
 function nodeContainer(plan: KubernetesPlan, set: PodSet): Fields {
   const { name, image, memoryMib } = plan;
   const hasCache = downloads(plan, set);
+  const hasShares = sharesOf(plan, set.pods.flat()).length > 0;
   const variables = { ...nodeEnvironment, TMPDIR: '/scratch', ...(hasCache ? { XDG_CACHE_HOME: cacheFolder } : {}) };
   const memory = `${memoryMib}Mi`;
   const asked = (path: string): Value => ({ httpGet: { path, port: 'control' }, timeoutSeconds: 5 });
@@ -230,6 +244,7 @@ function nodeContainer(plan: KubernetesPlan, set: PodSet): Fields {
       { name: 'network', mountPath: configurationFolder, readOnly: true },
       { name: 'control', mountPath: controlFolder, readOnly: true },
       { name: 'data', mountPath: dataFolder },
+      ...(hasShares ? [{ name: 'shares', mountPath: mountedSharesFolder, readOnly: true }] : []),
       { name: 'scratch', mountPath: '/scratch' },
       ...(hasCache ? [{ name: 'cache', mountPath: cacheFolder }] : []),
     ],

@@ -1,10 +1,11 @@
 /**
  * Which StatefulSet runs which nodes. Its pods share one template and have consecutive numbers, so a set has processes
- * with the same roles whose first nodes follow each other. Without machines, each role is one set.
+ * with the same roles whose first nodes follow each other. Without machines, each role is one set. A pod with a
+ * share of the data is a set by itself, because a template would give its volume to every pod.
  */
 import { parseNodeId, type NodeId } from '../kernel/ids.ts';
 import type { Machine } from '../kernel/network/machines.ts';
-import { processesOf, processOf, type NetworkPlan } from './network-plan.ts';
+import { processesOf, processOf, sharesOf, type NetworkPlan } from './network-plan.ts';
 
 export interface PodSet {
   /** Its name within the deployment: the role, or for a further set of that role, such as `worker-from4`. */
@@ -19,14 +20,14 @@ export interface PodSet {
 /** How many letters the name of a further set may have beyond that of its role. */
 export const componentLettersMore = '-from999999'.length;
 
-export function podSetsOf(plan: Pick<NetworkPlan, 'nodes' | 'machines'>): readonly PodSet[] {
+export function podSetsOf(plan: Pick<NetworkPlan, 'nodes' | 'machines' | 'shares'>): readonly PodSet[] {
   const sets: (PodSet & { readonly pods: Machine[] })[] = [];
   for (const first of processesOf(plan)) {
     const [members, { role, index }] = [processOf(plan, first), parseNodeId(first)!];
     const roles = members.map((member) => parseNodeId(member)!.role);
     const before = sets.findLast((set) => set.roles[0] === role);
     const continues = before?.roles.join() === roles.join() && before.firstIndex + before.pods.length === index;
-    if (continues) before.pods.push(members);
+    if (continues && sharesOf(plan, members).length === 0) before.pods.push(members);
     else {
       sets.push({
         component: before === undefined ? role : `${role}-from${index}`,
@@ -41,7 +42,7 @@ export function podSetsOf(plan: Pick<NetworkPlan, 'nodes' | 'machines'>): readon
 
 /** The name of each node's pod, as its StatefulSet assigns it, and its host name within the namespace. */
 export function podsOf(
-  plan: Pick<NetworkPlan, 'name' | 'nodes' | 'machines'>,
+  plan: Pick<NetworkPlan, 'name' | 'nodes' | 'machines' | 'shares'>,
 ): ReadonlyMap<NodeId, { readonly pod: string; readonly host: string }> {
   const entries = podSetsOf(plan).flatMap(({ component, firstIndex, pods }) =>
     pods.flatMap((members, position) => {

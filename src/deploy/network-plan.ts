@@ -59,6 +59,8 @@ export interface NetworkPlan extends ImageUse {
   readonly dataWords?: readonly string[];
   /** Whether containers get the summary of the data beside the scenario. */
   readonly mountsSummary?: boolean;
+  /** By node, the files with its share of the data. Their paths count from the deployment's folder. */
+  readonly shares?: ReadonlyMap<NodeId, readonly string[]>;
   /** The nodes that download a model from the hub. */
   readonly fetchingNodes?: readonly NodeId[];
   /** Whether the scenario has a trainer, which may download models too. */
@@ -72,6 +74,14 @@ export const controlPort = 7070;
 /** The folder in a container for the files that all nodes share. */
 export const configurationFolder = '/etc/orrery';
 export const sharedFiles = ['node.yaml', 'scenario.yaml', 'roster.json'] as const;
+
+/** The folder of a deployment with the shares of containers and of invited sites, and where a container has its own. */
+export const sharesFolder = 'shares';
+export const mountedSharesFolder = '/run/orrery/shares';
+
+/** The files with the shares of these nodes. */
+export const sharesOf = ({ shares }: Pick<NetworkPlan, 'shares'>, nodes: readonly NodeId[]): string[] =>
+  nodes.flatMap((node) => shares?.get(node) ?? []);
 
 export const mountedFiles = ({ mountsSummary = false, added }: NetworkPlan): readonly string[] => [
   ...sharedFiles,
@@ -158,6 +168,7 @@ export function filesOfContainers(
     scenario: 'scenario.yaml',
     roster: 'roster.json',
     data: dataFolder,
+    ...(sharesOf(plan, nodeIdsOf(plan.nodes)).length > 0 && { shares: mountedSharesFolder }),
     listen: [`/ip4/0.0.0.0/tcp/${nodePort}`],
     // Keep running when finished: a container that exits is restarted, so a client would request its training result
     // endlessly.

@@ -28,6 +28,7 @@ import {
   processesOf,
   processOf,
   rosterOf,
+  sharesOf,
   stopSeconds,
   type NetworkPlan,
 } from './network-plan.ts';
@@ -104,6 +105,7 @@ function ownWords(plan: SystemdPlan, id: NodeId, place: NodePlace): NodeWords {
     scenario: '../scenario.yaml',
     roster: '../roster.json',
     data: 'data',
+    ...(sharesOf(plan, processOf(plan, id)).length > 0 && { shares: '.' }),
     listen: [`/ip4/${isThisMachine ? place.host : '0.0.0.0'}/tcp/${place.port}`],
     announce: [addressAt(place)],
     control: `127.0.0.1:${place.port + processOf(plan, id).length}`,

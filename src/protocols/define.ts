@@ -27,7 +27,7 @@ import type { CastStandIns, PlaceSection } from './placed-sections.ts';
 import type { RadioUse } from './radio-use.ts';
 import type { OrderedWork, ResultDefinition } from './result.ts';
 import type { DefaultsInput } from './section-defaults.ts';
-import type { NetworkOpening, ProgramDefinition, SummaryUse } from './section-supplies.ts';
+import type { DeployedShares, NetworkOpening, ProgramDefinition, SummaryUse } from './section-supplies.ts';
 import type { SiteDefinition, SiteRead, SiteRules } from './sites.ts';
 import type { BlobSize } from './sized-blobs.ts';
 import type { StatisticsDefinition } from './statistics.ts';
@@ -278,6 +278,8 @@ export interface SectionDefinition {
     node: NodeId,
     indices: NonNullable<PrepareInput['indices']>,
   ) => SummaryUse | undefined;
+  /** Set if `orrery deploy` must give each node only its own part of the prepared section, and none of `files`. */
+  readonly shares?: (section: ValueMap, indices: NonNullable<PrepareInput['indices']>) => DeployedShares | undefined;
   /** Set for a deployed node that has data of its own. */
   readonly siteOf?: (section: ValueMap, node: NodeId) => SiteDefinition | undefined;
   /** For a role's own section: applies the policy of a deployed node that has personal rows, but no site. */
@@ -449,6 +451,8 @@ export interface ProtocolDefinition {
   readonly records: Readonly<Record<string, string>>;
   /** The fields of those that have a schema. The catalogue of events is made from them. */
   readonly recordFields?: Readonly<Record<string, Schema.Struct.Fields>>;
+  /** The kinds that a live node logs at another level than `info`. */
+  readonly logLevels?: Readonly<Record<string, 'debug' | 'warn' | 'error'>>;
   readonly section?: SectionDefinition;
   /** Properties that hold in every scenario that uses the protocol. */
   readonly invariants: readonly Property[];

@@ -1,4 +1,4 @@
-/** What a section takes from outside beside its files: a program, the summary of a deployment, or strangers. */
+/** What a section takes from outside beside its files: a program, the summary or shares of a deployment, or strangers. */
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { KeptAnswers, ProgramRequest } from '../kernel/user-code/programs.ts';
 
@@ -16,6 +16,19 @@ export interface SummaryUse {
   readonly blobsUnder: readonly string[];
   /** A key of the section that a summary from another party does not keep. Throws `SectionRefused`. */
   readonly contradictedKey?: (prepared: ValueMap, counts: Readonly<Record<string, number>>) => string | undefined;
+}
+
+/** What one node needs of a section whose rows `orrery deploy` deals out. */
+export type ShareUse = Pick<SummaryUse, 'callsProgram' | 'blobsUnder'>;
+
+/**
+ * How `orrery deploy` gives each node a summary of its own. A node gets its entry of the prepared `ofNodes`, and only
+ * the blobs that its use names. That also holds for a user's role and for an adversary.
+ */
+export interface DeployedShares {
+  useOf(node: string): ShareUse;
+  /** Sentences that say who gets which rows. */
+  describe(prepared: ValueMap): readonly string[];
 }
 
 /** A user's process (kernel/user-code/programs). */

@@ -12,6 +12,7 @@ import { decide, digestOf, textOf, Version, versionOf, type Content, type Decisi
 import { withKeptSettings } from '../deploy/kept-settings.ts';
 import { KeyHistory } from '../deploy/site-keys.ts';
 import { counted, printable } from '../kernel/text/plain-words.ts';
+import { isShareFile } from '../live/service/data/share-files.ts';
 import { tokenFile } from '../live/service/network/key-files.ts';
 import { keepFileOutOfGit } from '../platform/git-ignore.ts';
 import { keepFile, type OnKept } from '../platform/own-files.ts';
@@ -103,10 +104,34 @@ function changeOf(folder: string, record: DeploymentRecord, name: string, wanted
 const andOthers = ({ length }: readonly unknown[]): string =>
   length === 1 ? '' : ` and ${counted(length - 1, 'other file')}`;
 
-/** Keeps the user's side of a conflict. The copy of a token is a secret too. */
+/** Keeps the user's side of a conflict. The copy of a token or of a share is a secret too. */
 function keepConflicting(file: string, found: Content, onKept: OnKept): void {
   if (basename(file) === tokenFile) onKept(`The earlier token is in ${keepCopy(file, found, 0o600)}.`);
+  else if (isShareFile(file)) onKept(`The earlier file is in ${keepCopy(file, found, 0o600)}.`);
   else keepFile(file, onKept);
+}
+
+/**
+ * Removes the shares that the record has and the deployment no longer does, and gives lines for the user. Such a file
+ * would bring rows that now belong to another node to its machine.
+ */
+function removeFormerShares(folder: string, names: readonly string[], record: DeploymentRecord): string[] {
+  const removed: string[] = [];
+  const warnings: string[] = [];
+  for (const name of names) {
+    const file = join(folder, name);
+    const found = contentOf(file);
+    if (found === undefined) continue;
+    if (record.files[name]!.some(({ digest }) => digest === digestOf(found))) {
+      orRefuse('write', file, () => rmSync(file));
+      removed.push(file);
+    } else warnings.push(`warning: no node reads ${file} any more. It stays, because orrery deploy did not write it.`);
+  }
+  if (removed.length === 0) return warnings;
+  return [
+    `Removed ${removed[0]}${andOthers(removed)} of earlier shares. Remove their copies on other machines too.`,
+    ...warnings,
+  ];
 }
 
 /** Writes the files, and gives lines for the user. `writeSecrets` runs first, once all of them have been read. */
@@ -135,20 +160,23 @@ export function changeFolder(
   const conflicts: string[] = [];
   for (const { name, content, found, isUnrecorded, conflict } of changes) {
     if (found !== undefined && digestOf(found) === digestOf(content)) continue;
-    const options = basename(name) === tokenFile ? { mode: 0o600 } : {};
+    const options = basename(name) === tokenFile || isShareFile(name) ? { mode: 0o600 } : {};
     if (found !== undefined && isUnrecorded) copies.push(keepCopy(join(folder, name), found, options.mode));
     if (found !== undefined && conflict !== undefined) {
       keepConflicting(join(folder, name), found, (kept) => conflicts.push(`${name} ${printable(conflict)}. ${kept}`));
     }
     replaceFile(join(folder, name), content, options);
   }
+  const formerShares = Object.keys(record.files).filter((name) => isShareFile(name) && !files.has(name));
+  const removals = removeFormerShares(folder, formerShares, record);
+  for (const name of formerShares) delete after[name];
   save(after);
   const edited = Map.groupBy(
     changes.filter(({ kept }) => kept.length > 0),
     ({ kept }) => printable(kept.join(', ')),
   );
   const lines = [...edited].map(([kept, all]) => `Kept ${kept} in ${join(folder, all[0]!.name)}${andOthers(all)}.`);
-  lines.push(...conflicts);
+  lines.push(...conflicts, ...removals);
   if (copies.length === 0) return lines;
   const kept = `What was replaced is in ${copies[0]}${andOthers(copies)}: repeat any edits of yours.`;
   return [...lines, `${folder} had no record of what orrery deploy wrote. ${kept}`];

@@ -121,6 +121,7 @@ export function learning<Own extends Protocol>(
     tolerates: { crash: 'any node', byzantine: 'as many in each merge as training.byzantine says' },
     messages: [],
     records: learningRecords,
+    logLevels: { 'job-done': 'debug', 'job-failed': 'warn', 'job-abandoned': 'error' },
     section: makeTrainingSection(parts),
     invariants: [jobsCanSucceed],
     phrases: [],

@@ -1,7 +1,7 @@
 /** Writes a finished model that a live node has received into its folder, with its metrics and its artifact. */
 import { hash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseJson } from '../../../ml/data/encoding.ts';
 import { removeVersion } from '../../../platform/model-version.ts';
@@ -23,7 +23,8 @@ export interface DeliveredModel {
   readonly fileOf: (blob: string) => Uint8Array | undefined;
 }
 
-const jsonOf = (document: object): Uint8Array => Buffer.from(`${JSON.stringify(document, null, 2)}\n`);
+/** The content of a JSON file. */
+export const jsonOf = (document: object): Uint8Array => Buffer.from(`${JSON.stringify(document, null, 2)}\n`);
 
 const holds = (path: string, content: Uint8Array): boolean => existsSync(path) && readFileSync(path).equals(content);
 
@@ -34,16 +35,18 @@ function preferStored(path: string, model: Uint8Array | undefined): Uint8Array |
   return Buffer.compare(removeVersion(stored), removeVersion(model)) === 0 ? stored : model;
 }
 
-/** Moves a file of another training, or of the user, out of the way. */
-function setAside(folder: string, name: string): void {
+/** Moves a file of another training, or of the user, out of the way. Returns its new path. */
+export function setAside(folder: string, name: string): string {
   const path = join(folder, name);
   const digest = hash('sha256', readFileSync(path));
   mkdirSync(join(folder, 'earlier-models'), { recursive: true });
-  publishDraft(path, join(folder, 'earlier-models', `${digest.slice(0, 12)}-${name}`));
+  const aside = join(folder, 'earlier-models', `${digest.slice(0, 12)}-${basename(name)}`);
+  publishDraft(path, aside);
+  return aside;
 }
 
 /** Leaves this content under a name, or no file if there is no content. Another file of that name is set aside. */
-export function putFile(folder: string, name: string, content: Uint8Array | undefined): void {
+function putFile(folder: string, name: string, content: Uint8Array | undefined): void {
   const path = join(folder, name);
   if (content !== undefined && holds(path, content)) return;
   if (existsSync(path)) setAside(folder, name);

@@ -3,8 +3,10 @@ import type { SettingsExchange } from '../../../live/node/transport/settings.ts'
 import type { PlayExtension } from '../../../live/service/live-services.ts';
 import type { Play } from '../../../live/service/supervisor/play.ts';
 import { findWayOfRole } from '../../../protocols/learning/training/site-options.ts';
+import { DeliveryKeeper } from './delivery-keeper.ts';
 import { ErasingSite } from './erasing-site.ts';
-import { ModelKeeper } from './model-keeper.ts';
+import { refuseForeignRecords } from './job-records.ts';
+import { ModelKeeper, type ModelKeeperParts } from './model-keeper.ts';
 import { openProvenance, type ProvenanceKeeper } from './provenance-keeper.ts';
 import { ReleaseLog } from './release-log.ts';
 
@@ -16,7 +18,8 @@ export async function extendPlay(play: Play): Promise<PlayExtension> {
   const listed = specification.config['trainingRun'] as { readonly number?: number } | undefined;
   if (work.releasing !== undefined) play.watch(new ReleaseLog(folder, listed?.number ?? 1).watch(work.releasing));
 
-  const models = new ModelKeeper({
+  refuseForeignRecords(loaded, folder);
+  const parts: ModelKeeperParts = {
     job: network.scenario.name,
     isListedTraining: listed !== undefined,
     role: specification.role,
@@ -25,7 +28,11 @@ export async function extendPlay(play: Play): Promise<PlayExtension> {
     log,
     named: (blob) => supervisor.current?.blobs.named(blob),
     provenance: keeper?.provenance,
-  });
+  };
+  const { protocols, confidential = false } = specification.role;
+  const delivering = confidential ? undefined : protocols.find(({ outcome }) => outcome?.namedKind !== undefined);
+  const models =
+    delivering === undefined ? new ModelKeeper(parts) : new DeliveryKeeper(delivering, parts, network.shared);
   play.watch(models);
 
   const transportOptions = { ...loaded.transportOptions, ...(keeper && { settings: exchangeOf(keeper, play) }) };

@@ -1,7 +1,7 @@
 /** Leaves the last and the best model that a live node reported in its folder, as a run does in its own. */
 import { hash } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { RoleDefinition } from '../../../actors/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { JournalEntry } from '../../../live/node/host/journal-entry.ts';
@@ -11,7 +11,7 @@ import { addVersion } from '../../../platform/model-version.ts';
 import { createFile, replaceThrough } from '../../../platform/whole-file.ts';
 import type { RunOutcome } from '../../../protocols/define.ts';
 import type { NodeProvenance } from '../../../protocols/provenance.ts';
-import { putFile, writeDelivered, writeStatistics } from './delivered-model.ts';
+import { writeDelivered, writeStatistics } from './delivered-model.ts';
 
 export interface ModelKeeperParts {
   readonly role: Pick<RoleDefinition, 'protocols' | 'confidential'> & { readonly name?: string };
@@ -31,9 +31,6 @@ type Reported = { readonly round: number; readonly blob: string; readonly weight
 
 const fileNames = { latest: 'model.safetensors', best: 'best-model.safetensors' } as const;
 
-/** The folder of the further models, as in the folder of a run. */
-const namedModelsFolder = 'trained-models';
-
 export class ModelKeeper {
   readonly #parts: ModelKeeperParts;
   readonly #outcome: RunOutcome | undefined;
@@ -42,8 +39,6 @@ export class ModelKeeper {
   /** The bytes are held, because the node may free the blob before its life ends. */
   #latest: Reported | undefined;
   #best: Reported | undefined;
-  /** By name, the further models that were reported since the last write. */
-  readonly #named = new Map<string, Reported>();
   #ownsFiles = false;
 
   constructor(parts: ModelKeeperParts) {
@@ -67,7 +62,6 @@ export class ModelKeeper {
     if (this.#isReceiver) return this.#receive(entry);
     if (entry.entry === 'life') this.#begin();
     if (entry.entry !== 'observed' || this.#outcome === undefined) return;
-    if (entry.kind === this.#outcome.namedKind) return this.#noteNamed(entry.data);
     if (entry.kind !== this.#outcome.kind && entry.kind !== this.#outcome.evaluatedKind) return;
     const [round, blob] = [entry.data[this.#outcome.roundField], entry.data[this.#outcome.modelField]];
     if (typeof round !== 'number' || typeof blob !== 'string' || round < (this.#latest?.round ?? 0)) return;
@@ -85,32 +79,6 @@ export class ModelKeeper {
   write(): void {
     if (this.#latest !== undefined) this.#write(fileNames.latest, this.#latest);
     this.#latest = undefined;
-    for (const [name, model] of this.#named) this.#writeNamed(name, model);
-    this.#named.clear();
-  }
-
-  #noteNamed(data: ValueMap): void {
-    const name = String(data['name']);
-    const round = Number(data[this.#outcome!.roundField]);
-    const blob = String(data[this.#outcome!.modelField]);
-    const weights = this.#parts.named(blob);
-    const isNewest = round >= (this.#named.get(name)?.round ?? 0);
-    if (weights !== undefined && isNewest) this.#named.set(name, { round, blob, weights });
-  }
-
-  #writeNamed(name: string, { round, weights }: Reported): void {
-    const { folder, log } = this.#parts;
-    const models = join(folder, namedModelsFolder);
-    // A role may observe any name, which must not lead out of the folder.
-    const fileName = `${basename(name)}.safetensors`;
-    const file = join(models, fileName);
-    try {
-      mkdirSync(models, { recursive: true });
-      putFile(models, fileName, addVersion(this.#outcome!.modelFile!(this.#section, weights)));
-      log.say('info', `wrote the model of round ${round} to ${file}`);
-    } catch (error) {
-      log.say('warn', `the model of round ${round} was not written to ${file}: ${(error as Error).message}`);
-    }
   }
 
   #fileOf(blob: string, weights: Uint8Array): Uint8Array | undefined {

@@ -76,7 +76,7 @@ export async function deployNetwork(
   const dataWords = dataWordsOf(data, loaded, flags, own);
   const listens = (id: NodeId): boolean => (signed === undefined ? usesLinks(loaded, id) : isDialled(id, loaded));
   const plan = {
-    name: nameOf(scenario, flags),
+    name: nameOf(scenario, flags, data.shares !== undefined),
     scenario: file!,
     image: imageOf(flags, 'orrery-node:latest'),
     memoryMib: mebibytesOf(flags.memory ?? '1Gi'),
@@ -109,6 +109,7 @@ export async function deployNetwork(
     signed?.saveInvitations();
     target.prepareSecrets();
   });
+  target.handOverShares?.();
   return reportDeployment(
     files.size,
     [...keys.words, ...changed, ...(signed?.words ?? []), ...target.words, ...added.words, ...dataWords],
@@ -122,9 +123,9 @@ const setLettersMax = 52;
 const roleLettersMax = 40;
 
 /** A name that is short enough for every object's name to be a DNS label, with any of the roles in it. */
-function nameOf({ name, nodes, machines }: ResolvedScenario, { target }: DeployFlags): string {
+function nameOf({ name, nodes, machines }: ResolvedScenario, { target }: DeployFlags, hasShares: boolean): string {
   const longest = Object.keys(nodes).reduce((one, other) => (other.length > one.length ? other : one), '');
-  const added = machines !== undefined && target === 'kubernetes' ? componentLettersMore : 0;
+  const added = (machines !== undefined || hasShares) && target === 'kubernetes' ? componentLettersMore : 0;
   if (longest.length > roleLettersMax - added) {
     throw new CommandRefused(`the role ${longest} has a name of more than ${roleLettersMax - added} letters`);
   }

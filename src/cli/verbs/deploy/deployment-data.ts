@@ -1,15 +1,19 @@
-/** Finds which nodes of a deployment need which data files and models, and makes the summary that spares the others. */
+/** Finds which nodes of a deployment need which data files and models, and makes the summary or the shares that spare the others. */
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { sharesFolder } from '../../../deploy/network-plan.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { summaryBytes } from '../../../live/service/data/data-summary.ts';
-import { needsOf, type LoadedScenario } from '../../../live/service/data/node-needs.ts';
+import { needsOf, type LoadedScenario, type SectionNeed } from '../../../live/service/data/node-needs.ts';
+import { cutShares, type CutShares } from '../../../live/service/data/node-shares.ts';
+import { shareFileOf } from '../../../live/service/data/share-files.ts';
 import { nodeIdsOf } from '../../../live/service/network/roster.ts';
 import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
 import { SectionRefused } from '../../../protocols/define.ts';
 import { readDataFiles } from '../../../scenario/data/data-files.ts';
 import { dataFoldersOf, lastFoldersOf, splitFolders } from '../../../scenario/data/data-folders.ts';
 import { dataSourceOf, isShipped } from '../../../scenario/data/data-sources.ts';
+import { problemText } from '../../../scenario/problems.ts';
 import { warningsOfProgram } from '../../../scenario/subprocesses/programs.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import type { DeployFlags } from '../../../terminal/surroundings.ts';
@@ -27,6 +31,7 @@ export interface DataItem {
 export interface DeploymentData {
   readonly items: readonly DataItem[];
   readonly summary?: Uint8Array;
+  readonly shares?: CutShares;
   /** The data files and the program's first reply, if they were read. */
   readonly files?: ReadonlyMap<string, Uint8Array>;
   /** Why there is no summary, although some nodes could use one. */
@@ -42,16 +47,23 @@ export async function findData(
   terminal: Terminal,
 ): Promise<DeploymentData> {
   const dataFolders = dataFoldersOf(terminal.environment);
-  const needs = nodeIdsOf(loaded.scenario.nodes).flatMap((node) =>
+  const allNeeds = nodeIdsOf(loaded.scenario.nodes).flatMap((node) =>
     needsOf(loaded, node)
       .filter(({ isUsed }) => isUsed)
       .map((need) => ({ ...need, node })),
   );
+  // The workers of a hunt simulate all nodes, so they need the whole data.
+  const isDealt = ({ share }: SectionNeed): boolean => share !== undefined && target !== 'kubernetes-job';
+  const needs = allNeeds.filter((need) => !isDealt(need));
+  const sharing = [...new Set(allNeeds.filter(isDealt).map(({ node }) => node))];
+  const ofShares =
+    sharing.length === 0 ? {} : await readShares(loaded, file, sharing, dataFolders, terminal.interrupted);
   const sparable = needs.filter(({ summary }) => summary !== undefined);
   const spared = target === 'kubernetes-job' ? [] : sparable.map(({ node }) => node);
   // An image needs the files that the program reports.
   const isRead = spared.length > 0 || (target !== 'systemd' && needs.some(({ hasProgram }) => hasProgram));
-  const read = isRead ? await readData(loaded, file, spared, dataFolders, terminal.interrupted) : {};
+  const ofSummary = isRead ? await readData(loaded, file, spared, dataFolders, terminal.interrupted) : {};
+  const read: Omit<DeploymentData, 'items'> = { ...ofShares, ...ofSummary };
   if (terminal.interrupted.aborted) throw new CommandRefused('interrupted, and nothing was written');
   for (const warning of warningsOfProgram(read.files ?? new Map())) terminal.words(warning);
 
@@ -64,6 +76,29 @@ export async function findData(
     nodes: [...new Set(all.map(({ node }) => node))],
   }));
   return { ...read, items };
+}
+
+/** Only this command cuts shares, so it needs the data. Nothing is downloaded. Throws `CommandRefused`. */
+async function readShares(
+  loaded: LoadedScenario,
+  file: string,
+  nodes: readonly NodeId[],
+  dataFolders: string | undefined,
+  signal: AbortSignal,
+): Promise<Pick<DeploymentData, 'files' | 'shares'>> {
+  const { scenario, registry, place } = loaded;
+  const options = { fresh: true, isOffline: true, signal, node: nodes[0]! };
+  const data = await readDataFiles(scenario, registry, place, dataFolders, options).finally(stopIdlePrograms);
+  if (data.kind === 'refused') {
+    const why = "orrery deploy cuts each node's share of the rows, so it must run where the scenario runs";
+    throw new CommandRefused(`${why}.\n${problemText(data.problems[0]!)}`);
+  }
+  try {
+    return { files: data.files, shares: cutShares(loaded, file, data.files, nodes) };
+  } catch (error) {
+    if (!(error instanceof SectionRefused)) throw error;
+    throw new CommandRefused(problemText({ ...place(error.path), message: error.message }));
+  }
 }
 
 /** The data need not be on this machine, so a failure only costs the summary. Nothing is downloaded. */
@@ -128,9 +163,30 @@ function siteWordsOf(loaded: LoadedScenario, { target }: DeployFlags, ownNodes: 
   return nodes.length === 0 ? [] : [`The data of ${whoOf(nodes, loaded)} stay at its site: ${how}.`];
 }
 
+function describeShares(
+  shares: CutShares | undefined,
+  { target, out }: DeployFlags,
+  ownNodes: ReadonlySet<NodeId>,
+): string[] {
+  if (shares === undefined) return [];
+  const places: Partial<Record<DeployFlags['target'], string>> = {
+    systemd: 'beside its node.yaml. No node needs the data files: leave them out of the project on other machines',
+    compose: `in ${join(out, sharesFolder)}. Only its own container mounts that file`,
+    kubernetes: `in ${join(out, sharesFolder)}. That file becomes a Secret which only its own pod mounts`,
+  };
+  const lines = [...shares.words, `A node's rows are in its file ID.share ${places[target]}.`];
+  const invited = [...shares.files.keys()].find((node) => !ownNodes.has(node));
+  if (invited === undefined) return lines;
+  const example = join(out, sharesFolder, shareFileOf(invited));
+  return [
+    ...lines,
+    `Send each invited site its own file, such as ${example}. The site names its folder with --shares.`,
+  ];
+}
+
 /** Which data files the user must bring where. They are not copied, because they may be private or large. */
 export function dataWordsOf(
-  { items, whyNoSummary }: DeploymentData,
+  { items, shares, whyNoSummary }: DeploymentData,
   loaded: LoadedScenario,
   flags: DeployFlags,
   ownNodes: ReadonlySet<NodeId>,
@@ -148,7 +204,7 @@ export function dataWordsOf(
 
   const ofInvited = items.filter(({ nodes }) => nodes.some((node) => !ownNodes.has(node))).map(({ name }) => name);
   if (ofInvited.length > 0) lines.push(`Invited sites need their own copy of ${ofInvited.join(', ')}.`);
-  lines.push(...siteWordsOf(loaded, flags, ownNodes));
+  lines.push(...siteWordsOf(loaded, flags, ownNodes), ...describeShares(shares, flags, ownNodes));
 
   if (whyNoSummary === undefined) return lines;
   const model = items.find(isFromHub)?.name;

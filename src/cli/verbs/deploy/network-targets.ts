@@ -33,6 +33,14 @@ import { namedProgram } from '../../../scenario/subprocesses/programs.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { contentOf } from '../../../terminal/deployment-record.ts';
 import type { DeployFlags } from '../../../terminal/surroundings.ts';
+import {
+  keepSharesOutOfGit,
+  listShareFiles,
+  placeShares,
+  placeSharesInSecrets,
+  refuseDataInImage,
+  type PlacedShares,
+} from './deployed-shares.ts';
 import { isFromHub, type DeploymentData } from './deployment-data.ts';
 import { imageContents, type ImagedScenario } from './image-contents.ts';
 
@@ -40,16 +48,24 @@ export type PlanWithoutKeys = Omit<NetworkPlan, 'publicKeys'>;
 
 export interface NetworkTarget {
   files(publicKeys: NetworkPlan['publicKeys'], added: SystemDeployment): DeploymentFiles;
-  /** Tarballs, the summary of the data, and copies of the token. */
+  /** Tarballs, the summary and the shares of the data, and copies of the token. */
   readonly otherFiles: ReadonlyMap<string, Content>;
   /** The file from which each node reads its key, where that is not in the folder `keys`. */
   readonly keyCopies: ReadonlyMap<NodeId, string>;
   readonly words: readonly string[];
   /** Runs when the keys are saved, and before the files are written. */
   prepareSecrets(): void;
+  /** Runs when the files are written, where the nodes run as another user. */
+  readonly handOverShares?: (() => void) | undefined;
 }
 
-type ContainerTarget = Pick<NetworkTarget, 'files' | 'prepareSecrets'>;
+type ContainerTarget = Pick<NetworkTarget, 'files' | 'prepareSecrets' | 'handOverShares'>;
+
+/** The paths of the shares of a plan's own nodes. */
+function listSharePaths({ nodes }: PlanWithoutKeys, placed: PlacedShares): NonNullable<NetworkPlan['shares']> {
+  const own = nodeIdsOf(nodes).filter((node) => placed.has(node));
+  return new Map(own.map((node) => [node, [...placed.get(node)!.keys()]]));
+}
 
 /** A larger summary, as with a tokenizer, goes into the image, because a ConfigMap takes only 1 MiB. */
 const mountedSummaryBytesMax = 128 * 1024;
@@ -58,15 +74,18 @@ const mountedSummaryBytesMax = 128 * 1024;
 export function networkTarget(plan: PlanWithoutKeys, flags: DeployFlags, source: ImagedScenario): NetworkTarget {
   const {
     loaded,
-    data: { summary, items },
+    data: { summary, shares, items },
   } = source;
   if (flags.target === 'systemd') return systemdTarget(plan, flags, source.data);
   const { contents, files, words } = imageContents([source], flags);
+  refuseDataInImage(shares, contents);
   const isInImage = summary !== undefined && summary.length > mountedSummaryBytesMax;
   const brought = isInImage ? [{ name: summaryFile, target: `${imageDataFolder}/${summaryFile}` }] : [];
   const ownNodes = new Set(nodeIdsOf(plan.nodes));
+  const placed = flags.target === 'compose' ? placeShares(shares) : placeSharesInSecrets(shares, ownNodes);
   const inContainers: PlanWithoutKeys = {
     ...plan,
+    shares: listSharePaths(plan, placed),
     contents: { ...contents, brought: [...contents.brought, ...brought] },
     firstPublicPlace: firstPublicPlaceOf(plan, flags),
     mountsSummary: summary !== undefined && !isInImage,
@@ -77,12 +96,18 @@ export function networkTarget(plan: PlanWithoutKeys, flags: DeployFlags, source:
     flags.target === 'compose' ? composeTarget(inContainers, flags, source) : kubernetesTarget(inContainers, flags);
   return {
     files: target.files,
-    otherFiles: summary === undefined ? files : new Map([...files, [summaryFile, summary]]),
+    otherFiles: new Map([
+      ...files,
+      ...(summary === undefined ? [] : [[summaryFile, summary] as const]),
+      ...listShareFiles(placed),
+    ]),
+    handOverShares: target.handOverShares,
     keyCopies: new Map(),
     words,
     prepareSecrets() {
       // The summary has the categories and the means of the data's columns.
       if (summary !== undefined) keepFileOutOfGit(join(flags.out, summaryFile));
+      keepSharesOutOfGit(flags.out, placed);
       target.prepareSecrets();
     },
   };
@@ -168,6 +193,10 @@ function composeTarget(
       const secrets = [...nodeIdsOf(plan.nodes).map(keyFileOf), tokenFile].map((name) => join(keys, name));
       for (const file of secrets.filter(existsSync)) chownSync(file, imageUser, imageUser);
     },
+    handOverShares() {
+      if (process.getuid?.() !== 0) return;
+      for (const name of [...(plan.shares?.values() ?? [])].flat()) chownSync(join(out, name), imageUser, imageUser);
+    },
   };
 }
 
@@ -213,7 +242,7 @@ function refuseMovedNodes(plan: PlanWithoutKeys, places: ReturnType<typeof nodeP
 function systemdTarget(
   plan: PlanWithoutKeys,
   { host, out, port: firstPort = nodePort }: DeployFlags,
-  { summary, items }: DeploymentData,
+  { summary, shares, items }: DeploymentData,
 ): NetworkTarget {
   const hosts = checkedHosts(host);
   const places = nodePlaces({ ...plan, hosts, firstPort });
@@ -240,13 +269,15 @@ function systemdTarget(
   if (summary !== undefined) {
     for (const machine of machinesOf([...places.keys()])) otherFiles.set(`${machine}/${summaryFile}`, summary);
   }
+  const placed = placeShares(shares, (id) => places.get(id) && `${places.get(id)!.host}/${processOf(plan, id)[0]}`);
+  const sharePaths = listSharePaths(plan, placed);
   const ownData = items.filter(({ kind }) => kind === 'own').map(({ name }) => name);
   const hasSharedUnit = hosts.some((machine) => existsSync(join(out, machine, 'orrery-node@.service')));
   const renamed =
     'The unit now has a name of its own. Disable the services of orrery-node@.service before you enable it.';
   return {
-    files: (publicKeys) => systemdFiles({ ...plan, ...paths, hosts, firstPort, publicKeys }),
-    otherFiles,
+    files: (publicKeys) => systemdFiles({ ...plan, ...paths, hosts, firstPort, publicKeys, shares: sharePaths }),
+    otherFiles: new Map([...otherFiles, ...listShareFiles(placed)]),
     keyCopies: new Map(
       [...places].map(([id, place]) => [id, join(out, dataFolderOf(plan, id, place), 'identity.pem')]),
     ),
@@ -254,6 +285,7 @@ function systemdTarget(
     prepareSecrets() {
       if (operated.length > 0) makeTokenFile(join(out, 'keys'), token);
       for (const name of otherFiles.keys()) keepFileOutOfGit(join(out, name));
+      keepSharesOutOfGit(out, placed);
       // The user copies these files here.
       for (const machine of machinesOf([...places.keys()])) keepPathsOutOfGit(join(out, machine), ownData);
     },

@@ -48,6 +48,8 @@ export interface NodeConfiguration {
   readonly proxyFile?: string;
   /** The file or folder of the node's own data. */
   readonly site?: string;
+  /** The folder with the node's share of the data. */
+  readonly shares?: string;
   /** The file of the site's policy. Without it, one is looked for at the site. */
   readonly policy?: string;
   /** The commands and modules that a submitted training may name. */
@@ -165,6 +167,7 @@ function configurationOf(words: NodeWords, hostname: string, report: Report): No
     ...(words.trainer !== undefined && { trainer: [words.trainer].flat() }),
     ...(words.masks === 'required' && { masks: words.masks }),
     ...(words.site !== undefined && { site: words.site }),
+    ...(words.shares !== undefined && { shares: words.shares }),
     ...(words.policy !== undefined && { policy: words.policy }),
     listen: words.listen ?? ['/ip4/0.0.0.0/tcp/4001'],
     announce: words.announce ?? [],

@@ -32,6 +32,11 @@ export const nodeKeys = {
   },
   masks: { form: 'text', about: '"required" declines a training without secure aggregation', default: 'optional' },
   site: { form: 'path', about: "with dataset: sites, the file or folder of this worker's own data", default: 'none' },
+  shares: {
+    form: 'path',
+    about: "the folder with ID.share, this node's rows from orrery deploy, where your own roles learn",
+    default: 'none',
+  },
   policy: {
     form: 'path',
     about: 'the file that says what may leave this site',

@@ -43,6 +43,7 @@ const fields = {
   trainer: optional(Schema.Union([FilledText, Schema.Array(FilledText)])),
   masks: optional(Schema.Literals(['required', 'optional'])),
   site: optional(FilledText),
+  shares: optional(FilledText),
   policy: optional(FilledText),
   listen: optional(Schema.Array(Address)),
   announce: optional(Schema.Array(Address)),

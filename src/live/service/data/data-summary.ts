@@ -63,15 +63,26 @@ export function summaryBytes(
     const read = summary.blobsUnder.map((option) => section[option] ?? null);
     forEachBlobRef(read, (ref) => void blobs.set(ref.blob, store.get(ref)));
   }
+  return encodeSummary({ ...describeSources(loaded, file, files), sections, blobs: [...blobs.values()] });
+}
+
+/** The part of a summary that says from which code, scenario and files it is made. */
+export function describeSources(
+  loaded: LoadedScenario,
+  file: string,
+  files: ReadonlyMap<string, Uint8Array>,
+): Omit<DataSummary, 'sections' | 'blobs'> {
   const data = [...files].filter(([name]) => name !== programFileName);
-  const summary: DataSummary = {
+  return {
     madeFor: identityOf(loaded, file),
     madeBy: buildName(),
-    sections,
-    blobs: [...blobs.values()],
     dataDigests: Object.fromEntries(data.map(([name, bytes]) => [name, digestOfFile(bytes, sha256Node)])),
     programDigests: programFilesOf(files),
   };
+}
+
+/** The content of a summary's file. */
+export function encodeSummary(summary: DataSummary): Uint8Array {
   const bytes = encode(summary);
   return concatBytes(sha256Node(bytes), bytes);
 }
@@ -114,7 +125,17 @@ export function readSummaryAt(
 ): DataSummary | string {
   if (statSync(path).size > fileBytesMax) return `${path} is larger than 2 GiB`;
   const bytes = bytesIfReadable(path);
-  if (bytes === undefined) return `${path} cannot be read`;
+  return bytes === undefined ? `${path} cannot be read` : parseSummary(path, bytes, loaded, file, isSigned);
+}
+
+/** As `readSummaryAt`, for the bytes that were read from `path`. */
+export function parseSummary(
+  path: string,
+  bytes: Uint8Array,
+  loaded: LoadedScenario,
+  file: string,
+  isSigned: boolean = false,
+): DataSummary | string {
   const content = bytes.subarray(digestBytes);
   if (!equalBytes(sha256Node(content), bytes.subarray(0, digestBytes))) return `${path} is damaged`;
   const summary = decode(content) as DataSummary | undefined;

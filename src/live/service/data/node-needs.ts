@@ -2,6 +2,7 @@
 import { present } from '../../../kernel/assert.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { SummaryUse } from '../../../protocols/define.ts';
+import type { ShareUse } from '../../../protocols/section-supplies.ts';
 import type { Loaded } from '../../../scenario/load.ts';
 import { amongRoles } from '../../../scenario/registry.ts';
 
@@ -16,9 +17,11 @@ export interface SectionNeed {
   readonly hasProgram: boolean;
   /** Set if a summary (data-summary.ts) can replace those files. */
   readonly summary: SummaryUse | undefined;
+  /** Set if a deployment gives the node a share (node-shares.ts) in place of those files. */
+  readonly share: ShareUse | undefined;
 }
 
-/** One entry for each section that names files or a program. */
+/** One entry for each section that names files or a program, or that has shares. */
 export function needsOf({ scenario, registry }: LoadedScenario, node: NodeId): SectionNeed[] {
   const role = registry.roles.get(parseNodeId(node)?.role ?? '');
   if (role === undefined) return [];
@@ -30,9 +33,11 @@ export function needsOf({ scenario, registry }: LoadedScenario, node: NodeId): S
     const definition = present(registry.sections.get(key), `the section "${key}"`);
     const files = definition.filesOfNode?.(section, node, scenario.nodes) ?? definition.files?.(section) ?? [];
     const hasProgram = definition.program?.(section) !== undefined;
-    if (files.length === 0 && !hasProgram) return [];
+    const shares = definition.shares?.(section, scenario.nodes);
+    if (files.length === 0 && !hasProgram && shares === undefined) return [];
     const isUsed = used.has(key);
     const summary = isUsed && isBuiltIn ? definition.summaryFor?.(section, node, scenario.nodes) : undefined;
-    return [{ key, isUsed, files, hasProgram, summary }];
+    const share = isUsed ? shares?.useOf(node) : undefined;
+    return [{ key, isUsed, files, hasProgram, summary, share }];
   });
 }

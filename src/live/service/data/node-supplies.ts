@@ -12,12 +12,18 @@ import type { Registry } from '../../../scenario/registry.ts';
 import { hasProgramChanged, programOf, programOfNodes, type Program } from '../../../scenario/subprocesses/programs.ts';
 import { changedSince, readSummary, readSummaryAt, summaryFile, type DataSummary } from './data-summary.ts';
 import { needsOf, type LoadedScenario, type SectionNeed } from './node-needs.ts';
+import { listStaleWarnings, readShare } from './node-shares.ts';
+import { shareFileOf } from './share-files.ts';
 
 export interface NodeSupplies extends Extract<DataFiles, { kind: 'read' }> {
   /** Its sections can be prepared from `files`. Those that the node does not use stay as they were decoded. */
   readonly registry: Registry;
   readonly program: Program | undefined;
+  /** Set if the node has a share: the name of the data from which it was cut. */
+  readonly cut?: string;
 }
+
+type SuppliesRead = NodeSupplies | Extract<DataFiles, { kind: 'refused' }>;
 
 interface Places {
   /** The scenario's file. */
@@ -26,13 +32,61 @@ interface Places {
   /** The summary of a submitted scenario, or null if it has none. No file of the node takes precedence over it. */
   readonly summaryPath?: string | null | undefined;
   readonly site?: string | undefined;
+  /** The folder with the node's share. */
+  readonly shares?: string | undefined;
 }
 
-export async function readSupplies(
-  loaded: LoadedScenario,
-  node: NodeId,
-  places: Places,
-): Promise<NodeSupplies | Extract<DataFiles, { kind: 'refused' }>> {
+/** A node that is configured with a folder of shares never reads the data files in place of its share. */
+export async function readSupplies(loaded: LoadedScenario, node: NodeId, places: Places): Promise<SuppliesRead> {
+  const { file, shares: folder, site } = places;
+  const needs = needsOf(loaded, node).filter(({ share }) => share !== undefined);
+  if (needs.length === 0 || folder === undefined) {
+    return addAdviceOnShares(await readFiles(loaded, node, places), loaded, node, places);
+  }
+  const share = readShare(folder, node, loaded, file);
+  if (typeof share === 'string') {
+    const message = `${node} needs its share of the data, but ${share}: repeat orrery deploy where the data are`;
+    return { kind: 'refused', problems: [{ at: { file }, path: '', message }] };
+  }
+
+  const sections = new Map(loaded.registry.sections);
+  for (const { key } of needs) {
+    sections.set(key, { ...fromSummary(sections.get(key)!, share), shares: () => undefined });
+  }
+  const others = await readFiles({ ...loaded, registry: { ...loaded.registry, sections } }, node, places);
+  if (others.kind === 'refused') return others;
+  const callsProgram = needs.some((need) => need.hasProgram && need.share?.callsProgram === true);
+  return {
+    ...others,
+    cut: share.cut,
+    notes: [...others.notes, ...(await listStaleWarnings(share, loaded, file))],
+    program: callsProgram ? programOfNodes(loaded.scenario, loaded.registry, file, { node, site }) : others.program,
+  };
+}
+
+/** Tells a node that takes no share if it lacks the key `shares`, or has that key in vain. */
+function addAdviceOnShares(read: SuppliesRead, loaded: LoadedScenario, node: NodeId, places: Places): SuppliesRead {
+  const { scenario, registry } = loaded;
+  const lacksKey = needsOf(loaded, node).some(({ share }) => share !== undefined);
+  const remedy = `name the folder that has ${shareFileOf(node)} of orrery deploy, with shares or --shares`;
+  if (read.kind === 'refused') {
+    const advice = { at: { file: places.file }, path: '', message: `${node} needs only its share: ${remedy}` };
+    return lacksKey ? { ...read, problems: [...read.problems, advice] } : read;
+  }
+  if (lacksKey) {
+    return {
+      ...read,
+      notes: [...read.notes, `warning: ${node} holds the rows of all nodes. To avoid that, ${remedy}.`],
+    };
+  }
+  const hasShares = Object.entries(scenario.sections).some(
+    ([key, section]) => registry.sections.get(key)?.shares?.(section, scenario.nodes) !== undefined,
+  );
+  if (places.shares === undefined || hasShares) return read;
+  return { ...read, notes: [...read.notes, 'warning: shares has no effect, because this scenario has no shares.'] };
+}
+
+async function readFiles(loaded: LoadedScenario, node: NodeId, places: Places): Promise<SuppliesRead> {
   const { scenario, place } = loaded;
   const { file, dataFolders, site } = places;
   const needs = needsOf(loaded, node);

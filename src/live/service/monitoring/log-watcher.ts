@@ -42,6 +42,9 @@ function everyChangeIn(log: Pick<NodeLog, 'say'>): LinkLog {
   };
 }
 
+/** By kind, the level of the observations that are not logged at level `info`. */
+type KindLevels = ReadonlyMap<string, 'debug' | 'warn' | 'error'>;
+
 export class LogWatcher implements NodeWatcher {
   readonly #log: Pick<NodeLog, 'takes' | 'say'>;
   readonly #node: NodeId;
@@ -55,6 +58,7 @@ export class LogWatcher implements NodeWatcher {
   /** The number of times that each warning occurred. */
   readonly #warnings = new Map<string, number>();
   readonly #links: LinkLog;
+  readonly #levels: KindLevels;
 
   constructor(
     log: Pick<NodeLog, 'takes' | 'say'>,
@@ -62,7 +66,9 @@ export class LogWatcher implements NodeWatcher {
     isConfidential: boolean = false,
     logged: readonly string[] = [],
     links: LinkLog = everyChangeIn(log),
+    levels: KindLevels = new Map(),
   ) {
+    this.#levels = levels;
     this.#links = links;
     this.#logged = logged;
     this.#log = log;
@@ -128,11 +134,12 @@ export class LogWatcher implements NodeWatcher {
   #tellObserved({ kind, data }: Extract<JournalEntry, { entry: 'observed' }>): void {
     const isPrivate = this.#isConfidential && !this.#logged.includes(kind);
     if (typeof data['warning'] === 'string' && !isPrivate) this.#warn(data['warning']);
-    if (!this.#log.takes('info')) return;
+    const levelOfNews = this.#levels.get(kind) ?? 'info';
+    if (!this.#log.takes(levelOfNews)) return;
     const words = valueToJson(data);
     const isNews = this.#noted.get(kind) !== words;
     this.#noted.set(kind, words);
-    const level = kind.startsWith('world-') || !isNews || isPrivate ? 'debug' : 'info';
+    const level = kind.startsWith('world-') || !isNews || isPrivate ? 'debug' : levelOfNews;
     if (!this.#log.takes(level)) return;
     const frame = this.#input === undefined ? undefined : frameOfInput(this.#node, this.#input);
     this.#log.say(level, kind, { data, ...(frame === undefined ? {} : { frame }) });

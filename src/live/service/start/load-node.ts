@@ -2,7 +2,7 @@
  * Loads everything that the lives of a node need, from its configuration: scenario, roster, data and keys are
  * read and checked against each other. Errors are returned as problems, before the node listens.
  */
-import { mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { SystemDefinition } from '../../../actors/system.ts';
 import type { NodeSpecification } from '../../../host/node.ts';
@@ -59,6 +59,8 @@ export interface LoadedNode {
   readonly program: Program | undefined;
   /** Whether the scenario has data that the node's role does not use. */
   readonly isWithoutData: boolean;
+  /** Set if it has a share: the name of the data from which that was cut. */
+  readonly cut?: string | undefined;
   /** The id of the network, which is the same for all of its nodes, also where they run different code. */
   readonly run: string;
   /** The id of the code, including the scenario's own roles. */
@@ -114,7 +116,8 @@ export async function loadNodeOf(
   const read = await peersOf(configuration, scenario.nodes, options.membership);
   if (read.kind === 'refused') problems.push(...read.problems);
   else problems.push(...fixedRosterProblems(loaded, read.membership !== undefined));
-  const data = await readSupplies(loaded, id, { file, dataFolders, summaryPath, site: configuration.site });
+  const { site, shares } = configuration;
+  const data = await readSupplies(loaded, id, { file, dataFolders, summaryPath, site, shares });
   if (data.kind === 'refused') problems.push(...data.problems);
   problems.push(...startProblems(configuration, loaded));
   const opening = openingOf(loaded);
@@ -124,7 +127,10 @@ export async function loadNodeOf(
   const self = selfAmong(read, configuration, loaded);
   if ('message' in self) return refused(self);
   try {
-    const prepared = sectionsOf({ ...loaded, registry: data.registry }, configuration, data.files, options);
+    if (data.cut !== undefined) removeCache(configuration.data);
+    // The cache would be a second copy of a share, or of the summary of a scenario that came over the network.
+    const isCached = summaryPath === undefined && data.cut === undefined;
+    const prepared = sectionsOf({ ...loaded, registry: data.registry }, configuration, data.files, isCached);
     const casting = {
       ...prepared,
       scenario,
@@ -159,7 +165,7 @@ export async function loadNodeOf(
     const [ownRoles, program] = [ownRolesOf(scenario, file), data.program];
     const node = { network, specification, self, transportOptions, ownRoles, program, run, code, notes };
     const isWithoutData = needsOf(loaded, id).some(({ isUsed }) => !isUsed);
-    return await completeBySystems({ ...node, isWithoutData }, configuration, loaded);
+    return await completeBySystems({ ...node, isWithoutData, cut: data.cut }, configuration, loaded);
   } catch (error) {
     if (error instanceof SectionRefused) return refused({ ...place(error.path), message: error.message });
     throw error;
@@ -263,12 +269,11 @@ function sectionsOf(
   { scenario, registry }: LoadedScenario,
   { scenario: file, data: folder }: NodeConfiguration,
   files: ReadonlyMap<string, Uint8Array>,
-  { summaryPath }: Pick<LoadNodeOptions, 'summaryPath'>,
+  isCached: boolean,
 ): PreparedSections {
   const prepare = (blobs: BlobStore): PreparedSections['sections'] =>
     prepareSections(scenario, registry, { files, gunzip: gunzipData }, blobs);
-  // For a scenario that came over the network, the cache would be a second copy of its summary.
-  if (summaryPath !== undefined) {
+  if (!isCached) {
     const shared = new BlobStore(sha256Node);
     return { sections: prepare(shared), shared };
   }
@@ -327,6 +332,15 @@ export function preparedSections(
   if (largestBlobBytesIn(sections) > limits.blobBytesMax) return { sections, shared };
   keep(file, folder, { key, sections, blobs: shared.save() as readonly Uint8Array[] });
   return { sections, shared };
+}
+
+/** A node that has run without a share has cached the rows of all nodes. */
+function removeCache(folder: string): void {
+  try {
+    rmSync(join(folder, preparedFileName), { force: true });
+  } catch {
+    // Opening the node's folder reports the cause later.
+  }
 }
 
 function readKept(file: string, key: string): Content | undefined {

@@ -15,6 +15,7 @@ import type { SpanExporter } from '../../node/telemetry/span-exporter.ts';
 import type { NodeConfiguration } from '../configuration/node-configuration.ts';
 import type { TraceSettings } from '../configuration/trace-settings.ts';
 import { JournalLimit } from '../data/journal-limit.ts';
+import { compareCuts } from '../data/node-shares.ts';
 import { allFileNames } from '../data/system-files.ts';
 import { liveServices, type PlayExtension } from '../live-services.ts';
 import { ClockWatch } from '../monitoring/clock-watch.ts';
@@ -116,7 +117,8 @@ export class Play {
     const isConfidential = role.confidential === true || this.#parts.isConfidential;
     const secretive = role.confidential === true ? `the role ${role.name}` : 'its machine';
     if (isConfidential) log.say('info', `${secretive} is confidential: this node keeps no journal`);
-    this.watch(new LogWatcher(log, id, isConfidential, role.logged, linkLog), this.view);
+    const levels = new Map(role.protocols.flatMap(({ logLevels = {} }) => Object.entries(logLevels)));
+    this.watch(new LogWatcher(log, id, isConfidential, role.logged, linkLog, levels), this.view);
 
     const warn = (line: string): void => log.say('warn', line);
     if (traces !== undefined) await this.#exportSpans({ ...traces, warn });
@@ -176,7 +178,7 @@ export class Play {
 
     const { configuration, log, links, isEmbedded, embedding } = this.#parts;
     const { data: folder, journal } = configuration;
-    const { network, specification, self, secret, transportOptions } = this.loaded;
+    const { network, specification, self, secret, transportOptions, cut } = this.loaded;
     const { role } = specification;
     const operations = publicOperationsOf(role, this.operate);
 
@@ -206,6 +208,7 @@ export class Play {
       runnerFor: this.compute.runnerFor,
       standing: { ...unconducted, showsStates: true },
       transportOptions: {
+        ...(cut !== undefined && { settings: compareCuts(cut, (line) => log.say('warn', line)) }),
         ...transportOptions,
         open: transportOptions.open && { ...transportOptions.open, folder, operations },
         reach: this.reach.hear,

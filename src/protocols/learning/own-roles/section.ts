@@ -31,6 +31,7 @@ import {
 } from '../training/aggregation.ts';
 import { isFlower } from '../training/flower.ts';
 import { idleRuleKeys } from '../training/idle-keys.ts';
+import { makeDeployedShares } from './deployed-shares.ts';
 import { unsupportedWords, whyNoSites } from './unsupported.ts';
 
 const OwnWords = Schema.Struct({
@@ -205,5 +206,12 @@ export function makeTrainingSection(roles: DataRoles): SectionDefinition {
       idleIf(['localEpochs'], ({ at }) => at('localSteps') !== undefined, 'localSteps takes its place'),
     ],
   });
-  return { ...common, schema: Words as never, prepare: (section, input) => prepare(common, roles, section, input) };
+  return {
+    ...common,
+    schema: Words as never,
+    prepare: (section, input) => prepare(common, roles, section, input),
+    // The quadratic model has no rows.
+    shares: (section, indices) =>
+      wordsOf(section).model === 'bowl' ? undefined : makeDeployedShares(roles.learners, listTesters(roles, indices)),
+  };
 }

@@ -1,0 +1,115 @@
+/** Leaves the models that a user's own role has delivered in the folder of its live node, with their metrics.json. */
+import { hash } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { Observation } from '../../../kernel/properties.ts';
+import type { BlobStore } from '../../../kernel/storage/blobs.ts';
+import type { JournalEntry } from '../../../live/node/host/journal-entry.ts';
+import { addVersion } from '../../../platform/model-version.ts';
+import { replaceThrough, writing } from '../../../platform/whole-file.ts';
+import type { ProtocolDefinition, RunOutcome } from '../../../protocols/define.ts';
+import { jsonOf, setAside } from './delivered-model.ts';
+import type { ModelKeeperParts } from './model-keeper.ts';
+
+/** The bytes are held, because the node may free the blob before it is written. */
+interface Delivery {
+  readonly kind: string;
+  readonly data: ValueMap;
+  readonly round: number;
+  readonly blob: string;
+  readonly weights: Uint8Array;
+  isWritten: boolean;
+}
+
+/** The names are those in the folder of a run. */
+const modelFile = 'model.safetensors';
+const metricsFile = 'metrics.json';
+const namedModelsFolder = 'trained-models';
+
+/** Writes when the model of the last round is delivered, and when the actor has ended. */
+export class DeliveryKeeper {
+  readonly #parts: ModelKeeperParts;
+  readonly #outcome: RunOutcome;
+  readonly #section: ValueMap;
+  /** The newest delivery for each file, by the file's path in the node's folder. */
+  readonly #deliveries = new Map<string, Delivery>();
+  /** By path, the SHA-256 of what this process has written. Any other content is set aside before it is replaced. */
+  readonly #written = new Map<string, string>();
+  /** The blobs of the section, such as the test rows. Unlike those of the actor, they outlast its end. */
+  readonly #shared: BlobStore;
+  #isDue = false;
+
+  constructor({ outcome, section }: ProtocolDefinition, parts: ModelKeeperParts, shared: BlobStore) {
+    this.#parts = parts;
+    this.#outcome = outcome!;
+    this.#section = parts.sections[section!.key]!;
+    this.#shared = shared;
+  }
+
+  readonly wrote = (entry: JournalEntry): void => {
+    const { kind: ofModel, namedKind, roundField, modelField } = this.#outcome;
+    if (entry.entry !== 'observed' || (entry.kind !== ofModel && entry.kind !== namedKind)) return;
+    const { kind, data } = entry;
+    // A role may observe any name, which must not lead out of the folder.
+    const name =
+      kind === ofModel ? modelFile : join(namedModelsFolder, `${basename(String(data['name']))}.safetensors`);
+    const round = Number(data[roundField]);
+    const blob = String(data[modelField]);
+    const weights = this.#parts.named(blob);
+    if (weights === undefined || round < (this.#deliveries.get(name)?.round ?? 0)) return;
+    this.#deliveries.set(name, { kind, data, round, blob, weights, isWritten: false });
+    this.#isDue ||= round >= Number(this.#section['rounds']);
+  };
+
+  /** A role need not finish after its last round. */
+  readonly settled = (): void => {
+    if (this.#isDue) this.write();
+  };
+
+  /** Writes what was delivered since the last call. The metrics come first, so a reader of a model finds them too. */
+  write(): void {
+    this.#isDue = false;
+    const unwritten = [...this.#deliveries].filter(([, { isWritten }]) => !isWritten);
+    if (unwritten.length === 0) return;
+    this.#writeFile(metricsFile, 'the metrics', () => this.#makeMetrics());
+    for (const [name, delivery] of unwritten) {
+      const make = (): Uint8Array => addVersion(this.#outcome.modelFile!(this.#section, delivery.weights));
+      delivery.isWritten = this.#writeFile(name, `the model of round ${delivery.round}`, make);
+    }
+  }
+
+  /** The result of a run that has only this node's deliveries. It cannot list the shares of the learners. */
+  #makeMetrics(): Uint8Array | undefined {
+    const watch = this.#outcome.result?.watch(this.#section, 1);
+    for (const { kind, data } of this.#deliveries.values()) watch?.observe({ kind, data, honest: true } as Observation);
+    const model = this.#deliveries.get(modelFile);
+    const read = (blob: string): Uint8Array | undefined =>
+      blob === model?.blob ? model.weights : this.#shared.named(blob);
+    const stated = watch?.end(model?.blob ?? null, {}, read).stated;
+    return stated && jsonOf(stated.document);
+  }
+
+  /** Replaces a file atomically, and returns whether it has. A folder that cannot be written costs only a warning. */
+  #writeFile(name: string, what: string, make: () => Uint8Array | undefined): boolean {
+    const { folder, log } = this.#parts;
+    const path = join(folder, name);
+    try {
+      const bytes = make();
+      if (bytes === undefined) return false;
+      const digest = hash('sha256', bytes);
+      const found = existsSync(path) ? hash('sha256', readFileSync(path)) : undefined;
+      if (found !== undefined && found !== digest && found !== this.#written.get(name)) {
+        log.say('info', `the earlier ${path} is kept as ${setAside(folder, name)}`);
+      }
+      mkdirSync(dirname(path), { recursive: true });
+      replaceThrough(`${path}.unfinished`, path, writing(bytes, { flush: true }));
+      this.#written.set(name, digest);
+    } catch (error) {
+      log.say('warn', `could not write ${what} to ${path}: ${(error as Error).message}`);
+      return false;
+    }
+    log.say('info', `wrote ${what} to ${path}`);
+    return true;
+  }
+}
