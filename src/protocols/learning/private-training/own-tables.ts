@@ -105,7 +105,7 @@ function readTable(consent: ConsentOptions, index: number, form: RowForm, input:
   refuseUnusable(read, rows, subjectColumn);
 
   const { persons, excluded } = read;
-  const ofRows = [...read.warnings, ...checkSpellings(persons.keys())];
+  const ofRows = [...read.warnings, ...checkSpellings([...persons.keys(), ...excluded])];
   const ofManifests = verdicts
     ? [...describeFaults(verdicts, date), ...describeRefusable(verdicts, read, rows, date !== undefined)]
     : [];

@@ -188,6 +188,11 @@ test('ids in two spellings stay two persons, and each command says so', async ()
   expect(await project.accounts()).toMatchObject({ '7': { hasKey: false }, '7.0': { hasKey: true } });
 });
 
+test('a rehearsal names the spelling under which a consenting person has further rows', async () => {
+  const told = await rehearse(makeClinic(['ada', 'Ada'], [manifest('ada')]), {});
+  expect(told).toContain('count as different persons: "ada" and "Ada"');
+});
+
 test('another spelling does not undo a deletion, and a manifest does not outweigh a no among the rows', async () => {
   const project = makeClinic(['ada', 'bo'], [manifest('ada'), manifest('bo')], 'bo');
   expect(await project.refusal(enrol)).toContain('says that "bo" did not consent');
