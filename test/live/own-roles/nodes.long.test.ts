@@ -66,6 +66,9 @@ test('nodes without the table survive a kill of the server, and leave the models
   expect(rounds('began')).toEqual([2]);
   expect(rounds('round-finished')).toEqual([2, 3]);
 
+  const written = server.lines().flatMap(({ message }) => /^wrote the model of round (\d+)/u.exec(message)?.[1] ?? []);
+  expect(written).toEqual(['3', '3']);
+
   // No node has been stopped yet, and the devices never finish.
   const { 'metrics.json': metrics, ...files } = readResults(project, dataOf('server-00'));
   expect(files).toEqual({ [mine[0]]: simulated[mine[0]], [mine[2]]: simulated[mine[2]] });

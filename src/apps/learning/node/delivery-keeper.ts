@@ -38,12 +38,15 @@ export class DeliveryKeeper {
   readonly #written = new Map<string, string>();
   /** The blobs of the section, such as the test rows. Unlike those of the actor, they outlast its end. */
   readonly #shared: BlobStore;
+  readonly #lastRound: number;
+  /** Whether the current step has delivered a model of the last round. */
   #isDue = false;
 
   constructor({ outcome, section }: ProtocolDefinition, parts: ModelKeeperParts, shared: BlobStore) {
     this.#parts = parts;
     this.#outcome = outcome!;
     this.#section = parts.sections[section!.key]!;
+    this.#lastRound = Number(this.#section['rounds']);
     this.#shared = shared;
   }
 
@@ -59,18 +62,18 @@ export class DeliveryKeeper {
     const weights = this.#parts.named(blob);
     if (weights === undefined || round < (this.#deliveries.get(name)?.round ?? 0)) return;
     this.#deliveries.set(name, { kind, data, round, blob, weights, isWritten: false });
-    this.#isDue ||= round >= Number(this.#section['rounds']);
+    this.#isDue ||= round >= this.#lastRound;
   };
 
   /** A role need not finish after its last round. */
   readonly settled = (): void => {
-    if (this.#isDue) this.write();
+    if (this.#isDue) this.write(this.#lastRound);
   };
 
-  /** Writes what was delivered since the last call. The metrics come first, so a reader of a model finds them too. */
-  write(): void {
+  /** Writes the new models from `roundMin` on. The metrics come first, so a reader of a model finds them too. */
+  write(roundMin: number = 0): void {
     this.#isDue = false;
-    const unwritten = [...this.#deliveries].filter(([, { isWritten }]) => !isWritten);
+    const unwritten = [...this.#deliveries].filter(([, { isWritten, round }]) => !isWritten && round >= roundMin);
     if (unwritten.length === 0) return;
     this.#writeFile(metricsFile, 'the metrics', () => this.#makeMetrics());
     for (const [name, delivery] of unwritten) {
