@@ -1,9 +1,11 @@
 name: averaging
-about: Four learners fit a line while some of them crash or straggle.
+about: Four learners train a small neural network while some of them crash or straggle.
 edition: 6
 roles: { server: ../src/averaging.ts, learner: ../src/averaging.ts }
 nodes: { server: 1, learner: 4 }
 network: { profile: lan }
+# To train on your own table, name its file and the column to predict.
+training: { dataset: "csv:fruit.csv", label: kind, model: mlp, hidden: 16, rounds: 12 }
 # Each seed draws other faults within these bounds.
 chaos:
   until: 4s
@@ -16,6 +18,6 @@ finally: { settle: 1s }
 expect:
   - always: a round averages only its own updates
   - sometimes: averaged
-  - atEnd: { loss: "<= 0.01" } # Of the last model.
+  - atEnd: { loss: "<= 0.5" } # Of the last model.
   - eventually: recovers # After the faults, every learner trains again, and the server finishes.
     with: { progress: { learner: trained, server: averaged } }

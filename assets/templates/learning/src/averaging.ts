@@ -1,28 +1,26 @@
 /**
- * Synchronous federated averaging (McMahan et al., AISTATS 2017) of a line, y = slope · x + bias.
+ * Synchronous federated averaging (McMahan et al., AISTATS 2017). The section `training` of the scenario chooses the
+ * data, the model and the rule that merges updates, and the jobs of `orrery/ml` do the arithmetic.
  *
  * In each round the server sends its model to all learners, and averages the updates that come before a deadline.
- * To train larger models on Orrery's own network instead, see node_modules/orrery/docs/learning/models.md.
+ * Further algorithms are in node_modules/orrery/dist/examples/learning.
  */
-import { Count, NodeId, Schema, always, protocol, role, violated } from 'orrery';
-
-const Model = Schema.Struct({ slope: Schema.Finite, bias: Schema.Finite });
-type Model = typeof Model.Type;
-type Point = { readonly x: number; readonly y: number };
-type Update = { readonly model: Model; readonly samples: number };
+import { Count, NodeId, always, protocol, role, violated } from 'orrery';
+import { Vector, deliver, learning, merge, train, type MergePart } from 'orrery/ml';
 
 // Messages travel between nodes. Observations tell properties what has happened.
-export const averaging = protocol('averaging', {
-  messages: { Train: { round: Count, model: Model }, Update: { round: Count, model: Model, samples: Count } },
+const messages = protocol('averaging', {
+  messages: { Train: { round: Count, weights: Vector }, Update: { round: Count, update: Vector, samples: Count } },
   keys: { Train: ['round'], Update: ['round'] }, // `orrery why` follows these fields.
   observations: {
     trained: { round: Count },
     counted: { learner: NodeId, round: Count, into: Count },
-    averaged: { round: Count, loss: Schema.Finite, ...Model.fields },
+    averaged: { round: Count },
   },
-  // A scenario can bound a measure, and a run's report draws it.
-  measures: [{ name: 'loss', about: 'The mean squared error.', kind: 'averaged', field: 'loss', roundField: 'round' }],
 });
+
+// The learners share the training rows, and an attack under `wrap` changes the message Update.
+export const averaging = learning(messages, { learners: 'learner', updates: 'Update' });
 
 const fresh = always('a round averages only its own updates', {
   protocol: averaging,
@@ -33,74 +31,52 @@ const fresh = always('a round averages only its own updates', {
   },
 });
 
-/** One epoch of stochastic gradient descent on the squared error. */
-function train({ slope, bias }: Model, points: readonly Point[]): Model {
-  const rate = 0.2;
-  for (const { x, y } of points) {
-    const error = slope * x + bias - y;
-    slope -= rate * error * x;
-    bias -= rate * error;
-  }
-  return { slope, bias };
-}
-
-/** The mean of the models, weighted by their samples. */
-export function average(updates: readonly Update[]): Model {
-  const total = updates.reduce((sum, { samples }) => sum + samples, 0);
-  const mean = (key: keyof Model): number =>
-    updates.reduce((sum, { model, samples }) => sum + model[key] * samples, 0) / total;
-  return { slope: mean('slope'), bias: mean('bias') };
-}
-
-/** The line that is to be learned. */
-const truth = (x: number): number => 3 * x + 1;
-
-/** The mean squared error on points that no learner trains on. */
-function score({ slope, bias }: Model): number {
-  const errors = [-1, -0.5, 0, 0.5, 1].map((x) => slope * x + bias - truth(x));
-  return errors.reduce((sum, error) => sum + error * error, 0) / errors.length;
-}
-
-const rounds = 12;
-
 export const server = role('server', {
   protocol: averaging,
   knows: ['learner'],
   properties: [fresh],
   concludes: true, // A run ends when the server has finished.
-  state: { round: 0, model: { slope: 0, bias: 0 }, updates: [] as Update[] },
-  start: (node) => node.every('500ms', 'deadline'),
+  state: { round: 0, weights: null as Vector | null, updates: new Map<NodeId, MergePart>() },
+  // `delivered` has the first weights, or after a restart the last model that the server has saved.
+  start: (node, { delivered }) => deliver(node, delivered),
   timers: {
     deadline(node) {
-      const { round, updates } = node.state;
-      const model = updates.length === 0 ? node.state.model : average(updates);
-      if (updates.length > 0) node.observe('averaged', { round, loss: score(model), ...model });
-      node.set({ round: round + 1, model, updates: [] });
-      if (round === rounds) node.finish();
-      else node.send(node.known.learner, 'Train', { round: round + 1, model });
+      const { round, weights, updates } = node.state;
+      node.set({ round: round + 1, updates: new Map() });
+      merge(node, { round, weights: weights!, updates: updates.values() });
     },
   },
   on: {
-    Update({ round, model, samples }, node) {
+    // The job `deliver` has scored and saved a model, so the next round can begin.
+    delivered({ round, weights }, node) {
+      if (round >= node.options.training.rounds) return node.finish();
+      node.set({ round: round + 1, weights });
+      node.send(node.known.learner, 'Train', { round: round + 1, weights });
+      node.after('500ms', 'deadline');
+    },
+    Update({ round, update, samples }, node) {
       if (round !== node.state.round) return node.reject('staleUpdate');
-      node.set({ updates: [...node.state.updates, { model, samples }] });
+      node.draft.updates.set(node.from, { from: node.from, update, samples });
       node.observe('counted', { learner: node.from, round, into: node.state.round });
     },
+    merged({ round, weights }, node) {
+      node.observe('averaged', { round });
+      deliver(node, { round, weights });
+    },
+    // Too few updates have come, so the model stays as it is.
+    jobFailed: ({ round }, node) => deliver(node, { round, weights: node.state.weights! }),
   },
 });
 
 export const learner = role('learner', {
   protocol: averaging,
-  state: { points: [] as Point[] },
-  // Each learner draws noisy points of the line, which it never sends.
-  start(node) {
-    const xs = Array.from({ length: node.pick([10, 20, 40]) }, () => 2 * node.random() - 1);
-    node.set({ points: xs.map((x) => ({ x, y: truth(x) + (node.random() - 0.5) / 10 })) });
-  },
+  knows: ['server'],
   on: {
-    Train({ round, model }, node) {
-      const { points } = node.state;
-      node.send(node.from, 'Update', { round, model: train(model, points), samples: points.length });
+    Train({ round, weights }, node) {
+      train(node, { round, weights }); // The event `trained` follows.
+    },
+    trained({ round, update, samples }, node) {
+      node.send(node.known.server, 'Update', { round, update, samples });
       node.observe('trained', { round });
     },
   },

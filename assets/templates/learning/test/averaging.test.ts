@@ -1,30 +1,37 @@
 /**
- * A whole run, and a property that fast-check tries with many inputs. More: node_modules/orrery/docs/guides/testing.md.
+ * A whole run, and a property that fast-check tries with many runs. More: node_modules/orrery/docs/guides/testing.md.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { runScenario } from 'orrery/testing';
-import { average } from '../src/averaging.ts';
+import { assertScenario, runScenario, type ScenarioRun } from 'orrery/testing';
 
-test('the scenario passes with seed 1, and finds the line', async () => {
-  const { verdict, findings, observations } = await runScenario('scenarios/averaging.yaml', { seed: 1 });
+const scenario = 'scenarios/averaging.yaml';
+
+test('the scenario passes with seed 1, and its model learns', async () => {
+  const { verdict, findings, measures } = await runScenario(scenario, { seed: 1 });
   assert.deepEqual({ verdict, findings }, { verdict: 'pass', findings: [] });
-  const { slope, bias } = observations.findLast(({ kind }) => kind === 'averaged')!.data;
-  assert.ok(Math.abs(Number(slope) - 3) < 0.1 && Math.abs(Number(bias) - 1) < 0.1, `found y = ${slope}x + ${bias}`);
+  assert.ok(measures['accuracy']! > 0.9, `the accuracy is ${measures['accuracy']}`);
 });
 
-test('an update of n samples weighs as much as n updates of one sample', () => {
-  const update = fc.record({
-    model: fc.record({ slope: fc.integer(), bias: fc.integer() }),
-    samples: fc.integer({ min: 1, max: 40 }),
-  });
-  fc.assert(
-    fc.property(fc.array(update, { minLength: 1 }), (updates) => {
-      const singles = updates.flatMap(({ model, samples }) =>
-        Array.from({ length: samples }, () => ({ model, samples: 1 })),
-      );
-      assert.deepEqual(average(updates), average(singles));
-    }),
+function requireEveryRound({ observations }: ScenarioRun): void {
+  const rounds = observations.filter(({ kind }) => kind === 'round-finished').map(({ data }) => Number(data['round']));
+  assert.deepEqual(
+    rounds,
+    rounds.toSorted((a, b) => a - b),
+    'the server has gone back to an earlier round',
+  );
+  assert.equal(new Set(rounds).size, 12, 'the server has left out a round');
+}
+
+test('with any number of learners, a server that crashes goes on from its last round', async () => {
+  await assertScenario(
+    {
+      scenario,
+      settings: { 'nodes.learner': fc.integer({ min: 3, max: 8 }), 'chaos.kinds': fc.constant(['kill']) },
+      faults: { kinds: ['kill'], nodes: ['server-00'], countMax: 2, untilMs: 3_000, lastingMsMax: 500 },
+      require: requireEveryRound,
+    },
+    { numRuns: 20 },
   );
 });

@@ -32,7 +32,8 @@ test('the template lora keeps a file that exists, and has no bug to plant', asyn
 test.each(templateNames)('the template %s is complete, and its bug changes only the roles', async (template) => {
   const [plain, buggy] = [project(), project()];
   const { stdout, stderr } = await init(plain, '--template', template);
-  expect(stdout).toBe(`init=done template=${template} written=11 kept=0\n`);
+  const written = template === 'learning' ? 12 : 11; // The template learning has a table too.
+  expect(stdout).toBe(`init=done template=${template} written=${written} kept=0\n`);
   expect((await init(buggy, '--template', template, '--with-bug')).exitCode).toBe(0);
   const paths = Array.from(stderr.matchAll(/created +(\S+)/gu), ([, path]) => path!);
   expect(paths).toEqual(

@@ -28,7 +28,12 @@ const serve = 'response: ServerResponse): Promise<void> {';
 
 describe.for([
   { template: 'protocol', name: 'ids', victims: 'server', flaws: roleFlaws('Request(_, node) {') },
-  { template: 'learning', name: 'averaging', victims: 'learner', flaws: roleFlaws('Train({ round, model }, node) {') },
+  {
+    template: 'learning',
+    name: 'averaging',
+    victims: 'learner',
+    flaws: roleFlaws('Train({ round, weights }, node) {'),
+  },
   { template: 'raft', name: 'bank', victims: 'customer', flaws: roleFlaws('Receipt({ request }, node) {') },
   {
     template: 'program',
@@ -60,15 +65,15 @@ describe.for([
 });
 
 test.for([
-  ['learns nothing', 'const rate = 0.2;', 'const rate = 0;'],
+  ['learns nothing', 'train(node, { round, weights });', 'train(node, { round, weights, rate: 0 });'],
   [
     'ruins its last model',
-    'node.state.model : average(updates);',
-    'node.state.model : round < 12 ? average(updates) : { slope: 0, bias: 0 };',
+    'deliver(node, { round, weights });',
+    'deliver(node, { round, weights: round < 12 ? weights : node.options.training.firstWeights });',
   ],
 ])('the template learning misses its bound if it %s', async ([, ...flaw]) => {
   const { findings } = await runScenario(copyWithFlaw('learning', 'averaging', flaw));
-  expect(findings).toMatchObject([{ class: 'fail', property: 'atEnd loss <= 0.01' }]);
+  expect(findings).toMatchObject([{ class: 'fail', property: 'atEnd loss <= 0.5' }]);
 });
 
 describe('the template lora, with a surrogate for its language model', () => {
