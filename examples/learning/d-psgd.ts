@@ -1,98 +1,104 @@
 /**
- * Decentralized parallel SGD on a ring (X. Lian et al., "Can Decentralized Algorithms Outperform Centralized
- * Algorithms?", NeurIPS 2017), as a chart. As the paper allows, a peer first trains and then averages with its neighbours.
+ * Decentralized parallel SGD on a ring, as a chart: X. Lian et al., "Can Decentralized Algorithms Outperform
+ * Centralized Algorithms?", NeurIPS 2017. In each round a peer trains, and then averages its model with those of its
+ * two neighbours. The paper states these two steps in the other order, and allows both.
+ *
+ * Unlike in the paper, a peer goes on without a neighbour that is late, and it merges by `training.aggregate`. The
+ * model of the run is that of the first peer, and not the mean of all.
  */
-import {
-  always,
-  chart,
-  Count,
-  Duration,
-  NodeId,
-  protocol,
-  Schema,
-  withDefault,
-  type EventOf,
-  type StepOf,
-} from 'orrery';
+import { always, chart, Count, Duration, NodeId, protocol, Schema, withDefault } from 'orrery';
 import { deliver, fit, learning, merge, Vector } from 'orrery/ml';
 
 const messages = protocol('ring', {
   messages: { Model: { round: Count, weights: Vector } },
-  keys: { Model: ['round'] },
-  observations: { mixed: { round: Count, peers: Schema.Array(NodeId) } },
-  options: { wait: withDefault(Duration, '2s') },
+  observations: { shared: { round: Count }, mixed: { round: Count, peers: Schema.Array(NodeId) } },
+  options: { wait: withDefault(Duration, '1s') },
 });
 const ring = learning(messages, { learners: 'member', models: 'Model' });
 
-const mixesItself = always('a peer mixes its own model with at most two others', {
+const mixesInStep = always('a peer mixes only with peers that have reached its round', {
   protocol: ring,
-  on: { mixed: ({ peers }, { node }) => peers.includes(node) && peers.length <= 3 },
+  memory: { reached: new Map<NodeId, number>() },
+  on: {
+    shared({ round }, { node, memory }) {
+      memory.reached.set(node, round);
+      return true;
+    },
+    // Only honest peers have an entry, because a property does not see what Byzantine nodes observe.
+    mixed: ({ round, peers }, { memory }) => peers.every((peer) => (memory.reached.get(peer) ?? round) >= round),
+  },
 });
 
-type Heard = { from: NodeId; round: number; weights: Vector };
-const parts = {
-  protocol: ring,
-  knows: ['member'] as const,
-  context: { sides: [] as NodeId[], round: 0, weights: null as Vector | null, heard: [] as Heard[] },
-};
-type Step = StepOf<typeof parts>;
-
-function resume(step: Step, { records }: EventOf<typeof parts, 'restored'>): void {
-  const { member: all } = step.known;
-  const sides = [-1, 1].map((offset) => all.at((all.indexOf(step.self) + offset) % all.length)!);
-  step.set({ sides: [...new Set(sides)].filter((side) => side !== step.self), ...records.delivered });
-}
-
-function hear(step: Step, { from, message: { round, weights } }: EventOf<typeof parts, 'Model'>): void {
-  const { sides, heard } = step.state;
-  if (!sides.includes(from)) return step.reject('foreignMember', from);
-  const others = heard.filter((one) => one.from !== from || one.round !== round);
-  step.set({ heard: [...others, { from, round, weights }] });
+function findNeighbours(members: readonly NodeId[], self: NodeId): NodeId[] {
+  const sides = [-1, 1].map((offset) => members.at((members.indexOf(self) + offset) % members.length)!);
+  return [...new Set(sides)].filter((side) => side !== self);
 }
 
 export const member = chart('member', {
-  ...parts,
+  protocol: ring,
+  knows: ['member'],
   concludes: true,
-  properties: [mixesItself],
+  properties: [mixesInStep],
+  context: ({ self, known, options }) => ({
+    neighbours: findNeighbours(known.member, self),
+    round: 0,
+    weights: options.training.firstWeights,
+    inbox: [] as { from: NodeId; round: number; weights: Vector }[],
+  }),
   delays: { wait: ({ context }) => context.options.wait },
+  on: {
+    // A neighbour may be ahead, so its model can come in any state.
+    Model: {
+      guard: ({ context, event }) => context.neighbours.includes(event.from),
+      actions(step, { from, message: { round, weights } }) {
+        const others = step.state.inbox.filter((model) => model.from !== from || model.round !== round);
+        step.set({ inbox: [...others, { from, round, weights }] });
+      },
+    },
+  },
   initial: 'starting',
-  on: { Model: { actions: hear } },
   states: {
-    starting: { on: { restored: { target: 'delivering', actions: resume } } },
+    starting: {
+      on: { restored: { target: 'delivering', actions: (step, { records }) => step.set(records.delivered) } },
+    },
     delivering: {
-      entry: (step) => deliver(step, { round: step.state.round, weights: step.state.weights! }),
+      entry: (step) => deliver(step, { round: step.state.round, weights: step.state.weights }),
       on: {
         delivered: [
-          { guard: ({ context, event }) => event.round >= context.options.training.rounds, target: 'done' },
-          { target: 'training', actions: (step, { round, weights }) => fit(step, { round: round + 1, weights }) },
+          { guard: ({ context }) => context.round >= context.options.training.rounds, target: 'done' },
+          { target: 'training' },
         ],
       },
     },
     training: {
+      entry: (step) => fit(step, { round: step.state.round + 1, weights: step.state.weights }),
       on: {
         fitted: {
           target: 'waiting',
           actions(step, { round, weights }) {
-            step.set({ round, weights, heard: step.state.heard.filter((one) => one.round >= round) });
-            step.send(step.state.sides, { kind: 'Model', round, weights });
+            step.set({ round, weights, inbox: step.state.inbox.filter((model) => model.round >= round) });
+            step.observe('shared', { round });
+            step.send(step.state.neighbours, { kind: 'Model', round, weights });
           },
         },
       },
     },
-    // A neighbour that is ahead has passed this round, so the peer does not wait for it.
     waiting: {
       always: {
-        guard: ({ context: { sides, heard, round } }) =>
-          sides.every((side) => heard.some((one) => one.from === side && one.round >= round)),
+        guard: ({ context: { neighbours, inbox, round } }) =>
+          neighbours.every((peer) => inbox.some((model) => model.from === peer && model.round >= round)),
         target: 'mixing',
       },
       after: { wait: 'mixing' },
     },
     mixing: {
       entry(step) {
-        const { round, weights, heard } = step.state;
-        const updates = [{ from: step.self, weights: weights! }, ...heard.filter((one) => one.round === round)];
-        merge(step, { round, weights: weights!, updates });
+        const { round, weights, inbox, neighbours } = step.state;
+        const heard = inbox.filter((model) => model.round === round);
+        // Each neighbour always counts a third, so the peer's own model takes the place of a missing one.
+        const own = { from: step.self, weights, samples: 1 + neighbours.length - heard.length };
+        const others = heard.map((model) => ({ from: model.from, weights: model.weights }));
+        merge(step, { round, weights, updates: [own, ...others] });
       },
       on: {
         merged: {
@@ -102,7 +108,7 @@ export const member = chart('member', {
             step.observe('mixed', { round, peers: counted });
           },
         },
-        jobFailed: 'delivering', // A robust rule lacks a neighbour's model, so the peer keeps its own.
+        jobFailed: 'delivering', // A robust rule has too few models, so the peer keeps its own.
       },
     },
     done: { type: 'final' },

@@ -53,8 +53,12 @@ export function breakingScenarioFiles(...patterns: readonly string[]): readonly 
   return scenarioFiles(...patterns).filter(breaksPromises);
 }
 
+/** These examples bound the accuracy of real models, and some hold out rows, which a surrogate does not have. */
+const isLearningExample = (file: string): boolean => file.startsWith('examples/learning/');
+
 /** The setting by which a surrogate stands in for the model of a scenario that trains. */
 function surrogateOf(file: string): readonly string[] {
+  if (isLearningExample(file)) return [];
   // Its faults are timed for the length of the real training.
   if (file.endsWith('peers-come-and-go.yaml')) return [];
   // A surrogate has no rows that a private training could charge.
@@ -85,11 +89,15 @@ export async function verdictOf(
   const overrides = [...surrogate, ...set];
   const loaded = await loadScenario({ file: path, text, overrides, systems, seed });
   if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
-  // Of all data files, a run needs only its language model, or the tables of its requesters or sites here.
+  // Of all data files, a run needs only its language model, or the tables of an example, of requesters or of sites.
   const { scenario, registry, place } = loaded;
   const hasSites = Object.values(scenario.sections).some((section) => section['dataset'] === 'sites');
   const needsFiles =
-    hasSites || 'inference' in scenario.sections || 'requesters' in scenario.sections || scenario.invite !== undefined;
+    hasSites ||
+    isLearningExample(file) ||
+    'inference' in scenario.sections ||
+    'requesters' in scenario.sections ||
+    scenario.invite !== undefined;
   const read = needsFiles ? await readDataFiles(scenario, registry, place, undefined) : undefined;
   const files = read?.kind === 'read' ? read.files : new Map<string, Uint8Array>();
   const { verdict } = await simulateScenario(scenario, registry, {

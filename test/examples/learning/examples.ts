@@ -1,0 +1,37 @@
+/** The scenarios of examples/learning, as they ship and with changes. */
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { parse } from 'yaml';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { repositoryRoot } from '../../tidy/sources.ts';
+
+export const folder = join(repositoryRoot, 'examples/learning');
+export const names = ['hierarchical', 'd-psgd', 'push-sum', 'ifca', 'ditto'];
+
+export const readScenario = (name: string) => parse(readFileSync(join(folder, `${name}.yaml`), 'utf8'));
+
+/** The scenario without its faults and liars. */
+export function readQuietScenario(name: string) {
+  const { chaos: _chaos, wrap: _wrap, ...scenario } = readScenario(name);
+  return scenario;
+}
+
+/** The scenario on the table of IFCA, which trains much faster than the digits. It has no bound on its model. */
+export function shrinkData(scenario) {
+  const training = { ...scenario.training, dataset: 'csv:two-clusters.csv', label: 'label' };
+  return { ...scenario, training, expect: scenario.expect.filter((expectation) => !('atEnd' in expectation)) };
+}
+
+/** Copies the examples, replaces a text in one of them, and returns the folder of the copy. */
+export function copyWithChange(name: string, before: string, after: string): string {
+  const copy = temporaryFolder();
+  cpSync(folder, copy, { recursive: true });
+  mkdirSync(join(copy, 'node_modules'));
+  symlinkSync(repositoryRoot, join(copy, 'node_modules/orrery'), 'junction');
+  writeFileSync(join(copy, 'package.json'), '{ "type": "module" }');
+  const source = readFileSync(join(copy, `${name}.ts`), 'utf8');
+  expect(source).toContain(before);
+  writeFileSync(join(copy, `${name}.ts`), source.replace(before, after));
+  return copy;
+}
