@@ -179,15 +179,17 @@ test('a trainer that reads the files itself is not called while they hold the pa
   expect(JSON.stringify((await project.startSite()).lines)).not.toContain('is refused');
 });
 
+// A second asynchronous worker could fill every buffer before the first has sent anything.
 test.for([
-  { key: 'asynchronous', role: 'async-worker', servers: ['parameter-server'], words: { buffer: 2 } },
-  { key: 'gossip-averaging', role: 'gossip-learner', servers: [], words: {} },
-  { key: 'swarm', role: 'swarm-peer', servers: [], words: { minGroup: 2, slack: '2m' } },
-])('$key: a running site trains without the patient', async ({ key, role, servers, words }) => {
+  { key: 'asynchronous', role: 'async-worker', other: 'parameter-server-00', words: { buffer: 1 } },
+  { key: 'gossip-averaging', role: 'gossip-learner', other: 'gossip-learner-01', words: {} },
+  { key: 'swarm', role: 'swarm-peer', other: 'swarm-peer-01', words: { minGroup: 2, slack: '2m' } },
+])('$key: a running site trains without the patient', async ({ key, role, other, words }) => {
+  const isAmongPeers = other.startsWith(role);
   const project = new Hospital();
   const sites = { ...tableSites.sites, heldOut: '0%' };
   await project.deployWords({
-    nodes: { [role]: 2, ...Object.fromEntries(servers.map((server) => [server, 1])) },
+    nodes: isAmongPeers ? { [role]: 2 } : { [role]: 1, 'parameter-server': 1 },
     [key]: { ...tableSites, sites, dataset: 'sites', rounds: 2, localSteps: 2, awaitSites: '1h', ...words },
     expect: [{ eventually: 'every site has the model' }],
   });
@@ -196,9 +198,9 @@ test.for([
 
   await project.output(`privacy delete p7 ${folder}`);
 
-  const others = [await project.startSite(`${role}-01`), ...servers.map((server) => project.start(`${server}-00`))];
+  const partner = isAmongPeers ? await project.startSite(other) : project.start(other);
   await site.says(({ message }) => message.includes('the finished model is in'));
-  await Promise.all([site, ...others].map((node) => node.signal('SIGTERM')));
+  await Promise.all([site, partner].map((node) => node.signal('SIGTERM')));
   const updates = project.read(`${folder}/releases.jsonl`).match(/"what":"update".*/gu)!;
   expect(updates.at(-1)).toContain('"samples":116');
 });
