@@ -57,8 +57,10 @@ test.for(shipped('examples/**/*.yaml'))('%s runs and deploys', (file) =>
   expectToRunAndDeploy(projectWithExamples(), file),
 );
 
-test('an example that trains finds its table where it is installed', () =>
-  command(emptyProject(), 'run', 'node_modules/orrery/dist/examples/learning/ifca.yaml', '--quiet'));
+test('an example that trains finds its table where it is installed', async () => {
+  const scenario = 'node_modules/orrery/dist/examples/learning/ifca.yaml';
+  await expect(command(emptyProject(), 'run', scenario, '--quiet')).resolves.toBeUndefined();
+});
 
 test('an example runs and deploys where it is installed', () =>
   expectToRunAndDeploy(projectWithExamples(), 'node_modules/orrery/dist/examples/ping/ping.yaml'));
