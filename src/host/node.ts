@@ -47,7 +47,7 @@ import {
 import { isWithinLimits } from './large-messages.ts';
 import type { Content, NodeSpecification, Opened } from './node-types.ts';
 import { endOperation, shownResult } from './operations.ts';
-import { mistakeInCommands, ownCommands } from './own-commands.ts';
+import { checkObservations, mistakeInCommands, ownCommands } from './own-commands.ts';
 import type { HostPorts, SignerPort } from './ports.ts';
 import { stepTwice } from './purity.ts';
 import { blobsIn, openSealed, refusalOfFrame, sealedBlobBounds } from './reception.ts';
@@ -91,6 +91,8 @@ export class HostedNode implements ChartPosition {
   readonly #isolated: boolean;
   readonly #runsOnlyHandlers: boolean;
   readonly #trustsHandlers: boolean;
+  /** Whether a wrong observation of a user's chart is an error. Undefined where no check is needed. */
+  readonly #throwsForObservations: boolean | undefined;
   #sign: SignStatement | undefined;
   /** Its index in its world, as of a `Destination`. */
   #index: number | undefined;
@@ -120,6 +122,10 @@ export class HostedNode implements ChartPosition {
     this.#isolated = specification.isOwn === true && this.role.immutable !== true;
     this.#runsOnlyHandlers = this.honest && handlerCharts.has(this.role.machine);
     this.#trustsHandlers = this.#runsOnlyHandlers && specification.trustsHandlers === true;
+    const isUsersChart = specification.isOwn === true && this.honest && !this.#runsOnlyHandlers;
+    this.#throwsForObservations = isUsersChart
+      ? isEnabled('chartObservationsAreChecked', specification.draws)
+      : undefined;
   }
 
   get #state(): ActorState | undefined {
@@ -313,6 +319,9 @@ export class HostedNode implements ChartPosition {
 
   #carry(commands: readonly StepCommand[], mono: number, sequence: number): void {
     try {
+      if (this.#throwsForObservations !== undefined) {
+        checkObservations(this.role, commands, this.#throwsForObservations);
+      }
       const own = this.#isolated ? ownCommands(this.role, commands, this.#trustsHandlers) : commands;
       this.#carryAll(own, mono, sequence);
     } catch (error) {

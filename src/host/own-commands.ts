@@ -2,6 +2,7 @@
 import * as Schema from 'effect/Schema';
 import * as SchemaAST from 'effect/SchemaAST';
 import type { RoleDefinition } from '../actors/define.ts';
+import { wrongFields } from '../actors/handlers/mistakes.ts';
 import type { Message, SaveCommand } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { changesOf, savesConstants } from '../kernel/storage/saves.ts';
@@ -64,6 +65,28 @@ function schemasOf(role: RoleDefinition): Schemas {
   };
   schemasByRole.set(role, schemas);
   return schemas;
+}
+
+/**
+ * Names each observation among some commands whose declared fields have wrong values: by an error if `throws`, and
+ * otherwise by a warning. A measure would skip such a value, and a bound would then judge an earlier one.
+ */
+export function checkObservations(role: RoleDefinition, commands: readonly StepCommand[], throws: boolean): void {
+  for (const command of commands) {
+    if (command?.type !== 'record') continue;
+    const { kind } = command;
+    const schema = schemasOf(role).observation.get(kind);
+    const data = fromPlain(command.data) as Fields;
+    if (schema === undefined || fits(schema, data)) continue;
+
+    const fields = role.protocols.findLast(({ recordFields }) => recordFields?.[kind])!.recordFields![kind]!;
+    const declared = Object.entries(data ?? {}).filter(([name]) => Object.hasOwn(fields, name));
+    const subject = `the observation "${kind}" of the role ${role.name}`;
+    const { message } = wrongFields(subject, fields, Object.fromEntries(declared));
+    if (throws) throw new UserMistake(message);
+    // Each wrong field gets one warning, whatever its values are.
+    warnOnce(`${message}. With "edition: 6", this ends the run`, message.split(':')[0]);
+  }
 }
 
 function warnOfUndeclared(role: RoleDefinition, what: keyof Schemas, kind: string, data: unknown): void {

@@ -125,4 +125,16 @@ export const { behaviours, isEnabled } = defineBehaviours({
     since: 5,
     about: 'A shrunk scenario keeps each key whose default follows from other keys.',
   },
+  riskedViolationsCrash: {
+    since: 6,
+    about:
+      'An expectation that joins violations made in advance by `&&`, as in `ensure(a, violated(…)) && …`, is a `crash`, ' +
+      'because it could never report the first one. Earlier editions warn.',
+  },
+  chartObservationsAreChecked: {
+    since: 6,
+    about:
+      'An observation of a `defineRole` chart that does not fit its fields is a `crash`, as under `role` and `chart`. ' +
+      'Earlier editions warn.',
+  },
 });

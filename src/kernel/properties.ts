@@ -6,6 +6,7 @@
  * checkpoint can carry it. A property never acts on anything.
  */
 import type { Value, ValueMap } from './codec.ts';
+import { isEnabled } from './editions.ts';
 import type { NodeId } from './ids.ts';
 import type { Micros } from './time.ts';
 import { isLostFailure, watchEvery } from './user-code/dropped-violations.ts';
@@ -270,8 +271,10 @@ function markLost(value: unknown): void {
 }
 
 /** The first of these violations that is a lost failure. If all were only made in advance, `maker` gets a warning. */
-function findLost(unread: Unread, maker: string): Outcome | undefined {
-  for (const [violation, origin] of unread) if (origin === 'lost' || isLostFailure(origin)) return violation;
+function findLost(unread: Unread, maker: string, countsRisk: boolean = false): Outcome | undefined {
+  for (const [violation, origin] of unread) {
+    if (origin === 'lost' || isLostFailure(origin, countsRisk)) return violation;
+  }
   if (unread.size === 0) return undefined;
   warnOnce(
     `${maker} calls violated(…) without returning it, so a lost violation could go unnoticed: ` +
@@ -343,8 +346,8 @@ function withSoundFacts(outcome: Outcome): Outcome {
   return { ...rest, because: `${because} (${remark})`, ...(sound.length > 0 && { facts: sound }) };
 }
 
-/** Applies a property to an observation. Throws `PropertyFailed`. */
-export function outcomeOf(property: Property, state: Value, observation: Observation): Outcome {
+/** Applies a property to an observation, by the rules of an edition. Throws `PropertyFailed`. */
+export function outcomeOf(property: Property, state: Value, observation: Observation, edition?: number): Outcome {
   let outcome: Outcome;
   unreadViolations = undefined;
   isObserving = true;
@@ -358,13 +361,14 @@ export function outcomeOf(property: Property, state: Value, observation: Observa
     stopWatching = undefined;
   }
   const checked = checkOutcome(outcome, observation);
-  if (checked.holds) refuseDroppedViolation(property);
+  if (checked.holds) refuseDroppedViolation(property, edition);
   return checked;
 }
 
 /** A violation is an object, so `every(…)` takes it for true. */
-function refuseDroppedViolation({ name }: Property): void {
-  const dropped = unreadViolations && findLost(unreadViolations, `the expectation "${name}"`);
+function refuseDroppedViolation({ name }: Property, edition: number | undefined): void {
+  if (unreadViolations === undefined) return;
+  const dropped = findLost(unreadViolations, `the expectation "${name}"`, isEnabled('riskedViolationsCrash', edition));
   if (dropped === undefined) return;
   throw new PropertyFailed(
     `it called violated(${valueWords(dropped.because)}) and did not return that: ` +

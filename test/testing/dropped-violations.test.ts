@@ -127,15 +127,15 @@ const claimsOf = (a: boolean, b: boolean): Record<string, () => boolean | Outcom
   'a helper whose result is compared': () => both(a, b) === true,
 });
 
-async function verdictsOf(handler: () => boolean | Outcome): Promise<string[]> {
+async function verdictsOf(handler: () => boolean | Outcome, edition = 5, name = 'is sound'): Promise<string[]> {
   const properties = [
-    always('is sound', { on: { closed: handler } }),
-    always('is sound', { roles: { clerk: clerkWith() }, states: handler }),
+    always(name, { on: { closed: handler } }),
+    always(name, { roles: { clerk: clerkWith() }, states: handler }),
   ];
   const verdicts = [];
   for (const property of properties) {
     const clerk = { ...clerkWith(), invariants: [property] };
-    verdicts.push((await runScenario(scenario, { roles: [clerk] })).verdict);
+    verdicts.push((await runScenario({ ...scenario, edition }, { roles: [clerk] })).verdict);
   }
   return verdicts;
 }
@@ -145,12 +145,15 @@ test.for(Object.keys(claimsOf(true, true)))('a violation that a handler loses in
   expect(await verdictsOf(claimsOf(true, true)[name]!)).toEqual(['pass', 'pass']);
 });
 
-test('a violation that a handler makes in advance counts only if it is returned, unless && could lose it', async () => {
+test('a violation that a handler makes in advance counts only if it is returned', async () => {
   capturePrinted();
   expect(await verdictsOf(() => ensure(true, violated('late')))).toEqual(['pass', 'pass']);
   expect(await verdictsOf(() => ensure(false, violated('late')))).toEqual(['fail', 'fail']);
+});
 
-  const [a, b] = [false, true];
+test('one that && could lose is a crash from edition 6 on, and before that a warning', async () => {
+  const printed = capturePrinted();
+  const [a, b] = [true, true];
   const losing = [
     () => ensure(a, violated('a is false')) && ensure(b, violated('b is false')),
     () => {
@@ -162,5 +165,10 @@ test('a violation that a handler makes in advance counts only if it is returned,
       return first && b;
     },
   ];
-  for (const handler of losing) expect(await verdictsOf(handler)).toEqual(['crash', 'crash']);
+  for (const handler of losing) {
+    expect(await verdictsOf(handler, 6)).toEqual(['crash', 'crash']);
+    // An invariant over states has always refused some of these forms.
+    expect((await verdictsOf(handler, 5, 'is at risk'))[0]).toBe('pass');
+  }
+  expect(printed()).toContain('a lost violation could go unnoticed');
 });

@@ -109,17 +109,19 @@ const isStored = ({ before }: Call): boolean => /\.push\(|[\w\s?|]=(?![=>])/u.te
 /** Methods that take a violation for true, or ignore it. */
 const losingFramePattern = /^\s*at (?:\w+\.)?(every|some|filter|find\w*|forEach) \((?:<anonymous>|native)\)$/u;
 
-function losesFailure(frames: readonly string[]): boolean {
+function losesFailure(frames: readonly string[], countsRisk: boolean): boolean {
   const losing = frames.findIndex((frame) => losingFramePattern.test(frame));
   const calls = (losing < 0 ? frames : frames.slice(0, losing)).map(readCall);
   if (calls[0] === undefined) return losing >= 0;
 
   const [first, caller] = calls;
   const isReturned = !/(?:^|[;{})]|\belse)$/u.test(first.before);
+  // A violation that is made in advance exists even if its condition holds, so `&&` only risks losing a failure.
+  const isDecisive = countsRisk || !keepingPatterns.some((pattern) => pattern.test(first.before));
+  if (isDecisive && isTakenForTrue(first)) return true;
   // Orrery compares what a user's function answers, which says nothing about a violation that is not that answer.
-  const isCalledByAuthor = caller !== undefined && caller.isOwn === first.isOwn;
-  if (isTakenForTrue(first)) return true;
-  if (isReturned && isCalledByAuthor && isCompared(caller)) return false;
+  const isCalledByOrrery = caller?.isOwn !== first.isOwn;
+  if (isReturned && caller !== undefined && isCompared(caller) && !(isDecisive && isCalledByOrrery)) return false;
 
   const use = calls.find((call) => call === undefined || !isAlwaysReturned(call));
   if (use === undefined || !isKeptForLater(use)) return true;
@@ -135,16 +137,20 @@ function losesFailure(frames: readonly string[]): boolean {
 const judged = new Map<string, boolean>();
 const judgedMax = 1_000;
 
-/** Whether a dropped violation was a failure. `origin` is an error that `violated` has made. */
-export function isLostFailure(origin: Error): boolean {
+/**
+ * Whether a dropped violation was a failure. `origin` is an error that `violated` has made. With `countsRisk`, one that
+ * was made in advance counts too, if the code around it would lose it.
+ */
+export function isLostFailure(origin: Error, countsRisk: boolean = false): boolean {
   const { stack = '' } = origin;
-  if (!judged.has(stack)) {
+  const key = `${countsRisk} ${stack}`;
+  if (!judged.has(key)) {
     if (judged.size === judgedMax) judged.clear();
     // The first lines are the message and `violated`. Frames from `outcomeOf` on are not the property's.
     const [own = ''] = stack.split(/\n\s*at (?:\w+\.)?outcomeOf /u);
-    judged.set(stack, losesFailure(own.split('\n').slice(2)));
+    judged.set(key, losesFailure(own.split('\n').slice(2), countsRisk));
   }
-  return judged.get(stack)!;
+  return judged.get(key)!;
 }
 
 /**

@@ -57,6 +57,7 @@ export function evaluationOptions(scenario: ResolvedScenario, registry: Registry
     }));
   const thrownWords = (thrown: unknown): string => `${wordsOfThrown(thrown)}${placeOfThrown(thrown)}`;
   return {
+    edition: scenario.draws,
     invariants,
     expectations,
     faults: declaredFaults(scenario),

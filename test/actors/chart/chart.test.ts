@@ -1,10 +1,24 @@
 /** `chart` at run time: what its functions see, what it checks, and how it runs jobs. */
-import { act, chart, Count, Duration, protocol, records, Schema, task, withDefault } from 'orrery';
+import {
+  act,
+  chart,
+  Count,
+  defineRole,
+  Duration,
+  observe,
+  protocol,
+  records,
+  roleSetup,
+  Schema,
+  task,
+  withDefault,
+} from 'orrery';
 import { deliver, fit, learning } from 'orrery/ml';
 import { runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { placesOf } from '../../../src/actors/chart/places.ts';
 import { reasonForReference } from '../../../src/host/step.ts';
+import { capturePrinted } from '../../support/printed.ts';
 import { dataOf, runFlat } from '../learning/own-roles/runs.ts';
 
 const wire = protocol('wire', {
@@ -179,4 +193,18 @@ test('a failed job fails the run only in a state that does not handle it', async
   const ran = await runLearner({ states });
   expect([dataOf(ran, 'job-failed').length, dataOf(ran, 'job-abandoned').length]).toEqual([2, 1]);
   expect(ran.findings[0].message).toContain('the job fit of round 1 failed: training diverged');
+});
+
+test.each([
+  [{ total: 'low', senders: 1 }, 'the field "total" of the observation "added" of the role adder is wrong'],
+  [{ total: 1 }, 'the observation "added" of the role adder needs a value for its field "senders"'],
+])('the wrong observation %j of a defineRole chart is a crash from edition 6 on', async (data, words) => {
+  const printed = capturePrinted();
+  const entry = act(() => ({ commands: [observe('added', { total: 1, senders: 1 }), observe('added', data)] }));
+  const machine = roleSetup().createMachine({ context: {}, entry });
+  const earlier = defineRole({ name: 'adder', about: '', protocols: [wire], knows: [], tasks: [], machine });
+  const { verdict, findings } = await run(earlier, { edition: 6 });
+  expect([verdict, findings[0].message]).toEqual(['crash', expect.stringContaining(words)]);
+  expect((await run(earlier, { edition: 5 })).verdict).toBe('pass');
+  expect(printed()).toContain(words);
 });
