@@ -78,6 +78,38 @@ export function faultsOf(
     .map((list) => list.map(([at, words], index) => ({ id: `drawn-${index}`, ...at, ...words, drawn: true })));
 }
 
+/** The texts in a fault, at any depth. */
+function listTexts(words: unknown): string[] {
+  if (typeof words === 'string') return [words];
+  return typeof words === 'object' && words !== null ? Object.values(words).flatMap(listTexts) : [];
+}
+
+/**
+ * The faults that still fit a scenario after settings such as `nodes.worker: 3` have removed some of its nodes. A fault
+ * must name no removed node, and a partition must leave a node for its other side.
+ */
+export function keepFittingFaults(
+  faults: readonly FaultInWords[],
+  { nodes }: ResolvedScenario,
+  settings: Words,
+): readonly FaultInWords[] {
+  const [removed, remaining]: [NodeId[], NodeId[]] = [[], []];
+  for (const [role, indices] of Object.entries(nodes)) {
+    const count = settings[`nodes.${role}`] ?? (settings['nodes'] as Words | undefined)?.[role];
+    for (const index of indices) {
+      const isRemoved = typeof count === 'number' && index >= count;
+      (isRemoved ? removed : remaining).push(makeNodeId(role, index));
+    }
+  }
+  if (removed.length === 0) return faults;
+
+  return faults.filter((fault) => {
+    const named = listTexts(fault);
+    if (removed.some((id) => named.includes(id))) return false;
+    return !('partition' in fault) || remaining.some((id) => !named.includes(id));
+  });
+}
+
 const betweenNodes: ReadonlySet<DrawnFaultKind> = new Set(['partition', 'gate', 'link']);
 
 /** One arbitrary for each kind of fault. */

@@ -18,7 +18,7 @@ import type { VerdictClass } from '../judge/verdict.ts';
 import { forgetStrayViolation, refuseStrayViolation } from '../kernel/properties.ts';
 import { counted } from '../kernel/text/plain-words.ts';
 import { fc } from './fast-check.ts';
-import { faultsOf, type FaultChoice, type FaultInWords } from './fault-arbitrary.ts';
+import { faultsOf, keepFittingFaults, type FaultChoice, type FaultInWords } from './fault-arbitrary.ts';
 import { keepDefaults, keepFailure } from './kept-failure.ts';
 import { replayWords } from './replay-words.ts';
 import { runScenario, scenarioOf, type RunOptions, type ScenarioRun, type ScenarioSource } from './run-scenario.ts';
@@ -37,7 +37,7 @@ export interface ScenarioPropertyOptions extends Omit<RunOptions, 'seed' | 'set'
   readonly scenario: ScenarioSource;
   /** Seeds to draw from; all numbers of 31 bits where it is left out. */
   readonly seeds?: FastCheck.Arbitrary<number>;
-  /** Arbitraries for settings, by path. */
+  /** Arbitraries for settings, by path. If one draws a number of nodes, let the scenario itself have the largest. */
   readonly settings?: Readonly<Record<string, FastCheck.Arbitrary<unknown>>>;
   /** Faults in addition to those of the scenario: a choice of kinds, or an arbitrary; none where it is left out. */
   readonly faults?: FaultChoice | FastCheck.Arbitrary<readonly FaultInWords[]>;
@@ -101,12 +101,14 @@ export async function casesOf(property: ScenarioPropertyOptions): Promise<FastCh
   const { seeds, settings = {}, faults, ...options } = property;
   const loaded = await scenarioOf(options.scenario, options);
   const lists = faults === undefined ? fc.constant([]) : isArbitrary(faults) ? faults : faultsOf(loaded, faults);
-  return fc.record({
+  const cases = fc.record({
     // A smaller seed is not a simpler case: shrinking keeps the seed and simplifies the other values.
     seed: seeds ?? fc.noShrink(fc.noBias(fc.nat())),
     set: fc.record({ ...settings }, { noNullPrototype: true }),
     faults: lists,
   });
+  if (faults === undefined || isArbitrary(faults)) return cases;
+  return cases.map((drawn) => ({ ...drawn, faults: keepFittingFaults(drawn.faults, loaded.scenario, drawn.set) }));
 }
 
 /**

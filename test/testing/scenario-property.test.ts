@@ -38,6 +38,15 @@ describe('drawn faults', () => {
     expect([...kinds].sort()).toEqual([...drawnFaultKinds].sort());
   });
 
+  it('name only nodes that the drawn settings leave', async () => {
+    const settings = { 'nodes.counter-client': fc.integer({ min: 1, max: 3 }) };
+    const cases = fc.sample(await casesOf({ scenario: file, settings, faults: {} }), { numRuns: 25, seed: 3 });
+    for (const drawn of cases) await scenarioOf(file, drawn);
+    const fewest = cases.filter(({ set }) => set['nodes.counter-client'] === 1);
+    expect(JSON.stringify(fewest)).toContain('counter-client-00');
+    expect(JSON.stringify(cases)).toContain('counter-client-02');
+  });
+
   it('strike chosen nodes in chosen ways, within chosen bounds', async () => {
     const loaded = await scenarioOf(file);
     const choice = {
