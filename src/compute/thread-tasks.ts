@@ -14,21 +14,26 @@ type TasksByName = ReadonlyMap<string, TaskDefinition>;
 /** The tasks that one thread has loaded so far. */
 export class ThreadTasks {
   readonly #setup: ThreadSetup;
-  #loaded: TasksByName = new Map();
+  #frequent: TasksByName = new Map();
+  #ofRoles: TasksByName = new Map();
 
   constructor(setup: ThreadSetup) {
     this.#setup = setup;
   }
 
-  /** Rejects if no role has such a task. */
-  async find(name: string): Promise<TaskDefinition> {
+  /** Rejects if no role has such a task. A user's role may replace a built-in task, unless this one `isStock`. */
+  async find(name: string, isStock: boolean = this.#setup.roleFiles.length === 0): Promise<TaskDefinition> {
+    if (isStock && !this.#frequent.has(name) && !this.#ofRoles.has(name)) {
+      this.#frequent = new Map([...this.#frequent, ...(await loadFrequentTasks(name))]);
+    }
+    const frequent = isStock ? this.#frequent.get(name) : undefined;
+    if (frequent !== undefined) return frequent;
+
     const { roleFiles, roleNames } = this.#setup;
-    // A user's role may replace a built-in task.
-    if (this.#loaded.size === 0 && roleFiles.length === 0) this.#loaded = await loadFrequentTasks(name);
-    if (!this.#loaded.has(name)) this.#loaded = await loadTasksOfRoles({ roleFiles, roleNames });
+    if (!this.#ofRoles.has(name)) this.#ofRoles = await loadTasksOfRoles({ roleFiles, roleNames });
     // A later run may take this thread over, with other systems.
-    if (!this.#loaded.has(name)) this.#loaded = await loadTasksOfRoles({ roleFiles });
-    return present(this.#loaded.get(name), `the task "${name}"`);
+    if (!this.#ofRoles.has(name)) this.#ofRoles = await loadTasksOfRoles({ roleFiles });
+    return present(this.#ofRoles.get(name), `the task "${name}"`);
   }
 }
 

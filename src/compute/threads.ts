@@ -8,9 +8,10 @@
 import type { Worker } from 'node:worker_threads';
 import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import type { Value } from '../kernel/codec.ts';
-import type { TaskDefinition } from '../kernel/node/tasks.ts';
+import { stockTasks, type TaskDefinition } from '../kernel/node/tasks.ts';
 import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/storage/blobs.ts';
 import { adoptBuffer, releaseBuffer, takeSpare } from '../kernel/storage/reused-buffers.ts';
+import { isModulePath } from '../kernel/user-code/modules.ts';
 import { startOwnThread } from '../platform/own-processes.ts';
 import { wideModules } from './backends.ts';
 import { collectSoonAfter, eventLoopGarbage } from './blob-garbage.ts';
@@ -31,6 +32,8 @@ import {
 interface Waiting {
   readonly number: number;
   readonly task: string;
+  /** See `ToThread`. */
+  readonly isStock: boolean;
   readonly input: Value;
   readonly blobs: BlobStore;
   /**
@@ -108,11 +111,18 @@ export class ThreadPool {
     this.#spread();
   };
 
+  /** A module, such as a user's model or rule, runs inside Orrery's own tasks. A role does not. */
+  #isStock(task: TaskDefinition): boolean {
+    const { roleFiles } = this.#setup;
+    return roleFiles.length === 0 || (stockTasks.has(task) && !roleFiles.some(({ name }) => isModulePath(name)));
+  }
+
   #begin(task: TaskDefinition, input: Value, blobs: BlobStore, signal: AbortSignal | undefined): Job {
     signal?.addEventListener('abort', this.#dropAborted);
     this.#number += 1;
     const inputBlobs: [BlobRef, Uint8Array][] = [];
-    const mayBorrow = task.keepsNoBlobs === true && this.#servesSimulations && this.#setup.roleFiles.length === 0;
+    const isStock = this.#isStock(task);
+    const mayBorrow = task.keepsNoBlobs === true && this.#servesSimulations && isStock;
     forEachBlobRef(input, (ref) => {
       // A user's data may look like a reference.
       if (blobs.has(ref)) inputBlobs.push([ref, mayBorrow ? blobs.borrow(ref) : blobs.get(ref)]);
@@ -122,6 +132,7 @@ export class ThreadPool {
     const waiting: Waiting = {
       number: this.#number,
       task: task.name,
+      isStock,
       input,
       blobs,
       inputBlobs,
@@ -158,10 +169,10 @@ export class ThreadPool {
 
   #post(thread: Worker, waiting: Waiting, sentAlong: readonly NamedBlob[]): void {
     this.#threads.get(thread)!.add(waiting);
-    const { number, task, input } = waiting;
+    const { number, task, isStock, input } = waiting;
     const blobs = sentAlong.map(([ref, bytes]) => [ref, this.#share(bytes)] as const);
     const spare = takeSpare(this.#reusableLengths.get(task) ?? 0);
-    const message: ToThread = { number, task, input, blobs, spare };
+    const message: ToThread = { number, task, isStock, input, blobs, spare };
     thread.postMessage(message, buffersToMove(blobs));
   }
 
@@ -218,7 +229,7 @@ export class ThreadPool {
     if (message.kind === 'threw') return this.#fail(new ThreadFailure('crashed', message.words));
     jobs.delete(waiting);
     for (const [, bytes] of waiting.inputBlobs) releaseBuffer(bytes);
-    this.#adopt(waiting.task, message.blobs[message.reusable ?? -1]?.[1]);
+    this.#adopt(waiting, message.blobs[message.reusable ?? -1]?.[1]);
     waiting.made.push(...message.blobs);
     waiting.answer = message.answer;
     waiting.done();
@@ -228,9 +239,9 @@ export class ThreadPool {
   }
 
   /** Lets a simulation reuse a blob that `task` has made. A user's model or strategy might keep a view of it. */
-  #adopt(task: string, bytes: Uint8Array | undefined): void {
+  #adopt({ task, isStock }: Waiting, bytes: Uint8Array | undefined): void {
     this.#reusableLengths.delete(task);
-    if (bytes === undefined || !this.#servesSimulations || this.#setup.roleFiles.length > 0) return;
+    if (bytes === undefined || !this.#servesSimulations || !isStock) return;
     adoptBuffer(bytes);
     this.#reusableLengths.set(task, bytes.length);
   }

@@ -2,8 +2,6 @@
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import type { RecoveryRule } from '../../kernel/storage/recovery.ts';
-import { sumVectorsTask } from '../../ml/tasks/sum-vectors.ts';
-import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { whySiteDeclines } from '../../protocols/learning/learner/site-limit.ts';
 import { guardsRows } from '../../protocols/learning/learner/site.ts';
 import { lostStepsWords, workerRecovery } from '../../protocols/learning/private-training/recovery.ts';
@@ -16,9 +14,10 @@ import {
 } from '../../protocols/learning/private-training/worker-acts.ts';
 import { revocationOperations, revokeSubject } from '../../protocols/personal-data/revocation.ts';
 import type { RoleDefinition } from '../define.ts';
+import { sumTask } from './sum-task.ts';
 import { workerTasks } from './tasks.ts';
 
-export const learnerTasks: readonly TaskDefinition[] = [...workerTasks, sumVectorsTask.checkedBy(acceptanceOf)];
+export const learnerTasks: readonly TaskDefinition[] = [...workerTasks, sumTask];
 
 type LearnerFields = 'acts' | 'operations' | 'hasOwnToken' | 'needsVault' | 'whyUnwilling' | 'recovery';
 

@@ -44,6 +44,9 @@ export const services: LiveServices = {
     },
   },
   async frequentTasks(wanted) {
+    if (wanted === 'learning/combine' || wanted === 'learning/sum-vectors') {
+      return (await import('../../actors/learning/own-roles/tasks.ts')).jobTasks;
+    }
     return wanted.startsWith('learning/')
       ? (await import('../../actors/learning/frequent-tasks.ts')).frequentTasks
       : [];

@@ -7,7 +7,7 @@
 import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
 import type { Value } from '../../kernel/codec.ts';
-import { TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/node/tasks.ts';
+import { stockTasks, TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/node/tasks.ts';
 import { DatasetRefused } from '../data/dataset.ts';
 import { UpdateRefused } from '../merging/merge.ts';
 import { ModelRefused } from '../models/model-refused.ts';
@@ -65,7 +65,7 @@ function definitionOf<Input extends { readonly model: Model }>(
   task: LearningTask<Input>,
   decode: (value: unknown) => Result.Result<Input, Schema.SchemaError>,
 ): TaskDefinition {
-  return {
+  const definition: TaskDefinition = {
     name: `learning/${task.name}`,
     version: task.version,
     keepsNoBlobs: true,
@@ -98,6 +98,8 @@ function definitionOf<Input extends { readonly model: Model }>(
       }
     },
   };
+  stockTasks.add(definition);
+  return definition;
 }
 
 /** A refusal of src/ml as `TaskRefused`, and any other error as it is. */

@@ -2,7 +2,7 @@
  * Guards the functions that a user's role brings into a scenario. Each part is wrapped once, and keeps one identity.
  */
 import type { AdversaryDefinition } from '../../actors/adversaries/define.ts';
-import type { TaskDefinition } from '../../kernel/node/tasks.ts';
+import { stockTasks, type TaskDefinition } from '../../kernel/node/tasks.ts';
 import type { Property, Scorer } from '../../kernel/properties.ts';
 import {
   aNumber,
@@ -30,6 +30,7 @@ function once<Part extends object>(guard: (part: Part) => Part): (part: Part) =>
 const richCopyOf = <Given>(plain: Given): Given => richAs(copyOf(plain));
 
 export const ownTask = once((task: TaskDefinition): TaskDefinition => {
+  if (stockTasks.has(task)) return task;
   // Tasks of these two kinds signal by exceptions, or read blobs that are too large to copy.
   if (task.asksProgram !== undefined || task.isResident === true) return task;
   const title = `the task ${task.name}`;

@@ -50,9 +50,14 @@ function requireTester({ step, training }: JobNode, need: string): void {
   throw new Error(`${need}, and the role ${role} does not get those: give learning() the option testers: [${testers}]`);
 }
 
-/** The task that gives a vector of zeros. A job on no rows runs it, so that it still ends with an event of its own. */
-function planNothing({ training: { model, firstWeights } }: JobNode): Planned {
+/** The task that gives a vector of zeros, which is the update of a learner without rows. */
+function planZeros({ training: { model, firstWeights } }: JobNode): Planned {
   return { task: 'learning/sum-vectors', input: { model, terms: [{ factor: 0, vector: firstWeights }] } };
+}
+
+/** A task that only checks the size of some weights. A job with nothing to score still needs a task, to end with. */
+function planCheck({ training: { model, seed } }: JobNode, weights: Vector): Planned {
+  return { task: 'learning/first-weights', input: { model, seed, start: weights } };
 }
 
 type Trained = { readonly update: Vector; readonly weights?: Vector; readonly loss: number };
@@ -63,7 +68,7 @@ function makeTrainingKind(job: 'train' | 'fit'): JobKind<TrainJob, Trained | { r
     plan(node, { round, weights, near, ...settings }) {
       const { training, step } = node;
       const { train: shard } = requireShare(node, job);
-      if (training.samples === 0) return planNothing(node);
+      if (training.samples === 0) return planZeros(node);
 
       const steps = settings.localSteps ?? (settings.localEpochs === undefined ? training.localSteps : undefined);
       const input = {
@@ -210,7 +215,7 @@ function planEvaluation(node: JobNode, job: string, weights: Vector, on: Rows): 
     );
   }
   const rows = on === 'test' ? test : requireShare(node, job)[on];
-  if (rows === null && model.name !== 'bowl') return planNothing(node);
+  if (rows === null && model.name !== 'bowl') return planCheck(node, weights);
   return { task: 'learning/evaluate', input: { model, seed, weights, test: rows } };
 }
 
@@ -231,7 +236,10 @@ const evaluateKind: JobKind<EvaluateJob, Partial<Scores>> = {
 const rowsOfDelivery = ({ personal }: DeliverJob): Rows => (personal === true ? 'heldOut' : 'test');
 
 const deliverKind: JobKind<DeliverJob, Partial<Scores>> = {
-  plan: (node, request) => planEvaluation(node, 'deliver', request.weights, rowsOfDelivery(request)),
+  plan(node, request) {
+    const evaluation = planEvaluation(node, 'deliver', request.weights, rowsOfDelivery(request));
+    return request.round === 0 ? planCheck(node, request.weights) : evaluation;
+  },
   end(node, request, result): Ending {
     const { step } = node;
     const { round, weights, personal: isPersonal = false } = request;
@@ -239,8 +247,8 @@ const deliverKind: JobKind<DeliverJob, Partial<Scores>> = {
     const name = isPersonal ? step.state.self : (request.name ?? '');
     const event = { type: 'delivered', weights, name, ...scores };
     observeDone(node, 'deliver', request);
-    // Round 0 has the first weights. They are no result, and a node has them at every start.
-    if (round === 0) return { event };
+    // Round 0 has the first weights. They are no result, so they are not scored, and a node has them at every start.
+    if (round === 0) return { event: { ...event, samples: 0 } };
 
     // The observation comes before the save. Otherwise a crash between the two could hide a model that a restart finds.
     const evaluated = roundEvaluated(round, weights, scores);

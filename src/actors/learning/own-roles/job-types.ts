@@ -88,7 +88,7 @@ export type LearningEvents = {
   readonly summed: Ended & { readonly vector: Vector };
   readonly drawn: Ended & { readonly index: number; readonly weights: Vector };
   readonly evaluated: Scored;
-  /** The model is on the node's disk. `name` is empty for the model of the run. */
+  /** The model is on the node's disk. `name` is empty for the model of the run. Round 0 is neither scored nor saved. */
   readonly delivered: Scored & { readonly name: string };
   /** The job cannot succeed with its input. A role that does not handle this event fails the run. */
   readonly jobFailed: Ended & {

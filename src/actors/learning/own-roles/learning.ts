@@ -1,7 +1,4 @@
 /** Lets a user's own roles train: the protocol that brings the section `training`, the jobs and the attacks. */
-import { combineTask } from '../../../ml/tasks/combine-task.ts';
-import { sumVectorsTask } from '../../../ml/tasks/sum-vectors.ts';
-import { acceptanceOf } from '../../../protocols/acceptance.ts';
 import { defineProtocol } from '../../../protocols/define.ts';
 import {
   jobsCanSucceed,
@@ -16,12 +13,12 @@ import { checkKeys, unknownName } from '../../handlers/mistakes.ts';
 import type { None, Protocol } from '../../handlers/protocol.ts';
 import { sectionType } from '../../handlers/typed-protocol.ts';
 import type { Jobs } from '../../jobs.ts';
-import { frequentTasks } from '../frequent-tasks.ts';
 import { makeAttacks, type AttackedMessage } from './attacks.ts';
 import { readDeliveryRecords } from './delivery-records.ts';
 import { listRunning, trainingOf } from './job-runner.ts';
 import type { DeliveredModels, LearningEvents } from './job-types.ts';
 import { jobRunner } from './jobs.ts';
+import { jobTasks } from './tasks.ts';
 
 /** The second argument of `learning`. `Kind` are the messages of the protocol. */
 export interface LearningParts<Kind extends string = string> {
@@ -46,12 +43,9 @@ export interface LearningProtocol extends Protocol<None, typeof fields.observati
   readonly jobs: Jobs<LearningEvents, DeliveredModels>;
 }
 
-/** The tasks of all jobs, and of the attacks on them. */
-const tasks = [...frequentTasks, combineTask.checkedBy(acceptanceOf), sumVectorsTask.checkedBy(acceptanceOf)];
-
 /** What the jobs of all `learning` protocols have in common. */
 const library: Omit<LearningProtocol['jobs'], 'adversaries'> = {
-  tasks,
+  tasks: jobTasks,
   events: ['trained', 'fitted', 'merged', 'summed', 'drawn', 'evaluated', 'delivered', 'jobFailed'],
   restoredNames: ['delivered', 'deliveredPersonal', 'deliveredByName'],
   advance: (step, input) => jobRunner.advance(step, input),
