@@ -18,6 +18,7 @@ const untilServing =
 /** The guides that heads.long.test.ts follows with the packed package. */
 export const followedGuides: Readonly<Record<string, Preparation>> = {
   'start/first-role': {},
+  'guides/charts': { filesOf: 'start/first-role' },
   'guides/checking': { filesOf: 'guides/roles' },
   'guides/coverage': {},
   'guides/devices': {},
@@ -48,6 +49,7 @@ export const followedGuides: Readonly<Record<string, Preparation>> = {
   'learning/large-trainings': { filesOf: 'operate/live' },
   'learning/leakage': { suffix: '--grid small' },
   'learning/models': {},
+  'learning/own-roles': {},
   'learning/privacy': {},
   'learning/robust-learning': {},
   'learning/secure-aggregation': {},

@@ -48,7 +48,7 @@ function groupByHeadings(context) {
   context.project.groups[0].children.reverse();
   for (const module of context.project.children) {
     const source = readFileSync(context.getSymbolFromReflection(module).valueDeclaration.fileName, 'utf8');
-    const sections = source.split(/^\/\/ /mu).slice(1);
+    const sections = source.split(/^\/\/ (?=.*\nexport )/mu).slice(1);
     if (sections.length === 0) continue;
     module.groups = sections.map((section) => {
       const [heading, ...statements] = section.split('\n');

@@ -69,12 +69,15 @@ export class User {
   }
 }
 
-/** Installs the package once for the tests of a file. Returns the function with which each test creates its user. */
-export function installForFile(): () => User {
+/**
+ * Installs the package and `others` once for the tests of a file. Returns the function with which each test creates
+ * its user.
+ */
+export function installForFile(others: readonly string[] = []): () => User {
   let installation: string;
   beforeAll(() => {
     installation = mkdtempSync(join(tmpdir(), 'orrery-installed-'));
-    installPackage(installation);
+    installPackage(installation, others);
   });
   afterAll(() => rmSync(installation, { recursive: true, force: true }));
   return () => new User(installation);

@@ -1,0 +1,119 @@
+/** From the package, a user writes a way of training, attacks it, finds a bug in it, and trains with it live. */
+import { spawn } from 'node:child_process';
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { outputOf } from '../../support/outside-programs.ts';
+import { freeRange } from '../../support/ports.ts';
+import { needs, python } from '../../support/python.ts';
+import { ended } from '../orrery-process.ts';
+import { installForFile, type User } from './user.ts';
+
+const createUser = installForFile(['fast-check', 'vitest']);
+
+/** Patients in three stages. The stages overlap, so that no model is always right. */
+function writePatients(first: number, count: number): string {
+  const rows = Array.from({ length: count }, (_, index) => {
+    const stage = index % 3;
+    const noise = (column: number) => (Math.sin((first + index) * (12.9898 + column)) * 43_758.5453) % 1;
+    const figures = [70 + 12 * stage + 12 * noise(0), 5 + (stage % 2) + noise(1), 50 + 20 * noise(2)];
+    return [...figures.map((figure) => figure.toFixed(2)), ['mild', 'moderate', 'severe'][stage]].join();
+  });
+  return ['pulse,glucose,age,stage', ...rows].join('\n');
+}
+
+function startProject(words: { training?: object } & Record<string, unknown>): User {
+  const user = createUser();
+  user.write('momentum.ts', readFileSync(join(import.meta.dirname, 'momentum.ts'), 'utf8'));
+  user.write('patients.csv', writePatients(0, 900));
+  user.write('later.csv', writePatients(1_000, 300));
+  const training = { dataset: 'csv:patients.csv', label: 'stage', testData: 'later.csv', model: 'softmax', rounds: 8 };
+  user.write('study.yaml', {
+    name: 'study',
+    edition: 6,
+    roles: { hub: './momentum.ts', clinic: './momentum.ts' },
+    expect: [{ sometimes: 'closed' }, { atEnd: { accuracy: '>= baseline - 0.05' } }],
+    ...words,
+    training: { ...training, ...words.training },
+  });
+  return user;
+}
+
+/** Returns the accuracy that scikit-learn gives the model in a folder, which the folder's metrics.json must state too. */
+function rescore(user: User, folder: string): number {
+  const files = [join(user.folder, folder, 'model.safetensors'), join(user.folder, 'later.csv')];
+  const { accuracy, loss } = JSON.parse(outputOf(python, ['-B', join(import.meta.dirname, 'own-roles.py'), ...files]));
+  const { evaluation } = JSON.parse(user.read(`${folder}/metrics.json`));
+  expect(evaluation).toMatchObject({ accuracy: expect.closeTo(accuracy, 6), loss: expect.closeTo(loss, 4) });
+  return accuracy;
+}
+
+test('own roles: the median learns while five clinics die and two lie, and the mean does not', async (context) => {
+  for (const name of ['pandas', 'sklearn']) needs(context, name);
+  const user = startProject({
+    nodes: { hub: 1, clinic: 15 },
+    momentum: { absent: 5 },
+    training: { aggregate: 'median', byzantine: 2 },
+    wrap: { clinic: { who: '0..1', as: 'sign-flip', factor: 10 } },
+    faults: [{ id: 'five-die', at: 'round 3', kill: { clinic: '10..14' } }],
+  });
+  await user.run('run study.yaml --out median');
+  expect(rescore(user, 'median')).toBeGreaterThan(0.8);
+  const rounds = JSON.parse(user.read('median/metrics.json')).sites.map((site) => site.rounds);
+  expect(Math.min(...rounds.slice(0, 10))).toBeGreaterThanOrEqual(6);
+  expect(Math.max(...rounds.slice(10))).toBeLessThanOrEqual(2);
+
+  await user.run('run study.yaml --out mean --no-report --set training.aggregate=mean', 20);
+  expect(rescore(user, 'mean')).toBeLessThan(0.5);
+});
+
+const propertyTest = `import * as fc from 'fast-check';
+import { assertScenario } from 'orrery/testing';
+import { test } from 'vitest';
+
+test.for([false, true])('forgetful: %s', { timeout: 500_000 }, async (forgetful) => {
+  const settings = { 'momentum.forgetful': fc.constant(forgetful), 'nodes.clinic': fc.integer({ min: 3, max: 5 }) };
+  const faults = { kinds: ['pause'], untilMs: 500 };
+  await assertScenario({ scenario: 'study.yaml', settings, faults }, { numRuns: 15, seed: 1 });
+});`;
+
+test('own roles: a property test and a hunt find the planted bug, and its shrunk scenario passes once mended', async () => {
+  const user = startProject({ nodes: { hub: 1, clinic: 5 }, expect: [{ sometimes: 'round-opened' }] });
+  user.write('study.test.ts', propertyTest);
+  const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=json', '--outputFile=tested.json'];
+  await ended(spawn(process.execPath, vitest, { cwd: user.folder, env: { PATH: process.env['PATH'] } }));
+  expect(JSON.parse(user.read('tested.json')).testResults[0].assertionResults).toMatchObject([
+    { status: 'passed' },
+    { status: 'failed', failureMessages: [expect.stringContaining('no clinic counts twice in a round')] },
+  ]);
+
+  const hunt = 'hunt study.yaml --search guided --jobs 1 --run-seconds 500';
+  await user.run(`${hunt} --runs 20`);
+  const found = await user.start(`${hunt} --first --set momentum.forgetful=true`).ended;
+  expect(found.exitCode, found.stderr).toBe(20);
+  const [, shrink] = /orrery (shrink .*)/u.exec(found.stdout + found.stderr)!;
+  await user.run(`${shrink} --out shrunk.yaml`);
+  expect(parse(user.read('shrunk.yaml')).faults).toHaveLength(1);
+  const { findings } = await user.runForJson('run shrunk.yaml --no-report', 20);
+  expect(findings).toMatchObject([{ property: 'no clinic counts twice in a round' }]);
+  await user.run('run shrunk.yaml --no-report --set momentum.forgetful=false');
+});
+
+test("own roles: separate processes without the table leave the simulation's model", async (context) => {
+  for (const name of ['pandas', 'sklearn']) needs(context, name);
+  const user = startProject({ nodes: { hub: 1, clinic: 3 } });
+  await user.run('run study.yaml --out simulated --no-report');
+  await user.run(`deploy study.yaml --target systemd --out net --port ${await freeRange(8)}`);
+  rmSync(join(user.folder, 'patients.csv'));
+
+  const start = (id: string) => user.start(`node --config net/127.0.0.1/${id}/node.yaml`);
+  for (const id of ['clinic-00', 'clinic-01', 'clinic-02']) start(id);
+  const { exitCode, stderr } = await start('hub-00').ended;
+  expect(exitCode, stderr).toBe(0);
+
+  const live = 'net/127.0.0.1/hub-00/data';
+  const readModel = (folder: string) => readFileSync(join(user.folder, folder, 'model.safetensors'));
+  expect(readModel(live)).toEqual(readModel('simulated'));
+  expect(rescore(user, live)).toBeGreaterThan(0.8);
+});
