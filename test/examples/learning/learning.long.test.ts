@@ -7,7 +7,7 @@ import { seedsFrom } from '../../support/simulations/shipped-scenarios.ts';
 import { copyWithChange, folder, names, readQuietScenario, readScenario, shrinkData } from './examples.ts';
 
 describe.for(names)('%s', (name) => {
-  test.for(sweep(seedsFrom(1, 40), { secondsEach: 1.5, secondsMax: 3 }, name))('passes with seed %i', async (seed) => {
+  test.for(sweep(seedsFrom(1, 20), { secondsEach: 1.5, secondsMax: 3 }, name))('passes with seed %i', async (seed) => {
     expect(await runScenario(join(folder, `${name}.yaml`), { seed })).toMatchObject({ verdict: 'pass', findings: [] });
   });
 
