@@ -61,6 +61,7 @@ export const figures: readonly FigureSource[] = [
     byNameOnly: true,
     take: async (repeat) => (await import('./llama-cpp.ts')).besideLlamaCpp(repeat),
   },
+  { name: 'own-roles', take: async (repeat) => (await import('./own-roles.ts')).measureOwnRoles(repeat) },
   { name: 'simpy', byNameOnly: true, take: besideSimPy },
   { name: 'trainer', byNameOnly: true, take: async (repeat) => (await import('./trainer.ts')).trainerFigures(repeat) },
   {
