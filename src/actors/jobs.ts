@@ -161,7 +161,7 @@ export function makeJobTransitions(jobs: Jobs): JobTransitions {
 
 const stampFields: ReadonlySet<string> = new Set(['type', 'at', 'mono', 'dice']);
 
-/** The data of a job's event, without its type and its stamp. It reads no clock, which the checker forbids. */
+/** The data of a job's event, without its type and its stamp. The checker forbids reading the stamp's clocks. */
 export function dataOfJobEnd(event: JobEnd): ValueMap {
   const fields = Object.keys(event).filter((field) => !stampFields.has(field));
   return Object.fromEntries(fields.map((field) => [field, event[field]!]));

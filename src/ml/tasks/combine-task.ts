@@ -61,10 +61,18 @@ function readPart(
   context: TaskContext,
 ): Float32Array | Rejection {
   if (vector.bytes !== weights.bytes) return 'wrongSize';
-  if (!Number.isInteger(samples) || samples < 0 || samples > samplesMax) return 'wrongSamples';
+  if (!(samples > 0 && samples <= samplesMax)) return 'wrongSamples';
   const values = readVector(model, vector, `the vector of ${from}`, context);
   const delta = isModel ? computeUpdate(model, readVector(model, weights, 'weights', context), values) : values;
   return faultOfDelta(delta) ?? delta;
+}
+
+/** The mean weighs by whole numbers. Fractions, such as the mixing weights of gossip, are scaled to 30 bits. */
+function withWholeSamples(updates: readonly WeightedUpdate[]): readonly WeightedUpdate[] {
+  if (updates.every(({ samples }) => Number.isInteger(samples))) return updates;
+  const largest = updates.reduce((most, { samples }) => Math.max(most, samples), 0);
+  const scale = (samples: number): number => Math.max(1, Math.round((samples / largest) * 1_073_741_824));
+  return updates.map((update) => ({ ...update, samples: scale(update.samples) }));
 }
 
 /** Applies the rule to updates that are in id order, and writes the aggregate and the new weights. */
@@ -105,7 +113,7 @@ function combine(input: CombineInput, context: TaskContext): Combined {
     );
   }
   return {
-    ...aggregate(input, updates, context),
+    ...aggregate(input, withWholeSamples(updates), context),
     samples: addUp(updates.map(({ samples }) => samples)),
     counted: updates.map(({ index }) => index),
     rejected,

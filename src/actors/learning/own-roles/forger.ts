@@ -3,12 +3,13 @@
  *
  * It holds a message back, has the task `learning/forge` compute what the attack makes of its vector, and then sends the
  * message with that vector. An omniscient attack first waits for the honest vectors that go to the same receiver
- * (overheard.ts). A whole model is forged through its difference from the weights that the node last trained or merged.
+ * (overheard.ts). A whole model is forged through its difference from the weights with which the node began its work.
  */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { InputEvent, Message, SendCommand } from '../../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
+import { forEachBlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { notesKey } from '../../../kernel/verdicts/notes.ts';
 import type { Weakening } from '../../../ml/attacks/forge.ts';
@@ -28,13 +29,13 @@ import { compute, observe, type IssuedCommand } from '../../define.ts';
 import { attackOn, forgeTask, isShared, patienceDefaultUs, type Forgery } from '../adversaries/forging.ts';
 import { weakenedKind } from '../adversaries/weakened.ts';
 import {
-  addSpeech,
+  addMessage,
   findInputs,
   listAwaited,
   nothingOverheard,
   type Exchange,
   type Overheard,
-  type Speech,
+  type OverheardMessage,
 } from './overheard.ts';
 
 /** A kind of message whose `field` has an update, or a whole model. */
@@ -49,7 +50,7 @@ export function findAttack(attacked: readonly AttackedMessage[], command: Issued
   return command.type === 'send' ? attacked.find(({ kind }) => kind === command.message.kind) : undefined;
 }
 
-/** The weights that the node has last trained or merged, and those of its round before. */
+/** The weights with which the node began the work that it will send, those of its work before, and its round. */
 type Base = { readonly round: number; readonly weights: Vector; readonly before: Vector | null };
 
 /** A message that waits for its forgery. */
@@ -60,7 +61,7 @@ type Held = Exchange & {
   readonly field: string;
   readonly isModel: boolean;
   readonly base: Base;
-  /** The honest senders that its forgery is made of; null until its task has begun. */
+  /** The honest senders that its forgery is made of; null until its task has past. */
   readonly sources: readonly NodeId[] | null;
 };
 
@@ -73,15 +74,19 @@ type Memory = {
   readonly liars: readonly NodeId[];
   readonly training: { readonly model: Value; readonly seed: number; readonly rule: Value };
   readonly base: Base;
+  /** Whether it has sent the result of the work that began with `base`. */
+  readonly hasSent: boolean;
+  /** The SHA-256 of the vectors that it has last received in a message of a kind that is not attacked. */
+  readonly received: readonly string[];
   readonly overheard: Overheard;
   readonly held: readonly Held[];
   /** The latest forgeries that it has begun, so that it notices an honest vector which comes too late for one. */
-  readonly begun: readonly (Exchange & { readonly to: NodeId; readonly sources: readonly NodeId[] })[];
+  readonly recentForgeries: readonly (Exchange & { readonly to: NodeId; readonly sources: readonly NodeId[] })[];
   /** How many messages it has held in this incarnation. */
   readonly count: number;
 };
 
-const begunMax = 256;
+const recentForgeriesMax = 256;
 
 /** One step may send to several receivers, and each frame is overheard apart. This wait lets all of them come. */
 const settleUs = 1;
@@ -98,9 +103,11 @@ function makeFirstMemory(forgery: Forgery, { self, options, honest, liars, confi
     liars,
     training: { model, seed, rule: aggregate },
     base: { round: 0, weights: firstWeights, before: null },
+    hasSent: true,
+    received: [],
     overheard: nothingOverheard,
     held: [],
-    begun: [],
+    recentForgeries: [],
     count: 0,
   };
 }
@@ -122,7 +129,20 @@ function endWaits(before: Memory, after: Memory): AdversaryCommand[] {
   return after.held.filter(isReady).map(({ id }) => arm(id, settleUs));
 }
 
-/** Follows the weights that the node trains or merges. A message that is still held by then has missed its round. */
+/** Notes the vectors that another node gives this one to work on. */
+function noteReceived(memory: Memory, event: InputEvent, attacked: readonly AttackedMessage[]): Turn<Memory> {
+  if (!('from' in event) || attacked.some(({ kind }) => kind === event.type)) return {};
+  const received: string[] = [];
+  forEachBlobRef(event, ({ blob }) => received.push(blob));
+  return received.length === 0 ? {} : { memory: { ...memory, received } };
+}
+
+/**
+ * Follows the weights that the node trains or merges. Its work begins anew after it has sent a result, and when it takes
+ * up weights that it has received. So an edge that merges several rounds for one message forges all of them.
+ *
+ * A message that is still held when the next round begins has missed its own round.
+ */
 function followBase(memory: Memory, command: IssuedCommand): Turn<Memory> | undefined {
   if (command.type !== 'compute' || !['learning/train', 'learning/combine'].includes(command.task)) return undefined;
   const { round, weights } = command.input as Omit<Base, 'before'>;
@@ -131,13 +151,15 @@ function followBase(memory: Memory, command: IssuedCommand): Turn<Memory> | unde
 
   const before =
     round === memory.base.round ? memory.base.before : memory.base.round === 0 ? null : memory.base.weights;
+  const beginsAnew = memory.hasSent || memory.received.includes(weights.blob);
+  const base = beginsAnew ? { round, weights, before } : { ...memory.base, round };
   const late: Weakening = {
     cause: 'late',
     detail: 'its next round began before the forgery was ready; lower patience',
   };
   const missed = memory.held.filter((held) => held.sources === null && held.round > 0 && held.round === round - 1);
   return {
-    memory: { ...memory, base: { round, weights, before } },
+    memory: { ...memory, base, hasSent: false },
     say: [command, ...missed.map((held) => noteWeakening(memory, held.round, late))],
   };
 }
@@ -155,11 +177,11 @@ function hold(memory: Memory, command: SendCommand, { kind, field, isModel }: At
     base,
     sources: null,
   };
-  const holding = { ...memory, held: [...memory.held, held], count: count + 1 };
+  const holding = { ...memory, held: [...memory.held, held], hasSent: true, count: count + 1 };
   if (patienceUs === null) return beginForgery(holding, held);
 
   const waitUs = listAwaitedFor(memory, held).length === 0 ? settleUs : patienceUs;
-  // Colluders hold their messages too, so none would overhear that the others speak to the same receiver.
+  // Colluders hold their messages too, so none would overhear that the others send to the same receiver.
   const announcement = announce(command.to, { kind, round });
   return { memory: holding, say: [announcement, arm(held.id, waitUs)] };
 }
@@ -172,19 +194,18 @@ function overhear(memory: Memory, event: InputEvent, attacked: readonly Attacked
 
   const { field } = attacked.find(({ kind }) => kind === message.kind)!;
   const vector = isColluder ? null : (message[field] as Vector);
-  const speech: Speech = { kind: message.kind, round: roundOf(message), from, to, vector };
+  const heard: OverheardMessage = { kind: message.kind, round: roundOf(message), from, to, vector };
   const roundMin = Math.min(memory.base.round, ...memory.held.map(({ round }) => round)) - 1;
-  const next = { ...memory, overheard: addSpeech(memory.overheard, speech, roundMin) };
+  const next = { ...memory, overheard: addMessage(memory.overheard, heard, roundMin) };
 
-  const isMissed = memory.begun.some(
-    (begun) =>
-      begun.kind === speech.kind && begun.round === speech.round && begun.to === to && !begun.sources.includes(from),
+  const isMissed = memory.recentForgeries.some(
+    (past) => past.kind === heard.kind && past.round === heard.round && past.to === to && !past.sources.includes(from),
   );
   const partial: Weakening = {
     cause: 'partial knowledge',
-    detail: `${from} spoke to ${to} after the forgery had begun`,
+    detail: `${from} sent to ${to} after the forgery had begun`,
   };
-  const notes = isMissed && !isColluder ? [noteWeakening(memory, speech.round, partial)] : [];
+  const notes = isMissed && !isColluder ? [noteWeakening(memory, heard.round, partial)] : [];
   return { memory: next, say: [...endWaits(memory, next), ...notes] };
 }
 
@@ -213,7 +234,10 @@ function beginForgery(memory: Memory, held: Held): Turn<Memory> {
     ...memory,
     overheard: { ...overheard, absent },
     held: memory.held.map((one) => (one.id === held.id ? { ...one, sources } : one)),
-    begun: patienceUs === null ? [] : [...memory.begun, { kind, round, to: command.to, sources }].slice(-begunMax),
+    recentForgeries:
+      patienceUs === null
+        ? []
+        : [...memory.recentForgeries, { kind, round, to: command.to, sources }].slice(-recentForgeriesMax),
   };
   return { memory: next, say: [compute(forgeTask, held.id, input), ...endWaits(memory, next)] };
 }
@@ -265,6 +289,7 @@ export function makeForger(forgery: Forgery, attacked: readonly AttackedMessage[
     reads: forgery.readsHonest ? { ...reads, patience: patienceDefaultUs } : reads,
     ...(refuses && { refuses }),
     start: (start) => makeFirstMemory(forgery, start),
+    hear: (memory, { event }) => noteReceived(memory, event, attacked),
     speak(memory, command) {
       const target = findAttack(attacked, command);
       return target && command.type === 'send' ? hold(memory, command, target) : followBase(memory, command);

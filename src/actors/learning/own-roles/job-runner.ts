@@ -6,6 +6,7 @@
  * ends with `jobFailed`. job-kinds.ts says what each kind of job computes.
  */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { limits } from '../../../kernel/limits.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { backOff, microsPerMs } from '../../../kernel/time.ts';
 import { taskFailed } from '../../../protocols/learning/learner/observations.ts';
@@ -54,12 +55,19 @@ type Job = {
 type Memory = {
   /** By the key of its task, which is also the ticket of its save. */
   readonly running?: Lookup<Job>;
+  /** The jobs that wait for a place among the running ones, by their number. */
+  readonly queued?: Lookup<Job>;
+  /** How many jobs have left the queue, which is the number of its first one. */
+  readonly dequeued?: number;
   /** By the key of a record, the highest round that this incarnation has saved there. */
   readonly savedRounds?: Lookup<number>;
 };
 
-/** A node that has so many jobs under way starts them faster than it can ever compute them. */
-const runningJobsMax = 100_000;
+/** The other half of a node's tasks is left to the role itself, and to an adversary. */
+const runningJobsMax = limits.tasksPerNodeMax / 2;
+
+/** A node with so many waiting jobs starts them faster than it can ever compute them. */
+const queuedJobsMax = 20_000;
 
 const firstWaitUs = 100 * microsPerMs;
 const waitDoublingsMax = 5;
@@ -82,9 +90,21 @@ function putJob(step: JobStep, key: string, job: Job | undefined): void {
   changeMemory(step, { running: withItem(readMemory<Memory>(step.state).running, key, job) });
 }
 
+function enqueue(step: JobStep, job: Job): void {
+  const { queued, dequeued = 0 } = readMemory<Memory>(step.state);
+  if (sizeOf(queued) >= queuedJobsMax) {
+    throw new Error(
+      `the job ${job.kind} of round ${job.request.round} would wait behind ${queuedJobsMax} others: ` +
+        'wait for the event of a job before you start more',
+    );
+  }
+  changeMemory(step, { queued: withItem(queued, String(dequeued + sizeOf(queued)), job) });
+}
+
 /** The jobs of a node that have not ended, each as its kind and its request. */
 export function listRunning(context: JobContext): Pick<Job, 'kind' | 'request'>[] {
-  return entriesOf(readMemory<Memory>(context).running).map(([, job]) => job);
+  const { running, queued } = readMemory<Memory>(context);
+  return [...entriesOf(running), ...entriesOf(queued)].map(([, job]) => job);
 }
 
 /** Runs the jobs of these kinds. It keeps nothing itself: all state is in the node's context. */
@@ -97,14 +117,14 @@ export class JobRunner {
 
   start(step: JobStep, kind: string, request: Label): void {
     const { running } = readMemory<Memory>(step.state);
+    const job = { kind, request, failures: 0, isWaiting: false };
     let number = sizeOf(running);
-    if (number >= runningJobsMax) {
-      throw new Error(`more than ${runningJobsMax} jobs are under way: wait for their events before you start others`);
-    }
+    if (number >= runningJobsMax) return enqueue(step, job);
+
     // A key that names the round keeps the draws of its task when other jobs come or go, as shrinking needs.
     const keyOf = (): string => `${jobPrefix}${kind} ${request.round} ${number}`;
     while (lookUp(running, keyOf()) !== undefined) number += 1;
-    this.#beginStage(step, keyOf(), { kind, request, failures: 0, isWaiting: false });
+    this.#beginStage(step, keyOf(), job);
   }
 
   /** Starts the task of a job, or its save if the task is done. */
@@ -129,7 +149,9 @@ export class JobRunner {
 
     const key = 'ticket' in input ? input.ticket : input.key;
     const job = lookUp(running, key);
-    if (job === undefined) return undefined;
+    // Each region of a parallel chart passes the input on, and only the first one counts.
+    const isRepeated = job?.isWaiting === true || (input.type === 'computed' && job?.ending !== undefined);
+    if (job === undefined || isRepeated) return undefined;
     switch (input.type) {
       case 'computed':
         return this.#takeResult(step, key, job, input.result);
@@ -170,6 +192,15 @@ export class JobRunner {
 
   #finish(step: JobStep, key: string, { request: { round, tag = '' } }: Job, event: JobEnd): JobEnd {
     putJob(step, key, undefined);
+    this.#startQueued(step);
     return { ...event, round, tag };
+  }
+
+  #startQueued(step: JobStep): void {
+    const { queued, dequeued = 0 } = readMemory<Memory>(step.state);
+    const job = lookUp(queued, String(dequeued));
+    if (job === undefined) return;
+    changeMemory(step, { queued: withItem(queued, String(dequeued), undefined), dequeued: dequeued + 1 });
+    this.#beginStage(step, `${jobPrefix}${job.kind} ${job.request.round} queued ${dequeued}`, job);
   }
 }

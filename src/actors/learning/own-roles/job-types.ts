@@ -29,7 +29,7 @@ export type TrainJob = JobLabel & {
 
 /**
  * One part of a merge: an update, or a whole model, which counts as its difference from the weights of the merge. The
- * mean weighs it by `samples`, which is 1 by default. A part with 0 samples is left out.
+ * mean weighs it by `samples`, which may be a fraction, and is 1 by default. A part with 0 samples is left out.
  */
 export type MergePart = { readonly from: NodeId; readonly samples?: number } & (
   | { readonly update: Vector }

@@ -1,8 +1,8 @@
 /**
  * What an omniscient attacker has overheard, and what it concludes about one receiver.
  *
- * The attacker does not know the topology. It waits until every other node of its role has spoken in the round, to
- * whomever. Those that have spoken to its own receiver are then the n of that merge, and the colluders among them the f.
+ * The attacker does not know the topology. It waits until every other node of its role has sent a message in the round,
+ * to whomever. The senders to its own receiver are then the n of that merge, and the colluders among them the f.
  */
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';
@@ -11,7 +11,11 @@ import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';
 export type Exchange = { readonly kind: string; readonly round: number };
 
 /** One message, or the announcement of a colluder, which has no vector yet. */
-export type Speech = Exchange & { readonly from: NodeId; readonly to: NodeId; readonly vector: Vector | null };
+export type OverheardMessage = Exchange & {
+  readonly from: NodeId;
+  readonly to: NodeId;
+  readonly vector: Vector | null;
+};
 
 type Vectors = Readonly<Record<NodeId, Vector | null>>;
 
@@ -26,7 +30,7 @@ type HeardExchange = Exchange & {
 export type Overheard = {
   /** In the order of their rounds. */
   readonly exchanges: readonly HeardExchange[];
-  /** The nodes for which it has waited in vain. It waits for them again once they have spoken. */
+  /** The nodes for which it has waited in vain. It waits for them again once they have sent. */
   readonly absent: readonly NodeId[];
 };
 
@@ -38,24 +42,24 @@ const exchangesMax = 64;
 
 const isSame = (a: Exchange, b: Exchange): boolean => a.kind === b.kind && a.round === b.round;
 
-/** Adds a speech. Exchanges before `roundMin` are forgotten, so that their vectors can be freed. */
-export function addSpeech({ exchanges, absent }: Overheard, speech: Speech, roundMin: number): Overheard {
-  const { kind, round, from, to, vector } = speech;
-  const { bySender = {}, byReceiver = {} } = exchanges.find((one) => isSame(one, speech)) ?? {};
+/** Adds a message. Exchanges before `roundMin` are forgotten, so that their vectors can be freed. */
+export function addMessage({ exchanges, absent }: Overheard, heard: OverheardMessage, roundMin: number): Overheard {
+  const { kind, round, from, to, vector } = heard;
+  const { bySender = {}, byReceiver = {} } = exchanges.find((one) => isSame(one, heard)) ?? {};
   const changed = {
     kind,
     round,
     bySender: { ...bySender, [from]: vector },
     byReceiver: { ...byReceiver, [to]: { ...byReceiver[to], [from]: vector } },
   };
-  const others = exchanges.filter((one) => !isSame(one, speech) && one.round >= roundMin);
+  const others = exchanges.filter((one) => !isSame(one, heard) && one.round >= roundMin);
   return {
     exchanges: [...others, changed].sort((a, b) => a.round - b.round).slice(-exchangesMax),
     absent: absent.filter((node) => node !== from),
   };
 }
 
-/** Those of `nodes` that have not spoken in an exchange, and for which the attacker still waits. */
+/** Those of `nodes` that have not sent in an exchange, and for which the attacker still waits. */
 export function listAwaited({ exchanges, absent }: Overheard, exchange: Exchange, nodes: readonly NodeId[]): NodeId[] {
   const { bySender = {} } = exchanges.find((one) => isSame(one, exchange)) ?? {};
   const isAbsent = new Set(absent);
@@ -71,7 +75,7 @@ export interface Inputs {
 /** Most attacks compare honest updates, so they need this many. */
 const honestMin = 2;
 
-/** What the node `to` gets in an exchange in which the attacker `self` speaks to it. */
+/** What the node `to` gets in an exchange in which the attacker `self` sends to it. */
 export function findInputs({ exchanges }: Overheard, exchange: Exchange, self: NodeId, to: NodeId): Inputs {
   const { bySender = {}, byReceiver = {} } = exchanges.find((one) => isSame(one, exchange)) ?? {};
   const sent = { ...byReceiver[to] };

@@ -141,12 +141,12 @@ export async function listStaleWarnings(share: NodeShare, loaded: LoadedScenario
     changed.push(...changedSince(share, files).map((name) => join(folder, dataSourceOf(name).name)));
   }
   const warnings = changed.map(
-    (path) => `warning: ${path} has changed since orrery deploy, and the shares have the earlier data. Repeat it.`,
+    (path) => `warning: ${path} has changed since orrery deploy, and the shares have the earlier data. Deploy again.`,
   );
   const callsProgram = needsOf(loaded, share.node).some((need) => need.share?.callsProgram);
   if (callsProgram && hasProgramChanged(loaded.scenario, file, share.programDigests)) {
     warnings.push(
-      "warning: the scenario's program has changed since orrery deploy, which ran it to make the shares. Repeat it.",
+      "warning: the scenario's program has changed since orrery deploy, which ran it to make the shares. Deploy again.",
     );
   }
   return warnings;

@@ -63,7 +63,7 @@ export const shortNameOf = (sha256: string): string => sha256.slice(0, 16);
 export const learningRecords: Readonly<Record<string, string>> = {
   ...learnerRecords,
   'model-evaluated': 'accuracy and loss of a named or personal model that a node has delivered',
-  'job-done': 'a job of the training has ended, and of which other vectors it has made its own',
+  'job-done': 'a job of the training has ended, and the vectors from which it has computed its result',
   'job-failed': 'a job of the training cannot succeed with its input, and why',
   'job-abandoned': 'a job of the training has failed, and the role has no handler for that',
 };
@@ -111,7 +111,7 @@ export const learningMeasures: readonly Measure[] = [
 ];
 
 /** By kind of job: true once one has succeeded at any node, and until then its first failure. */
-type Fates = Record<string, true | Pick<Fact, keyof Fact>>;
+type OutcomeByJobKind = Record<string, true | Pick<Fact, keyof Fact>>;
 
 const describeFailure = ({ job, round, reason }: JobFailure): string =>
   `the job ${job} of round ${round} failed: ${reason}`;
@@ -121,18 +121,18 @@ const describeFailure = ({ job, round, reason }: JobFailure): string =>
  * the node would wait for ever, so the run ends at once. If the role does, the run may still learn nothing, which shows
  * only at the end: no job of that kind has ever succeeded.
  */
-export const jobsCanSucceed: Property<Fates> = property({
+export const jobsCanSucceed: Property<OutcomeByJobKind> = property({
   name: 'every job can succeed',
   kind: 'always',
   watches: ['job-done', 'job-failed', 'job-abandoned', 'world-run-ended'],
-  start: (): Fates => ({}),
-  observe(fates, observation) {
+  start: (): OutcomeByJobKind => ({}),
+  observe(outcomes, observation) {
     switch (observation.kind) {
       case 'job-done':
-        fates[observation.data.job] = true;
+        outcomes[observation.data.job] = true;
         return satisfied;
       case 'job-failed':
-        fates[observation.data.job] ??= factOf(observation, describeFailure(observation.data));
+        outcomes[observation.data.job] ??= factOf(observation, describeFailure(observation.data));
         return satisfied;
       case 'job-abandoned':
         return violated(
@@ -140,7 +140,7 @@ export const jobsCanSucceed: Property<Fates> = property({
           factOf(observation, 'has no handler for jobFailed'),
         );
       case 'world-run-ended': {
-        const [job, first = true] = Object.entries(fates).find(([, fate]) => fate !== true) ?? [];
+        const [job, first = true] = Object.entries(outcomes).find(([, fate]) => fate !== true) ?? [];
         if (first === true || !observation.data.complete) return irrelevant;
         return violated(`no job ${job} has ever succeeded, and ${first.words}`, first);
       }

@@ -59,7 +59,7 @@ class OwnRolesWatch implements ResultWatch {
     const ofModel = delivery && this.#describe(model!, delivery, read);
     const models = this.#listNamed();
     if (ofModel === undefined && models.length === 0) {
-      const warnings = ['warning: no honest node has delivered a model, so the run has none: call the job deliver.'];
+      const warnings = ['warning: the run has no model, because no honest node has delivered round 1 or a later one.'];
       return { ...measured, ...(model === null && { warnings }) };
     }
 

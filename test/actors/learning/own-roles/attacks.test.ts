@@ -1,9 +1,11 @@
 /** An omniscient attack aims at the vectors, the n and the f of its own receiver, in any topology. */
 import { Count, protocol, role, Schema, withDefault } from 'orrery';
 import { deliver, fit, learning, train, Vector } from 'orrery/ml';
+import { runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { weakenedKind } from '../../../../src/actors/learning/adversaries/weakened.ts';
-import { dataOf, distanceOf, modelOf, resultOf, runFlat, weightsIn } from './runs.ts';
+import { folder as examples, readQuietScenario, shrinkData } from '../../../examples/learning/examples.ts';
+import { dataOf, distanceOf, modelOf, resultOf, runFlat, weightsIn, weightsOf } from './runs.ts';
 
 const messages = protocol('spread', {
   messages: { Update: { round: Count, update: Vector }, Model: { round: Count, weights: Vector } },
@@ -136,4 +138,21 @@ test('an attack breaks the mean, and not the median', async () => {
   expect(mean.measures['accuracy']).toBeLessThan(0.3);
   expect(median.measures['accuracy']).toBeGreaterThan(0.6);
   expect(modelOf(mean)).not.toBe(modelOf(median));
+});
+
+test.each([1, 4])('an edge that merges %i rounds for one message forges all of them', async (period) => {
+  const scenario = { ...shrinkData(readQuietScenario('hierarchical')), hierarchy: { period } };
+  const run = (rounds: number, words = {}) =>
+    runScenario({ ...scenario, ...words, training: { ...scenario.training, rounds } }, { folder: examples });
+  const attack = (as: string) => ({ wrap: { edge: { who: '0..2', as } } });
+  const [honest, flipped, zero] = [
+    await run(period),
+    await run(period, attack('sign-flip')),
+    await run(period, attack('zero')),
+  ];
+  // Zero updates leave the first weights, and flipped ones mirror the honest model at these.
+  const mirrored = weightsOf(zero).map((first, index) => 2 * first - weightsOf(honest)[index]!);
+  expect(distanceOf(weightsOf(flipped), mirrored)).toBeLessThan(1e-5);
+  expect(modelOf(zero)).toBe(modelOf(await run(2 * period, attack('zero'))));
+  expect(distanceOf(weightsOf(honest), weightsOf(zero))).toBeGreaterThan(0.01);
 });

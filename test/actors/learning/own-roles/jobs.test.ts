@@ -1,7 +1,7 @@
 /** Each job of orrery/ml: its result, its failures, and the mistakes that a user can make with it. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { protocol, role, task } from 'orrery';
+import { chart, protocol, role, task } from 'orrery';
 import { deliver, draw, evaluate, fit, learning, merge, sum, train } from 'orrery/ml';
 import { describe, expect, test } from 'vitest';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
@@ -132,7 +132,7 @@ describe('merge, sum and draw', () => {
   });
 
   test('no number of samples that a sender claims stops a merge', async () => {
-    const claims = [3, 131_072, 4e9, 0, -1, 2.5, NaN, 1e300];
+    const claims = [3, 131_072, 4e9, 0, -1, Infinity, NaN, 1e300];
     const { events } = await eventsOf((node) => {
       const updates = claims.map((samples, index) => ({ from: `other-0${index}`, update: first(node), samples }));
       merge(node, { round: 1, weights: first(node), updates });
@@ -140,6 +140,35 @@ describe('merge, sum and draw', () => {
     expect(events).toMatchObject([
       { type: 'merged', counted: ['other-00', 'other-01', 'other-02'], samples: 4_000_131_075 },
     ]);
+  });
+
+  test('the mean weighs by fractions as by whole numbers in the same ratio', async () => {
+    const mergeBy = (node, weights, tag, [one, other]) => {
+      const updates = [
+        { from: 'other-00', weights: first(node), samples: one },
+        { from: 'other-01', weights, samples: other },
+      ];
+      merge(node, { round: 1, tag, weights: first(node), updates });
+    };
+    const { whole, fractions, equal } = await deliveredBy((node) => draw(node, { index: 1 }), {
+      drawn({ weights }, node) {
+        const ratios = { whole: [1, 3], fractions: [1 / 3, 1], equal: [0.5, 0.5] };
+        for (const [tag, ratio] of Object.entries(ratios)) mergeBy(node, weights, tag, ratio);
+      },
+      merged: ({ tag, weights }, node) => publish(node, { [tag]: weights }),
+    });
+    expect(distanceOf(fractions, whole)).toBeLessThan(1e-6);
+    expect(distanceOf(equal, whole)).toBeGreaterThan(0.01);
+  });
+
+  test('a node may start more jobs at once than it has room for tasks', async () => {
+    const tags = Array.from({ length: 300 }, (_, index) => String(index));
+    const start = (node) => {
+      for (const tag of tags) sum(node, { round: 1, tag, terms: [[1, first(node)]] });
+    };
+    const { run, events } = await eventsOf(start, tags.length, { nodes: { loner: 1 } });
+    expect(run.verdict).toBe('pass');
+    expect(events.map(({ tag }) => tag).sort()).toEqual(tags.toSorted());
   });
 
   test('an update that is not finite is rejected, and the round goes on without it', async () => {
@@ -163,7 +192,7 @@ describe('evaluate and deliver', () => {
     });
     expect(new Set(events.map(({ loss }) => loss)).size).toBe(3);
     expect(modelOf(run)).toBeNull();
-    expect(run.execution.outcome.warnings).toEqual([expect.stringContaining('no honest node has delivered a model')]);
+    expect(run.execution.outcome.warnings).toEqual([expect.stringContaining('the run has no model')]);
   });
 
   test('personal models become files, and their measure weighs each by its rows', async () => {
@@ -208,6 +237,16 @@ describe('evaluate and deliver', () => {
     );
     const own = run.observations.find(({ kind, node }) => kind === 'round-evaluated' && node === 'loner-00').data;
     expect([modelOf(run), run.measures['loss']]).toEqual([own.weights, own.loss]);
+  });
+
+  test('the regions of a parallel chart deliver a model once', async () => {
+    const silent = learning(protocol('silent', { messages: {} }), { learners: 'device' });
+    const region = { on: { '*': { actions: () => {} } } };
+    const restored = { actions: (step) => deliver(step, { round: 1, weights: first(step) }) };
+    const states = { a: { on: { ...region.on, restored } }, b: region };
+    const device = chart('device', { protocol: silent, type: 'parallel', states });
+    const words = { roles: {}, nodes: { device: 1 }, expect: [{ sometimes: 'job-done' }] };
+    expect(dataOf(await runFlat(words, { roles: [device] }), 'round-evaluated')).toHaveLength(1);
   });
 
   test('a restarted node goes on from the model that it has delivered', async () => {

@@ -53,6 +53,12 @@ test.each([
   expect(define).toThrow(words);
 });
 
+test('a misspelt tester is refused', async () => {
+  const misspelt = learning(protocol('misspelt', { messages: {} }), { learners: 'device', testers: ['sever'] });
+  const roles = ['server', 'device'].map((name) => role(name, { protocol: misspelt }));
+  await expect(runFlat({ roles: {} }, { roles })).rejects.toThrow('names the tester "sever"');
+});
+
 test('a job needs a role that learns', async () => {
   const roles = [role('device', { protocol: named, start: (node) => train(node, { round: 1 }) })];
   const { findings } = await runScenario(
