@@ -84,6 +84,11 @@ export interface RoleDefinition {
   readonly whyUnfit?: (config: ValueMap, self: NodeId, memoryBytes: number | null) => string | null;
   /** Why the limits of a deployed node's owner, or those in its vault, forbid this configuration; else null. */
   readonly whyUnwilling?: (config: ValueMap, vault: { get(handle: string): Value | undefined }) => string | null;
+  /** Further sentences about that refusal for the node's owner. Other nodes hear only `whyUnwilling`. */
+  readonly notesIfUnwilling?: (
+    config: ValueMap,
+    vault: { get(handle: string): Value | undefined },
+  ) => readonly string[];
   /**
    * Whether its steps show who talks to whom. A deployed node then keeps no journal, and logs observations only at the
    * level `debug`.

@@ -27,7 +27,7 @@ export type FinalMeasures = {
   /** The round of the delivered model; null where the scenario has no rounds. */
   readonly round: number | null;
   /** Whether the run waits for no more node. It does not wait for nodes that are gone for good. */
-  readonly isFinished: boolean;
+  readonly awaitsNoNode: boolean;
   /** The awaited nodes, if all of them have died for good or left before any had finished. */
   readonly abandoned?: readonly string[];
 };
@@ -68,7 +68,7 @@ function judgeFinalValue(name: string, bound: MeasureBound, end: FinalMeasures, 
 
   const value = end.values[name];
   if (value === undefined) return { ...unmet, because: end.whyOmitted?.[name] ?? `${name} was never measured` };
-  if (!end.isFinished) return { ...unmet, because: `the work was unfinished, with ${name} at ${rounded(value)}` };
+  if (!end.awaitsNoNode) return { ...unmet, because: `the work was unfinished, with ${name} at ${rounded(value)}` };
   if ((ofModel?.round ?? Infinity) < (end.round ?? 0)) {
     return { ...unmet, because: `the delivered model, of round ${end.round}, was not evaluated` };
   }

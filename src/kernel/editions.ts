@@ -115,7 +115,8 @@ export const { behaviours, isEnabled } = defineBehaviours({
   },
   huntsLearnFromBaseline: {
     since: 5,
-    about: 'The hunt of a service or a project first learns from a run without faults, and then judges more.',
+    about:
+      'The hunt of a service or a project first learns from a run without faults, and then also judges whether a service recovers, and what a project learns.',
   },
   slowServicesGetLowLatency: {
     since: 5,

@@ -28,6 +28,8 @@ export interface SiteOwner {
 interface SitePorts {
   /** The ids of the persons whom the site's owner has erased. */
   readonly erased?: readonly string[];
+  /** The time of the node's clock, such as 2030-01-31T12:00:00Z. Consents that have ended by then do not count. */
+  readonly at?: string;
   readonly gunzip: (bytes: Uint8Array) => Uint8Array;
   readonly write: (bytes: Uint8Array) => BlobRef;
 }

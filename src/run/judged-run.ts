@@ -313,9 +313,9 @@ export class JudgedRun {
     }
     const outcome = this.#outcome.end(blobs);
     if (end.complete) {
-      const isFinished = (end.unfinished ?? []).length === 0;
+      const awaitsNoNode = (end.unfinished ?? []).length === 0;
       const { measures: values, whyOmitted = {}, rounds: round } = outcome;
-      const data: FinalMeasures = { values, whyOmitted, round, isFinished, abandoned: end.abandoned ?? [] };
+      const data: FinalMeasures = { values, whyOmitted, round, awaitsNoNode, abandoned: end.abandoned ?? [] };
       this.#evaluation.observe({ ...ofWorld, kind: finalMeasuresKind, data });
       this.#triggerFields.warnOfUnseen();
     }

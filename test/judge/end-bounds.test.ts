@@ -61,7 +61,7 @@ test.each([
   const property = endProperty(measure, bound, true);
   const [state, seen] = [property.start(), { sequence: 1, at: 0, node: '', role: '', honest: true }];
   property.observe(state, { ...seen, kind: 'scored', data: { loss: 0.7, round: 3 } });
-  const data = { values: { loss: 0.7 }, round: 3, isFinished: true, ...end };
+  const data = { values: { loss: 0.7 }, round: 3, awaitsNoNode: true, ...end };
   expect(property.observe(state, { ...seen, kind: finalMeasuresKind, data })).toMatchObject(outcome);
 });
 

@@ -2,7 +2,7 @@
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import type { RecoveryRule } from '../../kernel/storage/recovery.ts';
-import { whySiteDeclines } from '../../protocols/learning/learner/site-limit.ts';
+import { notesOnDeclining, whySiteDeclines } from '../../protocols/learning/learner/site-limit.ts';
 import { guardsRows } from '../../protocols/learning/learner/site.ts';
 import { lostStepsWords, workerRecovery } from '../../protocols/learning/private-training/recovery.ts';
 import { countSpending, countSteps } from '../../protocols/learning/private-training/step-count.ts';
@@ -19,7 +19,14 @@ import { workerTasks } from './tasks.ts';
 
 export const learnerTasks: readonly TaskDefinition[] = [...workerTasks, sumTask];
 
-type LearnerFields = 'acts' | 'operations' | 'hasOwnToken' | 'needsVault' | 'whyUnwilling' | 'recovery';
+type LearnerFields =
+  | 'acts'
+  | 'operations'
+  | 'hasOwnToken'
+  | 'needsVault'
+  | 'whyUnwilling'
+  | 'notesIfUnwilling'
+  | 'recovery';
 
 /**
  * What the local learner adds to the definition of a role whose options are in the section `sectionKey`. `ownRecovery`
@@ -35,6 +42,7 @@ export function learnerRole(
     hasOwnToken: true,
     needsVault: (config) => guardsRows((config[sectionKey] ?? {}) as ValueMap),
     whyUnwilling: (config, vault) => whySiteDeclines(config, vault, sectionKey),
+    notesIfUnwilling: (config, vault) => notesOnDeclining(config, vault, sectionKey),
     recovery: {
       ...workerRecovery,
       about: `${ownRecovery.about}; it has no enrolled persons, and opens no privacy budget. ${lostStepsWords}`,

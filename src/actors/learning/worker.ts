@@ -5,7 +5,7 @@
  * Whichever aggregator opens a round for it serves it from then on.
  */
 import type { ValueMap } from '../../kernel/codec.ts';
-import { whySiteDeclines } from '../../protocols/learning/learner/site-limit.ts';
+import { notesOnDeclining, whySiteDeclines } from '../../protocols/learning/learner/site-limit.ts';
 import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';
 import { isAtSites, isPrivate } from '../../protocols/learning/private-training/options.ts';
 import { privateTrainingProtocol } from '../../protocols/learning/private-training/protocol.ts';
@@ -328,6 +328,7 @@ export const worker = defineRole({
   hasOwnToken: true,
   needsVault: (config) => isPrivate(config) || isAtSites((config['training'] ?? {}) as ValueMap),
   whyUnwilling: whySiteDeclines,
+  notesIfUnwilling: notesOnDeclining,
   sensesDevice: (config) => trainingOptionsOf(config).selection?.devices !== undefined,
   section: workerSection,
   buggifyPoints: {

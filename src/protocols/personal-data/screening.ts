@@ -35,7 +35,7 @@ function judgePerson(own: readonly AnyConsent[], use: UndatedUse): Verdict {
   const revoked = verdicts.find(({ fault }) => fault === 'revoked');
   if (revoked !== undefined) return revoked;
 
-  // Only a consent that begins later renews one that has ended. Any other was shortened by it.
+  // Only a consent that begins later renews one that has ended. A consent that began no later counts as ended too.
   const expired = verdicts.filter(({ fault }) => fault === 'expired');
   const standing = verdicts.filter(
     ({ consent, fault }) =>
@@ -72,7 +72,8 @@ export function describeNearMatches(subjects: readonly string[], others: Iterabl
 
 /** Says that these manifests match no row of a table. */
 export function describeUnmatched(subjects: readonly string[]): string {
-  return `there are no rows of ${fewOf(subjects)}, and so ${counted(subjects.length, 'manifest')} without a use`;
+  const verb = subjects.length === 1 ? 'matches' : 'match';
+  return `${counted(subjects.length, 'manifest')} ${verb} no row: there are no rows of ${fewOf(subjects)}`;
 }
 
 /** Why one worker cannot hold so many persons; undefined if it can. */

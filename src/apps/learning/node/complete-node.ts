@@ -7,10 +7,9 @@ import type { LoadedScenario } from '../../../live/service/data/node-needs.ts';
 import { specificationOf } from '../../../live/service/network/live-network.ts';
 import { NodeRefused } from '../../../live/service/node-refused.ts';
 import type { LoadedNode, NodeLoaded } from '../../../live/service/start/load-node.ts';
-import { ownersNoteSeparator } from '../../../protocols/learning/learner/site-limit.ts';
 import { federatedRounds } from '../../../protocols/learning/training/site-options.ts';
 import { problemText } from '../../../scenario/problems.ts';
-import { withSite, type SiteSource, type WithSite } from './site.ts';
+import { withSite, type Refusal, type SiteSource, type WithSite } from './site.ts';
 
 const limitsOf = ({ epsilonMax, masks }: NodeConfiguration): NodeSpecification['config'] => ({
   ...(epsilonMax !== undefined && { epsilonMax }),
@@ -64,14 +63,19 @@ async function readSiteAgain(
 
   const applied = applySite({ ...node, notes: [] }, configuration, read);
   if (applied.kind === 'loaded') return { ...applied.node, siteReading };
-  const [refused = '', ...details] = applied.problems[0]!.message.split('. ');
+  const { message: refused, output: details = [] } = applied.problems[0]!;
   const { sections, notes } = read.refusing?.({ refused, notes: details }) ?? read;
   return { ...node, network: { ...node.network, sections }, notes, siteReading };
 }
 
-const refusedBy = ({ scenario: file }: NodeConfiguration, message: string): NodeLoaded => ({
+/** The message of the problem may be passed on. Its output has the `notes`, and is for the owner. */
+const refusedBy = (
+  { scenario: file }: NodeConfiguration,
+  message: string,
+  notes: readonly string[] = [],
+): NodeLoaded => ({
   kind: 'refused',
-  problems: [{ at: { file }, path: '', message }],
+  problems: [{ at: { file }, path: '', message, ...(notes.length > 0 && { output: notes }) }],
 });
 
 /** Throws `NodeFolderRefused`. */
@@ -84,11 +88,10 @@ function applySite(node: LoadedNode, configuration: NodeConfiguration, site: Wit
 
   // Without a committee or a queue of trainings, only the site itself can tell the others not to wait for it.
   const tellsOthers = !isSubmitted && specification.role.name !== federatedRounds.role;
-  const message = tellsOthers && site.refused !== undefined ? null : whyUnwilling(specification, configuration);
-  if (message !== null) {
-    if (!tellsOthers || site.refusing === undefined) return refusedBy(configuration, message);
-    const [refused = message, ...notes] = message.split(ownersNoteSeparator);
-    return applySite(node, configuration, site.refusing({ refused, notes }));
+  const refusal = tellsOthers && site.refused !== undefined ? null : whyUnwilling(specification, configuration);
+  if (refusal !== null) {
+    if (!tellsOthers || site.refusing === undefined) return refusedBy(configuration, refusal.refused, refusal.notes);
+    return applySite(node, configuration, site.refusing(refusal));
   }
 
   const notes = [...node.notes, ...site.notes];
@@ -105,11 +108,13 @@ function applySite(node: LoadedNode, configuration: NodeConfiguration, site: Wit
 }
 
 /** Why the node must not run its scenario; null if it may. Throws `NodeFolderRefused`. */
-function whyUnwilling({ id, role, config }: NodeSpecification, configuration: NodeConfiguration): string | null {
+function whyUnwilling({ id, role, config }: NodeSpecification, configuration: NodeConfiguration): Refusal | null {
   if (role.whyUnwilling === undefined) {
     const [key] = Object.keys(limitsOf(configuration));
-    return key === undefined ? null : `${key} limits a site, and ${id} is none: leave it out`;
+    return key === undefined ? null : { refused: `${key} limits a site, and ${id} is none: leave it out`, notes: [] };
   }
   const entries = peekVaultFile(configuration.data);
-  return role.whyUnwilling(config, new Map(entries.map(({ handle, value }) => [handle, value])));
+  const vault = new Map(entries.map(({ handle, value }) => [handle, value]));
+  const refused = role.whyUnwilling(config, vault);
+  return refused === null ? null : { refused, notes: role.notesIfUnwilling?.(config, vault) ?? [] };
 }

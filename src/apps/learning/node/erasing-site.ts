@@ -41,7 +41,10 @@ function withReading(node: SiteNode, fresh: SiteNode): SiteNode {
   };
 }
 
-/** The part of a play's extension that keeps erased persons out. Between two trainings, it only lists them. */
+/**
+ * Keeps erased persons out of a running node's site. During a training, it has the node read its site again. Between
+ * two trainings no rows are loaded, so it only adds the person to `erased-persons.json`.
+ */
 export class ErasingSite implements Pick<PlayExtension, 'loaded' | 'isStale' | 'reload' | 'operate'> {
   loaded: SiteNode;
   readonly #play: Play;
@@ -91,24 +94,22 @@ export class ErasingSite implements Pick<PlayExtension, 'loaded' | 'isStale' | '
 
     const enrolled = 'result' in outcome ? (outcome.result as readonly Revocation[]) : [];
     try {
-      const atSite = await this.#erase(subject);
+      const atSite = await this.#erase(subject, enrolled.length > 0);
       return atSite === undefined ? outcome : { result: [...enrolled, ...atSite] };
     } catch (error) {
       if (!(error instanceof FolderRefused)) throw error;
-      if (enrolled.length === 0) return { declined: siteNotErased, message: error.message };
-      this.#play.log.say('warn', `has erased an enrolled person, but not at its site: ${error.message}`);
-      return outcome;
+      return { declined: siteNotErased, message: error.message };
     }
   }
 
   /** Resolves when no task can have the person's rows any more. Undefined if the node is no site. */
-  async #erase(subject: string): Promise<readonly Revocation[] | undefined> {
+  async #erase(subject: string, isEnrolled: boolean): Promise<readonly Revocation[] | undefined> {
     const { folder, configuration, supervisor } = this.#play;
     const source = this.loaded.siteReading?.source;
     const location = source?.location ?? findSiteOf(folder, configuration);
     if (location === undefined) return undefined;
 
-    const { revocations, changedAtMs } = await eraseAtSite(folder, location, subject);
+    const { revocations, changedAtMs } = await eraseAtSite(folder, location, subject, isEnrolled);
     if (source === undefined) return revocations;
     // The node still has the rows that the owner has removed from the files meanwhile.
     if (changedAtMs >= source.readAtMs) this.#areFilesNewer = true;

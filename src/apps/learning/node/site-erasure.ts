@@ -99,20 +99,41 @@ export interface SiteErasure extends Pick<FoundRows, 'changedAtMs'> {
 
 const byHand = "remove the person's rows from the site's own files, and start the node again";
 
-async function readPersonColumn(location: SiteLocation & { readonly site: string }): Promise<string> {
+type PersonColumn = { readonly site: string; readonly column: string } | { readonly whyNone: string };
+
+/** Where a site names its persons, or why it names none. Throws `FolderRefused`. */
+export async function findPersonColumn(location: SiteLocation): Promise<PersonColumn> {
+  const { site } = location;
+  if (site === undefined) return { whyNone: `only the site's trainer knows where its data are: ${byHand}` };
   const column = (await readSitePolicy(location, PolicyWords))?.policy['person'];
-  if (typeof column === 'string') return column;
+  if (typeof column === 'string') return { site, column };
   const remedy = `name the column of ids as person in its policy.yaml and repeat this, or ${byHand}`;
-  throw new FolderRefused(`the site cannot tell whose the rows in ${location.site} are: ${remedy}`, location.site);
+  return { whyNone: `the site cannot tell whose the rows in ${site} are: ${remedy}` };
 }
 
-/** Lists a person as erased, unless the site has no rows of that person. Throws `FolderRefused`. */
-export async function eraseAtSite(folder: string, location: SiteLocation, subject: string): Promise<SiteErasure> {
-  const { site } = location;
-  if (site === undefined) {
-    throw new FolderRefused(`only the site's trainer knows where its data are: ${byHand}`, folder);
+/**
+ * Lists a person as erased, unless the site has no rows of that person. If the person `isEnrolled` at the same node, a
+ * site that names no persons is no failure, and the command warns of it. Throws `FolderRefused`.
+ */
+export async function eraseAtSite(
+  folder: string,
+  location: SiteLocation,
+  subject: string,
+  isEnrolled: boolean,
+): Promise<SiteErasure> {
+  try {
+    const found = await findPersonColumn(location);
+    if ('column' in found) return await listPerson(folder, found.site, found.column, subject);
+    if (isEnrolled) return { revocations: [], changedAtMs: 0 };
+    throw new FolderRefused(found.whyNone, location.site ?? folder);
+  } catch (error) {
+    if (!(error instanceof FolderRefused) || !isEnrolled) throw error;
+    const state = "the person's enrolment has ended, but any rows in the site's own files stay in use";
+    throw new FolderRefused(`${state}: ${error.message}`, folder);
   }
-  const column = await readPersonColumn({ ...location, site });
+}
+
+async function listPerson(folder: string, site: string, column: string, subject: string): Promise<SiteErasure> {
   const { files, ids, changedAtMs } = await findRows(site, column, [subject]);
 
   const isNew = !readErased(folder).some((id) => spellingKeyOf(id) === spellingKeyOf(subject));

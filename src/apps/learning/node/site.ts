@@ -17,6 +17,7 @@ import { gunzipData } from '../../../platform/gunzip.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { linesOf } from '../../../platform/subprocesses/program-output.ts';
 import type { SectionDefinition } from '../../../protocols/define.ts';
+import { timestampOf } from '../../../protocols/personal-data/documents.ts';
 import type { SiteDefinition, SiteOwner, SiteRead } from '../../../protocols/sites.ts';
 import { readNamedFiles } from '../../../scenario/data/data-files.ts';
 import type { Problem } from '../../../scenario/problems.ts';
@@ -53,7 +54,8 @@ export interface WithSite {
   readonly refusing?: (refusal: Refusal) => WithSite;
 }
 
-type Refusal = Extract<SiteRead, { readonly refused: string }>;
+/** Other nodes may hear `refused`, and `notes` are for the site's owner alone. */
+export type Refusal = Extract<SiteRead, { readonly refused: string }>;
 type SiteSettings = Pick<NodeConfiguration, 'id' | 'data' | 'site' | 'policy' | 'trainer'>;
 
 const wrongKey = (file: string, message: string, output: readonly string[] = []): Problem => ({
@@ -208,6 +210,7 @@ async function readData({ data }: SiteDefinition, { site, erased, section, share
   if (problems.length > 0) return { refused: 'its data cannot be read', notes: problems };
   const read = data.read(section, files.get(name)!, {
     erased,
+    at: timestampOf(Date.now() * 1_000),
     gunzip: gunzipData,
     write: (bytes) => shared.put(bytes),
   });

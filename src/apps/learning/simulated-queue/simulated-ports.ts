@@ -185,7 +185,11 @@ export class SimulatedPorts implements QueuePorts {
     const specification = this.#network.trainings.specify(this.node, assignment);
     const vault = new Map(Object.entries(this.#simNode.secrets?.settledEntries() ?? {}));
     const refusal = specification.role.whyUnwilling?.(specification.config, vault) ?? null;
-    if (refusal !== null) return { refusal };
+    if (refusal !== null) {
+      // A run has one owner, and its trace holds the notes as part of the refusal.
+      const notes = specification.role.notesIfUnwilling?.(specification.config, vault) ?? [];
+      return { refusal: [refusal, ...notes].join('. ') };
+    }
 
     // In rounds, a simulated worker tells the committee of its site's refusal by itself.
     const siteRefusal = this.hasClient ? undefined : whyNoUpdate(optionsOfLearner(specification));

@@ -1,5 +1,5 @@
 /** Reads the cell in which a table says whether a person consents. No unknown word counts as yes. */
-import { isMissing, visibleText } from '../table/values.ts';
+import { isDate, isMissing, visibleText } from '../table/values.ts';
 
 /** What one cell says. */
 export type Answer = 'yes' | 'no' | 'blank' | 'unknown';
@@ -12,17 +12,26 @@ const yesWords = wordSet(
   'да так ναι 是 はい 예',
 );
 const noWords = wordSet(
-  'n no f false',
-  'nein falsch nee onwaar non faux não nao falso nie ne nu nej nei nem ei hayır',
+  'n no f false never none',
+  'nein falsch keine nee onwaar non faux jamais não nao falso nie ne nu nej nei nem ei hayır',
   'нет ні όχι 否 いいえ 아니요',
 );
 
-/** These words name a person's decision, so they do not answer the question whether that person has withdrawn. */
-const refusalWords = wordSet('declined refused denied withdrawn revoked abgelehnt widerrufen refusé retiré');
+// These words name a person's decision, so their sense does not depend on the question that the column asks.
+const consentingWords = wordSet(
+  'granted given consented consenting agreed agree accepted approved obtained signed provided confirmed',
+  'written verbal oral active valid enrolled optin erteilt eingewilligt zugestimmt accordé accepté',
+);
+const refusingWords = wordSet(
+  'declined decline refused denied rejected disagree disagreed objected withheld withdrawn withdrew revoked',
+  'expired lapsed optout unconsented abgelehnt verweigert widerrufen refusé retiré',
+);
+const negatingWords = wordSet('no not non never without nicht');
 
 const foldCell = (cell: string): string => visibleText(cell).normalize('NFKC').toLowerCase();
 
-function readYesOrNo(cell: string): Answer {
+/** Reads a plain yes or no, whose sense depends on the name of its column. */
+export function readYesOrNo(cell: string): Answer {
   if (isMissing(visibleText(cell))) return 'blank';
   const word = foldCell(cell);
   if (yesWords.has(word) || /^1(?:[.,]0+)?$/u.test(word)) return 'yes';
@@ -30,14 +39,40 @@ function readYesOrNo(cell: string): Answer {
   return 'unknown';
 }
 
-/** Reads a cell of a column that says who consents. */
-export function readAnswer(cell: string): Answer {
-  return refusalWords.has(foldCell(cell)) ? 'no' : readYesOrNo(cell);
+/** Whether a cell such as "granted", "not given" or "consent withdrawn" says that the person consents. */
+export function readDecision(cell: string): Exclude<Answer, 'blank'> {
+  const words = foldCell(cell)
+    .replace(/\bopt(?:ed)?[ _-]?(in|out)\b/u, 'opt$1')
+    .split(/[ _-]+/u);
+  const [first = '', ...others] = words.filter((word) => word !== 'consent');
+  const isNegated = negatingWords.has(first);
+  const [decision, ...surplus] = isNegated ? others : [first, ...others];
+  if (decision === undefined) return words.includes('consent') ? 'no' : 'unknown';
+  if (surplus.length > 0) return 'unknown';
+  if (consentingWords.has(decision)) return isNegated ? 'no' : 'yes';
+  if (refusingWords.has(decision)) return isNegated ? 'yes' : 'no';
+  return 'unknown';
 }
 
-/** Reads a cell of a column that says who has withdrawn. A yes, a day and a reason all mean that the person has. */
-export function isWithdrawal(cell: string): boolean {
+/** Whether a person consents, by a cell of a column that says who consents. */
+export function readAnswer(cell: string): Answer {
   const answer = readYesOrNo(cell);
-  if (answer === 'unknown') return !/^(?:[-–—.]+|none)$/u.test(foldCell(cell));
-  return answer === 'yes';
+  return answer === 'unknown' ? readDecision(cell) : answer;
+}
+
+/** Dashes, and the dates that databases write for "never". */
+const placeholder = /^(?:[-–—.]+$|0000-00-00|9999-12-31)/u;
+
+/** Whether a person still consents, by a cell of a column that says who has withdrawn. A day is a withdrawal. */
+export function readWithdrawal(cell: string): Answer {
+  const answer = readYesOrNo(cell);
+  if (answer === 'yes') return 'no';
+  if (answer === 'no') return 'yes';
+  const text = foldCell(cell);
+  if (answer === 'blank' || placeholder.test(text)) return 'blank';
+  if (isDate(visibleText(cell))) return 'no';
+
+  // "Granted" and "not given" could describe the withdrawal as well as the consent.
+  const describesWithdrawal = text.split(/[ _-]+/u).some((word) => consentingWords.has(word));
+  return describesWithdrawal && !text.includes('consent') ? 'unknown' : readDecision(cell);
 }

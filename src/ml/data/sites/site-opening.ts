@@ -18,7 +18,7 @@ import { declaredColumns, samplesOfColumns, wantedColumns, type DeclaredColumn }
 import { assignFileRoles } from './file-roles.ts';
 import { mergeRareSpellings } from './rare-spellings.ts';
 import { isTokenId } from './scaled-part.ts';
-import { assignPersons } from './site-persons.ts';
+import { assignPersons, type PersonRules } from './site-persons.ts';
 import { allowsColumn, allowsFile, type SitePolicy } from './site-policy.ts';
 import { SiteRefused } from './site-refused.ts';
 import {
@@ -31,8 +31,8 @@ import {
 } from './site-split.ts';
 import { readSiteTable, type SiteTable } from './site-table.ts';
 
-/** How a site reads its files. All but the policy and the erased persons comes from the scenario. */
-export interface SiteReading extends SplitRules {
+/** How a site reads its files. All but the policy and the rules for persons comes from the scenario. */
+export interface SiteReading extends SplitRules, PersonRules {
   readonly format: OwnFormat;
   readonly encoding: Encoding;
   readonly vocabulary: number | undefined;
@@ -43,8 +43,6 @@ export interface SiteReading extends SplitRules {
   readonly treatsRowsSingly?: boolean;
   /** Whether the scenario asks to hold nothing out. */
   readonly wantsAllRows?: boolean;
-  /** The ids of the persons whom the site's owner has erased. They count only with the policy's `person`. */
-  readonly erased?: readonly string[] | undefined;
   readonly gunzip: Gunzip;
 }
 
@@ -97,7 +95,7 @@ export function openSiteTable(site: FolderEntry, reading: SiteReading): OpenedSi
   const { files, notes } = assignFileRoles(allowed.entries);
   const ofPersons = policy.person === undefined ? [] : [{ name: policy.person, as: 'category' } as const];
   const whole = readSiteTable(files, [...wanted, ...ofPersons], options, gunzip);
-  const assigned = assignPersons(whole, whole.columns[wanted.length], policy, reading.erased);
+  const assigned = assignPersons(whole, whole.columns[wanted.length], policy, reading);
   const { table, persons } = assigned;
   if (reading.treatsRowsSingly !== true) {
     const rules = { persons, groupMin: policy.groupMin, isTyped: files.every(({ bytes }) => isTypedTable(bytes)) };

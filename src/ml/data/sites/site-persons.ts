@@ -1,6 +1,6 @@
 /** Decides to whom the rows of a site's table belong, and whose rows the site must not use. */
 import { counted } from '../../../kernel/text/plain-words.ts';
-import { screenRows, type TextColumn } from '../persons/consent-columns.ts';
+import { screenRows, type DataColumn } from '../persons/row-screening.ts';
 import { checkSpellings, spellingKeyOf } from '../persons/spelling.ts';
 import { allowsColumn, type SitePolicy } from './site-policy.ts';
 import { onePersonEachRow, type Persons } from './site-split.ts';
@@ -14,25 +14,34 @@ export interface AssignedRows {
   readonly warnings: readonly string[];
 }
 
+/** What decides on a site's persons, apart from its files and its policy. */
+export interface PersonRules {
+  /** The ids of the persons whom the site's owner has erased. They count only with the policy's `person`. */
+  readonly erased?: readonly string[] | undefined;
+  /** The time by which the ends of consents are judged: that of a live site's clock, or a run's `consent.date`. */
+  readonly at?: string | undefined;
+}
+
 /** So many rows without a person are named by their place. */
 const namedRowsMax = 20;
 
 /** A column that the policy lists under `columns` is data, whatever its name. */
-function consentColumnsOf({ consentColumns }: SiteTable, policy: SitePolicy): TextColumn[] {
+function consentColumnsOf({ consentColumns }: SiteTable, policy: SitePolicy): DataColumn[] {
   return consentColumns
     .filter(({ name }) => policy.columns === undefined || !allowsColumn(policy, name))
-    .map(({ name, categories, values }) => ({
+    .map(({ name, isAskedFor, categories, values }) => ({
       name,
+      isUsedByModel: isAskedFor,
       cells: Array.from(values, (place) => (place === Infinity ? undefined : (categories[place] ?? ''))),
     }));
 }
 
-function screenSingleRows(whole: SiteTable, columns: readonly TextColumn[]): AssignedRows {
+function screenSingleRows(whole: SiteTable, columns: readonly DataColumn[], at: string | undefined): AssignedRows {
   const common = { table: whole, persons: onePersonEachRow, notes: [] };
   if (columns.length === 0) return { ...common, warnings: [] };
 
   const ids = Array.from({ length: whole.rows }, (_, row) => String(row));
-  const { unconsenting, warnings } = screenRows(columns, ids);
+  const { unconsenting, warnings } = screenRows(columns, ids, at);
   const kept = [...ids.keys()].filter((row) => !unconsenting.has(ids[row]!));
   return { ...common, table: selectRows(whole, kept), warnings };
 }
@@ -52,13 +61,13 @@ export function assignPersons(
   whole: SiteTable,
   column: SiteColumn | undefined,
   policy: SitePolicy,
-  erased: readonly string[] = [],
+  { erased = [], at }: PersonRules,
 ): AssignedRows {
   const consentColumns = consentColumnsOf(whole, policy);
-  if (column === undefined) return screenSingleRows(whole, consentColumns);
+  if (column === undefined) return screenSingleRows(whole, consentColumns, at);
 
   const idOfRow = Array.from(column.values, (place) => column.categories[place] ?? '');
-  const { unconsenting, warnings } = screenRows(consentColumns, idOfRow);
+  const { unconsenting, warnings } = screenRows(consentColumns, idOfRow, at);
   const erasedKeys = new Set(erased.map(spellingKeyOf));
   const erasedIds = new Set(
     erased.length === 0 ? [] : column.categories.filter((id) => erasedKeys.has(spellingKeyOf(id))),

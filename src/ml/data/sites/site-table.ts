@@ -28,7 +28,7 @@ export interface SiteTable {
   /** Columns that were not asked for, and whose name and repeated values suggest that they name persons. */
   readonly likelyPersonColumns: readonly string[];
   /** The columns whose names speak of consent, asked for or not. A row whose file lacks one has Infinity there. */
-  readonly consentColumns: readonly (SiteColumn & { readonly name: string })[];
+  readonly consentColumns: readonly (SiteColumn & { readonly name: string; readonly isAskedFor: boolean })[];
   /** File and line or row, for the site's owner. */
   readonly placeOf: (row: number) => string;
   /** A hash of each row's cells, also of those that were not asked for. It reads the files again. */
@@ -157,7 +157,11 @@ export function readSiteTable(
     firstTested,
     columns: columns.slice(0, wanted.length),
     likelyPersonColumns: suspects.filter((_, at) => hasRepeats(columns[wanted.length + at]!)),
-    consentColumns: ofConsent.map((name, at) => ({ name, ...columns[firstOfConsent + at]! })),
+    consentColumns: ofConsent.map((name, at) => ({
+      name,
+      isAskedFor: taken.has(columnNamed(first.name, first.layout.columns, name)),
+      ...columns[firstOfConsent + at]!,
+    })),
     placeOf: (row) => read.placeOf(row),
     hashRows: () => files.flatMap((file) => hashRowsOf(openTableFile(file, null, gunzip))),
   };

@@ -28,6 +28,7 @@ import { compressionOf, compressionWords } from '../compression-options.ts';
 import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
 import {
   preparePrivate,
+  withoutSiteDate,
   privacyHooks,
   privateAdvice,
   privateWords,
@@ -166,7 +167,7 @@ export function learnerSection<Words extends LearnerWords>(definition: LearnerSe
 
     const trainings = definition.plannedTrainings?.(options) ?? options.rounds;
     return {
-      ...options,
+      ...withoutSiteDate(options),
       // Unlike a federated round, a learner has no limit on its weight unless the scenario declares one.
       ...((words as LocalWords).consent?.rowsAt && prepareWeighing(words, prepared, { ...input, way })),
       ...prepareProtection(words, options, { rowsPerWorker, trainings }),

@@ -57,29 +57,30 @@ function bypassesNoise(options: Options): boolean {
   return !isNoised || consent !== undefined || sharesMetrics(options) || sendsLoss;
 }
 
-/** In a result of `whySiteDeclines`, it ends the reason for other nodes. What follows is about the owner's settings. */
-export const ownersNoteSeparator = '. ';
+/** Why a site stays out of a training. Other nodes may hear `refused`, and `notes` are for its owner alone. */
+interface Declining {
+  readonly refused: string;
+  readonly notes: readonly string[];
+}
+
+const withoutNotes = (refused: string): Declining => ({ refused, notes: [] });
 
 /** A further sentence about a limit that the owner's settings do not show. */
-function originOfLimit({ epsilonMax }: SiteUse, vault: Pick<ActContext, 'get'>): string {
+function originOfLimit({ epsilonMax }: SiteUse, vault: Pick<ActContext, 'get'>): string[] {
   const { limit } = siteAccountIn(vault);
-  if (epsilonMax !== null || limit === null) return '';
+  if (epsilonMax !== null || limit === null) return [];
   const origin = "the site's first private training, or an earlier epsilonMax";
-  return `${ownersNoteSeparator}No epsilonMax is set: ${origin}, set the limit of ε = ${limit.epsilon}`;
+  return [`No epsilonMax is set: ${origin}, set the limit of ε = ${limit.epsilon}`];
 }
 
 /** A site stays out of a training whose first round it cannot pay for, so it sends no metrics either. */
-export function whySiteDeclines(
-  config: ValueMap,
-  vault: Pick<ActContext, 'get'>,
-  sectionKey: string = 'training',
-): string | null {
+function judgeTraining(config: ValueMap, vault: Pick<ActContext, 'get'>, sectionKey: string): Declining | null {
   const options = config[sectionKey] as ValueMap & Options;
   if (sectionKey !== 'training' && options.secureAggregation !== undefined) {
-    return 'the training claims masks, which only federated rounds have';
+    return withoutNotes('the training claims masks, which only federated rounds have');
   }
   if (config['masks'] === 'required' && options.secureAggregation === undefined) {
-    return 'the site requires masks, and the training has no secureAggregation';
+    return withoutNotes('the site requires masks, and the training has no secureAggregation');
   }
   const use = siteUseOf({ options, host: hostSettingsOf(config, options) });
   try {
@@ -87,9 +88,11 @@ export function whySiteDeclines(
       // A trainer could read the site's data in such a training too.
       const limit = use.epsilonMax ?? siteAccountIn(vault).limit ?? 'off';
       const why = 'the site has a privacy limit, which needs `dataset: sites` (its owner can write epsilonMax: off)';
-      return limit === 'off' ? null : why + originOfLimit(use, vault);
+      return limit === 'off' ? null : { refused: why, notes: originOfLimit(use, vault) };
     }
-    if (bypassesNoise(options)) return 'the training has privacy, but would send updates or metrics without noise';
+    if (bypassesNoise(options)) {
+      return withoutNotes('the training has privacy, but would send updates or metrics without noise');
+    }
     // A site that restarts after its last charge still gets the model.
     const hasPaid = use.privacy !== null && siteAccountIn(vault).training === use.training;
     if (!hasPaid) chargedSiteAccount(vault, use);
@@ -97,6 +100,24 @@ export function whySiteDeclines(
   } catch (error) {
     if (!(error instanceof ActRefused)) throw error;
     const isOfLimit = ['noiseRequired', 'spentSiteBudget'].includes(error.message);
-    return refusalWords(error.message) + (isOfLimit ? originOfLimit(use, vault) : '');
+    return { refused: refusalWords(error.message), notes: isOfLimit ? originOfLimit(use, vault) : [] };
   }
+}
+
+/** The reason why a site stays out of a training, which other nodes may hear; null if it takes part. */
+export function whySiteDeclines(
+  config: ValueMap,
+  vault: Pick<ActContext, 'get'>,
+  sectionKey: string = 'training',
+): string | null {
+  return judgeTraining(config, vault, sectionKey)?.refused ?? null;
+}
+
+/** What only the site's owner is told beside that reason. */
+export function notesOnDeclining(
+  config: ValueMap,
+  vault: Pick<ActContext, 'get'>,
+  sectionKey: string = 'training',
+): readonly string[] {
+  return judgeTraining(config, vault, sectionKey)?.notes ?? [];
 }

@@ -101,7 +101,7 @@ const ConsentWords = Schema.Struct({
   ),
   date: optional(
     DayOrTimestamp,
-    'The day on which the manifests of tables must hold, such as 2030-01-31. Without it, a run does not judge their dates.',
+    'The day on which the consents of tables or sites must hold, such as 2030-01-31. Without it, a run does not judge their dates. A deployed site reads its clock.',
   ),
   rowsPerPerson: optional(Positive, "Of dealt rows: by default 1 under dp-sgd, and otherwise a worker's whole share."),
   retention: optional(DurationUs, 'Of dealt rows: how long the made-up consents last; by default a year.'),
@@ -237,20 +237,32 @@ function refuseLeaks({ selection, clientMetrics, clientTest }: Words, promise: s
   );
 }
 
+function statesOnlyDate({ date, ...others }: ConsentOptions): boolean {
+  const defaults: Readonly<Record<string, unknown>> = Schema.decodeUnknownSync(ConsentWords)({});
+  return date !== undefined && Object.entries(others).every(([key, value]) => value === defaults[key]);
+}
+
+/** At sites, `consent` only dates the reading of their files. Nodes must not get it, or they would look for enrolled rows. */
+export function withoutSiteDate<Section extends PrivateWords & Source>(section: Section): Section {
+  if (!isAtSites(section)) return section;
+  const { consent: _, ...others } = section;
+  return others as Section;
+}
+
 function prepareConsent(
   words: Words,
   { model, workers, rowsPerWorker, role = 'worker' }: Training,
 ): ConsentOptions | undefined {
   if (isAtSites(words)) {
-    if (words.consent === undefined) return undefined;
+    if (words.consent === undefined || statesOnlyDate(words.consent)) return undefined;
     refuse(
-      "a site's owner decides which rows are in its file, and enrols none: remove this key, or name a public dataset and consent.tables",
+      "a site's owner decides which rows are in its file, and enrols none: remove this key or keep only its date, or name a public dataset and consent.tables",
       'consent',
     );
   }
   const consent = words.consent ?? Schema.decodeUnknownSync(ConsentWords)({});
-  if (consent.date !== undefined && !consent.tables?.some(({ consents }) => consents !== undefined)) {
-    const why = 'only the manifests of consent.tables are judged by this day, and a deployed worker reads its clock';
+  if (consent.date !== undefined && consent.tables === undefined) {
+    const why = 'only consent.tables and simulated sites are judged by this day, and a deployed worker reads its clock';
     refuse(`${why}: remove this key`, 'consent', 'date');
   }
   if (consent.rows === 'enrolled') {

@@ -71,7 +71,7 @@ function describeRefusable(verdicts: Verdicts, read: PersonalRows, rows: string,
   const sentences: string[] = [];
   if (unmatched.length > 0) {
     const near = describeNearMatches(unmatched, [...persons.keys(), ...excluded]);
-    sentences.push(`In ${rows} ${describeUnmatched(unmatched)}, ${refused}.${near && ` ${near}.`}`);
+    sentences.push(`${describeUnmatched(unmatched)} in ${rows}, ${refused}.${near && ` ${near}.`}`);
   }
   // Without a day, the first of two consents may have ended.
   if (doubled.length > 0 && isDated) sentences.push(`It has a second consent of ${fewOf(doubled)}, ${refused}.`);
@@ -101,7 +101,7 @@ function readTable(consent: ConsentOptions, index: number, form: RowForm, input:
   const verdicts = consents === undefined ? undefined : judgeConsents(readManifests(fileOf(consents)), use);
   const consentsTo = (subject: string): boolean => verdicts?.has(subject) === true && !verdicts.get(subject)!.fault;
   const isExcluded = verdicts && ((subject: string): boolean => subject !== '' && !consentsTo(subject));
-  const read = readPersonalRows(fileOf(rows), form, subjectColumn, gunzip, isExcluded);
+  const read = readPersonalRows(fileOf(rows), form, subjectColumn, gunzip, isExcluded, use.at);
   refuseUnusable(read, rows, subjectColumn);
 
   const { persons, excluded } = read;
@@ -117,8 +117,12 @@ function readTable(consent: ConsentOptions, index: number, form: RowForm, input:
 
   const ofDates = verdicts && date === undefined ? describeUndated(verdicts, way.key) : [];
   const consented = `${persons.size} of ${persons.size + excluded.size} persons consent.`;
+  const ofDay =
+    date !== undefined && !verdicts
+      ? [`It has no manifests, so consent.date judges only a column such as consent_until.`]
+      : [];
   const notes = [
-    ...[consented, ...read.notes].map((note) => `${rows}: ${note}`),
+    ...[consented, ...ofDay, ...read.notes].map((note) => `${rows}: ${note}`),
     ...ofRows.map((warning) => `warning: ${rows}: ${warning}`),
     ...[...ofManifests, ...ofDates].map((warning) => `warning: ${consents}: ${warning}`),
   ];

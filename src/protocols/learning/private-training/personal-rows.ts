@@ -17,7 +17,7 @@ import { findDataset, type Gunzip } from '../../../ml/data/datasets.ts';
 import { labelsOf } from '../../../ml/data/labels.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { meaningOfColumn } from '../../../ml/data/persons/column-names.ts';
-import { screenRows, type ScreenedRows } from '../../../ml/data/persons/consent-columns.ts';
+import { screenRows, type ScreenedRows } from '../../../ml/data/persons/row-screening.ts';
 import { scaledRows } from '../../../ml/data/standardised-features.ts';
 import { columnNamed, layoutOf, type Layout } from '../../../ml/data/table/layout.ts';
 import type { FeatureReading, TableOptions } from '../../../ml/data/table/reading.ts';
@@ -207,28 +207,35 @@ function refuseUnnamed(where: string, column: string, canSkip: boolean): never {
   throw new DatasetRefused(where, `column ${quoted(column)} is empty: name the person, or remove the row${remedy}`);
 }
 
-/** Judges the columns about consent among those that are not `used` as data. */
+/** Judges the columns about consent. `used` are the places of those that are data. */
 function screenFile(
   name: string,
   text: TableText,
   layout: Layout,
   subject: number,
   used: ReadonlySet<number>,
+  time: string | undefined,
 ): ScreenedRows {
-  const places = [...layout.columns.keys()].filter((at) => !used.has(at) && meaningOfColumn(layout.columns[at]!));
-  const columns = places.map((at) => ({ name: layout.columns[at]!, at, cells: [] as string[] }));
+  const places = [...layout.columns.keys()].filter((at) => at !== subject && meaningOfColumn(layout.columns[at]!));
+  const columns = places.map((at) => ({
+    name: layout.columns[at]!,
+    at,
+    isUsedByModel: used.has(at),
+    cells: [] as string[],
+  }));
   const persons: string[] = [];
   for (const { line, fields } of columns.length === 0 ? [] : rowsOf(name, text.pieces(), layout.separator)) {
     if (line < layout.firstLine || isBlank(fields)) continue;
     persons.push(visibleText(fields[subject] ?? ''));
     for (const { at, cells } of columns) cells.push(fields[at] ?? '');
   }
-  return screenRows(columns, persons);
+  return screenRows(columns, persons, time);
 }
 
 /**
  * Throws `DatasetRefused`. Nothing is left out in silence: a row that does not fit refuses the whole file, unless its
- * subject `isExcluded` or does not consent by the file itself. A row without a subject is asked for as ''.
+ * subject `isExcluded` or does not consent by the file itself. A row without a subject is asked for as ''. The ends of
+ * consents in the file are judged by `time`.
  */
 export function readPersonalRows(
   file: NamedFile,
@@ -236,6 +243,7 @@ export function readPersonalRows(
   subjectColumn: string,
   gunzip: Gunzip,
   isExcluded?: (subject: string) => boolean,
+  time?: string,
 ): PersonalRows {
   const { name } = file;
   const { source = ofScenario } = form;
@@ -247,7 +255,7 @@ export function readPersonalRows(
   const decimal =
     form.decimal ?? decimalOf(name, text, layout, new Set([...layout.columns.keys()].filter((at) => !numeric.has(at))));
   const used = new Set([subject, ...layout.index, ...read.map(({ at }) => at)]);
-  const { unconsenting, warnings } = screenFile(name, text, layout, subject, used);
+  const { unconsenting, warnings } = screenFile(name, text, layout, subject, used, time);
   const bySubject = new Map<string, ReadRow[]>();
   const skipped: number[] = [];
   const filled: number[] = [];

@@ -22,7 +22,7 @@ import { compressionName, type Compression } from '../../../ml/compression/compr
 import { updateBytes, type UpdateForm } from '../../../ml/tasks/compressed-updates.ts';
 import { SectionRefused } from '../../define.ts';
 import { compressionOf, type CompressionWords } from '../compression-options.ts';
-import { sumsSecurely } from '../private-training/options.ts';
+import { sumsSecurely, withoutSiteDate } from '../private-training/options.ts';
 
 /** What a prepared section has in place of the key: both fields, or neither. */
 export interface CompressionOptions {
@@ -52,7 +52,7 @@ export function prepareCompression(words: Words, form: UpdateForm): CompressionO
     );
   }
   // Under dp-sgd the residual is made of updates that have their noise, and have been charged for.
-  if (compression.errorFeedback && words.consent !== undefined && words.privacy === undefined) {
+  if (compression.errorFeedback && withoutSiteDate(words).consent !== undefined && words.privacy === undefined) {
     const remedy = `write { name: ${compression.name}, errorFeedback: false }, or add privacy with dp-sgd`;
     refuse(
       `the residual of error feedback would carry a person's rows into updates after their consent has ended: ${remedy}`,

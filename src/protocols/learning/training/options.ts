@@ -21,6 +21,7 @@ import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
 import {
   isPrivate,
   preparePrivate,
+  withoutSiteDate,
   privateAdvice,
   privateWords,
   sumsSecurely,
@@ -238,7 +239,7 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
   // Under any rule but the mean, members exchange the updates themselves.
   if (takesEachUpdate(strategy.strategy)) learning.aggregate = { name: 'average', byzantine: 0 };
   const indices = input.indices?.['worker'];
-  const { compression: _, sites: __, ...rest } = section;
+  const { compression: _, sites: __, ...rest } = withoutSiteDate(section);
   return {
     ...rest,
     ...learning,

@@ -32,8 +32,9 @@ import type { TrainerData } from '../../../ml/training/trainer-calls.ts';
 import { hasBase, unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
 import { ownOptionsOf } from '../../data-sets/words.ts';
 import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
+import { expandDay } from '../../personal-data/documents.ts';
 import type { SiteDefinition, SiteOwner, SiteRead, SiteRules } from '../../sites.ts';
-import { tableFiles } from '../private-training/options.ts';
+import { tableFiles, type PrivateWords } from '../private-training/options.ts';
 import { earlierMarks, encodingIn, trainedOf, type StartWords } from './provenance.ts';
 import { hasFullResult, heldOutAdvice } from './site-metrics.ts';
 import {
@@ -60,6 +61,7 @@ import { learningModelOf, wantedStatistics, type StatisticsWords } from './stati
 type Words = SiteWords &
   StartWords &
   JudgedWords &
+  Pick<PrivateWords, 'consent'> &
   Parameters<typeof hasFullResult>[0] &
   StatisticsWords & { readonly seed: number; readonly batch?: number; readonly localSteps?: number };
 type Files = WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRules'>>;
@@ -191,7 +193,7 @@ function readOneSite(
   encoding: Encoding,
   site: FolderEntry,
   policy: SitePolicy | 'none',
-  { gunzip, way, erased }: Pick<Files, 'gunzip' | 'way'> & Pick<SiteReading, 'erased'>,
+  { gunzip, way, erased, at }: Pick<Files, 'gunzip' | 'way'> & Pick<SiteReading, 'erased' | 'at'>,
   wanted: WantedStatistics | undefined,
 ): ReadSite | SiteRefused {
   const { privacy } = words;
@@ -206,6 +208,7 @@ function readOneSite(
     wantsAllRows: words.sites?.heldOut === 0,
     policy: policy === 'none' ? openPolicy : policy,
     erased,
+    at,
     gunzip,
     sha256: sha256Pure,
   };
@@ -267,7 +270,10 @@ function simulatedSites(
   const refusals = policies?.map(({ policy }) => declined(policy)?.message);
   const wanted = wantedStatistics(words, input);
   const rules = rulesOf(words, input);
+  const date = words.consent?.date;
+  const ports = { ...input, at: date && expandDay(date) };
   const key = JSON.stringify([
+    date,
     rules === 'protected' ? null : [rules, words.seed],
     wanted,
     encoding,
@@ -283,11 +289,11 @@ function simulatedSites(
 
   const sites = sitesIn(folderOf(words), bytes).map((site): SimulatedSite => {
     const policy = policies?.find(({ name }) => name === site.name)?.policy;
-    const parts = declined(policy) ?? readOneSite(words, encoding, site, policy ?? defaultPolicy, input, wanted);
+    const parts = declined(policy) ?? readOneSite(words, encoding, site, policy ?? defaultPolicy, ports, wanted);
     const guarded = { name: site.name, policy, parts };
     if (rules === 'protected') return guarded;
 
-    const open = readOneSite(words, encoding, site, 'none', input, wanted);
+    const open = readOneSite(words, encoding, site, 'none', ports, wanted);
     if (open instanceof SiteRefused) return rules === 'strict' ? { ...guarded, parts: open } : guarded;
     return { ...guarded, parts: open, ifDeployed: describeDifference(open, parts) };
   });
@@ -405,6 +411,15 @@ function notesOnRules(words: Words, input: Files): string[] {
   ];
 }
 
+function notesOnDate({ consent, sites }: Words): string[] {
+  if (consent?.date === undefined) return [];
+  const format = formatOf(sites);
+  if (format !== 'csv' && format !== 'parquet') {
+    return ['warning: consent.date has no effect, because Orrery reads no table of a site.'];
+  }
+  return [`Simulated sites judge a column such as consent_until by ${consent.date}. A live site reads its clock.`];
+}
+
 function notesOnMissingPolicies(words: Words, input: Files): string[] {
   if (policyFiles(words).every((name) => input.files.has(name))) return [];
   const effect = rulesOf(words, input) === 'protected' ? ', so the defaults apply' : '';
@@ -422,7 +437,7 @@ export function notesOnSites(words: Words, input: Files): readonly string[] {
   const ofSites = sites.flatMap((site, index) => (workers.has(index) ? notesOnSite(site, index, words, role) : []));
   if (unused.length > 0) ofSites.push(`Sites without a worker are left out: ${fewOf(unused)}. Raise nodes.${role}.`);
   const ofModel = notes.length === 0 ? [] : [`The earlier model was trained on other data. ${notes.join(' ')}`];
-  return [...notesOnRules(words, input), ...ofSites, ...ofModel].map((note) => printable(note));
+  return [...notesOnRules(words, input), ...notesOnDate(words), ...ofSites, ...ofModel].map((note) => printable(note));
 }
 
 /** With a policy, the refusal enters the owner's log. */
@@ -454,13 +469,13 @@ function siteOfNode(words: Words, node: string, way: TrainingWay): SiteDefinitio
   };
   if (formatOf(words.sites) === null) return common;
 
-  const read: NonNullable<SiteDefinition['data']>['read'] = (prepared, bytes, { gunzip, write, erased }) => {
+  const read: NonNullable<SiteDefinition['data']>['read'] = (prepared, bytes, { gunzip, write, erased, at }) => {
     const { model, modelProvenance } = trainedOf(prepared);
     const wanted = wantedStatistics(words, { prepared: model });
     const encoding = (wanted?.of === 'columns' ? declaredEncoding(words) : parseEncoding(modelProvenance?.encoding))!;
     const policy = policyOf(prepared);
     const site = sitesIn(folderOf(words), bytes)[0]!;
-    const parts = readOneSite(words, encoding, site, policy, { gunzip, way, erased }, wanted);
+    const parts = readOneSite(words, encoding, site, policy, { gunzip, way, erased, at }, wanted);
     if (parts instanceof SiteRefused) return { refused: parts.message, notes: [parts.detail] };
     const warnings = parts.warnings.map((warning) => `warning: ${site.name}: ${warning}`);
     const notes = [`This site has ${describeParts(parts, words, policy)}`, ...warnings];

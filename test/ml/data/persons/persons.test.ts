@@ -1,7 +1,10 @@
 /** Spellings of ids, answers, and the columns by which a table says no. */
 import { expect, test } from 'vitest';
-import { isWithdrawal, readAnswer } from '../../../../src/ml/data/persons/answers.ts';
+import { chooseColumns } from '../../../../src/apps/learning/cli/privacy/consent-column-choice.ts';
+import { readAnswer, readWithdrawal } from '../../../../src/ml/data/persons/answers.ts';
 import { meaningOfColumn } from '../../../../src/ml/data/persons/column-names.ts';
+import { findUnconsenting } from '../../../../src/ml/data/persons/consent-columns.ts';
+import { screenRows } from '../../../../src/ml/data/persons/row-screening.ts';
 import { checkSpellings } from '../../../../src/ml/data/persons/spelling.ts';
 import { defaultPolicy } from '../../../../src/ml/data/sites/site-policy.ts';
 import { file, readEntries } from '../site-files.ts';
@@ -39,23 +42,196 @@ test.each([
   expect(cells.filter((cell) => readAnswer(cell) !== answer)).toEqual([]);
 });
 
-test('a yes, a day and a reason are withdrawals', () => {
-  const withdrawals = ['yes', '1', '2026-03-01', 'by phone', 'withdrawn', 'x'];
-  expect([...withdrawals, '', 'no', '0', 'NA', '-'].filter(isWithdrawal)).toEqual(withdrawals);
+test.each([
+  ['yes', ['granted', 'Given', 'consented', 'agreed', 'accepted', 'Opted in', 'consent_given', 'not withdrawn']],
+  [
+    'no',
+    ['refused', 'denied', 'revoked', 'never', 'None', 'not given', 'no consent', 'opted-out', 'Consent withdrawn'],
+  ],
+  ['unknown', ['consent', 'not', 'granted then withdrawn', 'not asked']],
+])('these decisions say %s', (answer, cells) => {
+  expect(cells.filter((cell) => readAnswer(cell) !== answer)).toEqual([]);
 });
 
 test.each([
-  ['answers certain', ['consent', 'Consent (Y/N)', 'hasConsented', 'Einverständnis', 'opt-in', 'informed_consent']],
-  ['answers likely', ['agreed', 'OK']],
-  ['answers partial', ['consent_to_research', 'marketing_consent']],
-  ['withdrawals certain', ['opt_out', 'Opted Out', 'no_consent', 'consent_withdrawn_at', 'do_not_use']],
-  ['withdrawals likely', ['withdrawn', 'Withdrawal date', 'Widerruf', 'revoked_at']],
-  ['ends certain', ['consent_until', 'consent end date']],
-  ['ends likely', ['until', 'expires', 'valid_to']],
-  ['starts certain', ['consent_date']],
-  ['', ['age', 'alcohol_withdrawal', 'approved', 'date', 'end', 'patient_no', 'status', 'declined', 'valid']],
+  ['no', ['yes', '1', '2026-03-01', 'withdrawn', 'no consent']],
+  ['yes', ['no', '0', 'never', 'none', 'consented', 'not withdrawn']],
+  ['blank', ['', 'NA', '-', '0000-00-00', '9999-12-31']],
+  ['unknown', ['by phone', 'x', 'granted', 'not given']],
+])('among withdrawals, whether these cells leave a consent is %s', (answer, cells) => {
+  expect(cells.filter((cell) => readWithdrawal(cell) !== answer)).toEqual([]);
+});
+
+test.each([
+  ['answers unambiguous', ['consent', 'Consent (Y/N)', 'hasConsented', 'Einverständnis', 'opt-in', 'informed_consent']],
+  ['answers unambiguous', ['not_opted_out', 'no_opt_out', 'consent_not_withdrawn', 'consentNeverRevoked']],
+  ['answers unambiguous', ['consent_to_research', 'gdpr_consent', 'consent_on_file', 'consent_from_patient']],
+  ['answers ambiguous', ['agreed', 'OK', 'biobank_consent', 'not_withdrawn', 'no_objection']],
+  ['answers otherUse', ['marketing_consent']],
+  ['withdrawals unambiguous', ['opt_out', 'Opted Out', 'consent_withdrawn_at', 'do_not_use', 'consent_expired']],
+  ['withdrawals unambiguous', ['no_consent', 'non_consent', 'nonconsent', 'consent_not_given', "didn't consent"]],
+  ['withdrawals ambiguous', ['withdrawn', 'Withdrawal date', 'Widerruf', 'revoked_at', 'declined', 'refused']],
+  ['withdrawals otherUse', ['marketing_opt_out']],
+  ['decisions ambiguous', ['status', 'opt_out_revoked', 'no_consent_or_withdrawn']],
+  ['ends unambiguous', ['consent_until', 'consent end date', 'consent_expires', 'consent_valid_to']],
+  ['ends ambiguous', ['until', 'expires', 'valid_to', 'valid_until']],
+  ['starts unambiguous', ['consent_date']],
+  ['', ['age', 'alcohol_withdrawal', 'approved', 'date', 'end', 'patient_no', 'valid', 'loan_status']],
+  ['', ['consent_reason', 'consent_version', 'consent_no', 'consent_required']],
 ])('these names mean %j', (meaning, names) => {
   expect(names.filter((name) => Object.values(meaningOfColumn(name) ?? {}).join(' ') !== meaning)).toEqual([]);
+});
+
+// One judgement of a column.
+
+/** The cells are those of the persons a, b and c, in this order. */
+function judge(name: string, written: string, { at, until }: { at?: string; until?: string } = {}) {
+  const column = { name, cells: written.split(',') };
+  const persons = ['a', 'b', 'c'].slice(0, column.cells.length);
+  const { unconsenting, warnings } = screenRows([column], persons, at);
+  const choose = (flags = {}) => {
+    const chosen = chooseColumns('t.csv', [column], persons, { until, ...flags });
+    const leftOut = (['answers', 'withdrawals'] as const).flatMap((polarity) =>
+      chosen[polarity].flatMap((one) => [...findUnconsenting(one, polarity, persons)]),
+    );
+    return {
+      ...chosen,
+      leftOut: leftOut.join(''),
+      told: chosen.notes.filter((note) => note.includes('warning')).join(),
+    };
+  };
+  return { leftOut: [...unconsenting].join(''), told: warnings.join(), choose };
+}
+
+test.each([
+  ['not_opted_out', 'yes,no', 'b'],
+  ['consent_not_withdrawn', '1,0', 'b'],
+  ['no_consent', 'no,yes', 'b'],
+  ['non_consent', ',1', 'b'],
+  ['do_not_use', 'false,true', 'b'],
+  ['consent_status', 'granted,declined,pending', 'bc'],
+  ['consent_on_file', 'yes,no', 'b'],
+  ['consent_from_patient', 'yes,no', 'b'],
+  ['research_consent', 'yes,no', 'b'],
+  ['gdpr_consent', 'no,no', 'ab'],
+  ['consent_withdrawn', 'never,2026-03-01', 'b'],
+  ['consent_withdrawn', ',by phone,', 'b'],
+  ['consent_status', 'granted,given,consented', ''],
+  ['consent_withdrawn', 'never,none', ''],
+  ['consent_reason', 'research,none', ''],
+  ['consent_version', '1,0,2', ''],
+  ['consent_expires', 'never,never', ''],
+  ['declined', 'no,no', ''],
+  ['status', 'alive,dead', ''],
+])('%s = %s leaves out %j, among rows and in a table of consents', (name, cells, leftOut) => {
+  const judged = judge(name, cells);
+  expect([judged.leftOut, judged.choose().leftOut]).toEqual([leftOut, leftOut]);
+  expect(judged.told === '').toBe(leftOut === '');
+});
+
+test('beside cells that are no answers, only a clear no leaves a person out', () => {
+  expect(judge('consent', 'full,no,broad')).toMatchObject({ leftOut: 'b', told: expect.stringContaining('"full"') });
+});
+
+test.each([
+  ['consent', 'v1,v2'],
+  ['consent', ','],
+  ['consent_withdrawn', 'unknown,unknown'],
+  ['withdrawal', '200,350,0'],
+  ['withdrawal_reason', ',moved'],
+  ['marketing_opt_out', 'no,yes'],
+  ['marketing_consent', 'yes,no'],
+  ['opt_out_revoked', 'yes,no'],
+  ['consent_from', '2026-01-01,2026-02-01'],
+])('%s = %s only causes a warning', (name, cells) => {
+  const judged = judge(name, cells);
+  for (const { leftOut, told } of [judged, judged.choose()]) {
+    expect([leftOut, told]).toEqual(['', expect.stringContaining(`"${name}"`)]);
+  }
+});
+
+test.each([
+  ['declined', 'no,yes'],
+  ['refused', '0,1'],
+  ['withdrawn', ',2026-03-01'],
+  ['not_withdrawn', 'yes,no'],
+  ['agreed', 'yes,no'],
+  ['biobank_consent', 'yes,no'],
+  ['status', 'consented,declined'],
+  ['status', 'active,withdrawn'],
+])('%s = %s needs its owner, and each remedy leaves out the person who said no', (name, cells) => {
+  const judged = judge(name, cells);
+  expect(judged.leftOut).toBe('');
+  expect(judge(/rename it to (\w+)/u.exec(judged.told)![1]!, cells).leftOut).toBe('b');
+
+  let flag = '';
+  try {
+    judged.choose();
+  } catch (error) {
+    flag = /name it with --(\w+)-column/u.exec((error as Error).message)![1]!;
+  }
+  expect(judged.choose({ [`${flag}Column`]: name }).leftOut).toBe('b');
+  expect(judged.choose({ ignoreColumn: [name] })).toMatchObject({ leftOut: '', told: '' });
+});
+
+test.each([
+  ['label', '0,1', /^$/u],
+  ['label', 'accepted,declined', /^$/u],
+  ['loan', 'accepted,declined', /--consent-column/u],
+  ['q7', 'yes,no', /--consent-column if a yes means consent, with --withdrawal-column if/u],
+])('a table of consents keeps everybody beside %s = %s', (name, cells, words) => {
+  expect(judge(name, cells).choose()).toMatchObject({ leftOut: '', told: expect.stringMatching(words) });
+});
+
+test.each([
+  ['declined', { consentColumn: 'declined' }, 'name it with --withdrawal-column'],
+  ['not_opted_out', { withdrawalColumn: 'not_opted_out' }, 'name it with --consent-column'],
+  ['marketing_opt_out', { purpose: 'marketing' }, 'name it with --withdrawal-column'],
+])('%s is refused with %j', (name, flags, words) => {
+  expect(() => judge(name, 'yes,no').choose(flags)).toThrow(words);
+});
+
+function chooseBesideNamed(name: string, cells: string) {
+  const columns = [
+    { name: 'consent', cells: ['yes', 'no'] },
+    { name, cells: cells.split(',') },
+  ];
+  return chooseColumns('t.csv', columns, ['a', 'b'], { consentColumn: 'consent' });
+}
+
+test.each([
+  ['withdrawn', 'no,yes', ['consent']],
+  ['research_consent', 'no,no', ['consent']],
+  ['not_opted_out', 'no,yes', ['consent', 'not_opted_out']],
+])('beside a named column in which b says no, %s = %s leaves the answers %j', (name, cells, used) => {
+  expect(chooseBesideNamed(name, cells).answers.map((column) => column.name)).toEqual(used);
+});
+
+test('a named column does not outweigh a likely withdrawal', () => {
+  expect(() => chooseBesideNamed('withdrawn', 'yes,no')).toThrow('name it with --withdrawal-column');
+});
+
+const at = '2030-01-31T00:00:00Z';
+
+test.each([
+  ['consent_until', '2030-02-01,2030-01-31,', at, 'b', 'has lapsed by 2030-01-31'],
+  ['consent_expires', 'never,31.12.2029,20010101', at, 'bc', 'of 2 persons'],
+  ['consent_until', '2/2/2030,1/2/2030', at, 'b', 'of 1 person'],
+  ['consent_until', '31/3/2030,1/2/2030', at, '', /^$/u],
+  ['consent_until', '2031-01-01,soon', at, '', '"soon"'],
+  ['consent_until', '2001-01-01', undefined, '', 'as training.consent.date'],
+  ['valid_until', '2001-01-01', at, '', 'rename it to consent_until'],
+  ['valid_until', '2001-01-01', undefined, '', 'rename it to consent_until'],
+  ['valid_until', '2031-01-01', at, '', /^$/u],
+])('%s = %s at %s leaves out %j', (name, cells, time, leftOut, words) => {
+  const judged = judge(name, cells, { at: time });
+  expect(judged.leftOut).toBe(leftOut);
+  expect(judged.told).toMatch(words);
+});
+
+test('an ambiguous end needs a flag only if it would shorten a consent', () => {
+  expect(() => judge('valid_until', '2031-01-01', { until: '2032-01-01' }).choose()).toThrow('--until-column');
+  expect(judge('valid_until', '2031-01-01', { until: '2030-01-01' }).choose().ends).toBeUndefined();
 });
 
 // Sites.
@@ -109,4 +285,22 @@ test('a column that may be data leaves nobody out, and one that the policy lists
 
 test('a site tells its owner of ids that differ only in spelling', () => {
   expect(readSite([...rows, 'P01,40,well']).warnings).toEqual([expect.stringContaining('"p1" and "P01"')]);
+});
+
+test.each(['opted_out', 'consent'])('a site keeps both classes of the label %s', (label) => {
+  const lines = rows.map((line) => line.replace('well', 'no').replace('ill', 'yes'));
+  const read = (name: string) =>
+    readEntries({ ...shape, classes: ['no', 'yes'] }, [file([`patient,age,${name}`, ...lines].join('\n'))], {
+      policy: byPatient,
+      label: name,
+    });
+  expect(dataOf(read(label))).toEqual(dataOf(read('y')));
+  expect(read(label).warnings).toEqual([expect.stringContaining('it is data and leaves out nobody')]);
+});
+
+test('a site leaves out the person whose consent has lapsed', () => {
+  const table = file(['patient,age,y,consent_until', ...withCells('2999-01-01', { 3: '2001-01-01' })].join('\n'));
+  expect(dataOf(readEntries(shape, [table], { policy: byPatient, at }))).toEqual(
+    dataOf(readSite(rows.toSpliced(2, 2))),
+  );
 });

@@ -9,7 +9,7 @@ import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import type { VaultCall } from '../../../../src/kernel/vault.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
-import { whySiteDeclines } from '../../../../src/protocols/learning/learner/site-limit.ts';
+import { notesOnDeclining, whySiteDeclines } from '../../../../src/protocols/learning/learner/site-limit.ts';
 import {
   resetSiteAccount,
   siteAccountHandle,
@@ -116,9 +116,12 @@ test('a site declines a new training that it cannot pay for, but returns to the 
   expect(declines(1, { dataset: 'sites' })).toContain('adds no noise');
   expect(declines(2, { dataset: 'digits' })).toContain('needs `dataset: sites`');
   for (const training of [{ dataset: 'sites', privacy }, { dataset: 'sites' }, { dataset: 'digits' }] as ValueMap[]) {
-    expect(declines(2, training)).toMatch(/owner can write .*first private training.* ε = 1\.5$/u);
-    const limited = { training, trainingRun: { number: 2 }, epsilonMax: 1 };
-    expect(vault.transact((entries) => whySiteDeclines(limited, entries))).not.toContain('first private');
+    const notesWith = (limits: ValueMap) =>
+      vault.transact((entries) => notesOnDeclining({ training, trainingRun: { number: 2 }, ...limits }, entries));
+    expect(declines(2, training)).toContain('owner can write');
+    expect(declines(2, training)).not.toContain('1.5');
+    expect(notesWith({})).toEqual([expect.stringMatching(/first private training.* ε = 1\.5$/u)]);
+    expect(notesWith({ epsilonMax: 1 })).toEqual([]);
   }
 });
 

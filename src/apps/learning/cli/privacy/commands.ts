@@ -153,7 +153,7 @@ function addEnrolling(privacy: Command, surroundings: Surroundings, end: End): v
     .option('--subject-column <name>', 'the column that names them (default: subject)')
     .option(
       '--consent-column <name>',
-      'a column of yes and no (default: one named like "consent", or else all consent)',
+      'a column of yes and no (default: those named like "consent", or else all consent)',
     )
     .option('--withdrawal-column <name>', 'a column with a yes or a day for each person who has withdrawn')
     .option('--from-column <name>', "a column with each person's --from")

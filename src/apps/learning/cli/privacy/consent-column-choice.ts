@@ -1,18 +1,25 @@
-/** Chooses the columns of a table of consents: those that flags name, and those whose own names leave little doubt. */
+/** Chooses the columns of a table of consents: those that flags name, and those that leave no doubt by themselves. */
 import { DatasetRefused } from '../../../../ml/data/dataset.ts';
 import { fewOf } from '../../../../ml/data/own-samples.ts';
-import { readAnswer } from '../../../../ml/data/persons/answers.ts';
-import { meaningOfColumn } from '../../../../ml/data/persons/column-names.ts';
+import { readYesOrNo } from '../../../../ml/data/persons/answers.ts';
+import { meaningOfColumn, namesDenial } from '../../../../ml/data/persons/column-names.ts';
 import {
   distinctCellsOf,
+  findUnconsenting,
+  judgeColumn,
+  mayHoldRefusals,
   recognizeColumn,
-  type ConsentColumn,
+  type Finding,
+  type Polarity,
   type TextColumn,
 } from '../../../../ml/data/persons/consent-columns.ts';
+import { readEarliestTimes } from '../../../../ml/data/persons/dates.ts';
+import { wordsOf } from '../../../../ml/data/split-names.ts';
 import { columnNamed } from '../../../../ml/data/table/layout.ts';
-import { isDate, quoted } from '../../../../ml/data/table/values.ts';
+import { quoted } from '../../../../ml/data/table/values.ts';
+import { expandDay } from '../../../../protocols/personal-data/documents.ts';
 
-/** The flags that name the table's columns. */
+/** The flags that name the table's columns, and the terms with which the other columns are compared. */
 export interface ConsentColumns {
   readonly subjectColumn?: string;
   readonly consentColumn?: string;
@@ -20,120 +27,166 @@ export interface ConsentColumns {
   readonly fromColumn?: string;
   readonly untilColumn?: string;
   readonly ignoreColumn?: readonly string[];
+  readonly purpose?: string;
+  readonly until?: string;
 }
 
 /** The columns that decide who gets a manifest, and for which time. */
 export interface ChosenColumns {
-  /** Undefined if all persons count as consenting. */
-  readonly answers: ConsentColumn | undefined;
-  readonly withdrawals: readonly ConsentColumn[];
+  /** A person needs a yes in each of them. */
+  readonly answers: readonly TextColumn[];
+  readonly withdrawals: readonly TextColumn[];
   readonly starts: TextColumn | undefined;
   readonly ends: TextColumn | undefined;
   /** Lines for the user. */
   readonly notes: readonly string[];
 }
 
-function chooseAnswers(file: string, recognized: readonly ConsentColumn[]): ConsentColumn | undefined {
-  const candidates = recognized.filter(({ holds }) => holds === 'answers');
-  const certain = candidates.filter(({ match }) => match === 'certain');
-  const best = certain.length > 0 ? certain : candidates;
-  const doubtful = best.filter(({ cells }) => cells.some((cell) => readAnswer(cell!) !== 'yes'));
-  if (best.length === 1 || doubtful.length === 0) return best[0];
-  const names = fewOf(best.map(({ name }) => name));
-  throw new DatasetRefused(file, `the columns ${names} could each say who consents: name one with --consent-column`);
+const flagOf = { answers: '--consent-column', withdrawals: '--withdrawal-column' } as const;
+const eitherFlag = '--consent-column if a yes means consent, with --withdrawal-column if a yes means the opposite';
+
+/** The remedy names the flag under which the column keeps its sense. */
+function describeDoubt({ column, polarity, unread }: Finding): string {
+  const what = polarity === 'withdrawals' ? 'who has withdrawn or refused' : 'who does not consent';
+  const rewriting = unread === undefined ? '' : 'write yes or no in its cells and ';
+  const flag = polarity === undefined ? eitherFlag : flagOf[polarity];
+  const remedy = `${rewriting}name it with ${flag}, or else with --ignore-column`;
+  return `the column ${quoted(column.name)} may say ${what}, and is not used: ${remedy}`;
 }
 
-/** Whether a column of any name could hold consents that were not given. */
-function mayHoldRefusals(column: TextColumn): boolean {
-  const answers = distinctCellsOf(column).map(readAnswer);
-  const known = answers.filter((answer) => answer !== 'unknown');
-  const isAllYes = column.cells.every((cell) => readAnswer(cell!) === 'yes');
-  return 2 * known.length > answers.length && !isAllYes;
+/** A flag of the wrong polarity would give manifests to exactly the persons who said no. */
+function refuseInversion(file: string, column: TextColumn | undefined, polarity: Polarity): void {
+  if (column === undefined || distinctCellsOf(column).every((text) => readYesOrNo(text) === 'unknown')) return;
+  const meaning = meaningOfColumn(column.name);
+  const named = `a yes in the column ${quoted(column.name)}`;
+  if (polarity === 'answers' && meaning?.holds === 'withdrawals' && meaning.match !== 'otherUse') {
+    throw new DatasetRefused(file, `${named} is no consent: name it with --withdrawal-column`);
+  }
+  if (polarity === 'withdrawals' && meaning?.holds === 'answers' && meaning.match === 'unambiguous') {
+    throw new DatasetRefused(file, `${named} is a consent: name it with --consent-column`);
+  }
 }
 
-/** A table with nothing but ids, dates and one column of yes and no holds no data, so that column must be explained. */
-function refuseLoneAnswers(file: string, unused: readonly TextColumn[]): void {
-  const [column, ...others] = unused.filter((one) => !distinctCellsOf(one).every(isDate));
-  if (column === undefined || others.length > 0 || !mayHoldRefusals(column)) return;
-  const remedy = 'name it with --consent-column, --withdrawal-column or --ignore-column';
-  throw new DatasetRefused(file, `the column ${quoted(column.name)} has answers to an unknown question: ${remedy}`);
+/** Whether a column asks for a consent of its own, as `research_consent` does and `not_opted_out` does not. */
+const asksConsent = ({ name }: TextColumn): boolean => meaningOfColumn(name)?.holds === 'answers' && !namesDenial(name);
+
+function isApplied({ column, weight, unread }: Finding, flags: ConsentColumns): boolean {
+  // With the flag, the user has said which of several questions is the one for these manifests.
+  const isReplaced = flags.consentColumn !== undefined && asksConsent(column);
+  return weight === 'certain' && unread === undefined && !isReplaced;
 }
 
-/** Whether a column, such as `status`, has a word that says more than no. */
-const mentionsWithdrawals = (column: TextColumn): boolean =>
-  distinctCellsOf(column).some((text) => text.length < 40 && meaningOfColumn(text)?.holds === 'withdrawals');
-
-/** Tells of the unused columns that could mean that a manifest is wrong. */
-function warnOfUnused(file: string, unused: readonly TextColumn[], chosen: Omit<ChosenColumns, 'notes'>): string[] {
-  const recognized = unused.flatMap(recognizeColumn);
-  const holding = (what: ConsentColumn['holds']): TextColumn[] => recognized.filter(({ holds }) => holds === what);
-  const warn = (columns: readonly TextColumn[], what: string, flag: string): string[] => {
-    if (columns.length === 0) return [];
-    const names = fewOf([...new Set(columns.map(({ name }) => name))]);
-    const remedy = `name the column with ${flag}, or else with --ignore-column`;
-    return [`warning: ${file}: ${names} may say ${what}, and is not used: ${remedy}.`];
-  };
-  return [
-    ...warn(chosen.answers ? [] : unused.filter(mayHoldRefusals), 'who does not consent', '--consent-column'),
-    ...warn(
-      [...holding('withdrawals'), ...unused.filter(mentionsWithdrawals)],
-      'who has withdrawn',
-      '--withdrawal-column',
-    ),
-    ...warn(chosen.starts ? [] : holding('starts'), 'when a consent begins', '--from-column'),
-    ...warn(chosen.ends ? [] : holding('ends'), 'when a consent ends', '--until-column'),
-  ];
+/** Whether a column that is not applied probably has a no to these manifests. */
+function isLikelyNo({ column, weight }: Finding, hasAnswers: boolean, { purpose = '' }: ConsentColumns): boolean {
+  if (hasAnswers && asksConsent(column)) return false;
+  if (meaningOfColumn(column.name)?.match !== 'otherUse') return weight !== 'possible';
+  // `marketing_opt_out` concerns these manifests if marketing is their purpose.
+  return wordsOf(purpose).some((word) => wordsOf(column.name).includes(word));
 }
 
-/** `columns` are all but that of the subjects. Throws `DatasetRefused`. */
-export function chooseColumns(file: string, columns: readonly TextColumn[], flags: ConsentColumns): ChosenColumns {
+/** Warns of plain answers under names that do not tell what a yes means. */
+function describeUnexplained(columns: readonly TextColumn[]): string[] {
+  const unnamed = columns.filter(({ name }) => (meaningOfColumn(name)?.holds ?? 'decisions') === 'decisions');
+  const names = unnamed.filter(mayHoldRefusals).map(({ name }) => name);
+  const remedy = `name the column with ${eitherFlag}, or else with --ignore-column`;
+  return names.length === 0 ? [] : [`${fewOf(names)} may say who does not consent, and is not used: ${remedy}`];
+}
+
+/** The column that ends the consents without a flag, and warnings of the others. `cellsOf` gives the cells that count. */
+function chooseEnds(
+  file: string,
+  columns: readonly TextColumn[],
+  cellsOf: (column: TextColumn) => TextColumn['cells'],
+  { until }: ConsentColumns,
+): { readonly ends: TextColumn | undefined; readonly doubts: readonly string[] } {
+  const dated = columns.flatMap((column) => {
+    const meaning = recognizeColumn(column);
+    if (meaning?.holds !== 'ends') return [];
+    const texts = distinctCellsOf({ ...column, cells: cellsOf(column) });
+    return { column, match: meaning.match, times: [...readEarliestTimes(texts).values()] };
+  });
+  const unambiguous = dated.filter(({ match, times }) => match === 'unambiguous' && times.length > 0);
+  const ends = unambiguous.length === 1 ? unambiguous[0]!.column : undefined;
+
+  const others = dated.filter(({ column }) => column !== ends);
+  const doubts = others.map(({ column, match, times }) => {
+    const remedy = 'name it with --until-column, or else with --ignore-column';
+    const doubt = `the column ${quoted(column.name)} may say when a consent ends, and is not used: ${remedy}`;
+    const endsEarlier = times.some((time) => until === undefined || time < expandDay(until));
+    if (ends === undefined && match !== 'otherUse' && endsEarlier) throw new DatasetRefused(file, doubt);
+    return doubt;
+  });
+  return { ends, doubts };
+}
+
+function describeUnusedStarts(columns: readonly TextColumn[]): string[] {
+  const names = columns.filter((column) => recognizeColumn(column)?.holds === 'starts').map(({ name }) => name);
+  const remedy = 'name the column with --from-column, or else with --ignore-column';
+  return names.length === 0 ? [] : [`${fewOf(names)} may say when a consent begins, and is not used: ${remedy}`];
+}
+
+/** The column `label` is what a model predicts, and so it is data. */
+const isLabel = ({ name }: TextColumn): boolean => name.trim().toLowerCase() === 'label';
+
+/** `columns` are all but that of the subjects, and `subjects` has the id of each row. Throws `DatasetRefused`. */
+export function chooseColumns(
+  file: string,
+  columns: readonly TextColumn[],
+  subjects: readonly string[],
+  flags: ConsentColumns,
+): ChosenColumns {
   const names = columns.map(({ name }) => name);
-  const flagged = new Set<string>();
+  const flagged = new Set<TextColumn>();
   const take = (name: string | undefined): TextColumn | undefined => {
     if (name === undefined) return undefined;
     const column = columns[columnNamed(file, names, name)];
     if (column === undefined) throw new DatasetRefused(file, `there is no column ${quoted(name)}`);
-    flagged.add(column.name);
+    flagged.add(column);
     return column;
   };
-  const takeAs = (holds: ConsentColumn['holds'], name: string | undefined): ConsentColumn | undefined => {
-    const column = take(name);
-    return column && { ...column, holds, match: 'certain' };
-  };
-
-  const namedAnswers = takeAs('answers', flags.consentColumn);
-  const namedWithdrawals = takeAs('withdrawals', flags.withdrawalColumn);
+  const named = { answers: take(flags.consentColumn), withdrawals: take(flags.withdrawalColumn) };
   const starts = take(flags.fromColumn);
   const namedEnds = take(flags.untilColumn);
   for (const name of flags.ignoreColumn ?? []) take(name);
-  const meaning = namedAnswers && meaningOfColumn(namedAnswers.name);
-  if (namedAnswers && meaning?.holds === 'withdrawals' && meaning.match !== 'partial') {
-    const remedy = 'name it with --withdrawal-column';
-    throw new DatasetRefused(file, `a yes in the column ${quoted(namedAnswers.name)} is no consent: ${remedy}`);
-  }
+  refuseInversion(file, named.answers, 'answers');
+  refuseInversion(file, named.withdrawals, 'withdrawals');
 
-  const recognized = columns.filter(({ name }) => !flagged.has(name)).flatMap(recognizeColumn);
-  const answers = namedAnswers ?? chooseAnswers(file, recognized);
-  // Beside a named column of answers, one such as `marketing_opt_out` probably concerns another use.
-  const applicable = recognized.filter(({ match }) => match !== 'partial' || namedAnswers === undefined);
-  const foundWithdrawals = applicable.filter(({ holds }) => holds === 'withdrawals');
-  const foundEnds = applicable.filter((one) => one.holds === 'ends' && distinctCellsOf(one).some(isDate));
-  const ends = namedEnds ?? (foundEnds.length === 1 ? foundEnds[0] : undefined);
-  const withdrawals = namedWithdrawals ? [namedWithdrawals, ...foundWithdrawals] : foundWithdrawals;
-  const chosen = { answers, withdrawals, starts, ends };
-
-  const uses = new Map([
-    [answers?.name, '--consent-column'],
-    [ends?.name, '--until-column'],
-    ...withdrawals.map(({ name }) => [name, '--withdrawal-column'] as const),
+  const unflagged = columns.filter((column) => !flagged.has(column) && !isLabel(column));
+  const findings = unflagged.flatMap((column) => judgeColumn(column, subjects) ?? []);
+  const applied = findings.filter((finding) => isApplied(finding, flags));
+  const columnsOf = (polarity: Polarity): TextColumn[] => [
+    ...(named[polarity] === undefined ? [] : [named[polarity]]),
+    ...applied.filter((finding) => finding.polarity === polarity).map(({ column }) => column),
+  ];
+  const [answers, withdrawals] = [columnsOf('answers'), columnsOf('withdrawals')];
+  const leftOut = new Set([
+    ...answers.flatMap((column) => [...findUnconsenting(column, 'answers', subjects)]),
+    ...withdrawals.flatMap((column) => [...findUnconsenting(column, 'withdrawals', subjects)]),
   ]);
-  const unflagged = columns.filter(({ name }) => !flagged.has(name));
-  const ofFound = unflagged
-    .filter(({ name }) => uses.has(name))
-    .map(
-      ({ name }) => `${file}: the column ${quoted(name)} counts as ${uses.get(name)}, unless --ignore-column names it.`,
-    );
-  const unused = unflagged.filter(({ name }) => !uses.has(name));
-  if (answers === undefined) refuseLoneAnswers(file, unused);
-  return { ...chosen, notes: [...ofFound, ...warnOfUnused(file, unused, chosen)] };
+
+  // A doubt about persons who get no manifest anyway cannot make the result wrong.
+  const concernsManifest = ({ persons }: Finding): boolean => [...persons].some((person) => !leftOut.has(person));
+  const unapplied = findings.filter((finding) => !applied.includes(finding));
+  const likely = unapplied.find((one) => concernsManifest(one) && isLikelyNo(one, answers.length > 0, flags));
+  if (likely !== undefined) throw new DatasetRefused(file, describeDoubt(likely));
+
+  const ofConsenting = ({ cells }: TextColumn): TextColumn['cells'] =>
+    cells.filter((_, row) => !leftOut.has(subjects[row]!));
+  const found = chooseEnds(file, namedEnds === undefined ? unflagged : [], ofConsenting, flags);
+  const unjudged = unflagged.filter((column) => findings.every((finding) => finding.column !== column));
+  const doubts = [
+    ...unapplied.filter((finding) => concernsManifest(finding) || finding.unread !== undefined).map(describeDoubt),
+    ...(answers.length === 0 ? describeUnexplained(unjudged) : []),
+    ...(starts === undefined ? describeUnusedStarts(unflagged) : []),
+    ...found.doubts,
+  ];
+
+  const describeUse = ({ name }: TextColumn, flag: string): string =>
+    `${file}: the column ${quoted(name)} counts as ${flag}, unless --ignore-column names it.`;
+  const notes = [
+    ...applied.map(({ column, polarity }) => describeUse(column, flagOf[polarity!])),
+    ...(found.ends === undefined ? [] : [describeUse(found.ends, '--until-column')]),
+    ...doubts.map((doubt) => `warning: ${file}: ${doubt}.`),
+  ];
+  return { answers, withdrawals, starts, ends: namedEnds ?? found.ends, notes };
 }

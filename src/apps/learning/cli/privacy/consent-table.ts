@@ -4,6 +4,7 @@ import { DatasetRefused } from '../../../../ml/data/dataset.ts';
 import { fewOf } from '../../../../ml/data/own-samples.ts';
 import { readAnswer } from '../../../../ml/data/persons/answers.ts';
 import { findUnconsenting, type TextColumn } from '../../../../ml/data/persons/consent-columns.ts';
+import { inferDateOrder, meansNoEnd, type DateOrder } from '../../../../ml/data/persons/dates.ts';
 import { checkSpellings, groupSpellings, listSpellings } from '../../../../ml/data/persons/spelling.ts';
 import { columnNamed, layoutOf } from '../../../../ml/data/table/layout.ts';
 import { isBlank, rowsOf } from '../../../../ml/data/table/rows.ts';
@@ -13,7 +14,7 @@ import { gunzipData } from '../../../../platform/gunzip.ts';
 import { chooseColumns, type ChosenColumns, type ConsentColumns } from './consent-column-choice.ts';
 import { readBytes } from './document-files.ts';
 import { nameOf } from './flag-values.ts';
-import { inferDateOrder, readTableTime, type DateOrder } from './table-dates.ts';
+import { readTableTime } from './table-dates.ts';
 
 /** The flags that say how to read the table. */
 export type TableFlags = ConsentColumns & { readonly dateOrder?: DateOrder };
@@ -102,7 +103,7 @@ function readPeriods(
     const period = periods.get(subject) ?? {};
     for (const key of ['from', 'until'] as const) {
       const cell = (key === 'from' ? starts : ends)?.cells[row] ?? '';
-      if (isMissing(cell)) continue;
+      if (isMissing(cell) || (key === 'until' && meansNoEnd(cell))) continue;
       const time = readTableTime(places[row]!, cell, { stated, inferred });
       if ((period[key] ?? time) !== time) refuseDisagreement(places[row]!, subject);
       period[key] = time;
@@ -122,17 +123,21 @@ function checkIds(consenting: Iterable<string>, leftOut: ReadonlySet<string>): s
 /** The persons who consent, by subject. `say` is told how that was decided. Throws `DatasetRefused` or `CommandRefused`. */
 export function readConsenting(file: string, flags: TableFlags, say: Say): Map<string, Period> {
   const table = readTable(file, flags.subjectColumn ?? 'subject', say);
-  const chosen = chooseColumns(file, table.columns, flags);
+  const chosen = chooseColumns(file, table.columns, table.subjects, flags);
   for (const note of chosen.notes) say(note);
 
   const { answers, withdrawals } = chosen;
-  if (answers !== undefined) requireClearAnswers(table, answers);
-  const leftOut = new Set(answers && findUnconsenting(answers, table.subjects));
-  const withdrawn = new Set(withdrawals.flatMap((column) => [...findUnconsenting(column, table.subjects)]));
+  for (const column of answers) requireClearAnswers(table, column);
+  const leftOut = new Set(answers.flatMap((column) => [...findUnconsenting(column, 'answers', table.subjects)]));
+  const withdrawn = new Set(
+    withdrawals.flatMap((column) => [...findUnconsenting(column, 'withdrawals', table.subjects)]),
+  );
   for (const subject of withdrawn) leftOut.add(subject);
   const periods = readPeriods(table, chosen, leftOut, flags.dateOrder);
 
-  const assumed = answers === undefined && table.columns.length > 0 ? ' No column of answers says otherwise.' : '';
+  const everybody = withdrawn.size > 0 ? 'everybody else' : 'everybody';
+  const isAssumed = answers.length === 0 && table.columns.length > 0;
+  const assumed = isAssumed ? ` No consent column was found, so ${everybody} counts as consenting.` : '';
   say(`${file}: ${periods.size} of ${counted(periods.size + leftOut.size, 'person')} consented.${assumed}`);
   if (withdrawn.size > 0) {
     say(

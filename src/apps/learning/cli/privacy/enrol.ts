@@ -227,7 +227,7 @@ export function readRowsOf(
     const file = { name, bytes: readBytes(name, 512) };
     const isExcluded = (subject: string): boolean =>
       subject === '' ? screening?.skipsUnconsented === true : !subjects.has(subject);
-    const read = readPersonalRows(file, form, subjectColumn, gunzipData, isExcluded);
+    const read = readPersonalRows(file, form, subjectColumn, gunzipData, isExcluded, now());
     const { persons, excluded, unconsenting, notes, warnings } = read;
     for (const warning of warnings) say(`warning: ${name}: ${warning}`);
     if (persons.has('') && (subjects.size + (screening?.leftOut.size ?? 0) > 1 || subjectColumn !== 'subject')) {
@@ -239,7 +239,7 @@ export function readRowsOf(
     const rows = new Map(Array.from(persons, ([subject, data]) => [subject || only!, encodeDataset(data)]));
     const contradicted = [...subjects].filter((subject) => unconsenting.has(subject) || excluded.has(''));
     if (contradicted.length > 0 && screening?.skipsUnconsented !== true) {
-      const words = `${name} says that ${fewOf(contradicted)} did not consent, although there is a manifest`;
+      const words = `${name} says that ${fewOf(contradicted)} did not consent or no longer does, although there is a manifest`;
       refuse(`${words}: correct one of the two, or give --skip-unconsented`);
     }
     for (const subject of contradicted) screening?.leaveOut(subject, `${name} says that this person does not consent`);
@@ -292,7 +292,7 @@ function enrolAll(vault: ActContext, before: Enrolled, enrolment: Enrolment, not
   const holding = new Set(kept.filter((one) => one.dataProduct === dataProduct).map(({ subject }) => subject));
   const lacking = [...consents.keys()].filter((subject) => !rows.has(subject) && !holding.has(subject));
   if (lacking.length > 0) {
-    refuse(`${describeUnmatched(lacking)}: give the rows with --rows, or leave those manifests out`);
+    refuse(`${describeUnmatched(lacking)}. Give the rows with --rows, or leave those manifests out`);
   }
   const tooMany = whyTooManyPersons(kept.length + rows.size);
   if (tooMany !== undefined) refuse(`${tooMany}: enrol the others at another worker`);

@@ -4,7 +4,6 @@ import { counted, printable } from '../../../../kernel/text/plain-words.ts';
 import { isVaultLost } from '../../../../live/node/storage/vault-mark.ts';
 import { fewOf } from '../../../../ml/data/own-samples.ts';
 import { makeSpellingFinder } from '../../../../ml/data/persons/spelling.ts';
-import { FolderRefused } from '../../../../platform/refused.ts';
 import { resetSiteAccount } from '../../../../protocols/learning/private-training/site-budget.ts';
 import { resetSpending } from '../../../../protocols/learning/private-training/step-count.ts';
 import { forgetRounds } from '../../../../protocols/learning/secure-sum/client.ts';
@@ -20,7 +19,7 @@ import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
 import type { SiteLocation } from '../../node/erased-persons.ts';
-import { eraseAtSite } from '../../node/site-erasure.ts';
+import { eraseAtSite, findPersonColumn } from '../../node/site-erasure.ts';
 import { now, readOneConsent } from './document-files.ts';
 import { nameOf } from './flag-values.ts';
 import { revokeAtRunning, siteOfFolder, type ControlFlags } from './running-node.ts';
@@ -57,40 +56,40 @@ interface Request {
   readonly terminal: Terminal;
 }
 
-/** A site has neither data products nor signed consents, and its ids need not be names. Throws `CommandRefused`. */
+/** A request with a data product or a signed withdrawal does not concern a site, which has neither. Throws `CommandRefused`. */
 async function requestAt(folder: string, input: RevocationInput, terminal: Terminal): Promise<Request> {
   const found = await siteOfFolder(folder, terminal);
   const site = (input.dataProduct ?? input.withdrawal) === undefined ? found : undefined;
   if (found !== undefined && site === undefined) {
     terminal.words(`warning: with --data-product or --withdrawal, the rows in the site's own files stay in use.`);
   }
-  if (site === undefined || !Schema.is(Subject)(input.subject)) nameOf('The subject', input.subject);
+  // A site's ids may be any short text. Every other subject must be a name, and `nameOf` refuses it if it is none.
+  const isIdOfSite = site !== undefined && Schema.is(Subject)(input.subject);
+  if (!isIdOfSite) nameOf('The subject', input.subject);
   return { input, folder, site, terminal };
 }
 
 const isOfSite = ({ files }: Revocation): boolean => files !== undefined;
 
-/** Erases at the site of a node whose folder is locked. If the person was enrolled there, a failure is only a warning. */
+/** Erases at the site of a node whose folder is locked. Throws `FolderRefused`. */
 async function eraseAtStoppedSite(request: Request, isEnrolled: boolean): Promise<readonly Revocation[]> {
-  const { input, folder, site, terminal } = request;
-  if (site === undefined) return [];
-  try {
-    return (await eraseAtSite(folder, site, input.subject)).revocations;
-  } catch (error) {
-    if (!(error instanceof FolderRefused) || !isEnrolled) throw error;
-    terminal.words(`warning: ${error.message}.`);
-    return [];
-  }
+  const { input, folder, site } = request;
+  return site === undefined ? [] : (await eraseAtSite(folder, site, input.subject, isEnrolled)).revocations;
 }
 
 /** Says what has happened at the site, unless the person is only an enrolled one. Returns whether the site knew them. */
-function reportSite(
+async function reportSite(
   { input, folder, site, terminal }: Request,
   revocations: readonly Revocation[],
   isEnrolled: boolean,
-): boolean {
+): Promise<boolean> {
+  if (site === undefined) return false;
   const erasure = revocations.find(isOfSite);
-  if (site === undefined || (erasure === undefined && isEnrolled)) return false;
+  if (erasure === undefined && isEnrolled) {
+    const found = await findPersonColumn(site);
+    if ('whyNone' in found) terminal.words(`warning: ${found.whyNone}.`);
+    return false;
+  }
   for (const line of describeSiteErasure(input.subject, folder, site, erasure)) terminal.result(line);
   return erasure !== undefined;
 }
@@ -135,7 +134,7 @@ export async function revoke(
   const request = await requestAt(folder, input, terminal);
   const revocations = (await revokeAtStopped(request)) ?? (await revokeAtRunning(folder, input, flags, terminal));
   const enrolled = revocations.filter((one) => !isOfSite(one));
-  reportSite(request, revocations, enrolled.length > 0);
+  await reportSite(request, revocations, enrolled.length > 0);
   warnOfSpellings(request);
   if (revocations.length === 0) {
     const advice = request.site === undefined ? listingWords : checkingWords;
@@ -173,7 +172,7 @@ async function deleteAtRunning(request: Request, flags: ControlFlags): Promise<K
   const done = `the key of ${input.subject} is destroyed, so the running node can no longer read the rows`;
   if (isEnrolled) terminal.result(`${folder}: ${done}.`);
   else if (site === undefined) terminal.result(`${folder}: it has no key of ${input.subject}.`);
-  return { isEnrolled, isAtSite: reportSite(request, revocations, isEnrolled) };
+  return { isEnrolled, isAtSite: await reportSite(request, revocations, isEnrolled) };
 }
 
 /** Returns whether the person was enrolled. The key goes first, so that damaged records cannot keep it alive. */
@@ -201,7 +200,7 @@ async function deleteAtStopped(request: Request): Promise<Known | undefined> {
     worker = new StoppedWorker(request.folder);
     const isEnrolled = await deleteEnrolled(request, worker);
     const revocations = await eraseAtStoppedSite(request, isEnrolled);
-    return { isEnrolled, isAtSite: reportSite(request, revocations, isEnrolled) };
+    return { isEnrolled, isAtSite: await reportSite(request, revocations, isEnrolled) };
   } catch (error) {
     if (error instanceof WorkerRunning) return undefined;
     throw error;

@@ -4,6 +4,7 @@ import { grantConsent, revokeConsent } from '../../../../../src/protocols/person
 import { timestampOf } from '../../../../../src/protocols/personal-data/documents.ts';
 import { runScenario } from '../../../../../src/testing/run-scenario.ts';
 import { clinic, PrivateProject } from '../../../../support/learning/private-project.ts';
+import { patients, SiteProject, tableSites } from '../../../../support/learning/site-project.ts';
 
 async function consentFrom(table: string, flags = '') {
   const project = new PrivateProject();
@@ -20,11 +21,13 @@ test.each([
   ['subject;Einwilligung\nada;ja\nbo;nein\ncy;', '', '1 of 3 persons'],
   ['subject,research_consent\nada,t\nbo,f', '', 'counts as --consent-column'],
   ['subject,consent,consent_marketing\nada,sí,no\nbo,no,sí', '', '"consent" counts as'],
+  ['subject,consent,research_consent\nada,yes,yes\nbo,yes,no', '', '"research_consent" counts as'],
+  ['subject,not_opted_out\nada,yes\nbo,no', '', 'counts as --consent-column'],
   ['subject,opt_out\nada,no\nbo,yes', '', 'counts as --withdrawal-column'],
-  ['subject,in,withdrawn\nada,1,\nbo,1,2026-03-01\nbo,1,', ' --consent-column in', 'Withdrawn: "bo"'],
+  ['subject,in,consent_withdrawn\nada,1,\nbo,1,2026-03-01\nbo,1,', ' --consent-column in', 'Withdrawn: "bo"'],
   ['subject,left\nada,\nbo,by phone', ' --withdrawal-column left', 'privacy revoke'],
   ['subject,consent\nada,yes\n007,yes\n7.0,no', '', 'a no under one holds for all: "007" and "7.0"'],
-  ['subject,expires\nada,2090-01-01\nbo,2019-01-01', '', '"bo" ended before --from'],
+  ['subject,consent_expires\nada,2090-01-01\nbo,2019-01-01', '', '"bo" ended before --from'],
   ['subject,consent\nada,no', ' --ignore-column consent', '1 of 1 person'],
 ])('of %j%s only ada gets a manifest', async (table, flags, words) => {
   const { subjects, stderr } = await consentFrom(table, flags);
@@ -36,14 +39,14 @@ test.each([
   ['subject,consent\nada,yes\nbo,pending', '', 'table.csv:3: "pending" in the column "consent" is neither'],
   ['subject,consent\nada,kyllä\nbo,ehkä', '', 'neither yes nor no'],
   ['subject,consent\nada,yes\nada,no', '', 'table.csv:3: an earlier row of ada'],
-  ['subject,consent_a,consent_b\nada,yes,no', '', 'name one with --consent-column'],
-  ['subject,day,q7\nada,2026-01-01,yes\nbo,2026-01-02,no', '', '"q7" has answers to an unknown question'],
+  ['subject,consent_a,consent_b\nada,yes,no', '', '"consent_b" may say who does not consent'],
+  ['subject,age,status\nada,31,consented\nbo,62,declined', '', 'name it with --consent-column'],
   ['subject,opt_out\nada,yes', ' --consent-column opt_out', 'name it with --withdrawal-column'],
   ['subject,ward\nada,north', ' --ignore-column wart', 'there is no column "wart"'],
-  ['subject,until\nada,1/2/2031', '', '--date-order dmy'],
-  ['subject,until\nada,1/2/2031\nbo,1/31/2031\ncy,31/1/2031', '', '--date-order dmy'],
-  ['subject,until\nada,1/31/2031', ' --date-order dmy', 'table.csv:2: the time "1/31/2031"'],
-  ['subject,until\nada,2/30/2031', '', 'table.csv:2: the time'],
+  ['subject,consent_until\nada,1/2/2031', '', '--date-order dmy'],
+  ['subject,consent_until\nada,1/2/2031\nbo,1/31/2031\ncy,31/1/2031', '', '--date-order dmy'],
+  ['subject,consent_until\nada,1/31/2031', ' --date-order dmy', 'table.csv:2: the time "1/31/2031"'],
+  ['subject,consent_until\nada,2/30/2031', '', 'table.csv:2: the time'],
 ])('%j%s is refused', async (table, flags, words) => {
   const { exitCode, subjects, stderr } = await consentFrom(table, flags);
   expect([exitCode, subjects]).toEqual([2, []]);
@@ -53,7 +56,7 @@ test.each([
 test.each([
   ['subject,age,q7\nada,31,yes\nbo,62,no', /warning: .*"q7" may say who does not consent.*--consent-column/u],
   ['subject,age,q7\nada,31,yes\nbo,62,', /warning: .*"q7" may say who does not consent/u],
-  ['subject,status\nada,active\nbo,withdrawn', /warning: .*"status" may say who has withdrawn/u],
+  ['subject,marketing_opt_out\nada,no\nbo,yes', /warning: .*"marketing_opt_out" may say who has withdrawn/u],
   ['subject,consent_date\nada,2026-01-01\nbo,', /warning: .*--from-column/u],
   ['subject\n7\n7.0', /warning: .*differ only in spelling.*"7" and "7.0"/u],
 ])('%j keeps both persons, with a warning', async (table, words) => {
@@ -84,7 +87,7 @@ test.each([
 });
 
 test('a column that no flag names shortens a consent, and never prolongs it', async () => {
-  const { manifests } = await consentFrom('subject,valid_until\nada,2090-01-01\nbo,3000-01-01');
+  const { manifests } = await consentFrom('subject,consent_until\nada,2090-01-01\nbo,3000-01-01');
   expect(manifests.map(({ retention }) => retention.until.slice(0, 4))).toEqual(['2090', '2999']);
 });
 
@@ -164,9 +167,39 @@ test.each([
   expect(await rehearse(project, { date })).toContain(words);
 });
 
-test('a day without manifests is refused', async () => {
+test('a day without tables is refused', async () => {
+  const consent = { date: '2030-01-01', tables: undefined };
+  expect(await rehearse(makeClinic(['ada'], []), consent)).toContain('only consent.tables and simulated sites');
+});
+
+test('a rehearsal and an enrolment leave out a person whose consent has lapsed by the rows', async () => {
+  const project = makeClinic(['ada', 'bo'], [manifest('ada'), manifest('bo')], 'bo');
+  const dated = project.read('visits.csv').replace('consent', 'consent_until');
+  project.write('visits.csv', dated.replace('low,yes', 'low,2999-01-01').replace('low,no', 'low,2001-01-01'));
   const consent = { date: '2030-01-01', tables: [{ rows: 'visits.csv' }] };
-  expect(await rehearse(makeClinic(['ada'], []), consent)).toContain('only the manifests of consent.tables');
+  expect(await rehearse(project, consent)).toContain('1 of 2 persons consent');
+  await project.output(`${enrol} --skip-unconsented`);
+  expect(Object.keys(await project.accounts())).toEqual(['ada']);
+});
+
+test('a simulated site judges the ends of consents by consent.date, and warns without it', async () => {
+  const [header, ...lines] = patients(60).split('\n');
+  const dated = lines.map((line, row) => `${line},${row < 10 ? 2001 : 2999}-01-01`);
+  async function train(rows: readonly string[], consent?: object) {
+    const table = [`${header},consent_until`, ...rows].join('\n');
+    const project = new SiteProject({ ...tableSites, rounds: 1, consent }, [table]);
+    const { exitCode, stdout, stderr } = await project.run();
+    return { exitCode, told: stdout + stderr, weight: exitCode === 0 ? project.lastWeight() : undefined };
+  }
+
+  const judged = await train(dated, { date: '2030-01-01' });
+  const undated = await train(dated);
+
+  expect([judged.exitCode, judged.weight]).toEqual([0, (await train(dated.slice(10))).weight]);
+  expect(judged.weight).not.toBe(undated.weight);
+  expect(judged.told).toContain('the consent of 10 persons has lapsed by 2030-01-01');
+  expect(undated.told).toContain('training.consent.date');
+  expect((await train(dated, { date: '2030-01-01', rows: 'enrolled' })).told).toContain('keep only its date');
 });
 
 test('both tell of manifests without rows, and of the other spelling', async () => {
@@ -202,6 +235,21 @@ test('another spelling does not undo a deletion, and a manifest does not outweig
   const export2 = makeClinic(['ADA'], [manifest('ADA')]);
   for (const name of ['visits.csv', 'given.jsonl']) project.write(name, export2.read(name));
   expect(await project.refusal(enrol)).toContain('ADA has revoked');
+});
+
+test.each([
+  ['person: mrn', 2, 'the deletion is not complete'],
+  ['groupMin: 3', 0, 'warning: the site cannot tell whose the rows'],
+])('deleting an enrolled person beside a site with %j exits with %i', async (policy, exitCode, words) => {
+  const project = makeClinic(['ada'], [manifest('ada')]);
+  await project.output(enrol);
+  project.write('site/ward.csv', 'patient,age\nada,31');
+  project.write('site/policy.yaml', policy);
+  const location = { format: 1, site: project.path('site'), isReadByTrainer: false };
+  project.write('nodes/worker-00/last-site.json', JSON.stringify(location));
+  const ended = await project.orrery('privacy delete ada nodes/worker-00');
+  expect(ended).toMatchObject({ exitCode, stderr: expect.stringContaining(words) });
+  expect(await project.accounts()).toMatchObject({ ada: { hasKey: false } });
 });
 
 test('a table without a worker is named', async () => {
