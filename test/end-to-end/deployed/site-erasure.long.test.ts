@@ -226,3 +226,11 @@ test('a site that waits for a training erases too', async () => {
   expect(await project.output('privacy delete josé-9 held')).toContain('"José 9"');
   expect(JSON.parse(readFileSync(at('held/erased-persons.json'), 'utf8')).ids).toEqual(['josé-9']);
 });
+
+test("a live site leaves out a lapsed consent by its own clock, whatever the scenario's day", async () => {
+  const endOf = (line: string): string => (line.endsWith(',p8') ? '2001-01-01' : '2999-01-01');
+  const dated = ward.split('\n').map((line, row) => `${line},${row === 0 ? 'consent_until' : endOf(line)}`);
+  const project = await Hospital.deploy({ consent: { date: '2000-01-01' } }, dated.join('\n'));
+
+  expect(await project.finish(await project.startSite())).toEqual(await releasesOn(without('p8')));
+});
