@@ -17,8 +17,8 @@ const eventsMax = 10_000;
 const roomUsMin = 200 * microsPerMs;
 
 /**
- * Crashes, pauses and network faults, for a minority of each role that saves or whose nodes talk to each other. Other
- * roles are usually a test's clients, which are not written to survive a restart.
+ * Crashes, pauses and network faults, for a minority of each role that saves, that learns with `orrery/ml`, or whose
+ * nodes talk to each other. Other roles are usually a test's clients, which are not written to survive a restart.
  */
 export async function assumedChaos(
   root: SourceNode,
@@ -45,7 +45,8 @@ export async function assumedChaos(
   const witness = { command, input: ignore, observed: ignore, fate: ignore, hit: ignore };
   const { virtualUs } = await trials.execute({ ...scenario, eventsMax }, { ...options, witness });
   const all = Object.entries(scenario.nodes).filter(([, nodes]) => nodes.length > 0);
-  const serving = all.filter(([role]) => servers.has(role));
+  const hasJobs = (role: string): boolean => options.registry.roles.get(role)!.protocols.some((one) => 'jobs' in one);
+  const serving = all.filter(([role]) => servers.has(role) || hasJobs(role));
   const unending = all.filter(([role]) => options.registry.roles.get(role)?.concludes !== true);
   const struck = [serving, unending].find((roles) => roles.length > 0) ?? all;
   const untilUs = healAtUs ?? Math.min(roomUs, Math.max(untilUsMin, 0.8 * (virtualUs - quietUsOf(scenario))));

@@ -161,12 +161,13 @@ function refuseUnfitHoldOut({ clientTest, model }: OwnWords): void {
   }
 }
 
-function refuseUnknownTester({ testers = [] }: DataRoles, { counts }: PrepareInput): void {
-  const unknown = testers.find((role) => !Object.hasOwn(counts, role));
+function refuseUnknownRoles({ learners, testers = [] }: DataRoles, { counts }: PrepareInput): void {
+  const unknown = [learners, ...testers].find((role) => !Object.hasOwn(counts, role));
   if (unknown === undefined) return;
+  const [part, remedy] = unknown === learners ? ['learners', ''] : ['testers', `, or write ${unknown}: 0 under nodes`];
   throw new SectionRefused(
-    `learning() names the tester "${unknown}", and the scenario has no such role: ` +
-      `correct the name, or write ${unknown}: 0 under nodes`,
+    `learning() names "${unknown}" under ${part}, and the roles of this scenario are ` +
+      `${Object.keys(counts).join(', ')}: correct the name${remedy}`,
     [],
   );
 }
@@ -174,7 +175,7 @@ function refuseUnknownTester({ testers = [] }: DataRoles, { counts }: PrepareInp
 function prepare(common: SectionDefinition, roles: DataRoles, section: ValueMap, input: PrepareInput): ValueMap {
   const words = section as ValueMap & OwnWords;
   refuseUnfitHoldOut(words);
-  refuseUnknownTester(roles, input);
+  refuseUnknownRoles(roles, input);
   const blobs = rememberWrites(input);
   // The common preparation checks that the rows of `localSteps` fit into memory. Whole passes need no such room.
   const prepared = common.prepare!({ localSteps: 1, ...section }, { ...input, write: blobs.write });

@@ -1,12 +1,12 @@
 /** The section `training` of a user's own roles, and what `learning` refuses. */
-import { Count, protocol, role, task } from 'orrery';
-import { learning, train, Vector } from 'orrery/ml';
-import { runScenario } from 'orrery/testing';
+import { always, Count, protocol, role, task } from 'orrery';
+import { deliver, learning, train, Vector } from 'orrery/ml';
+import { runScenario, searchScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { readDeliveryRecords } from '../../../../src/actors/learning/own-roles/delivery-records.ts';
 import { trainingSection } from '../../../../src/protocols/learning/training/options.ts';
 import { flat } from './flat.ts';
-import { runFlat } from './runs.ts';
+import { flatScenario, runFlat } from './runs.ts';
 
 test('every key of federated rounds is either taken or refused with a reason', () => {
   const own = Object.keys(flat[1].section.schema.fields);
@@ -53,10 +53,13 @@ test.each([
   expect(define).toThrow(words);
 });
 
-test('a misspelt tester is refused', async () => {
-  const misspelt = learning(protocol('misspelt', { messages: {} }), { learners: 'device', testers: ['sever'] });
+test.each([
+  [{ learners: 'device', testers: ['sever'] }, 'names "sever" under testers'],
+  [{ learners: 'worker' }, 'names "worker" under learners, and the roles of this scenario are device, server'],
+])('a misspelt role in %j is refused', async (parts, words) => {
+  const misspelt = learning(protocol('misspelt', { messages: {} }), parts);
   const roles = ['server', 'device'].map((name) => role(name, { protocol: misspelt }));
-  await expect(runFlat({ roles: {} }, { roles })).rejects.toThrow('names the tester "sever"');
+  await expect(runFlat({ roles: {} }, { roles })).rejects.toThrow(words);
 });
 
 test('a job needs a role that learns', async () => {
@@ -104,4 +107,23 @@ test('stored deliveries open, but not under a scenario with other data or other 
   ]) {
     expect(() => readDeliveryRecords(other, stored)).toThrow('give it an empty data folder');
   }
+});
+
+test('a search without chaos also restarts learners that save nothing', async () => {
+  const starts = learning(protocol('starts', { messages: {}, observations: { started: {} } }), { learners: 'device' });
+  const once = always('a device starts once', {
+    protocol: starts,
+    memory: { nodes: new Set() },
+    on: { started: (_, { node, memory }) => !memory.nodes.has(node) && memory.nodes.add(node).size > 0 },
+  });
+  const roles = [
+    role('device', { protocol: starts, properties: [once], start: (node) => node.observe('started', {}) }),
+    role('server', {
+      protocol: starts,
+      start: (node) => deliver(node, { round: 1, weights: node.options.training.firstWeights }),
+    }),
+  ];
+  const scenario = flatScenario({ roles: {}, limits: { virtualTime: '20s' } });
+  const { failure } = await searchScenario(scenario, { roles, folder: import.meta.dirname, runs: 30 });
+  expect(failure?.message).toContain('a device starts once');
 });
