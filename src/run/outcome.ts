@@ -214,6 +214,12 @@ export class OutcomeWatch {
     this.#reporter = node;
   }
 
+  /** A run without a model of its own, such as a clustered one, has the rounds of its further models. */
+  #countRounds(): number | null {
+    if (this.#model !== null || this.#named.size === 0) return this.#finished;
+    return [...this.#named.values()].reduce((highest, { round }) => Math.max(highest, round), 0);
+  }
+
   /** The SHA-256 of each further model. */
   get namedModels(): readonly string[] {
     return Array.from(this.#named.values(), ({ model }) => model);
@@ -283,7 +289,7 @@ export class OutcomeWatch {
       ...(statistics && { statistics }),
       ...(namedFiles.length > 0 && { namedModelFiles: new Map(namedFiles) }),
       ...(this.#warnings.size > 0 && { warnings: [...this.#warnings] }),
-      rounds: this.#finished,
+      rounds: this.#countRounds(),
       quality: measures[this.#quality] ?? null,
       measures,
       ...aboutMeasures,

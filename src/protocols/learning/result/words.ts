@@ -86,7 +86,9 @@ export function listBriefLines(result: TrainingResult): string[] {
   const { sentences, warnings } = describeResult(result);
   const [worst] = (result.evaluation?.classes ?? []).toSorted((a, b) => a.recall - b.recall);
   const recall = worst && `The lowest recall is ${worst.recall.toFixed(3)}, of "${printable(worst.class)}". `;
-  return [...sentences, `${recall ?? ''}More is in metrics.json.`, ...warnings.map((text) => `warning: ${text}`)];
+  const hasOnlyNamed = result.evaluation === undefined && result.models !== undefined;
+  const remark = hasOnlyNamed ? 'Each model has a name, or is personal. ' : (recall ?? '');
+  return [...sentences, `${remark}More is in metrics.json.`, ...warnings.map((text) => `warning: ${text}`)];
 }
 
 /** All of the result as lines of a terminal. */

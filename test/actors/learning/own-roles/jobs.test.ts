@@ -161,6 +161,11 @@ describe('merge, sum and draw', () => {
     expect(distanceOf(equal, whole)).toBeGreaterThan(0.01);
   });
 
+  test('a run with named models alone has their rounds', async () => {
+    const { run } = await deliveredBy((node) => deliver(node, { round: 2, name: 'only', weights: first(node) }), {});
+    expect(run.execution.outcome).toMatchObject({ rounds: 2, modelHash: null });
+  });
+
   test('a node may start more jobs at once than it has room for tasks', async () => {
     const tags = Array.from({ length: 300 }, (_, index) => String(index));
     const start = (node) => {
