@@ -25,13 +25,16 @@ export interface PersonRules {
 /** So many rows without a person are named by their place. */
 const namedRowsMax = 20;
 
-/** A column that the policy lists under `columns` is data, whatever its name. */
+/**
+ * The label is data whatever its name, and so is a column that the policy lists under `columns`. A feature is not, because
+ * the coordinator chooses the features, and could otherwise have the site train on those who said no.
+ */
 function consentColumnsOf({ consentColumns }: SiteTable, policy: SitePolicy): DataColumn[] {
   return consentColumns
     .filter(({ name }) => policy.columns === undefined || !allowsColumn(policy, name))
-    .map(({ name, isAskedFor, categories, values }) => ({
+    .map(({ name, isLabel, categories, values }) => ({
       name,
-      isUsedByModel: isAskedFor,
+      isUsedByModel: isLabel,
       cells: Array.from(values, (place) => (place === Infinity ? undefined : (categories[place] ?? ''))),
     }));
 }

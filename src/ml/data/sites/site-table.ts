@@ -27,8 +27,11 @@ export interface SiteTable {
   readonly columns: readonly SiteColumn[];
   /** Columns that were not asked for, and whose name and repeated values suggest that they name persons. */
   readonly likelyPersonColumns: readonly string[];
-  /** The columns whose names speak of consent, asked for or not. A row whose file lacks one has Infinity there. */
-  readonly consentColumns: readonly (SiteColumn & { readonly name: string; readonly isAskedFor: boolean })[];
+  /**
+   * The columns whose names speak of consent, asked for or not. A row whose file lacks one has Infinity there. The label
+   * is the first column that was asked for.
+   */
+  readonly consentColumns: readonly (SiteColumn & { readonly name: string; readonly isLabel: boolean })[];
   /** File and line or row, for the site's owner. */
   readonly placeOf: (row: number) => string;
   /** A hash of each row's cells, also of those that were not asked for. It reads the files again. */
@@ -123,7 +126,8 @@ export function readSiteTable(
 ): SiteTable {
   const names = wanted.map(({ name }) => name);
   const first = openTableFile(files[0]!, null, gunzip);
-  const taken = new Set(requireColumns(first.name, first.layout.columns, names));
+  const places = requireColumns(first.name, first.layout.columns, names);
+  const taken = new Set(places);
   const suspects = first.layout.columns.filter((column, at) => !taken.has(at) && isNamedForPersons(column));
 
   const tables = files.map((file, at) => (at === 0 ? first : openTableFile(file, null, gunzip)));
@@ -159,7 +163,7 @@ export function readSiteTable(
     likelyPersonColumns: suspects.filter((_, at) => hasRepeats(columns[wanted.length + at]!)),
     consentColumns: ofConsent.map((name, at) => ({
       name,
-      isAskedFor: taken.has(columnNamed(first.name, first.layout.columns, name)),
+      isLabel: columnNamed(first.name, first.layout.columns, name) === places[0],
       ...columns[firstOfConsent + at]!,
     })),
     placeOf: (row) => read.placeOf(row),

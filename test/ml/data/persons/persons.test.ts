@@ -298,6 +298,14 @@ test.each(['opted_out', 'consent'])('a site keeps both classes of the label %s',
   expect(read(label).warnings).toEqual([expect.stringContaining('it is data and leaves out nobody')]);
 });
 
+test('a coordinator that asks for the column consent as a feature still gets no row of a person who said no', () => {
+  const asking = { ...shape, columns: { ...shape.columns, consent: ['no', 'yes'] } };
+  const read = (lines: string[]) =>
+    readEntries(asking, [file(['patient,age,y,consent', ...lines].join('\n'))], { policy: byPatient });
+  const lines = withCells('yes', { 3: 'no' });
+  expect(dataOf(read(lines))).toEqual(dataOf(read(lines.toSpliced(2, 2))));
+});
+
 test('a site leaves out the person whose consent has lapsed', () => {
   const table = file(['patient,age,y,consent_until', ...withCells('2999-01-01', { 3: '2001-01-01' })].join('\n'));
   expect(dataOf(readEntries(shape, [table], { policy: byPatient, at }))).toEqual(
