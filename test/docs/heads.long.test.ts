@@ -1,15 +1,8 @@
-/** The commands at the head of each guide print what these pages show, from the packed package. */
-import { expect, test } from 'vitest';
-import { needs } from '../support/python.ts';
+/** The commands at the head of each guide in docs/guides print what these pages show, from the packed package. */
+import { test } from 'vitest';
+import { prepareToFollowHeads } from './follow-head.ts';
 import { followedGuides } from './heads.ts';
-import { installForReaders, readGuide } from './reader.ts';
 
-const createReader = installForReaders();
+const guides = Object.entries(followedGuides).filter(([guide]) => guide.startsWith('guides/'));
 
-test.for(Object.entries(followedGuides))('%s', async ([guide, { filesOf, setUp, suffix, pythonModule }], context) => {
-  expect.hasAssertions();
-  if (pythonModule !== undefined) needs(context, pythonModule);
-  const reader = createReader(readGuide(guide), filesOf === undefined ? '' : readGuide(filesOf));
-  if (setUp !== undefined) await reader.follow(setUp);
-  await reader.followHead(guide, { rewrite: (line) => `${line} ${suffix ?? ''}` });
-});
+test.for(guides)('%s', prepareToFollowHeads());

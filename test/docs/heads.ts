@@ -15,7 +15,7 @@ const store = { setUp: 'cp node_modules/orrery/dist/examples/kv-store/* .' };
 const untilServing =
   '> ui.log 2>&1 & while kill -0 $! && ! grep -q ^ui= ui.log; do sleep 1; done; kill $!; wait; cat ui.log';
 
-/** The guides that heads.long.test.ts follows with the packed package. */
+/** The guides that heads.long.test.ts and heads-of-others.long.test.ts follow with the packed package. */
 export const followedGuides: Readonly<Record<string, Preparation>> = {
   'start/first-role': {},
   'guides/charts': { filesOf: 'start/first-role' },

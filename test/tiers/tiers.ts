@@ -35,7 +35,6 @@ const alwaysInCi = [
   'test/end-to-end/journeys/flower.',
   'test/end-to-end/journeys/service.',
   'test/end-to-end/journeys/simulated.',
-  'test/end-to-end/journeys/sites.',
 ];
 
 /** Long files whose turn comes as often as that of slow ones. */
