@@ -50,6 +50,7 @@ export function summaryLines(result: RunResult, file: string, flags: RunFlags): 
       text: `  not explored: ${what}`,
       style: 'yellow',
     })),
+    ...listWeakenedLines(result.verdict),
     ...listNeedLines(result).map(plain),
     ...outcomeLines(result, flags).map(plain),
     ...exitLines(result.verdict),
@@ -60,6 +61,14 @@ export function summaryLines(result: RunResult, file: string, flags: RunFlags): 
     ...(folder === null ? [] : [...notes, `The run is in ${folder}.`].map(plain)),
     ...(page !== undefined && existsSync(page) ? [plain(`Report: ${pathToFileURL(page).href}`)] : []),
   ];
+}
+
+function listWeakenedLines({ weakened = [] }: RunResult['verdict']): StyledLine[] {
+  return weakened.flatMap(({ attack, cause, times, example }): StyledLine[] => {
+    const what = `the attack ${attack} was weakened ${counted(times, 'time')} (${cause})`;
+    const lines = [`warning: ${what}, so the rule may look stronger than it is.`, `  first in ${example}`];
+    return lines.map((line) => ({ text: printable(line), style: 'yellow' }));
+  });
 }
 
 function listNeedLines({ needLines = [] }: RunResult): string[] {

@@ -109,6 +109,7 @@ export class StudySession {
   #summary(plan: StudyPlan, entries: readonly LedgerEntry[]): StudySummary {
     const summary = summarize(plan, entries);
     for (const unread of summary.unread) this.#terminal.words(unreadText(unread));
+    for (const note of summary.attackNotes) this.#terminal.words(note);
     for (const failure of summary.failures.slice(0, shownFailuresMax)) this.#terminal.words(failureText(failure));
     const hidden = summary.failures.length - shownFailuresMax;
     if (hidden > 0) this.#terminal.words(`… and ${hidden} more runs that failed; runs.csv has all of them.`);

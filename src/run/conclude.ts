@@ -123,11 +123,12 @@ async function listDisclosures(folder: string, { ignored }: KeptInputs): Promise
 function maskExecution(execution: FinishedRun): FinishedRun {
   const { findings, summary, evidence } = execution;
   const exits = evidence.exits?.map((exit) => ({ ...exit, lastError: maskText(exit.lastError) }));
+  const weakened = evidence.weakened?.map((one) => ({ ...one, example: maskText(one.example) }));
   return {
     ...execution,
     findings: findings.map(maskFinding),
     summary: { ...summary, findings: summary.findings.map(maskFinding) },
-    evidence: { ...evidence, ...(exits && { exits }) },
+    evidence: { ...evidence, ...(exits && { exits }), ...(weakened && { weakened }) },
   };
 }
 

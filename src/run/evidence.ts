@@ -3,6 +3,16 @@ import type { Judgement } from '../judge/evaluate.ts';
 import type { ExitCounts } from '../judge/tally.ts';
 import type { OperationCounts } from './call-outcomes.ts';
 
+/** An attack that fell short of its definition for one cause, so that a rule may look stronger than it is. */
+export interface WeakenedAttack {
+  readonly attack: string;
+  readonly cause: string;
+  /** How often an attacker has noted this cause. */
+  readonly times: number;
+  /** The first of these notes, with its round and its node. */
+  readonly example: string;
+}
+
 /** The evidence of one run. */
 export interface RunEvidence {
   /** The lines under `expect`, the `expect` of calls, and the `always` properties of programs. */
@@ -21,6 +31,8 @@ export interface RunEvidence {
   readonly exits?: readonly ExitCounts[];
   /** What the simulation could not show, if anything. */
   readonly unexplored?: readonly string[];
+  /** Present if an attack fell short of its definition. */
+  readonly weakened?: readonly WeakenedAttack[];
   /** What a service kept failing until the end of the run, in words. */
   readonly outage?: string;
 }

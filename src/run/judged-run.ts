@@ -23,6 +23,7 @@ import type { Micros } from '../kernel/time.ts';
 import { happeningOf } from '../kernel/user-code/program-chart.ts';
 import { blockedKind, limitedKind } from '../kernel/user-code/program-lines.ts';
 import { isStateKind } from '../kernel/verdicts/node-states.ts';
+import { weakenedKind } from '../kernel/verdicts/notes.ts';
 import type { SupervisedRole } from '../programs/restarts/restarter.ts';
 import type { CheckpointWatch } from '../protocols/checkpoints.ts';
 import type { Prepared } from '../scenario/prepare.ts';
@@ -37,7 +38,7 @@ import type { Watcher, Witness } from '../simulator/watching/recorder.ts';
 import { bothWitnesses } from './both-witnesses.ts';
 import { CallOutcomeCounter } from './call-outcomes.ts';
 import { CallTally, type CallCounts } from './call-tally.ts';
-import type { RunEvidence } from './evidence.ts';
+import type { RunEvidence, WeakenedAttack } from './evidence.ts';
 import { TriggerFields } from './fault-remarks.ts';
 import { JobOutcomeWatch, OutcomeWatch, type Outcome } from './outcome.ts';
 import type { RunRecorder } from './recorder.ts';
@@ -146,6 +147,8 @@ export class JudgedRun {
   #appliedBeforeFault: ReadonlyMap<string, number> | undefined;
   readonly #triggerFields: TriggerFields;
   readonly #unexplored: readonly string[];
+  /** By attack and cause. */
+  readonly #weakened = new Map<string, WeakenedAttack>();
   /** For unexplored.ts: waits of queries, later stops of nodes, and the run's settling. */
   readonly waitObservations: Observation[] = [];
 
@@ -237,6 +240,7 @@ export class JudgedRun {
     this.#callOutcomes?.observe(observation);
     this.#exits?.observe(observation);
     if (observation.kind === 'world-fault-hit') this.#noteHit(observation);
+    if (observation.kind === weakenedKind) this.#noteWeakening(observation);
     this.#evaluation.observe(observation);
     this.#outcome.observe(observation);
     this.#ports.recorder?.observe(observation);
@@ -250,6 +254,15 @@ export class JudgedRun {
     if (!this.#faultIds.has(fault)) return;
     this.#dueAfterFault ??= this.#listPending();
     this.#appliedBeforeFault ??= this.#evaluation.timesApplied();
+  }
+
+  #noteWeakening({ node, data }: Observation): void {
+    const attack = String(data['attack']);
+    const cause = String(data['cause']);
+    const key = `${attack} ${cause}`;
+    const earlier = this.#weakened.get(key);
+    const example = earlier?.example ?? `round ${String(data['round'])}, ${node}: ${String(data['detail'])}`;
+    this.#weakened.set(key, { attack, cause, times: (earlier?.times ?? 0) + 1, example });
   }
 
   #followWaits(observation: Observation): void {
@@ -401,6 +414,7 @@ export class JudgedRun {
       ...(refusals.length > 0 && { refusals }),
       ...(this.#exits && { exits: this.#exits.count() }),
       ...(unexplored.length > 0 && { unexplored }),
+      ...(this.#weakened.size > 0 && { weakened: [...this.#weakened.values()] }),
       ...(outage && { outage: `with seed ${this.#seed}, ${outage}` }),
     };
   }

@@ -61,6 +61,7 @@ export function verdictFileOf(
     ...(unjudged.length > 0 && { unjudged: Object.fromEntries(unjudged) }),
     ...(lapsed.length > 0 && { lapsed: Object.fromEntries(lapsed) }),
     ...(evidence.unexplored && { unexplored: evidence.unexplored }),
+    ...(evidence.weakened && { weakened: evidence.weakened }),
     findings,
     replay: naming.replayLine,
     ...(recreation === undefined ? {} : { recreation }),

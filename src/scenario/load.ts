@@ -33,7 +33,7 @@ import { openScenario, resolveScenario, type Opened, type ResolveOptions } from 
 import { isResolvedText, wrongWithMark } from './resolved-mark.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { builtInName } from './roles/beside-own.ts';
-import { importModules, importRole, ownRolesOf, textsOfRoles } from './roles/role-files.ts';
+import { importModules, importRole, locateSetModules, ownRolesOf, textsOfRoles } from './roles/role-files.ts';
 import { notesOnVersions, versionFilesIn } from './roles/role-versions.ts';
 import { notesOnStoredRoles, storedRolesAt, unchangedOriginal } from './roles/stored-roles.ts';
 import { mayPredatePolicies } from './site-rules.ts';
@@ -110,7 +110,7 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
   const wrong = wrongWithMark(text.text);
   if (wrong !== undefined) return refused({ file }, '', wrong);
   const given = new Set(givenRoles.map(({ name }) => name));
-  const changed = withChanges(openScenario(text.text, file, overrides, given), changes);
+  const changed = withChanges(openScenario(text.text, file, locateSetModules(overrides, file), given), changes);
   const completed = await withProjectWords(changed, request);
   const written = withExpectation(completed, request.orExpects);
   if (written.kind === 'refused') return written;

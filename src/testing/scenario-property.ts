@@ -8,6 +8,7 @@
 import type * as FastCheck from 'fast-check';
 import {
   countEvidence,
+  describeWeakened,
   explainUnjudged,
   findUnjudged,
   noEvidence,
@@ -17,6 +18,8 @@ import {
 import type { VerdictClass } from '../judge/verdict.ts';
 import { forgetStrayViolation, refuseStrayViolation } from '../kernel/properties.ts';
 import { counted } from '../kernel/text/plain-words.ts';
+import { warnOnce } from '../kernel/user-code/user-calls.ts';
+import { maskText } from '../platform/masking.ts';
 import { fc } from './fast-check.ts';
 import { faultsOf, keepFittingFaults, type FaultChoice, type FaultInWords } from './fault-arbitrary.ts';
 import { keepDefaults, keepFailure } from './kept-failure.ts';
@@ -149,6 +152,7 @@ export async function assertScenario(
   const { details, evidence, failed } = await checkCases(options, parameters);
   if (details.counterexample === null) {
     reportEarlyEnd(details);
+    for (const words of describeWeakened(evidence)) warnOnce(`an attack was weakened: ${words}`);
     // A `path` repeats a single case, which need not show everything.
     const mustJudge = options.accepted === undefined && parameters.path === undefined;
     if (mustJudge) refuseVacuousRuns(evidence, describeEarlyEnd(details));
@@ -171,7 +175,15 @@ export async function assertScenario(
     roles: givenRoles = [],
   } = options;
   const kept = await keepFailure(failure, { folder, shrinkMsMax, again, givenRoles });
-  throw new Error([failure.message, ...kept.words, again].join('\n'), { cause: failure });
+  throw new Error([failure.message, ...describeSettings(failed.drawn), ...kept.words, again].join('\n'), {
+    cause: failure,
+  });
+}
+
+/** A line with the drawn settings of a case, if it has any. */
+function describeSettings({ set }: ScenarioCase): string[] {
+  const settings = Object.entries(set).map(([path, value]) => `${path}=${JSON.stringify(value)}`);
+  return settings.length === 0 ? [] : [maskText(`with the settings: ${settings.join(', ')}`)];
 }
 
 /** What fast-check has found, and what the runs that it awaited to their end have shown. */

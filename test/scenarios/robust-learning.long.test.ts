@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { weakenedKind } from '../../src/actors/learning/adversaries/weakened.ts';
+import { weakenedKind } from '../../src/kernel/verdicts/notes.ts';
 import { runScenario, type ScenarioRun } from '../../src/testing/run-scenario.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';

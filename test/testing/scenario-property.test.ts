@@ -89,6 +89,13 @@ describe('a scenario as a property', () => {
     expect(seen).toHaveLength(5);
   });
 
+  it('names the settings of the smallest case that fails', async () => {
+    const settings = { 'counter.increments': fc.integer({ min: 1, max: 3 }) };
+    const require = ({ scenario }) => scenario.sections.counter.increments < 2;
+    const failing = assertScenario({ scenario: file, settings, require, keepIn: temporaryFolder() }, { seed: 1 });
+    await expect(failing).rejects.toThrow('\nwith the settings: counter.increments=2\n');
+  });
+
   it('ends in the smallest scenario that fails, which fails as it stands', async () => {
     const folder = temporaryFolder();
     const faults = { kinds: ['kill', 'pause', 'slow'] as const, untilMs: 800 };

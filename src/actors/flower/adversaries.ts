@@ -4,6 +4,7 @@ import type { InputEvent } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { weakenedKind } from '../../kernel/verdicts/notes.ts';
 import type { Weakening } from '../../ml/attacks/forge.ts';
 import { forgeReplyTask, type ForgeResult } from '../../protocols/flower/forge-task.ts';
 import type { FlowerMessage, Instruction } from '../../protocols/flower/messages.ts';
@@ -20,7 +21,6 @@ import {
 import { compute, observe, type IssuedCommand } from '../define.ts';
 import { forgeryKinds } from '../learning/adversaries/forgery-kinds.ts';
 import type { Forgery } from '../learning/adversaries/forging.ts';
-import { weakenedKind } from '../learning/adversaries/weakened.ts';
 
 const alone = { roles: ['supernode'], tap: 'own', overhears: [], copies: 1 } as const;
 const patienceTimer = `${ownPrefix}patience`;

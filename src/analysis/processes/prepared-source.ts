@@ -22,6 +22,7 @@ import { openScenario, resolverOfSeeds, type Resolution } from '../../scenario/r
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import {
   importKnownFiles,
+  locateSetModules,
   namesRole,
   ownRolesOf,
   roleFileDigest,
@@ -176,7 +177,7 @@ function propertyModulesOf({ roleFiles, roleNames, file }: ScenarioSource, root:
 
 function rootOf({ text, file, overrides }: ScenarioSource): SourceNode | null {
   if (text === null) return null;
-  const opened = openScenario(text, file, overrides);
+  const opened = openScenario(text, file, locateSetModules(overrides, file));
   assert(opened.kind === 'opened', 'a scenario that was opened before opens again');
   return opened.root;
 }

@@ -2,7 +2,10 @@
 import * as Schema from 'effect/Schema';
 import type { Judgement } from '../../judge/evaluate.ts';
 import { compareText } from '../../kernel/ids.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
+import { maskText } from '../../platform/masking.ts';
 import { callOutcomes, countCalls, createPhaseCounts, faultPhases, type PhaseCounts } from '../../run/call-outcomes.ts';
+import type { WeakenedAttack } from '../../run/evidence.ts';
 import { OperationsEntry } from '../../run/folder/verdict-file.ts';
 import type { FinishedRun } from '../../run/judged-run.ts';
 
@@ -55,6 +58,17 @@ export const Evidence = Schema.Struct({
   ),
   /** What the simulation could not show, with the runs that say so. Absent if there is nothing. */
   unexplored: Schema.optionalKey(Schema.Array(Schema.Struct({ name: Schema.String, runs: Count }))),
+  /** The attacks that fell short of their definitions, each named with its cause. Absent if there are none. */
+  weakened: Schema.optionalKey(
+    Schema.Array(
+      Schema.Struct({
+        name: Schema.String,
+        runs: Count,
+        /** An example from one of these runs. */
+        because: Schema.String,
+      }),
+    ),
+  ),
   /** The rounds of a project in which a fault hit. Absent if there are none. */
   struckRounds: Schema.optionalKey(Schema.Array(Count)),
 });
@@ -79,6 +93,10 @@ function countJudgement({ isJudged, lapse, ...expectation }: Judgement): Evidenc
   return { ...expectation, runs: Number(isJudged), excusedRuns: 0, ...(lapse !== undefined && { lapsedRuns: 1 }) };
 }
 
+function countWeakening({ attack, cause, example }: WeakenedAttack): NonNullable<Evidence['weakened']>[number] {
+  return { name: `${attack} (${cause})`, runs: 1, because: maskText(example) };
+}
+
 /** The evidence of one run. `isHeldTo` says whether missing an expectation would have been a failure of this run. */
 export function countEvidence(
   { evidence, complete, summary }: Pick<FinishedRun, 'evidence' | 'complete' | 'summary'>,
@@ -90,7 +108,8 @@ export function countEvidence(
     return { ...counts, runs: 0, excusedRuns: Number(missed.has(counts.name)) };
   });
   const unexplored = evidence.unexplored && { unexplored: evidence.unexplored.map((name) => ({ name, runs: 1 })) };
-  if (!complete) return { ...noEvidence, expectations, ...unexplored };
+  const weakened = evidence.weakened && { weakened: evidence.weakened.map(countWeakening) };
+  if (!complete) return { ...noEvidence, expectations, ...unexplored, ...weakened };
 
   const { outage, dueAfterFault, operations } = evidence;
   const isUnjudged =
@@ -118,6 +137,7 @@ export function countEvidence(
     operations,
     ...(crashes.length > 0 && { crashes }),
     ...unexplored,
+    ...weakened,
   };
 }
 
@@ -148,6 +168,9 @@ export function sumEvidence(parts: readonly Evidence[]): Evidence {
   const unexplored = groupByName(parts.flatMap((part) => part.unexplored ?? []))
     .map((group) => ({ name: group[0]!.name, runs: sum(group, 'runs') }))
     .sort((a, b) => compareText(a.name, b.name));
+  const weakened = groupByName(parts.flatMap((part) => part.weakened ?? []))
+    .map((group) => ({ name: group[0]!.name, runs: sum(group, 'runs'), because: chooseReason(group) }))
+    .sort((a, b) => compareText(a.name, b.name));
   const struckRounds = [...new Set(parts.flatMap((part) => part.struckRounds ?? []))].sort((a, b) => a - b);
   return {
     expectations,
@@ -159,6 +182,7 @@ export function sumEvidence(parts: readonly Evidence[]): Evidence {
     operations: sumOperations(parts),
     ...(crashes.length > 0 && { crashes: crashes.sort((a, b) => compareText(a.name, b.name)) }),
     ...(unexplored.length > 0 && { unexplored }),
+    ...(weakened.length > 0 && { weakened }),
     ...(struckRounds.length > 0 && { struckRounds }),
   };
 }
@@ -206,4 +230,9 @@ export function findUnjudged({ expectations, shortfalls, completeRuns }: Evidenc
 export function explainUnjudged({ expectations, shortfalls }: Evidence, name: string): string {
   const because = [...shortfalls, ...expectations].find((one) => one.name === name)?.because ?? '';
   return because === '' ? name : `${name} (${because})`;
+}
+
+/** One line for each attack and cause of weakening: `alie (late) in 3 runs, as in round 2, worker-01: …`. */
+export function describeWeakened({ weakened = [] }: Evidence): string[] {
+  return weakened.map(({ name, runs, because }) => `${name} in ${counted(runs, 'run')}, as in ${because}`);
 }

@@ -5,6 +5,7 @@
  * (a threshold that was not reached) are counted as missing.
  */
 import type { LedgerEntry } from '../results/entry.ts';
+import { describeWeakened, noEvidence, sumEvidence } from '../results/evidence.ts';
 import { isFailure } from './conduct.ts';
 import { columnFor, Figures } from './contrasts.ts';
 import { cellText, type Cell } from './grid.ts';
@@ -47,6 +48,8 @@ export interface StudySummary {
   readonly verdicts: Readonly<Record<string, number>>;
   readonly unread: readonly UnreadAxis[];
   readonly sensitivities: readonly Sensitivity[];
+  /** What a reader of the figures must know about the attacks of the cells, a sentence each. */
+  readonly attackNotes: readonly string[];
 }
 
 /** Sums a study up. */
@@ -66,7 +69,14 @@ export function summarize(plan: StudyPlan, entries: readonly LedgerEntry[]): Stu
   });
   const verdicts: Record<string, number> = {};
   for (const name of entries.map(({ verdict }) => verdict).sort()) verdicts[name] = (verdicts[name] ?? 0) + 1;
-  return { plan, entries, estimates, failures, verdicts, unread: unreadAxes(plan, entries), sensitivities };
+  const unread = unreadAxes(plan, entries);
+  const attackNotes = plan.cells.flatMap((cell) => describeAttacksOf(cell, ofCell.get(cell)!));
+  return { plan, entries, estimates, failures, verdicts, unread, sensitivities, attackNotes };
+}
+
+function describeAttacksOf(cell: Cell, entries: readonly LedgerEntry[]): string[] {
+  const evidence = sumEvidence(entries.map((entry) => entry.evidence ?? noEvidence));
+  return describeWeakened(evidence).map((words) => `${cellText(cell)}: an attack was weakened: ${words}`);
 }
 
 function sensitivityOf({ axes, cells, seeds }: StudyPlan, figures: Figures, column: string): Sensitivity {

@@ -17,3 +17,6 @@ export function withoutNotes(event: InputEvent): InputEvent {
   const { [notesKey]: _notes, ...traced } = result as ValueMap;
   return { ...event, result: traced };
 }
+
+/** The note with which an adversary says that it fell short of its definition: `attack`, `round`, `cause` and `detail`. */
+export const weakenedKind: string = `${notePrefix}attack-weakened`;

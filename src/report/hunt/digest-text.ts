@@ -25,6 +25,7 @@ function scenarioLines({ name, headline, failures, aborted = [], facts, next, pa
   } else {
     const assumed = facts.filter(({ isAssumed }) => isAssumed);
     lines.push(...assumed.map(({ label, parts }) => labelled(label, parts.join('; '))));
+    lines.push(...facts.filter(({ isShownBesideFailures }) => isShownBesideFailures).flatMap(factLines));
   }
   return [...lines, labelled('details', page ?? '--out DIR writes a page with them')];
 }

@@ -63,6 +63,8 @@ export interface DigestFact {
   readonly isList?: boolean;
   /** Whether the hunt chose this itself. A failure may rest on it, so it is printed whole beside failures. */
   readonly isAssumed?: boolean;
+  /** Whether a terminal shows it even if the hunt has found a failure. */
+  readonly isShownBesideFailures?: boolean;
 }
 
 export interface DigestTable {

@@ -1,5 +1,5 @@
 /** What the verdict of a hunt of either kind rests on, and what it leaves open, in words and tables. */
-import { explainUnjudged, type Evidence } from '../../analysis/results/evidence.ts';
+import { describeWeakened, explainUnjudged, type Evidence } from '../../analysis/results/evidence.ts';
 import { grouped, printable } from '../../kernel/text/plain-words.ts';
 import { describeOperations, findUnanswered, tabulateOperations } from '../../run/call-outcomes.ts';
 import { amount, type DigestFact, type DigestTable } from './digest.ts';
@@ -13,6 +13,7 @@ export function listEvidenceFacts(evidence: Evidence): DigestFact[] {
   const facts = [
     { label: 'judged', parts: rarestFirst.map(describeJudged), isList: true },
     { label: 'warning', parts: rarestFirst.flatMap(describeLapses), isList: true },
+    { label: 'weakened', parts: describeWeakened(evidence), isList: true, isShownBesideFailures: true },
     { label: 'calls', parts: describeOperations(evidence.operations), isList: true },
     { label: 'restarts', parts: describeCrashes(evidence), isList: true },
     { label: 'liveness', parts: describeLiveness(evidence), isList: true },
@@ -94,7 +95,8 @@ export function listGapFacts(
     ({ runs, excusedRuns, lapsedRuns = 0 }) => runs > 0 && excusedRuns + lapsedRuns === 0,
   );
   const isLive = evidence.livenessRuns > 0 && evidence.unrecoveredRuns === 0;
-  if (gaps.length + unmet.length === 0 && isFullyJudged && isLive && evidence.unexplored === undefined) {
+  const isFullyExplored = evidence.unexplored === undefined && evidence.weakened === undefined;
+  if (gaps.length + unmet.length === 0 && isFullyJudged && isLive && isFullyExplored) {
     gaps.push('(no gaps: each expectation applied, and each kind of fault that was tried hit)');
   }
 

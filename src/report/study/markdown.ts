@@ -7,7 +7,7 @@ import { readerTables, type ReaderTable } from './tables.ts';
 
 /** The text of a study's page. Charts are the files NAME.svg beside it. */
 export function studyMarkdown(summary: StudySummary, charts: readonly PageChart[], command: string): string {
-  const { plan, verdicts, unread, failures } = summary;
+  const { plan, verdicts, unread, attackNotes, failures } = summary;
   const ends = Object.entries(verdicts)
     .map(([verdict, count]) => `${verdict} ${count}`)
     .join(', ');
@@ -21,7 +21,7 @@ export function studyMarkdown(summary: StudySummary, charts: readonly PageChart[
     ...(table.lead === undefined ? [] : [escaped(table.lead)]),
     tableText(table),
   ]);
-  const notes = [...unread.map(unreadText), ...failures.map(failureText)];
+  const notes = [...unread.map(unreadText), ...attackNotes, ...failures.map(failureText)];
   const parts = [
     `# ${plan.name}`,
     plan.about,

@@ -44,9 +44,9 @@ function tableNode({ corner, across, rows }: ReaderTable): VNode {
   ` as VNode;
 }
 
-/** Warnings that matter for reading the figures: parameters that no run used, and failed runs. */
-function notes({ unread, failures }: StudySummary): PageSection[] {
-  const lines = [...unread.map(unreadText), ...failures.slice(0, toldFailuresMax).map(failureText)];
+/** Warnings that matter for reading the figures: parameters that no run used, attacks, and failed runs. */
+function notes({ unread, attackNotes, failures }: StudySummary): PageSection[] {
+  const lines = [...unread.map(unreadText), ...attackNotes, ...failures.slice(0, toldFailuresMax).map(failureText)];
   const hidden = failures.length - toldFailuresMax;
   if (hidden > 0) lines.push(`… and ${hidden} more runs that failed.`);
   if (lines.length === 0) return [];

@@ -102,6 +102,10 @@ export const VerdictFile = Schema.Struct({
   ),
   /** Present when the simulation could not show something, such as races inside transactions. */
   unexplored: Schema.optionalKey(Schema.Array(Schema.String)),
+  /** Present when attacks fell short of their definitions: one entry for each attack and cause. */
+  weakened: Schema.optionalKey(
+    Schema.Array(Schema.Struct({ attack: Schema.String, cause: Schema.String, times: Count, example: Schema.String })),
+  ),
   findings: Schema.Array(FindingEntry),
   /** The command that repeats the run. */
   replay: Schema.String,

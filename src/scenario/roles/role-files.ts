@@ -5,9 +5,9 @@
  * run that was made with another `protocol.ts` is another run. What it imports from Orrery is named by
  * the code's own digest (see identity.ts), and packages are identified by their installation. Nothing here runs.
  */
-import { readFileSync, realpathSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { basename, dirname, resolve } from 'node:path';
+import { basename, dirname, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { RoleDefinition } from '../../actors/define.ts';
 import { concatBytes, toHex } from '../../kernel/encoding/bytes.ts';
@@ -53,6 +53,21 @@ export function roleFilesOf(scenario: ResolvedScenario, scenarioFile: string): s
 /** The same by name, for threads that load them. */
 export const ownRolesOf = (scenario: ResolvedScenario, scenarioFile: string): OwnRole[] =>
   Object.entries(scenario.roles).map(([name, file]) => ({ name, path: resolve(dirname(scenarioFile), file) }));
+
+/**
+ * The values of `--set`, followed by the places of the modules that they name and that only the working folder has. So
+ * `--set training.aggregate=./mine.ts` works on a scenario of another folder, such as a shipped one.
+ */
+export function locateSetModules(overrides: readonly string[], scenarioFile: string): string[] {
+  const folder = dirname(scenarioFile);
+  const places = overrides
+    .filter((override) => !override.startsWith('roles'))
+    .flatMap((override) => override.slice(override.indexOf('=') + 1).split(/[\s"',[\]{}]+/u))
+    .filter((path) => isModulePath(path) && !existsSync(resolve(folder, path)) && existsSync(path))
+    .filter((path) => !overrides.some((override) => override.startsWith(`roles.${path}=`)))
+    .map((path) => `roles.${path}=${JSON.stringify(relative(folder, path))}`);
+  return [...overrides, ...places];
+}
 
 /**
  * Digests of role files as they were when this process imported them: a module is read once, however its file changes.

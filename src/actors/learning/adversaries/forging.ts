@@ -10,7 +10,7 @@ import type { InputEvent, Message } from '../../../kernel/contract.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { notesKey } from '../../../kernel/verdicts/notes.ts';
+import { notesKey, weakenedKind } from '../../../kernel/verdicts/notes.ts';
 import type { Weakening } from '../../../ml/attacks/forge.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
@@ -26,7 +26,6 @@ import {
 } from '../../adversaries/define.ts';
 import { record } from '../../define.ts';
 import { compressedFormOf, isTrained, trainingOf, updateOf, withUpdate, type Training } from './lying.ts';
-import { weakenedKind } from './weakened.ts';
 
 export const forgeTask = 'learning/forge';
 const patienceTimer = `${ownPrefix}patience`;

@@ -1,13 +1,7 @@
-/**
- * Where attacks fell short of their definitions: the note that a forger records, and the table that a report makes of
- * these notes.
- */
+/** The table in which a report shows where attacks fell short of their definitions. */
 import { tableOf, type Table } from '../../../kernel/text/table.ts';
-import { notePrefix } from '../../../kernel/verdicts/notes.ts';
+import { weakenedKind } from '../../../kernel/verdicts/notes.ts';
 import type { ReportDefinition, ReportReader, SeenObservation } from '../../system.ts';
-
-/** Its data: `attack`, `round`, and the `cause` and `detail` of a `Weakening`. */
-export const weakenedKind: string = `${notePrefix}attack-weakened`;
 
 const rangesShownMax = 20;
 

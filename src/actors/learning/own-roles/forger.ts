@@ -11,7 +11,7 @@ import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { forEachBlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { notesKey } from '../../../kernel/verdicts/notes.ts';
+import { notesKey, weakenedKind } from '../../../kernel/verdicts/notes.ts';
 import type { Weakening } from '../../../ml/attacks/forge.ts';
 import { shortNameOf, type JobDone } from '../../../protocols/learning/own-roles/observations.ts';
 import { drawNameOf, type PreparedTraining } from '../../../protocols/learning/own-roles/section.ts';
@@ -27,7 +27,6 @@ import {
 } from '../../adversaries/define.ts';
 import { compute, observe, type IssuedCommand } from '../../define.ts';
 import { attackOn, forgeTask, isShared, patienceDefaultUs, type Forgery } from '../adversaries/forging.ts';
-import { weakenedKind } from '../adversaries/weakened.ts';
 import {
   addMessage,
   findInputs,

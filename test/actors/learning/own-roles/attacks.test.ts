@@ -3,7 +3,7 @@ import { Count, protocol, role, Schema, withDefault } from 'orrery';
 import { deliver, fit, learning, train, Vector } from 'orrery/ml';
 import { runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
-import { weakenedKind } from '../../../../src/actors/learning/adversaries/weakened.ts';
+import { weakenedKind } from '../../../../src/kernel/verdicts/notes.ts';
 import { folder as examples, readQuietScenario, shrinkData } from '../../../examples/learning/examples.ts';
 import { dataOf, distanceOf, modelOf, resultOf, runFlat, weightsIn, weightsOf } from './runs.ts';
 
