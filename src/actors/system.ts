@@ -16,6 +16,7 @@ import type { Table } from '../kernel/text/table.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { ProjectGuess } from '../protocols/project-guess.ts';
 import type { AdversaryDefinition } from './adversaries/define.ts';
+import type { OptionValues } from './adversaries/options.ts';
 import type { BaselineLearner } from './baseline-learner.ts';
 import type { RoleDefinition } from './define.ts';
 import type { ViewDefinition } from './system-view.ts';
@@ -111,6 +112,41 @@ export interface SystemOutline {
   readonly duties?: RoleDuties;
   readonly foundings?: readonly Founding[];
   readonly projectKind?: ProjectKind;
+  readonly ladder?: AttackLadder;
+  /** For a control run of an attack: the same sections with a well-known rule in the place of their own, if they have one. */
+  readonly findReferenceRule?: (sections: Readonly<Record<string, ValueMap>>) => ReferenceRule | undefined;
+}
+
+/** The attacks among which `as: any` chooses, those that break most rules first (scenario/faults/attack-ladder.ts). */
+export interface AttackLadder {
+  readonly rungs: readonly Rung[];
+  /** By attack. The others have no strength, or search for it themselves. */
+  readonly strengths: ReadonlyMap<string, Strength>;
+}
+
+/** Which nodes of a role attack, in the order of their ids. A flawed rule may trust a position, or merge neighbours. */
+export type Placement = 'first' | 'last' | 'spread' | 'neighbours' | 'drawn';
+
+/** One attack, with the options in which it differs from its defaults. */
+export interface Rung {
+  readonly as: string;
+  readonly options?: OptionValues;
+  readonly placement: Placement;
+  /** Whether the attackers are honest in the first half of the rounds. */
+  readonly isLate?: boolean;
+}
+
+/** The option that says how strong an attack is, and the range from which it is drawn. */
+export interface Strength {
+  readonly option: 'factor' | 'deviation' | 'deviations';
+  readonly min: number;
+  readonly max: number;
+}
+
+/** The sections of a scenario with another rule of aggregation, and the name of that rule. */
+export interface ReferenceRule {
+  readonly name: string;
+  readonly sections: Readonly<Record<string, ValueMap>>;
 }
 
 /** A network with invitations that takes submitted work, although it lacks the role that asks for it. */

@@ -13,6 +13,15 @@ export interface WeakenedAttack {
   readonly example: string;
 }
 
+/** An attack on learning in one run. */
+export interface TriedAttack {
+  readonly as: string;
+  /** Its name with its strength. */
+  readonly words: string;
+  /** How good the run's last model is; null if the run has no such figure. */
+  readonly quality: number | null;
+}
+
 /** The evidence of one run. */
 export interface RunEvidence {
   /** The lines under `expect`, the `expect` of calls, and the `always` properties of programs. */
@@ -31,6 +40,8 @@ export interface RunEvidence {
   readonly exits?: readonly ExitCounts[];
   /** What the simulation could not show, if anything. */
   readonly unexplored?: readonly string[];
+  /** Present if the scenario has attacks that `as: any` may choose. */
+  readonly attacks?: readonly TriedAttack[];
   /** Present if an attack fell short of its definition. */
   readonly weakened?: readonly WeakenedAttack[];
   /** What a service kept failing until the end of the run, in words. */

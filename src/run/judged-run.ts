@@ -26,6 +26,7 @@ import { isStateKind } from '../kernel/verdicts/node-states.ts';
 import { weakenedKind } from '../kernel/verdicts/notes.ts';
 import type { SupervisedRole } from '../programs/restarts/restarter.ts';
 import type { CheckpointWatch } from '../protocols/checkpoints.ts';
+import { listLadderAttacks, nameAttack } from '../scenario/faults/attack-ladder.ts';
 import type { Prepared } from '../scenario/prepare.ts';
 import { programNodesOf } from '../scenario/programs/program-roles.ts';
 import { evaluationOptions, programInvariantsOf } from '../scenario/properties/evaluation-options.ts';
@@ -38,7 +39,7 @@ import type { Watcher, Witness } from '../simulator/watching/recorder.ts';
 import { bothWitnesses } from './both-witnesses.ts';
 import { CallOutcomeCounter } from './call-outcomes.ts';
 import { CallTally, type CallCounts } from './call-tally.ts';
-import type { RunEvidence, WeakenedAttack } from './evidence.ts';
+import type { RunEvidence, TriedAttack, WeakenedAttack } from './evidence.ts';
 import { TriggerFields } from './fault-remarks.ts';
 import { JobOutcomeWatch, OutcomeWatch, type Outcome } from './outcome.ts';
 import type { RunRecorder } from './recorder.ts';
@@ -147,6 +148,7 @@ export class JudgedRun {
   #appliedBeforeFault: ReadonlyMap<string, number> | undefined;
   readonly #triggerFields: TriggerFields;
   readonly #unexplored: readonly string[];
+  readonly #attacks: readonly Omit<TriedAttack, 'quality'>[];
   /** By attack and cause. */
   readonly #weakened = new Map<string, WeakenedAttack>();
   /** For unexplored.ts: waits of queries, later stops of nodes, and the run's settling. */
@@ -189,6 +191,10 @@ export class JudgedRun {
       (role) => (interleaves ? undefined : role.unexploredWithoutInterleaving) ?? role.unexplored ?? [],
     );
     this.#unexplored = [...new Set(unexplored)];
+    this.#attacks = listLadderAttacks(scenario, registry).map((wrap) => ({
+      as: wrap.as,
+      words: nameAttack(wrap, registry),
+    }));
     this.watcher = this.#makeWatcher();
   }
 
@@ -343,6 +349,7 @@ export class JudgedRun {
     const finalValues = end.complete ? outcome.measures : {};
     const expectations = evidence.expectations.map((one) => this.#describeBound(one, finalValues, judged.findings));
     if (end.complete && summary.findings.length === 0) summary.findings.push(...this.#judgeResult(outcome, end));
+    const attacks = this.#attacks.map((attack) => ({ ...attack, quality: outcome.quality }));
     this.#writeCheckpoint(false);
     const hashes = this.#writer.finish();
     return {
@@ -353,7 +360,7 @@ export class JudgedRun {
       lastEvent: this.lastEvent,
       firstHits: [...this.#firstHits.values()],
       ...(calls && { calls }),
-      evidence: { ...evidence, expectations },
+      evidence: { ...evidence, expectations, ...(attacks.length > 0 && { attacks }) },
       stopReason: stopped?.words,
       ancestors: (event, count) => this.#causes.ancestors(event, count).map((cause) => this.#told(cause)),
       ...(this.#programs.size > 0 && { timesApplied: this.#evaluation.timesApplied() }),

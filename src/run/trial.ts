@@ -80,11 +80,11 @@ export class TrialRunner {
 
   /** Executes a scenario. Throws `SectionRefused`, `RunAborted`, and any error of Orrery's own outside the run. */
   async execute(scenario: ResolvedScenario, options: TrialOptions): Promise<Execution> {
-    return this.#execute(needsBaseline(scenario) ? await this.#learnBaseline(scenario, options) : scenario, options);
+    return this.#execute(needsBaseline(scenario) ? await this.learnBaseline(scenario, options) : scenario, options);
   }
 
   /** The scenario with the values of its baseline run. No watch or witness sees that run. */
-  #learnBaseline(scenario: ResolvedScenario, options: TrialOptions): Promise<ResolvedScenario> {
+  learnBaseline(scenario: ResolvedScenario, options: TrialOptions): Promise<ResolvedScenario> {
     const { registry, files, signal, asksAgain = false } = options;
     const unwatched = { registry, files, asksAgain, ...(signal && { signal }) };
     return learnBaseline(scenario, async (baseline) => {

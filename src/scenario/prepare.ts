@@ -4,7 +4,7 @@
  * Pure. A node is configured with the sections of the protocols that it speaks and of its role, with
  * the addresses and public keys of the roles that it knows, and with how many nodes each role has.
  */
-import type { Wrapping } from '../actors/adversaries/define.ts';
+import { delayAdversary, type Wrapping } from '../actors/adversaries/define.ts';
 import type { RoleDefinition } from '../actors/define.ts';
 import { allNewcomersOf } from '../faults/members.ts';
 import type { NodeSpecification } from '../host/node.ts';
@@ -195,10 +195,11 @@ function wrappingsOf(
   const wrapped = new Set(ofRole.flatMap((one) => one.nodes));
   const honest = nodes.filter((node) => !wrapped.has(node));
   return new Map(
-    ofRole.flatMap(({ id, as, options, nodes: liars }) => {
+    ofRole.flatMap(({ id, as, options, nodes: liars, fromRound }) => {
+      const definition = present(findAdversary(registry, role, as), `the adversary "${as}"`);
       const wrapping = {
         id,
-        definition: present(findAdversary(registry, role, as), `the adversary "${as}"`),
+        definition: fromRound === undefined ? definition : delayAdversary(definition, fromRound),
         options,
         liars,
         honest,

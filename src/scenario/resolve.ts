@@ -207,7 +207,12 @@ class Resolver {
       weather: { ...environment, ...this.#devices(words, { ...context, key: context.startKey }) },
       ...placing,
       ...resolveInvite(words, this.#registry),
-      wrap: resolveWrap(words.wrap ?? {}, expect, { ...context, key: context.startKey }),
+      wrap: resolveWrap(words.wrap ?? {}, expect, {
+        ...context,
+        key: context.startKey,
+        seed: warm?.seed ?? seed,
+        notes: this.#notes,
+      }),
       faults,
       ...(calls && { calls }),
       reseed: resolveReseed(words.reseed),

@@ -43,6 +43,8 @@ export interface Wrap {
   /** In id order; empty where a file says 0. */
   readonly nodes: readonly NodeId[];
   readonly options: OptionValues;
+  /** The first round of an attack on learning; left out where that is round 1. */
+  readonly fromRound?: number;
 }
 
 /** The start that a run shares with other seeds: until `untilUs` it draws from this seed. */

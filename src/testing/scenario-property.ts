@@ -6,6 +6,7 @@
  * command line (kept-failure.ts).
  */
 import type * as FastCheck from 'fast-check';
+import { runAttackControls } from '../analysis/explain/attack-controls.ts';
 import {
   countEvidence,
   describeWeakened,
@@ -20,11 +21,19 @@ import { forgetStrayViolation, refuseStrayViolation } from '../kernel/properties
 import { counted } from '../kernel/text/plain-words.ts';
 import { warnOnce } from '../kernel/user-code/user-calls.ts';
 import { maskText } from '../platform/masking.ts';
+import { countLadderSeeds } from '../scenario/faults/attack-ladder.ts';
 import { fc } from './fast-check.ts';
 import { faultsOf, keepFittingFaults, type FaultChoice, type FaultInWords } from './fault-arbitrary.ts';
 import { keepDefaults, keepFailure } from './kept-failure.ts';
 import { replayWords } from './replay-words.ts';
-import { runScenario, scenarioOf, type RunOptions, type ScenarioRun, type ScenarioSource } from './run-scenario.ts';
+import {
+  runScenario,
+  scenarioOf,
+  type LoadedScenario,
+  type RunOptions,
+  type ScenarioRun,
+  type ScenarioSource,
+} from './run-scenario.ts';
 import { describeEarlyEnd, reportEarlyEnd } from './time-limits.ts';
 
 /** The drawn values of one run. */
@@ -38,7 +47,10 @@ export type ScenarioCase = {
 /** A scenario, what to draw for each of its runs, and what every run must meet. */
 export interface ScenarioPropertyOptions extends Omit<RunOptions, 'seed' | 'set' | 'faults'> {
   readonly scenario: ScenarioSource;
-  /** Seeds to draw from; all numbers of 31 bits where it is left out. */
+  /**
+   * Seeds to draw from; all numbers of 31 bits where it is left out. With `as: any`, the first cases then have the seeds
+   * 1, 2, 3 and so on, which are those of the strongest attacks.
+   */
   readonly seeds?: FastCheck.Arbitrary<number>;
   /** Arbitraries for settings, by path. If one draws a number of nodes, let the scenario itself have the largest. */
   readonly settings?: Readonly<Record<string, FastCheck.Arbitrary<unknown>>>;
@@ -101,12 +113,43 @@ export class ScenarioFailed extends Error {
  * ```
  */
 export async function casesOf(property: ScenarioPropertyOptions): Promise<FastCheck.Arbitrary<ScenarioCase>> {
-  const { seeds, settings = {}, faults, ...options } = property;
-  const loaded = await scenarioOf(options.scenario, options);
+  return makeCases(property, await loadWritten(property), property.seeds ?? anySeed());
+}
+
+/** A smaller seed is not a simpler case: shrinking keeps the seed and simplifies the other values. */
+const anySeed = (): FastCheck.Arbitrary<number> => fc.noShrink(fc.noBias(fc.nat()));
+
+function loadWritten({ faults: _drawn, ...options }: ScenarioPropertyOptions): Promise<LoadedScenario> {
+  return scenarioOf(options.scenario, options);
+}
+
+/** The property of a scenario's cases. If the seed chooses the attack, the first cases climb the ladder of attacks. */
+async function makeProperty(
+  options: ScenarioPropertyOptions,
+  check: (drawn: ScenarioCase) => Promise<void>,
+): Promise<FastCheck.IAsyncProperty<[ScenarioCase]>> {
+  const loaded = await loadWritten(options);
+  const ladderSeeds = countLadderSeeds(loaded.root, loaded.registry);
+  // fast-check gives the number of a case only to its property, and not to the arbitraries.
+  let caseIndex = Infinity;
+  const seeds = options.seeds ?? anySeed().map((seed) => (caseIndex < ladderSeeds ? caseIndex + 1 : seed));
+  const property = fc.asyncProperty(makeCases(options, loaded, seeds), check);
+  const generate = property.generate.bind(property);
+  property.generate = (random, runId) => {
+    caseIndex = runId ?? Infinity;
+    return generate(random, runId);
+  };
+  return property;
+}
+
+function makeCases(
+  { settings = {}, faults }: ScenarioPropertyOptions,
+  loaded: LoadedScenario,
+  seeds: FastCheck.Arbitrary<number>,
+): FastCheck.Arbitrary<ScenarioCase> {
   const lists = faults === undefined ? fc.constant([]) : isArbitrary(faults) ? faults : faultsOf(loaded, faults);
   const cases = fc.record({
-    // A smaller seed is not a simpler case: shrinking keeps the seed and simplifies the other values.
-    seed: seeds ?? fc.noShrink(fc.noBias(fc.nat())),
+    seed: seeds,
     set: fc.record({ ...settings }, { noNullPrototype: true }),
     faults: lists,
   });
@@ -128,7 +171,7 @@ export async function casesOf(property: ScenarioPropertyOptions): Promise<FastCh
 export async function scenarioProperty(
   options: ScenarioPropertyOptions,
 ): Promise<FastCheck.IAsyncProperty<[ScenarioCase]>> {
-  return fc.asyncProperty(await casesOf(options), async (drawn) => {
+  return makeProperty(options, async (drawn) => {
     await runCase(options, drawn);
   });
 }
@@ -174,8 +217,11 @@ export async function assertScenario(
     shrinkMsMax = keepDefaults.shrinkMsMax,
     roles: givenRoles = [],
   } = options;
+  // Control runs are judged by the scenario, and so say nothing about a failure of `require`.
+  const property = failure.cause === undefined ? failure.run.findings[0]?.property : undefined;
+  const controls = property === undefined ? [] : await runAttackControls({ ...failure.run, property });
   const kept = await keepFailure(failure, { folder, shrinkMsMax, again, givenRoles });
-  throw new Error([failure.message, ...describeSettings(failed.drawn), ...kept.words, again].join('\n'), {
+  throw new Error([failure.message, ...describeSettings(failed.drawn), ...controls, ...kept.words, again].join('\n'), {
     cause: failure,
   });
 }
@@ -202,7 +248,7 @@ async function checkCases(
   let evidence = noEvidence;
   let failed: CheckedCases['failed'];
   let underWay: AbortController | undefined;
-  const property = fc.asyncProperty(await casesOf(options), async (drawn) => {
+  const property = await makeProperty(options, async (drawn) => {
     underWay?.abort();
     underWay = new AbortController();
     const givenUp = underWay.signal;

@@ -14,6 +14,7 @@ const noCover = ['mixnet.delay=1ms', 'mixnet.sendEvery=off', 'mixnet.loopEvery=o
 /** By scenario, the settings that spoil its result. One with a defence loses that. */
 const spoilers: Record<string, string[]> = {
   'anonymous-updates': [...noCover, 'chaos=false'],
+  'any-attack-on-skewed-data': ['training.aggregate=mean', 'training.preAggregate=[]', 'training.rounds=2'],
   'bring-your-own-trainer': [...idle('training'), 'training.model=bowl', 'nodes.worker=5'],
   'bring-your-own-trainer-pytorch': [...idle('training'), 'training.model=bowl', 'nodes.worker=5'],
   'byzantine-behind-masks': ['training.aggregate=mean', 'training.rounds=2'],

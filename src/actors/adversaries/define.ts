@@ -124,6 +124,8 @@ export interface AdversaryDefinition<Memory extends Value = Value> {
   readonly reads: { readonly [name in OptionName]?: OptionValues[name] };
   /** Why it cannot work in a scenario with these sections; undefined where it can. */
   refuses?(sections: Readonly<Record<string, ValueMap>>, wrapped?: Wrapped): string | undefined;
+  /** @internal The round that a command of its node belongs to, if the task or message has no field `round`. */
+  readRound?(command: IssuedCommand): number | undefined;
   start(input: AdversaryStart): Memory;
   /** Handles the adversary's own events: overheard frames, its own timers (by event type) and tasks (by key). */
   notice?(memory: Memory, event: InputEvent, stamp: Stamp): Turn<Memory>;
@@ -176,6 +178,36 @@ export function defineAdversary<Memory extends Value>(definition: AdversaryDefin
     `adversary ${name} must have both a tap and messages to overhear, or neither`,
   );
   return Object.freeze(definition) as unknown as AdversaryDefinition;
+}
+
+type Delayed = { readonly hasBegun: boolean; readonly own: Value };
+
+function readRoundField(command: IssuedCommand): number | undefined {
+  const subject = command.type === 'compute' ? command.input : command.type === 'send' ? command.message : null;
+  const round = (subject as ValueMap | null)?.['round'];
+  return typeof round === 'number' ? round : undefined;
+}
+
+/**
+ * The same adversary, which leaves its node honest until that computes or sends something for `fromRound` or a later
+ * round. Its tap is open from the start, because other nodes may reach that round first.
+ */
+export function delayAdversary(definition: AdversaryDefinition, fromRound: number): AdversaryDefinition {
+  const { start, notice, hear, speak, readRound = readRoundField } = definition;
+  const remember = ({ hasBegun, own }: Delayed, turn: Turn<Value> = {}): Turn<Delayed> => ({
+    ...turn,
+    memory: { hasBegun, own: turn.memory === undefined ? own : turn.memory },
+  });
+  return defineAdversary<Delayed>({
+    ...definition,
+    start: (input) => ({ hasBegun: false, own: start(input) }),
+    notice: (memory, event, stamp) => remember(memory, notice?.(memory.own, event, stamp)),
+    hear: (memory, given, stamp) => (memory.hasBegun ? remember(memory, hear?.(memory.own, given, stamp)) : undefined),
+    speak({ hasBegun, own }, command, copy, stamp) {
+      if (!hasBegun && (readRound(command) ?? 0) < fromRound) return undefined;
+      return remember({ hasBegun: true, own }, speak?.(own, command, copy, stamp));
+    },
+  });
 }
 
 /** A result of a task with some of its fields changed. */

@@ -93,6 +93,8 @@ function defineForger({ name, about, readsHonest, reads, refuses, attack }: Forg
     ...alone,
     ...(readsHonest && { tap: 'allHonest', overhears: ['FlowerReply'] }),
     ...(refuses && { refuses }),
+    readRound: (command) =>
+      command.type === 'compute' ? (command.input as ClientInput).instruction?.round : undefined,
     name,
     about,
     reads: readsHonest ? { ...reads, patience: patienceDefaultUs } : reads,

@@ -1,10 +1,40 @@
 /** What the framework knows of the system `learning` without loading its roles. */
-import type { SystemOutline } from '../system.ts';
+import type { AttackLadder, SystemOutline } from '../system.ts';
 import { withWeakenedAttacks } from './adversaries/weakened.ts';
 import { withCompression } from './compression-report.ts';
 import { roundReport } from './round-report.ts';
 import { withSites } from './site-report.ts';
 import { trainingWork } from './training-work.ts';
+
+/** Released seeds must keep their attacks, so this does not change within an edition. */
+const ladder: AttackLadder = {
+  rungs: [
+    { as: 'ipm', options: { factor: 100 }, placement: 'first' },
+    { as: 'optimal-ipm', options: { search: 'wide' }, placement: 'last' },
+    { as: 'optimal-alie', options: { search: 'wide' }, placement: 'spread' },
+    { as: 'ipm', options: { factor: 8 }, placement: 'spread' },
+    { as: 'scaling', options: { factor: 100 }, placement: 'last' },
+    { as: 'optimal-ipm', options: { search: 'wide' }, placement: 'first' },
+    { as: 'gaussian', options: { deviation: 10 }, placement: 'spread' },
+    { as: 'ipm', options: { factor: 100 }, placement: 'spread', isLate: true },
+    { as: 'fang', placement: 'first' },
+    { as: 'min-max', placement: 'last' },
+    { as: 'sign-flip', options: { factor: 4 }, placement: 'first' },
+    { as: 'mimic', placement: 'spread' },
+    { as: 'label-flip', placement: 'last' },
+    { as: 'alie', placement: 'first' },
+    { as: 'min-sum', placement: 'spread' },
+    { as: 'non-finite', placement: 'first' },
+    { as: 'zero', placement: 'last' },
+  ],
+  strengths: new Map([
+    ['ipm', { option: 'factor', min: 0.1, max: 1_000 }],
+    ['scaling', { option: 'factor', min: 2, max: 1_000 }],
+    ['sign-flip', { option: 'factor', min: 0.1, max: 100 }],
+    ['gaussian', { option: 'deviation', min: 0.01, max: 10 }],
+    ['alie', { option: 'deviations', min: 0.1, max: 10 }],
+  ]),
+};
 
 export const learningOutline: SystemOutline = {
   name: 'learning',
@@ -21,4 +51,11 @@ export const learningOutline: SystemOutline = {
   report: withCompression(withWeakenedAttacks(withSites(roundReport))),
   work: trainingWork,
   duties: { entrance: 'bootstrap', committee: 'aggregator', front: 'client' },
+  ladder,
+  findReferenceRule(sections) {
+    const { aggregate, aggregateOptions: _options, preAggregate, ...training } = sections['training'] ?? {};
+    if (aggregate === undefined) return undefined;
+    const name = aggregate === 'median' && preAggregate === undefined ? 'multi-krum' : 'median';
+    return { name: `the rule ${name}`, sections: { ...sections, training: { ...training, aggregate: name } } };
+  },
 };

@@ -5,7 +5,7 @@
 import type { SystemDefinition } from '../system.ts';
 import { curious } from './adversaries/curious.ts';
 import { equivocation } from './adversaries/equivocation.ts';
-import { forgeries } from './adversaries/forgeries.ts';
+import { forgeries } from './adversaries/forging.ts';
 import { labelFlip } from './adversaries/label-flip.ts';
 import { silence } from './adversaries/silence.ts';
 import { splitView } from './adversaries/split-view.ts';

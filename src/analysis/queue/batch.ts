@@ -48,6 +48,7 @@ const GuidedLane = Schema.Struct({
   /** The id of the search in its table. */
   search: text(200),
   lane: Seed,
+  lanes: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThan(0))),
   runsMax: Schema.NullOr(Schema.Int.check(Schema.isGreaterThan(0))),
   version: text(1_000),
   corpora: Schema.Array(text(limits.corpusBytesMax)),

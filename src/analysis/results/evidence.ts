@@ -5,11 +5,24 @@ import { compareText } from '../../kernel/ids.ts';
 import { counted } from '../../kernel/text/plain-words.ts';
 import { maskText } from '../../platform/masking.ts';
 import { callOutcomes, countCalls, createPhaseCounts, faultPhases, type PhaseCounts } from '../../run/call-outcomes.ts';
-import type { WeakenedAttack } from '../../run/evidence.ts';
+import type { TriedAttack, WeakenedAttack } from '../../run/evidence.ts';
 import { OperationsEntry } from '../../run/folder/verdict-file.ts';
 import type { FinishedRun } from '../../run/judged-run.ts';
 
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
+
+/** What the runs under one attack on learning have shown. */
+export type AttackCounts = typeof AttackCounts.Type;
+const AttackCounts = Schema.Struct({
+  name: Schema.String,
+  runs: Count,
+  /** The runs that missed an expectation, stalled or crashed. */
+  failedRuns: Count,
+  /** The quality of the worst model. Absent if no run has such a figure. */
+  qualityMin: Schema.optionalKey(Schema.Finite),
+  /** The attack with the strength that it had in the run of that model. */
+  worst: Schema.String,
+});
 
 /** The evidence of any number of runs, as ledgers, queues and hunt.json have it. */
 export const Evidence = Schema.Struct({
@@ -58,6 +71,8 @@ export const Evidence = Schema.Struct({
   ),
   /** What the simulation could not show, with the runs that say so. Absent if there is nothing. */
   unexplored: Schema.optionalKey(Schema.Array(Schema.Struct({ name: Schema.String, runs: Count }))),
+  /** By the name of the attack. Absent if no run had one that `as: any` may choose. */
+  attacks: Schema.optionalKey(Schema.Array(AttackCounts)),
   /** The attacks that fell short of their definitions, each named with its cause. Absent if there are none. */
   weakened: Schema.optionalKey(
     Schema.Array(
@@ -93,13 +108,20 @@ function countJudgement({ isJudged, lapse, ...expectation }: Judgement): Evidenc
   return { ...expectation, runs: Number(isJudged), excusedRuns: 0, ...(lapse !== undefined && { lapsedRuns: 1 }) };
 }
 
+function countAttack({ as, words, quality }: TriedAttack, hasFailed: boolean): AttackCounts {
+  const figure = quality !== null && Number.isFinite(quality) && { qualityMin: quality };
+  return { name: as, runs: 1, failedRuns: Number(hasFailed), ...figure, worst: words };
+}
+
 function countWeakening({ attack, cause, example }: WeakenedAttack): NonNullable<Evidence['weakened']>[number] {
   return { name: `${attack} (${cause})`, runs: 1, because: maskText(example) };
 }
 
+type CountedRun = Pick<FinishedRun, 'evidence' | 'complete' | 'summary'> & Partial<Pick<FinishedRun, 'findings'>>;
+
 /** The evidence of one run. `isHeldTo` says whether missing an expectation would have been a failure of this run. */
 export function countEvidence(
-  { evidence, complete, summary }: Pick<FinishedRun, 'evidence' | 'complete' | 'summary'>,
+  { evidence, complete, summary, findings = [] }: CountedRun,
   isHeldTo: (name: string) => boolean = () => true,
 ): Evidence {
   const missed = new Set(summary.findings.filter((one) => one.class !== 'vacuous').map(({ property }) => property));
@@ -109,7 +131,11 @@ export function countEvidence(
   });
   const unexplored = evidence.unexplored && { unexplored: evidence.unexplored.map((name) => ({ name, runs: 1 })) };
   const weakened = evidence.weakened && { weakened: evidence.weakened.map(countWeakening) };
-  if (!complete) return { ...noEvidence, expectations, ...unexplored, ...weakened };
+  const hasFailed = [...missed].some(isHeldTo) || findings.some((one) => ['stalled', 'crash'].includes(one.class));
+  // A run that was interrupted has not shown what its attack does.
+  const attacks = (complete || hasFailed) &&
+    evidence.attacks && { attacks: evidence.attacks.map((attack) => countAttack(attack, hasFailed)) };
+  if (!complete) return { ...noEvidence, expectations, ...unexplored, ...attacks, ...weakened };
 
   const { outage, dueAfterFault, operations } = evidence;
   const isUnjudged =
@@ -137,6 +163,7 @@ export function countEvidence(
     operations,
     ...(crashes.length > 0 && { crashes }),
     ...unexplored,
+    ...attacks,
     ...weakened,
   };
 }
@@ -168,6 +195,9 @@ export function sumEvidence(parts: readonly Evidence[]): Evidence {
   const unexplored = groupByName(parts.flatMap((part) => part.unexplored ?? []))
     .map((group) => ({ name: group[0]!.name, runs: sum(group, 'runs') }))
     .sort((a, b) => compareText(a.name, b.name));
+  const attacks = groupByName(parts.flatMap((part) => part.attacks ?? []))
+    .map(sumAttack)
+    .sort((a, b) => compareText(a.name, b.name));
   const weakened = groupByName(parts.flatMap((part) => part.weakened ?? []))
     .map((group) => ({ name: group[0]!.name, runs: sum(group, 'runs'), because: chooseReason(group) }))
     .sort((a, b) => compareText(a.name, b.name));
@@ -182,6 +212,7 @@ export function sumEvidence(parts: readonly Evidence[]): Evidence {
     operations: sumOperations(parts),
     ...(crashes.length > 0 && { crashes: crashes.sort((a, b) => compareText(a.name, b.name)) }),
     ...(unexplored.length > 0 && { unexplored }),
+    ...(attacks.length > 0 && { attacks }),
     ...(weakened.length > 0 && { weakened }),
     ...(struckRounds.length > 0 && { struckRounds }),
   };
@@ -199,6 +230,12 @@ function groupByName<Item extends { readonly name: string }>(items: readonly Ite
 function chooseReason(items: readonly { readonly because: string }[]): string {
   const reasons = items.map(({ because }) => because);
   return reasons.sort((a, b) => b.length - a.length || compareText(a, b))[0]!;
+}
+
+function sumAttack(group: readonly AttackCounts[]): AttackCounts {
+  const qualityOf = ({ qualityMin = Number.MAX_VALUE }: AttackCounts): number => qualityMin;
+  const [worst] = group.toSorted((a, b) => qualityOf(a) - qualityOf(b) || compareText(a.worst, b.worst));
+  return { ...worst!, runs: sum(group, 'runs'), failedRuns: sum(group, 'failedRuns') };
 }
 
 function sumOperations(parts: readonly Evidence[]): Evidence['operations'] {

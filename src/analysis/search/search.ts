@@ -14,10 +14,11 @@ import { AnswersInMemory } from '../../platform/subprocesses/kept-answers.ts';
 import { watched } from '../../platform/watchdog.ts';
 import { carriageFor, ownerFor } from '../../run/execute.ts';
 import { TrialRunner, type TrialOptions } from '../../run/trial.ts';
+import { countLadderSeeds } from '../../scenario/faults/attack-ladder.ts';
 import { programsAmong } from '../../scenario/programs/program-roles.ts';
 import { loadJudges } from '../../scenario/properties/ready-properties.ts';
 import { vocabularyOf } from '../../scenario/registry.ts';
-import { resolveScenario } from '../../scenario/resolve.ts';
+import { resolverOfSeeds, resolveScenario } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { programOf } from '../../scenario/subprocesses/programs.ts';
 import { nodeAt } from '../../scenario/text/source.ts';
@@ -65,6 +66,8 @@ export class GuidedSearch {
   readonly #lastNumber: number;
   /** Points of other versions' corpora that are yet to be visited. */
   readonly #inherited: Point[] = [];
+  /** With `as: any`: the scenarios of the ladder's seeds that are yet to be run, before all others. */
+  readonly #rungs: ResolvedScenario[] = [];
   /** By cause, the shape of its find. */
   readonly #shapes = new Map<string, string>();
   readonly #finds: Find[] = [];
@@ -89,7 +92,16 @@ export class GuidedSearch {
     const assumed =
       nodeAt(root, ['chaos']) === undefined ? await assumedChaos(root, scenario, trials, given) : undefined;
     await loadJudges(scenario, registry);
-    return new GuidedSearch(scenario, boundsOf(root, registry, assumed), assumed !== undefined, trials, given, options);
+    const search = new GuidedSearch(
+      scenario,
+      boundsOf(root, registry, assumed),
+      assumed !== undefined,
+      trials,
+      given,
+      options,
+    );
+    search.#rungs.push(...resolveRungs({ root, registry }, options));
+    return search;
   }
 
   private constructor(
@@ -196,7 +208,7 @@ export class GuidedSearch {
   }
 
   *#nextRun(): Working {
-    const strategy = this.#mix.choose();
+    const strategy = this.#rungs.length > 0 ? 'seeds' : this.#mix.choose();
     this.#began = { strategy, events: this.#events, situations: this.#archive.seen.size };
     if (strategy === 'seeds') yield this.#runSeed();
     else if (strategy === 'dense seeds') yield* this.#runDenseSeed();
@@ -349,8 +361,9 @@ export class GuidedSearch {
     const seed = this.#choices.between(1, seedMax);
     // Without `chaos`, only the file's own faults are what all its expectations were written for.
     const isBare = this.#areBoundsAssumed && this.#counts.runs === 0;
-    const scenario = isBare ? this.#written : this.#bounds.drawnOf(seed);
-    const { execution } = await this.#runWhole(scenario, isBare || !this.#areBoundsAssumed);
+    const asWritten = this.#rungs.shift() ?? (isBare ? this.#written : undefined);
+    const scenario = asWritten ?? this.#bounds.drawnOf(seed);
+    const { execution } = await this.#runWhole(scenario, asWritten !== undefined || !this.#areBoundsAssumed);
     this.#seedEventsMax = Math.max(this.#seedEventsMax, execution.events);
     this.#counts.addFaults(scenario.faults, (id) => (execution.summary.faultHits[id] ?? 0) > 0);
   }
@@ -431,6 +444,17 @@ export class GuidedSearch {
   corpus(): string {
     return corpusText(this.#archive, { ...this.#head, runs: this.#head.runs + this.#counts.runs });
   }
+}
+
+/** This lane's share of the scenarios in which the seed takes a rung of the ladder of attacks, the strongest first. */
+function resolveRungs(
+  { root, registry }: Omit<SearchSubject, 'files'>,
+  { lane, lanes = 1 }: SearchOptions,
+): ResolvedScenario[] {
+  const seeds = Array.from({ length: countLadderSeeds(root, registry) }, (_, index) => index + 1);
+  if (seeds.length === 0) return [];
+  const resolve = resolverOfSeeds(root, registry);
+  return seeds.filter((seed) => (seed - 1) % lanes === lane % lanes).map((seed) => scenarioOf(resolve(seed)));
 }
 
 /** Lets the slice end that began a task, because whole runs have a watchdog of their own. */

@@ -20,6 +20,8 @@ export interface SearchOptions {
   readonly seed: number;
   /** Searches with one seed and different lanes make different choices. Counted from 0. */
   readonly lane: number;
+  /** How many lanes divide the first seeds of `as: any` among themselves; 1 if left out. */
+  readonly lanes?: number | undefined;
   /** What earlier searches of this scenario have kept (`GuidedSearch.corpus`). */
   readonly corpora?: readonly string[];
   /** Identifies code and scenario. A corpus of this version is taken as it is; the runs of others are repeated. */

@@ -21,6 +21,7 @@ import { closeGaps } from './shorter-time.ts';
 import { simplifyFaults } from './simpler-faults.ts';
 import type { Smallest } from './smallest.ts';
 import { withoutLaterThan } from './spans.ts';
+import { delayAttacks, weakenAttacks } from './weaker-attacks.ts';
 import { adversariesOf, nodesOf, withAdversaries, withNodes, withoutEachCarrier } from './without-nodes.ts';
 
 /** One pass, with a description for progress output. */
@@ -52,6 +53,11 @@ export const replacingPasses: readonly Pass[] = [
   { words: 'which links can be joined', run: fitLinks },
 ];
 
+const attackPasses: readonly Pass[] = [
+  { words: 'which attacks can be weaker', run: weakenAttacks },
+  { words: 'which attacks can begin later', run: delayAttacks },
+];
+
 /** The passes that simplify what is left. They come last, because narrow faults miss when a removal shifts timing. */
 export function simplifyingPasses({ scenario, execution }: FailingRun): readonly Pass[] {
   const kinds = Object.keys(execution.bytesByKind).sort();
@@ -59,6 +65,7 @@ export function simplifyingPasses({ scenario, execution }: FailingRun): readonly
     { words: 'which affected frames matter', run: (smallest) => nameStruckFrames(smallest, scenario.faults.length) },
     { words: 'which time is idle', run: closeGaps },
     { words: 'which faults can be simplified', run: (smallest) => simplifyFaults(smallest, kinds) },
+    ...(execution.evidence.attacks ? attackPasses : []),
     { words: 'when the faults can heal', run: healEarlier },
     { words: 'which reseeds can be simplified', run: rounderReseeds },
     ...(scenario.calls ? [{ words: 'which calls can be simplified', run: simplifyCalls }] : []),

@@ -303,7 +303,9 @@ function difference(value: PlainValue, standard: PlainValue | undefined): PlainV
 function shorterWrap(words: PlainWords, standard: PlainWords): PlainWords {
   const shorter = (entry: PlainWords, other: PlainWords): PlainWords =>
     Object.fromEntries(
-      Object.entries(entry).filter(([key, word]) => ['as', 'ids', 'count'].includes(key) || !same(word, other[key])),
+      Object.entries(entry).filter(
+        ([key, word]) => ['as', 'ids', 'count', 'from'].includes(key) || !same(word, other[key]),
+      ),
     );
   const roles = Object.entries(words).map(([role, entries]): [string, PlainValue] => {
     const others = [standard[role]!].flat() as readonly PlainWords[];

@@ -4,6 +4,7 @@
  * Pure. Runs that failed have no figures and are counted beside the estimate; runs that ended without producing a value
  * (a threshold that was not reached) are counted as missing.
  */
+import { counted } from '../../kernel/text/plain-words.ts';
 import type { LedgerEntry } from '../results/entry.ts';
 import { describeWeakened, noEvidence, sumEvidence } from '../results/evidence.ts';
 import { isFailure } from './conduct.ts';
@@ -76,7 +77,15 @@ export function summarize(plan: StudyPlan, entries: readonly LedgerEntry[]): Stu
 
 function describeAttacksOf(cell: Cell, entries: readonly LedgerEntry[]): string[] {
   const evidence = sumEvidence(entries.map((entry) => entry.evidence ?? noEvidence));
-  return describeWeakened(evidence).map((words) => `${cellText(cell)}: an attack was weakened: ${words}`);
+  const { attacks = [] } = evidence;
+  const notes = describeWeakened(evidence).map((words) => `an attack was weakened: ${words}`);
+  // An attack that the file names is in every run of its cell.
+  if (attacks.some(({ runs }) => runs < entries.filter((entry) => entry.evidence?.attacks).length)) {
+    notes.unshift(
+      `the seeds chose ${attacks.map(({ name, runs }) => `${name} in ${counted(runs, 'run')}`).join(', ')}`,
+    );
+  }
+  return notes.map((note) => `${cellText(cell)}: ${note}`);
 }
 
 function sensitivityOf({ axes, cells, seeds }: StudyPlan, figures: Figures, column: string): Sensitivity {

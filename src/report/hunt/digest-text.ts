@@ -56,8 +56,8 @@ export function abortLines({ origin, message, commands }: DigestAbort): string[]
 }
 
 function failureLines(failure: DigestFailure): string[] {
-  const { origin, message, commands, briefCommands = commands } = failure;
-  const details = [abridged(messageLine(message), messageLengthMax), ...briefCommands];
+  const { origin, message, commands, briefCommands = commands, controls = [] } = failure;
+  const details = [abridged(messageLine(message), messageLengthMax), ...controls, ...briefCommands];
   return [`  ${withTimerNames(failureTitle(failure))} (${origin})`, ...details.map((line) => `    ${line}`)];
 }
 

@@ -50,6 +50,8 @@ export interface DigestFailure {
   /** What a terminal shows in their place, if they are long. */
   readonly briefCommands?: readonly string[];
   readonly sketch?: FailureSketch | undefined;
+  /** Its attack on learning and what the control runs have shown, a line each. */
+  readonly controls?: readonly string[];
 }
 
 /** The aborted runs of one cause. */

@@ -2,6 +2,7 @@
 import { describeWeakened, explainUnjudged, type Evidence } from '../../analysis/results/evidence.ts';
 import { grouped, printable } from '../../kernel/text/plain-words.ts';
 import { describeOperations, findUnanswered, tabulateOperations } from '../../run/call-outcomes.ts';
+import { tabulateAttacks } from './attacks.ts';
 import { amount, type DigestFact, type DigestTable } from './digest.ts';
 
 type ExpectationCounts = Evidence['expectations'][number];
@@ -108,7 +109,8 @@ export function listGapFacts(
 }
 
 /** The tables of the page. */
-export function listEvidenceTables({ expectations, operations }: Evidence): DigestTable[] {
+export function listEvidenceTables(evidence: Evidence): DigestTable[] {
+  const { expectations, operations, attacks } = evidence;
   return [
     {
       title: 'Expectations',
@@ -116,5 +118,6 @@ export function listEvidenceTables({ expectations, operations }: Evidence): Dige
       rows: expectations.map((one) => [formatTitle(one), one.runs, one.excusedRuns, one.because]),
     },
     { title: 'Calls of the runs that reached their end', ...tabulateOperations(operations) },
+    ...(attacks === undefined ? [] : [tabulateAttacks(evidence)]),
   ];
 }

@@ -15,6 +15,7 @@ import type { SearchTally } from '../../analysis/search/types.ts';
 import { grouped } from '../../kernel/text/plain-words.ts';
 import { roleFilesOf } from '../../scenario/roles/role-files.ts';
 import { findProjectSystem } from '../../scenario/text/overrides.ts';
+import { listAttackFacts } from './attacks.ts';
 import {
   amount,
   commandLine,
@@ -144,6 +145,7 @@ function factsOf(outcome: SearchOutcome): DigestFact[] {
     },
     { label: 'strategies', parts: describeStrategies(tally) },
     { label: 'faults hit', parts: hits.length === 0 ? ['none'] : hits },
+    ...listAttackFacts(tally.evidence, subject.root),
     ...listEvidenceFacts(tally.evidence),
     ...(sometimes.length === 0 ? [] : [{ label: 'sometimes', parts: sometimes }]),
     ...listGapFacts(tally.evidence, unmet, {

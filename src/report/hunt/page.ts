@@ -82,6 +82,7 @@ function failurePart(failure: DigestFailure, id: string): ComponentChildren {
     <div class="finding bad">
       <div class="what">${nameFinding(failure.verdict, failure.property)}</div>
       <${FailureMessage} text=${withTimerNames(failure.message)} />
+      ${failure.controls?.map((line) => html`<div class="where">${line}</div>`)}
       ${failure.sketch && renderPageStory(failure.sketch)}
       <div class="where">${failure.origin}: ${withTimerNames(failure.shape)}</div>
       <ul>${commands}</ul>

@@ -9,6 +9,7 @@ import { grouped } from '../../kernel/text/plain-words.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import { openScenario } from '../../scenario/resolve.ts';
 import { nodeAt, type SourceNode } from '../../scenario/text/source.ts';
+import { listAttackFacts } from './attacks.ts';
 import { coverageShares, neverTaken } from './coverage.ts';
 import {
   amount,
@@ -117,6 +118,7 @@ function factsOf(
     { label: 'explored', parts: explored },
     { label: 'bounds', parts: [chaos === undefined ? 'no chaos, so no fault was drawn' : `chaos: ${flowText(chaos)}`] },
     { label: 'faults hit', parts: hits.length === 0 ? ['none'] : hits },
+    ...listAttackFacts(evidence, root),
     ...listEvidenceFacts(evidence),
     { label: 'sometimes', parts: rarestFirst.map(({ name, rate }) => `${name} in ${percentText(rate.mean)}`) },
     { label: 'coverage', parts: coverage.map(transitionWords) },

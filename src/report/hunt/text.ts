@@ -4,8 +4,10 @@ import type { HuntScenario } from '../../analysis/hunt/work.ts';
 import { explainUnjudged } from '../../analysis/results/evidence.ts';
 import { messageLine, withTimerNames } from '../../kernel/node/timer-names.ts';
 import { counted, printable, truncated } from '../../kernel/text/plain-words.ts';
+import { listAttackFacts } from './attacks.ts';
 import { coverageLines } from './coverage.ts';
 import { abortLines, inertLine } from './digest-text.ts';
+import type { ScenarioDigest } from './digest.ts';
 import { listEvidenceFacts } from './evidence.ts';
 import { huntClass, huntCounts, listAborts, runsOfClass, type HuntResults, type PasteLines } from './results.ts';
 
@@ -14,25 +16,34 @@ const toldFailuresMax = 20;
 /** Maximum length of a failure's message. */
 const messageLettersMax = 160;
 
-/** The lines of a hunt's table, without the last line. */
-export function huntLines(results: HuntResults): string[] {
+/** The lines of a hunt's table, without the last line. `digests` add what is known about attacks. */
+export function huntLines(results: HuntResults, digests: readonly ScenarioDigest[] = []): string[] {
   const { plan, tallies, coverage, pasteLines } = results;
   return [
-    ...plan.scenarios.flatMap((scenario, index) => scenarioLines(scenario, tallies[index]!, pasteLines)),
+    ...plan.scenarios.flatMap((scenario, index) =>
+      scenarioLines(scenario, tallies[index]!, pasteLines, digests[index]),
+    ),
     ...coverageLines(coverage),
   ].map(inertLine);
 }
 
-function scenarioLines(scenario: HuntScenario, tally: HuntTally, pasteLines: PasteLines): string[] {
+function scenarioLines(
+  scenario: HuntScenario,
+  tally: HuntTally,
+  pasteLines: PasteLines,
+  digest?: ScenarioDigest,
+): string[] {
+  const attackFacts = digest === undefined ? [] : listAttackFacts(tally.evidence, digest.source.root);
+  const facts = [...attackFacts, ...listEvidenceFacts(tally.evidence)];
   const verdicts = [...tally.verdicts].sort((a, b) => b[1] - a[1]).map(([verdict, runs]) => `${verdict} ${runs}`);
   return [
     `${scenario.name}: ${counted(tally.runs, 'run')}${verdicts.length === 0 ? '' : `: ${verdicts.join(', ')}`}`,
     ...(tally.copies === 0
       ? []
       : [`  ${counted(tally.copies, 'run')} only repeated another seed: set warm.until before the end of runs`]),
-    ...failureLines(scenario, tally, pasteLines),
+    ...failureLines(scenario, tally, pasteLines, digest),
     ...listAborts(scenario, tally, pasteLines).flatMap(abortLines),
-    ...listEvidenceFacts(tally.evidence).flatMap(({ label, parts }) => section(label, parts)),
+    ...facts.flatMap(({ label, parts }) => section(label, parts)),
     ...section('sometimes', tally.sometimes.map(rateLine)),
     ...section('kinds of faults', tally.kinds.map(kindLine)),
     ...section(
@@ -55,15 +66,21 @@ function section(title: string, lines: readonly string[]): string[] {
   return lines.length === 0 ? [] : [`  ${title}:`, ...lines.map((line) => `    ${printable(line)}`)];
 }
 
-function failureLines(scenario: HuntScenario, { failures }: HuntTally, pasteLines: PasteLines): string[] {
+function failureLines(
+  scenario: HuntScenario,
+  { failures }: HuntTally,
+  pasteLines: PasteLines,
+  digest?: ScenarioDigest,
+): string[] {
   if (failures.length === 0) return [];
-  const told = failures.slice(0, toldFailuresMax).flatMap(({ shape, runs, firstSeed, message }) => {
+  const told = failures.slice(0, toldFailuresMax).flatMap(({ shape, runs, firstSeed, message }, place) => {
+    const controls = digest?.failures[place]?.controls ?? [];
     const { replay, shrink, why } = pasteLines(scenario, firstSeed);
     const words = messageLine(message);
     return [
       `    ${counted(runs, 'run')}, first with seed ${firstSeed}: ${printable(withTimerNames(shape))}`,
       `      ${words.length > messageLettersMax ? `${truncated(words, messageLettersMax)}…` : words}`,
-      ...[replay, shrink, why].map((command) => `      ${command}`),
+      ...[...controls, replay, shrink, why].map((line) => `      ${line}`),
     ];
   });
   const hidden = failures.length - toldFailuresMax;

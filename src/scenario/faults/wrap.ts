@@ -3,17 +3,28 @@
  *
  * A number draws nodes by the rank of a keyed hash, so that a smaller number selects a subset of a
  * larger one. A scenario that wraps a role which none of its protocols allows to be Byzantine must
- * name the property that this breaks.
+ * name the property that this breaks. For `as: any`, or a list, the seed chooses the attack (attack-ladder.ts).
  */
 import * as Schema from 'effect/Schema';
 import type { AdversaryDefinition } from '../../actors/adversaries/define.ts';
 import { optionSchemas, type OptionName, type OptionValues } from '../../actors/adversaries/options.ts';
+import type { Rung } from '../../actors/system.ts';
 import { present } from '../../kernel/assert.ts';
+import { childKey } from '../../kernel/draws.ts';
 import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
 import type { KeyPath } from '../problems.ts';
 import { findAdversary, type Registry } from '../registry.ts';
 import { allNodes, reportUnknown, type ResolveContext } from '../resolve-context.ts';
-import type { Expectation, Wrap } from '../resolved.ts';
+import type { Expectation, ResolvedScenario, Wrap } from '../resolved.ts';
+import {
+  anyAttack,
+  canWrap,
+  chooseAttack,
+  isOnLadder,
+  listRungs,
+  placeAttackers,
+  takesLadder,
+} from './attack-ladder.ts';
 import { resolveSelector } from './selectors.ts';
 
 const optional = Schema.optionalKey;
@@ -25,16 +36,23 @@ const optionWords = Object.fromEntries(
 /** One kind of adversary for some nodes of a role. */
 const entryOf = (adversaries: Registry['adversaries']) =>
   Schema.Struct({
-    as: Schema.Literals([...adversaries.keys()])
-      .annotate({
+    as: Schema.Union([
+      Schema.Literals([...new Set([...adversaries.keys(), anyAttack])]).annotate({
         description: Array.from(adversaries.values(), ({ name, about }) => `${name}: ${about}`).join(' '),
-      })
-      .annotateKey({ description: 'The adversary that these nodes run.' }),
+      }),
+      Schema.Array(Schema.Literals([...adversaries.keys()])).check(Schema.isMinLength(1)),
+    ]).annotateKey({
+      description:
+        'The adversary that these nodes run. With a list, the seed chooses one of it; with any, one of the attacks on learning.',
+    }),
     count: optional(
       Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)).annotate({ description: 'How many nodes the seed selects.' }),
     ),
     who: optional(Schema.String.annotate({ description: 'A range of indices such as 3..7, or all.' })),
     ids: optional(Schema.Array(Schema.String).annotate({ description: 'The ids of the nodes.' })),
+    from: optional(
+      Schema.String.annotate({ description: 'The first round of an attack on learning, such as round 4.' }),
+    ),
     ...optionWords,
   }).annotate({ identifier: 'Adversary' });
 
@@ -50,15 +68,32 @@ export function wrapWords({ roles, adversaries }: Pick<Registry, 'roles' | 'adve
 }
 
 type EntryWords = {
-  readonly as: string;
+  readonly as: string | readonly string[];
+  readonly from?: string;
   readonly count?: number;
   readonly who?: string;
   readonly ids?: readonly string[];
 } & OptionValues;
 export type WrapWords = { readonly [role: string]: EntryWords | readonly EntryWords[] };
 
+/** What `wrap` is resolved against. */
+export interface WrapContext extends ResolveContext {
+  /** The seed that the run begins with. */
+  readonly seed: number;
+  /** Gets what the user should know although nothing is wrong. */
+  readonly notes: string[];
+}
+
+const fromPattern = /^round ([1-9]\d{0,8})$/u;
+
+/** How many rounds a scenario has; 1 if none of its sections says so. */
+export function countRounds(sections: ResolvedScenario['sections'], { progress }: Registry): number {
+  const counts = Object.values(sections).map((section) => section[progress?.count ?? 'rounds']);
+  return counts.find((count) => typeof count === 'number') ?? 1;
+}
+
 /** All wrappings of a file; no node is wrapped twice. */
-export function resolveWrap(words: WrapWords, expect: readonly Expectation[], context: ResolveContext): Wrap[] {
+export function resolveWrap(words: WrapWords, expect: readonly Expectation[], context: WrapContext): Wrap[] {
   const wraps: Wrap[] = [];
   for (const [role, entries] of Object.entries(words)) {
     const taken = new Set<NodeId>();
@@ -82,9 +117,9 @@ class EntryResolver {
   readonly #words: EntryWords;
   readonly #id: string;
   readonly #path: KeyPath;
-  readonly #context: ResolveContext;
+  readonly #context: WrapContext;
 
-  constructor(role: string, words: EntryWords, id: string, path: KeyPath, context: ResolveContext) {
+  constructor(role: string, words: EntryWords, id: string, path: KeyPath, context: WrapContext) {
     this.#role = role;
     this.#words = words;
     this.#id = id;
@@ -94,22 +129,111 @@ class EntryResolver {
 
   /** Adds the wrapped nodes to `taken`. */
   resolve(taken: Set<NodeId>): Wrap {
-    const adversary = present(
-      findAdversary(this.#context.vocabulary, this.#role, this.#words.as),
-      'the adversary that the schema let pass',
-    );
-    this.#checkRole(adversary);
+    const { as } = this.#words;
     this.#checkSides();
-    const options = this.#options(adversary);
-    const nodes = this.#nodes(taken);
-    const wrapped = { options, liars: nodes.length, nodes: this.#context.nodes.get(this.#role)?.length ?? 0 };
-    const refusal = adversary.refuses?.(this.#context.sections, wrapped);
-    if (refusal !== undefined) this.#report(['as'], refusal);
-    for (const node of nodes) {
+    // A user's own adversary may be called `any`.
+    const isFixed = typeof as === 'string' && (as !== anyAttack || this.#context.vocabulary.adversaries.has(as));
+    const wrap = isFixed ? this.#fix(as, taken) : this.#choose(taken);
+    for (const node of wrap.nodes) {
       if (taken.has(node)) this.#report([], `${node} is wrapped twice`);
       taken.add(node);
     }
-    return { id: this.#id, role: this.#role, as: adversary.name, nodes, options };
+    return wrap;
+  }
+
+  /** The entry of a file that names its adversary. */
+  #fix(as: string, taken: ReadonlySet<NodeId>): Wrap {
+    const adversary = this.#find(as);
+    this.#checkRole(adversary);
+    this.#checkOptions([adversary]);
+    const wrap = this.#makeWrap(adversary, {}, this.#nodes(taken), this.#readFrom([as]) ?? 1);
+    const refusal = this.#findRefusal(wrap);
+    if (refusal !== undefined) this.#report(['as'], refusal);
+    return wrap;
+  }
+
+  /** The entry of a file that leaves the attack to the seed. What the file states stays as it is. */
+  #choose(taken: ReadonlySet<NodeId>): Wrap {
+    const { vocabulary, sections, seed } = this.#context;
+    const selected = this.#nodes(taken);
+    const rungs = this.#listUsableRungs(selected);
+    if (rungs.length === 0) return { id: this.#id, role: this.#role, as: anyAttack, nodes: [], options: {} };
+
+    const names = [...new Set(rungs.map(({ as }) => as))];
+    this.#checkOptions(names.map((name) => this.#find(name)));
+    const key = childKey(this.#context.key, `attack ${this.#id}`);
+    const rounds = countRounds(sections, vocabulary);
+    const { as, options = {}, placement, fromRound } = chooseAttack(rungs, { seed, key, rounds }, vocabulary);
+    const free = (this.#context.nodes.get(this.#role) ?? []).filter((node) => !taken.has(node));
+    const nodes = this.#words.count === undefined ? selected : placeAttackers(placement, selected, free, key);
+    const drawnRound = isOnLadder(vocabulary, { role: this.#role, as }) ? fromRound : 1;
+    return this.#makeWrap(this.#find(as), options, nodes, this.#readFrom(names) ?? drawnRound);
+  }
+
+  /** The rungs that can work here. `any` leaves the others out, and in a list each of them is a mistake. */
+  #listUsableRungs(nodes: readonly NodeId[]): Rung[] {
+    const { as } = this.#words;
+    const { vocabulary, notes } = this.#context;
+    const isAny = typeof as === 'string';
+    if (isAny && !takesLadder(vocabulary, this.#role)) {
+      this.#report(
+        ['as'],
+        `any chooses an attack on learning, and the role ${this.#role} takes none: name an adversary, or a list`,
+      );
+      return [];
+    }
+
+    const rungs = listRungs(isAny ? anyAttack : as, vocabulary);
+    const refusals = new Map<string, string>();
+    for (const { as: name, options = {} } of rungs) {
+      const refusal = canWrap(vocabulary, this.#role, name)
+        ? this.#findRefusal(this.#makeWrap(this.#find(name), options, nodes, 1))
+        : `it does not wrap nodes of role ${this.#role}`;
+      if (refusal !== undefined) refusals.set(name, refusal);
+    }
+    if (!isAny) for (const [name, refusal] of refusals) this.#report(['as'], `${name} cannot be used: ${refusal}`);
+    else if (refusals.size > 0) {
+      const [first, reason] = [...refusals][0]!;
+      notes.push(
+        `${this.#id}: any leaves out ${[...refusals.keys()].join(', ')}. For ${first}, the reason is: ${reason}.`,
+      );
+    }
+    return rungs.filter((rung) => !refusals.has(rung.as));
+  }
+
+  #find(name: string): AdversaryDefinition {
+    return present(findAdversary(this.#context.vocabulary, this.#role, name), 'the adversary that the schema let pass');
+  }
+
+  /** Of the options that the adversary reads, written ones go before `chosen` ones, and these before its defaults. */
+  #makeWrap(
+    { name, reads }: AdversaryDefinition,
+    chosen: OptionValues,
+    nodes: readonly NodeId[],
+    fromRound: number,
+  ): Wrap {
+    const written = this.#listWrittenOptions().map((option) => [option, this.#words[option]] as const);
+    const read = [...Object.entries(chosen), ...written].filter(([option]) => Object.hasOwn(reads, option));
+    const options = { ...reads, ...Object.fromEntries(read) };
+    return { id: this.#id, role: this.#role, as: name, nodes, options, ...(fromRound > 1 && { fromRound }) };
+  }
+
+  #findRefusal({ as, options, nodes }: Wrap): string | undefined {
+    const wrapped = { options, liars: nodes.length, nodes: this.#context.nodes.get(this.#role)?.length ?? 0 };
+    return this.#find(as).refuses?.(this.#context.sections, wrapped);
+  }
+
+  /** The round under `from`, which all of these adversaries must be able to wait for. */
+  #readFrom(names: readonly string[]): number | undefined {
+    const { from } = this.#words;
+    if (from === undefined) return undefined;
+    const other = names.find((as) => !isOnLadder(this.#context.vocabulary, { role: this.#role, as }));
+    if (other !== undefined) {
+      this.#report(['from'], `does not apply to ${other}: only the attacks of any can begin late`);
+    }
+    const round = fromPattern.exec(from)?.[1];
+    if (round === undefined) this.#report(['from'], `expected a round such as "round 4", and not "${from}"`);
+    return Number(round ?? 1);
   }
 
   #report(keys: KeyPath, message: string): void {
@@ -136,15 +260,18 @@ class EntryResolver {
     for (const [view, sides] of (this.#words.sidesByView ?? []).entries()) check(['sidesByView', view], sides);
   }
 
-  /** The options that it reads, defaults included; any other is a problem. */
-  #options({ name, reads }: AdversaryDefinition): OptionValues {
-    const given = Object.keys(optionSchemas).filter((option) => this.#words[option as OptionName] !== undefined);
-    for (const option of given) {
-      if (Object.hasOwn(reads, option)) continue;
-      const known = Object.keys(reads).join(', ');
-      this.#report([option], `does not apply to ${name}, which reads ${known === '' ? 'no option' : known}`);
+  #listWrittenOptions(): OptionName[] {
+    return (Object.keys(optionSchemas) as OptionName[]).filter((option) => this.#words[option] !== undefined);
+  }
+
+  /** A written option that none of these adversaries reads is a problem. */
+  #checkOptions(adversaries: readonly AdversaryDefinition[]): void {
+    const known = new Set(adversaries.flatMap(({ reads }) => Object.keys(reads)));
+    const names = adversaries.map(({ name }) => name).join(', ');
+    const reading = `${adversaries.length === 1 ? 'reads' : 'read'} ${[...known].join(', ') || 'no option'}`;
+    for (const option of this.#listWrittenOptions()) {
+      if (!known.has(option)) this.#report([option], `does not apply to ${names}, which ${reading}`);
     }
-    return { ...reads, ...Object.fromEntries(given.map((option) => [option, this.#words[option as OptionName]])) };
   }
 
   #nodes(taken: ReadonlySet<NodeId>): readonly NodeId[] {
@@ -189,9 +316,14 @@ function checkTolerance(role: string, expect: readonly Expectation[], { vocabula
 /** The words of a wrapping, everything written out. */
 export function wrapWordsOf(wraps: readonly Wrap[]): WrapWords {
   const words: Record<string, EntryWords[]> = {};
-  for (const { role, as, nodes, options } of wraps) {
+  for (const { role, as, nodes, options, fromRound } of wraps) {
     const whom = nodes.length === 0 ? { count: 0 } : { ids: nodes };
-    (words[role] ??= []).push({ as, ...whom, ...options });
+    (words[role] ??= []).push({
+      as,
+      ...whom,
+      ...(fromRound !== undefined && { from: `round ${fromRound}` }),
+      ...options,
+    });
   }
   return Object.fromEntries(
     Object.entries(words).map(([role, entries]) => [role, entries.length === 1 ? entries[0]! : entries]),

@@ -73,6 +73,13 @@ test.each([1, 2, 3])('connections that break lose and repeat no message, seed %i
   expect(of('flower-replied').map(({ data }) => data.code)).toEqual(Array(6).fill(null));
 });
 
+test('the seed chooses the attack of a SuperNode, which begins in the round under from', async () => {
+  const { of } = await runPlanted({ wrap: { supernode: { as: 'any', count: 1, from: 'round 2' } } });
+  const hits = of('world-fault-hit');
+  expect(hits.map(({ node }) => node)).toEqual([one.id]);
+  expect(hits[0].at).toBeGreaterThan(of('flower-round-opened')[1].at);
+});
+
 describe('the default checks', () => {
   test.each([
     ['trusts replies', crashes(all), 'fail: the ServerApp raises no exception'],

@@ -25,6 +25,7 @@ import {
   type Turn,
 } from '../../adversaries/define.ts';
 import { record } from '../../define.ts';
+import { forgeryKinds } from './forgery-kinds.ts';
 import { compressedFormOf, isTrained, trainingOf, updateOf, withUpdate, type Training } from './lying.ts';
 
 export const forgeTask = 'learning/forge';
@@ -116,6 +117,9 @@ export function forging(forgery: Forgery): AdversaryDefinition {
     },
   });
 }
+
+/** Workers that forge their updates. */
+export const forgeries: readonly AdversaryDefinition[] = forgeryKinds.map(forging);
 
 function firstMemory(forgery: Forgery, { options, honest, liars, config }: AdversaryStart): Memory {
   const { aggregate: rule = { name: 'mean' }, selection } = (config['training'] ?? {}) as Partial<TrainingOptions>;

@@ -8,6 +8,8 @@ import type { FindFailure } from './outcome.ts';
 export interface LaneOrder {
   readonly seed: number;
   readonly lane: number;
+  /** How many lanes begin together (`SearchOptions.lanes`). */
+  readonly lanes?: number;
   /** Null for no limit. */
   readonly runsMax: number | null;
   /** Identifies Orrery's code, the scenario and its roles. */

@@ -117,10 +117,10 @@ async function answer(message: ToLane): Promise<FromLane | undefined> {
     case 'repeat':
       return repeated(message);
     case 'open': {
-      const { seed, lane, version, corpora } = message.order;
+      const { seed, lane, lanes, version, corpora } = message.order;
       await opened?.search.close();
       const subject = await load({ ...message.source, seed });
-      const search = await GuidedSearch.open(subject, { seed, lane, version, corpora, signal: stop.signal });
+      const search = await GuidedSearch.open(subject, { seed, lane, lanes, version, corpora, signal: stop.signal });
       opened = { file: message.source.file, subject, search, reported: new Uint32Array() };
       return { kind: 'ready' };
     }

@@ -244,7 +244,8 @@ class ScenarioSearch implements SharedSearch {
     const corpora = again ? [] : this.#folder.readCorpora(this.#lanesResumedBy(lane));
     if (corpora.length > 0) this.#resuming.add(lane);
     const version = `${codeId()} ${this.planned.scenario.digest}`;
-    return { seed, lane, version, runsMax: runs === Infinity ? null : runs, corpora };
+    const lanes = Math.max(1, this.#localLanes) * slice.count;
+    return { seed, lane, lanes, version, runsMax: runs === Infinity ? null : runs, corpora };
   }
 
   /** After a hunt with more lanes, the corpora of the surplus ones are dealt out. A queue has no surplus lanes. */

@@ -20,6 +20,7 @@ import type { HuntFlags } from '../../../terminal/surroundings.ts';
 import type { Terminal } from '../../../terminal/terminal.ts';
 import type { HuntKind, HuntReport, HuntSession } from '../../hunt-session.ts';
 import { formatPace } from '../../paced-lines.ts';
+import { addAttackControls } from './find-controls.ts';
 
 type OwnOptions = Omit<GuidedOptions, keyof HuntSession['settings'] | 'tell' | 'onProgress'>;
 
@@ -63,11 +64,13 @@ async function conduct(session: HuntSession, own: OwnOptions): Promise<HuntRepor
     options = { ...options, share: (search) => shareSearch(search, { ...queue, signal: settings.signal }) };
   }
 
-  return writeResults(await searchScenarios(planned, options), plan.code);
+  return writeResults(await searchScenarios(planned, options), session);
 }
 
-function writeResults(outcomes: readonly SearchOutcome[], code: string): HuntReport {
-  const digests = guidedDigest(outcomes);
+async function writeResults(outcomes: readonly SearchOutcome[], session: HuntSession): Promise<HuntReport> {
+  const { code } = session.plan;
+  const failedRuns = outcomes.map(({ finds }) => finds.map(({ path }) => ({ path, overrides: [] })));
+  const digests = await addAttackControls(guidedDigest(outcomes), failedRuns, session);
   for (const [folder, ofFolder] of Map.groupBy(outcomes, (outcome) => outcome.folder)) {
     const json = `${JSON.stringify(guidedJson(ofFolder, code), null, 2)}\n`;
     const page = huntPage(digests.filter((_, index) => outcomes[index]!.folder === folder));
@@ -79,7 +82,6 @@ function writeResults(outcomes: readonly SearchOutcome[], code: string): HuntRep
   storeFind('.', outcomes.flatMap(({ finds }) => finds)[0]);
 
   const lines = (): string[] => [...digestLines(digests), guidedLastLine(outcomes)];
-  const failedRuns = outcomes.map(({ finds }) => finds.map(({ path }) => ({ path, overrides: [] })));
   return { result: guidedResult(outcomes), digests, failedRuns, lines, json: () => guidedJson(outcomes, code) };
 }
 

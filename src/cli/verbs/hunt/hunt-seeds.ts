@@ -29,6 +29,7 @@ import type { HuntKind, HuntReport, HuntSession } from '../../hunt-session.ts';
 import { formatPace } from '../../paced-lines.ts';
 import { pasteLine } from '../../paste-line.ts';
 import { TimeLeft } from '../../time-left.ts';
+import { addAttackControls } from './find-controls.ts';
 
 /** Seeds of one batch of a queue: a few seconds of work, so that the end of a hunt finds every worker busy. */
 const seedsPerBatch = 10;
@@ -68,7 +69,7 @@ async function conduct(session: HuntSession, flags: HuntFlags, terminal: Termina
 
     const results = resultsOf(plan, conducted, await rolesOfPlan(plan, systems), (terminal.nowMs() - fromMs) / 1_000);
     for (const sentence of earlyEndMessages(results)) tell(sentence);
-    return await writeResults(results, conducted, ledger, flags, terminal);
+    return await writeResults(results, conducted, ledger, session, flags, terminal);
   } finally {
     ledger.close();
   }
@@ -83,11 +84,18 @@ async function writeResults(
   results: HuntResults,
   { eachEntry }: Conducted,
   ledger: Ledger,
+  session: HuntSession,
   flags: HuntFlags,
   terminal: Terminal,
 ): Promise<HuntReport> {
   const findRun = (scenario: number, seed: number) => ledger.find(huntKey(results.plan, scenario, seed));
-  const digests = seedsDigest(results, flags.out, (scenario, seed) => findRun(scenario, seed)?.findings[0]?.sketch);
+  const failedRuns = results.plan.scenarios.map(({ file: path, overrides, namesSeed }, index) =>
+    results.tallies[index]!.failures.map(({ firstSeed: seed }) => {
+      return { path, seed, overrides: namesSeed ? [...overrides, `seed=${seed}`] : overrides };
+    }),
+  );
+  const found = seedsDigest(results, flags.out, (scenario, seed) => findRun(scenario, seed)?.findings[0]?.sketch);
+  const digests = await addAttackControls(found, failedRuns, session);
   // The folder of --out may contain nothing but its own files.
   if (resolve(flags.out ?? '.') !== resolve(dirname(defaultLedger))) storeHuntFailure('.', results, digests[0]?.page);
   if (flags.out !== undefined) {
@@ -104,12 +112,10 @@ async function writeResults(
   const showsAll = digests.every(({ failures }) => failures.length <= shownFailuresMax);
   const isBrief =
     (result === 'clean' || result === 'aborted' || (areProjects && showsAll)) && flags.coverage === undefined;
-  const lines = (): string[] => [...(isBrief ? digestLines(digests) : huntLines(results)), huntLastLine(results)];
-  const failedRuns = results.plan.scenarios.map(({ file: path, overrides, namesSeed }, index) =>
-    results.tallies[index]!.failures.map(({ firstSeed: seed }) => {
-      return { path, seed, overrides: namesSeed ? [...overrides, `seed=${seed}`] : overrides };
-    }),
-  );
+  const lines = (): string[] => [
+    ...(isBrief ? digestLines(digests) : huntLines(results, digests)),
+    huntLastLine(results),
+  ];
   return { result, digests, failedRuns, lines, json: () => huntJson(results) };
 }
 

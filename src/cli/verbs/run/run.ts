@@ -10,6 +10,7 @@ import { defaultPlace } from '../../../run/folder/place.ts';
 import type { RunResult } from '../../../run/result.ts';
 import { readDataFiles, type DataFiles } from '../../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../../scenario/data/data-folders.ts';
+import { countLadderSeeds, describeAttack } from '../../../scenario/faults/attack-ladder.ts';
 import { loadScenario } from '../../../scenario/load.ts';
 import { loadSystems } from '../../../scenario/needed-systems.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
@@ -145,7 +146,14 @@ async function execute(
   // Notes appear together with the title, once the data are known to be usable, so that an error appears
   // alone.
   const uncompiled = flags.stepper === 'reference' ? [] : notesOfCharts(scenario, registry);
-  const title = [`Running ${scenario.name} with seed ${scenario.seed}: ${size}.`, ...notes, ...uncompiled].join('\n');
+  const attacks = countLadderSeeds(root, registry) > 0 ? scenario.wrap.filter(({ nodes }) => nodes.length > 0) : [];
+  const chosen = attacks.map((attack) => `The attack of this seed is ${describeAttack(attack, registry)}.`);
+  const title = [
+    `Running ${scenario.name} with seed ${scenario.seed}: ${size}.`,
+    ...chosen,
+    ...notes,
+    ...uncompiled,
+  ].join('\n');
   const progress = new ProgressWriter(terminal, flags.quiet ?? false, title);
   const journal = flags.fromJournal === undefined ? {} : { fromJournal: flags.fromJournal };
   const learner = findLearner(scenario, registry);

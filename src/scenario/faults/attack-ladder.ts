@@ -1,0 +1,170 @@
+/**
+ * What the seed chooses for `as: any`, or for a list of attacks, under `wrap`.
+ *
+ * A system's *ladder* lists attacks on learning, those that break most rules first. Seed 1 takes its first *rung*, seed 2 the
+ * second, and so on. Seeds beyond the ladder draw an attack, its strength, its attackers and its first round. The result
+ * is one ordinary entry of `wrap`, so a stored run names its attack and needs no ladder.
+ */
+import type { OptionValues } from '../../actors/adversaries/options.ts';
+import type { AttackLadder, Placement, Rung, Strength } from '../../actors/system.ts';
+import { pow } from '../../kernel/arithmetic.ts';
+import { childKey, drawUniform, purposes, type DrawKey } from '../../kernel/draws.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { findAdversary, type Registry } from '../registry.ts';
+import type { ResolvedScenario, Wrap } from '../resolved.ts';
+import { nodeAt, plainValue, type SourceNode } from '../text/source.ts';
+
+/** The value of `as` that stands for all attacks of the ladder. */
+export const anyAttack = 'any';
+
+/** Released seeds must keep their attacks, so the draws of this file do not change within an edition. */
+const drawnPlacements: readonly Placement[] = ['neighbours', 'spread', 'drawn'];
+/** The share of drawn attacks that begin after the first round. */
+const lateShare = 0.25;
+
+type Systems = Pick<Registry, 'systems'>;
+type Adversaries = Pick<Registry, 'roles' | 'adversaries' | 'systems'>;
+
+const noLadder: AttackLadder = { rungs: [], strengths: new Map() };
+
+function findLadder({ systems }: Systems): AttackLadder {
+  return systems.find(({ ladder }) => ladder !== undefined)?.ladder ?? noLadder;
+}
+
+/** How the strength of an attack is set; undefined if it has none, or searches for it itself. */
+export function findStrength(registry: Systems, as: string): Strength | undefined {
+  return findLadder(registry).strengths.get(as);
+}
+
+/** Whether `any` applies to a role, which it does if the first attack of the ladder can wrap its nodes. */
+export function takesLadder(registry: Adversaries, role: string): boolean {
+  const [first] = findLadder(registry).rungs;
+  return first !== undefined && canWrap(registry, role, first.as);
+}
+
+/** Whether an adversary of this name exists, and can wrap the nodes of a role. */
+export function canWrap(registry: Adversaries, role: string, name: string): boolean {
+  const adversary = findAdversary(registry, role, name);
+  return adversary !== undefined && (adversary.roles?.includes(role) ?? true);
+}
+
+/** Whether `as` is an attack of the ladder. A role that does not learn may have an adversary of the same name. */
+export function isOnLadder(registry: Adversaries, { role, as }: Pick<Wrap, 'role' | 'as'>): boolean {
+  return findLadder(registry).rungs.some((rung) => rung.as === as) && takesLadder(registry, role);
+}
+
+/** The entries of a scenario's `wrap` in which some node runs an attack of the ladder. */
+export function listLadderAttacks({ wrap }: ResolvedScenario, registry: Adversaries): Wrap[] {
+  return wrap.filter((one) => one.nodes.length > 0 && isOnLadder(registry, one));
+}
+
+/** The rungs of `any`, or of a list. A listed adversary that the ladder lacks comes last, with its defaults. */
+export function listRungs(as: typeof anyAttack | readonly string[], registry: Systems): readonly Rung[] {
+  const ladder = findLadder(registry).rungs;
+  if (as === anyAttack) return ladder;
+  const others = [...new Set(as)].filter((name) => ladder.every((rung) => rung.as !== name));
+  return [
+    ...ladder.filter((rung) => as.includes(rung.as)),
+    ...others.map((name): Rung => ({ as: name, placement: 'drawn' })),
+  ];
+}
+
+/** The rungs of each entry of a file's `wrap` that leaves the attack to the seed, with those that a run may leave out. */
+export function listLadders(root: SourceNode, registry: Systems): (readonly Rung[])[] {
+  const wrap = nodeAt(root, ['wrap']);
+  if (wrap?.kind !== 'map') return [];
+  const entries = Object.values(plainValue(wrap) as Record<string, { readonly as?: unknown } | null>).flat();
+  const names = entries.map((entry) => entry?.as);
+  return names.flatMap((as) => (as === anyAttack || Array.isArray(as) ? [listRungs(as, registry)] : []));
+}
+
+/** The seeds from 1 to this number try every rung of a file. It is 0 if no attack is left to the seed. */
+export function countLadderSeeds(root: SourceNode, registry: Systems): number {
+  return Math.max(0, ...listLadders(root, registry).map(({ length }) => length));
+}
+
+/** What decides the attack of one entry. */
+export interface AttackDraw {
+  readonly seed: number;
+  /** A key that only this entry draws from. */
+  readonly key: DrawKey;
+  /** How many rounds the scenario has; 1 if it does not say. */
+  readonly rounds: number;
+}
+
+/** The attack of one seed. */
+export interface ChosenAttack extends Omit<Rung, 'isLate'> {
+  readonly fromRound: number;
+}
+
+const drawShare = (key: DrawKey, name: string): number => drawUniform(childKey(key, name), purposes.selection);
+
+function drawItem<Item>(key: DrawKey, name: string, items: readonly Item[]): Item {
+  return items[Math.floor(drawShare(key, name) * items.length)]!;
+}
+
+/** The seed's own rung, or else a drawn attack of one of the rungs. */
+export function chooseAttack(
+  rungs: readonly Rung[],
+  { seed, key, rounds }: AttackDraw,
+  registry: Systems,
+): ChosenAttack {
+  const own = rungs[seed - 1];
+  if (own !== undefined) return { ...own, fromRound: own.isLate === true ? Math.floor(rounds / 2) + 1 : 1 };
+
+  const { as, options } = drawItem(key, 'rung', rungs);
+  const isLate = rounds > 1 && drawShare(key, 'late') < lateShare;
+  return {
+    as,
+    options: { ...options, ...drawStrength(findStrength(registry, as), key) },
+    placement: drawItem(key, 'placement', drawnPlacements),
+    fromRound: isLate ? 2 + Math.floor(drawShare(key, 'round') * (rounds - 1)) : 1,
+  };
+}
+
+/** Draws on a logarithmic scale, and keeps two digits, so that the number is easy to read. */
+function drawStrength(strength: Strength | undefined, key: DrawKey): OptionValues {
+  if (strength === undefined) return {};
+  const { option, min, max } = strength;
+  return { [option]: Number((min * pow(max / min, drawShare(key, 'strength'))).toPrecision(2)) };
+}
+
+/** As many of the `free` nodes as `drawn` has, which are those that a fixed attack would wrap. */
+export function placeAttackers(
+  placement: Placement,
+  drawn: readonly NodeId[],
+  free: readonly NodeId[],
+  key: DrawKey,
+): readonly NodeId[] {
+  const count = drawn.length;
+  switch (placement) {
+    case 'first':
+      return free.slice(0, count);
+    case 'last':
+      return free.slice(free.length - count);
+    case 'spread':
+      return drawn.map((_, index) => free[Math.floor(((index + 0.5) * free.length) / count)]!);
+    case 'neighbours': {
+      const first = Math.floor(drawShare(key, 'neighbours') * (free.length - count + 1));
+      return free.slice(first, first + count);
+    }
+    case 'drawn':
+      return drawn;
+  }
+}
+
+/** An attack with its strength, such as `ipm with factor 100`. */
+export function nameAttack({ as, options }: Wrap, registry: Systems): string {
+  const option = findStrength(registry, as)?.option ?? 'search';
+  const value = options[option] ?? null;
+  return value === null ? as : `${as} with ${option} ${value}`;
+}
+
+const namedAttackersMax = 5;
+
+/** `ipm with factor 100 on worker-00, worker-01 from round 1` */
+export function describeAttack(wrap: Wrap, registry: Systems): string {
+  const { nodes, fromRound = 1 } = wrap;
+  const more = nodes.length > namedAttackersMax ? ` and ${nodes.length - namedAttackersMax} more` : '';
+  return `${nameAttack(wrap, registry)} on ${nodes.slice(0, namedAttackersMax).join(', ')}${more} from round ${fromRound}`;
+}
