@@ -24,7 +24,7 @@ Robust rules:
   - src/ml/rules/monna.ts
   - src/ml/rules/geometric-median.ts
   - src/ml/rules/centered-clipping.ts
-  - src/ml/rules/divide-and-conquer.ts
+  - src/ml/rules/spectral-rules.ts divideAndConquer? filterByCovariance? averageLeastVarying?
   - src/ml/rules/fltrust.ts
   - src/ml/rules/sign-guard.ts
   - src/ml/rules/pre-aggregation.ts

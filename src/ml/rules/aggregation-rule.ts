@@ -13,7 +13,6 @@ import type { Stream } from '../streams.ts';
 import { bulyan } from './bulyan.ts';
 import { centeredClipping } from './centered-clipping.ts';
 import { coordinateMedian } from './coordinate-median.ts';
-import { divideAndConquer, droppedBy } from './divide-and-conquer.ts';
 import { flTrust } from './fltrust.ts';
 import { geometricMedian } from './geometric-median.ts';
 import { meanAt } from './geometry.ts';
@@ -21,9 +20,10 @@ import { krum, multiKrum } from './krum.ts';
 import { meanAroundMedian } from './meamed.ts';
 import { leastDiameterSubset } from './minimum-diameter.ts';
 import { monna } from './monna.ts';
-import { bucketMeans, clipAdaptively, mixNeighbours } from './pre-aggregation.ts';
+import { bucketMeans, clipAdaptively, clipToNorm, mixNeighbours } from './pre-aggregation.ts';
 import { RootTraining } from './root-training.ts';
 import { signGuard } from './sign-guard.ts';
+import { averageLeastVarying, divideAndConquer, droppedBy, filterByCovariance } from './spectral-rules.ts';
 import { trimmedMean } from './trimmed-mean.ts';
 
 const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
@@ -47,20 +47,23 @@ export const aggregationFields = {
   dncIterations: integer(1, 100),
   /** s of bucketing. */
   bucketSize: integer(1, limits.nodesMax),
+  /** c of static clipping, in the Euclidean length of an update. */
+  clippingNorm: number(1e-9, 1e9),
   /** The options passed to a user's rule. */
   options: Schema.Record(Schema.String, Schema.Union([Schema.Finite, Schema.String, Schema.Boolean])),
 } as const;
 
 const { byzantine, clippingRadius, clippingIterations, smoothing, smoothingIterations } = aggregationFields;
-const { dncFilter, dncCoordinates, dncIterations, bucketSize, options } = aggregationFields;
+const { dncFilter, dncCoordinates, dncIterations, bucketSize, clippingNorm, options } = aggregationFields;
 
-export const preAggregationNames = ['nnm', 'bucketing', 'arc'] as const;
+export const preAggregationNames = ['nnm', 'bucketing', 'arc', 'static-clipping'] as const;
 export const preAggregationsMax: number = 4;
 
 const PreAggregation = Schema.Union([
   Schema.Struct({ name: Schema.Literal('nnm') }),
   Schema.Struct({ name: Schema.Literal('arc') }),
   Schema.Struct({ name: Schema.Literal('bucketing'), size: bucketSize }),
+  Schema.Struct({ name: Schema.Literal('static-clipping'), norm: clippingNorm }),
 ]);
 export type PreAggregation = typeof PreAggregation.Type;
 
@@ -85,6 +88,8 @@ const RobustRule = Schema.Union([
   Schema.Struct({ name: Schema.Literal('dnc'), ...common, dncFilter, dncCoordinates, dncIterations }),
   Schema.Struct({ name: Schema.Literal('fltrust'), ...common, root: Schema.optionalKey(RootTraining) }),
   Schema.Struct({ name: Schema.Literal('signguard'), ...common }),
+  Schema.Struct({ name: Schema.Literal('caf'), ...common }),
+  Schema.Struct({ name: Schema.Literal('smea'), ...common }),
   // The mean in which each update counts once.
   Schema.Struct({ name: Schema.Literal('average'), ...common }),
   Schema.Struct({
@@ -119,6 +124,8 @@ export const aggregationRuleNames = [
   'dnc',
   'fltrust',
   'signguard',
+  'caf',
+  'smea',
   'average',
 ] as const satisfies readonly AggregationRuleName[];
 
@@ -209,6 +216,7 @@ function needOfLastStep(rule: RobustRule): Need {
 function needOf(rule: AggregationRule): Need {
   if (rule.name === 'mean') return atLeast(1);
   return (rule.preAggregate ?? []).reduceRight((need: Need, step): Need => {
+    if (step.name === 'static-clipping') return need;
     if (step.name !== 'bucketing') return larger(need, linear(2, rule.byzantine, 1));
     const { least, arithmetic } = linear(step.size, need.least - 1, 1);
     return { least, arithmetic: `${need.arithmetic} buckets of ${step.size}, hence ${arithmetic}` };
@@ -235,6 +243,8 @@ const titles: Readonly<Record<AggregationRuleName, string>> = {
   dnc: 'DnC',
   fltrust: 'FLTrust',
   signguard: 'SignGuard',
+  caf: 'CAF',
+  smea: 'SMEA',
   average: 'the average',
 };
 
@@ -282,10 +292,7 @@ export function aggregateUpdates(
   const stream = (): Stream => present(aids.stream, 'the stream of a rule that draws');
   let updates = given;
   for (const step of rule.preAggregate ?? []) {
-    if (step.name === 'bucketing') updates = bucketMeans(updates, step.size, stream());
-    else {
-      updates = step.name === 'nnm' ? mixNeighbours(updates, rule.byzantine) : clipAdaptively(updates, rule.byzantine);
-    }
+    updates = applyStep(step, updates, rule.byzantine, stream);
   }
   switch (rule.name) {
     case 'median':
@@ -314,10 +321,32 @@ export function aggregateUpdates(
       return flTrust(updates, present(aids.root, 'the root update of FLTrust'));
     case 'signguard':
       return signGuard(updates, stream());
+    case 'caf':
+      return filterByCovariance(updates, rule.byzantine);
+    case 'smea':
+      return averageLeastVarying(updates, rule.byzantine);
     case 'average':
       return meanAt(updates, [...updates.keys()]);
     case 'file':
       return present(aids.own, 'the function of a rule from a file')(updates);
+  }
+}
+
+function applyStep(
+  step: PreAggregation,
+  updates: readonly Float32Array[],
+  tolerated: number,
+  stream: () => Stream,
+): Float32Array[] {
+  switch (step.name) {
+    case 'nnm':
+      return mixNeighbours(updates, tolerated);
+    case 'bucketing':
+      return bucketMeans(updates, step.size, stream());
+    case 'arc':
+      return clipAdaptively(updates, tolerated);
+    case 'static-clipping':
+      return clipToNorm(updates, step.norm);
   }
 }
 

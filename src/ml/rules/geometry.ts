@@ -69,3 +69,97 @@ export function outlierScores(vectors: readonly Float32Array[], stream: Stream):
   }
   return projections.map((value) => value * value);
 }
+
+/** 2^40 steps of the power method. Eigenvalues that these do not tell apart are equal up to rounding. */
+const squaringsMax = 40;
+
+/** Estimated operations of `findPrincipalAxis` for that many vectors, with a usual number of squarings. */
+export const principalAxisWork = (count: number): number => 10 * count * count * count;
+
+export interface PrincipalAxis {
+  /** The largest eigenvalue of the covariance. */
+  readonly variance: number;
+  /** For each vector, its squared distance from the weighted mean along the axis, up to a common factor. */
+  readonly scores: Float64Array;
+}
+
+/**
+ * The direction in which weighted vectors vary most: the top eigenvector of their covariance.
+ *
+ * It is computed from the n × n table of distances, so its cost does not grow with the length of the vectors. The
+ * centred Gram matrix is squared until only its largest eigenvalue is left. That takes no random start, and converges
+ * where the largest eigenvalues are close, as they are among honest updates.
+ *
+ * `distances` are squared. `weights` are at least 0, and one is above 0.
+ */
+export function findPrincipalAxis(distances: readonly Float64Array[], weights: Float64Array): PrincipalAxis {
+  const total = sumOf(weights);
+  const shares = weights.map((weight) => weight / total);
+  const means = shares.map((_, one) => dot(distances[one]!, shares));
+  const mean = dot(means, shares);
+  const gram = (one: number, other: number): number =>
+    (means[one]! + means[other]! - mean - distances[one]![other]!) / 2;
+
+  const places = [...weights.keys()].filter((place) => weights[place]! > 0);
+  const roots = places.map((place) => Math.sqrt(shares[place]!));
+  const size = places.length;
+  const weighted = new Float64Array(size * size);
+  for (let row = 0; row < size; row += 1) {
+    for (let column = 0; column < size; column += 1) {
+      weighted[row * size + column] = roots[row]! * roots[column]! * gram(places[row]!, places[column]!);
+    }
+  }
+  const eigenvector = findTopEigenvector(weighted, size);
+  if (eigenvector === undefined) return { variance: 0, scores: new Float64Array(weights.length) };
+
+  const combine = (valueOf: (place: number) => number): number =>
+    places.reduce((sum, place, row) => sum + eigenvector[row]! * roots[row]! * valueOf(place), 0);
+  const projections = shares.map((_, one) => combine((other) => gram(one, other)));
+  return {
+    variance: combine((place) => projections[place]!) / dot(eigenvector, eigenvector),
+    scores: projections.map((projection) => projection * projection),
+  };
+}
+
+function traceOf(matrix: Float64Array, size: number): number {
+  let trace = 0;
+  for (let row = 0; row < size; row += 1) trace += matrix[row * size + row]!;
+  return trace;
+}
+
+/**
+ * A top eigenvector, of any length, of a symmetric matrix without negative eigenvalues; undefined if all are 0. The
+ * matrix is stored by rows, and is overwritten.
+ */
+function findTopEigenvector(matrix: Float64Array, size: number): Float64Array | undefined {
+  let power = matrix;
+  let spare: Float64Array = new Float64Array(matrix.length);
+  let trace = traceOf(power, size);
+  if (trace <= 0) return undefined;
+  for (let squaring = 0; squaring < squaringsMax; squaring += 1) {
+    square(power, size, 1 / trace, spare);
+    [power, spare] = [spare, power];
+    trace = traceOf(power, size);
+    // The eigenvalues added up to 1 before they were squared. Their squares do so only if one of them is 1.
+    if (trace > 1 - 1e-9) break;
+  }
+  // Every row is now a multiple of the eigenvector. The longest has the least rounding error.
+  let longest = 0;
+  for (let row = 1; row < size; row += 1) {
+    if (power[row * size + row]! > power[longest * size + longest]!) longest = row;
+  }
+  return power.subarray(longest * size, (longest + 1) * size);
+}
+
+/** Writes (factor · matrix)² of a symmetric matrix into `result`. */
+function square(matrix: Float64Array, size: number, factor: number, result: Float64Array): void {
+  for (let row = 0; row < size; row += 1) {
+    for (let column = 0; column <= row; column += 1) {
+      let sum = 0;
+      for (let place = 0; place < size; place += 1) sum += matrix[row * size + place]! * matrix[column * size + place]!;
+      const product = factor * sum * factor;
+      result[row * size + column] = product;
+      result[column * size + row] = product;
+    }
+  }
+}

@@ -38,7 +38,17 @@ export function clipAdaptively(updates: readonly Float32Array[], byzantine: numb
   const count = updates.length;
   const norms = Float64Array.from(updates, normOf);
   const limit = norms.toSorted()[count - Math.floor((2 * byzantine * (count - byzantine)) / count) - 1]!;
-  return updates.map((update, place) =>
-    norms[place]! > limit ? update.map((value) => value * (limit / norms[place]!)) : update,
-  );
+  return updates.map((update, place) => shorten(update, norms[place]!, limit));
+}
+
+/**
+ * Static clipping: each update that is longer than `limit` is scaled to that length. The paper of ARC compares the two
+ * kinds of clipping.
+ */
+export function clipToNorm(updates: readonly Float32Array[], limit: number): Float32Array[] {
+  return updates.map((update) => shorten(update, normOf(update), limit));
+}
+
+function shorten(update: Float32Array, norm: number, limit: number): Float32Array {
+  return norm > limit ? update.map((value) => value * (limit / norm)) : update;
 }

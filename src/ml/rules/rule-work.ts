@@ -4,8 +4,9 @@
  */
 import { grouped } from '../../kernel/text/plain-words.ts';
 import { titleOf, type RobustRule } from './aggregation-rule.ts';
-import { powerStepsMax } from './geometry.ts';
+import { powerStepsMax, principalAxisWork } from './geometry.ts';
 import { shiftsMax } from './sign-guard.ts';
+import { countSubsets, smallStepsMax, subsetsMax } from './spectral-rules.ts';
 
 /** A processor does about 10⁹ of these operations a second, so this is a quarter of an hour for one round. */
 const operationsMax = 1e12;
@@ -61,6 +62,12 @@ function workOfLastStep(rule: RobustRule, count: number, dimensions: number): nu
       return dimensions * 8 * count;
     case 'signguard':
       return dimensions * 4 * count + 9 * shiftsMax * count * count;
+    case 'caf': {
+      const steps = rule.byzantine === 0 ? 0 : smallStepsMax + 2 * rule.byzantine;
+      return dimensions * (distances(count) + 2 * count) + steps * principalAxisWork(count);
+    }
+    case 'smea':
+      return dimensions * (distances(count) + count) + countSubsets(count, rule.byzantine) * principalAxisWork(count);
   }
 }
 
@@ -79,12 +86,18 @@ export function excessOf(rule: RobustRule, updates: number, dimensions: number, 
     if (step.name === 'bucketing') count = Math.ceil(count / step.size);
     if (
       count <= comparedMax ||
-      !['nnm', 'krum', 'multi-krum', 'bulyan', 'mda', 'dnc', 'signguard'].includes(step.name)
+      !['nnm', 'krum', 'multi-krum', 'bulyan', 'mda', 'dnc', 'signguard', 'caf', 'smea'].includes(step.name)
     ) {
       continue;
     }
     const table = `${grouped(count)}² = ${grouped(count * count)} distances`;
     return `${step.name} of ${grouped(count)} updates keeps ${table}, and the limit is ${grouped(comparedMax)}²: ${remedy}`;
+  }
+  if (name === 'smea' && countSubsets(count, byzantine) > subsetsMax) {
+    return (
+      `SMEA with ${byzantine} Byzantine among ${grouped(count)} updates tries C(${count}, ${byzantine}) subsets a round, ` +
+      `and the limit is ${grouped(subsetsMax)}: take caf, or lower byzantine`
+    );
   }
   const work = aggregationWork(rule, updates, dimensions);
   if (times * work <= operationsMax) return undefined;

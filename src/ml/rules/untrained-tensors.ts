@@ -11,7 +11,8 @@ type Aggregate = (vectors: readonly Float32Array[]) => Float32Array;
  */
 export function scalesUpdates({ name, preAggregate = [] }: RobustRule): boolean {
   return (
-    ['fltrust', 'signguard', 'centered-clipping'].includes(name) || preAggregate.some((step) => step.name === 'arc')
+    ['fltrust', 'signguard', 'centered-clipping'].includes(name) ||
+    preAggregate.some((step) => step.name === 'arc' || step.name === 'static-clipping')
   );
 }
 

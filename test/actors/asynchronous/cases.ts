@@ -14,7 +14,7 @@ export const cases: SystemCases = {
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
       evaluateEvery compression buffer stalenessMax stalenessExponent concurrency patience retryAfter aggregate
       byzantine clippingRadius clippingIterations smoothing smoothingIterations preAggregate bucketSize dncFilter
-      dncCoordinates dncIterations rootSamples aggregateOptions strategy strategies serverRate serverRateSchedule
+      clippingNorm dncCoordinates dncIterations rootSamples aggregateOptions strategy strategies serverRate serverRateSchedule
       sites siteMetrics privacy consent secureAggregation awaitSites result weighting`,
   },
   storingScenarios: { 'scenarios/half-of-them-slow.yaml': ['asynchronous.model=bowl'] },

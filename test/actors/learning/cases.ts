@@ -55,6 +55,7 @@ export const cases: SystemCases = {
       trainerConfig trainerTimeout trainerProcesses
       seed rounds quorum roundTimeout joinTimeout selection earlyStopping resume
       aggregate byzantine clippingRadius clippingIterations smoothing smoothingIterations preAggregate bucketSize
+      clippingNorm
       dncFilter dncCoordinates dncIterations trustedWorker rootSamples aggregateOptions localEpochs batch momentum
       strategy strategies serverRate serverRateSchedule rateSchedule optimizer weightDecay personal averagePersonal
       clientMetrics clientTest compression secureAggregation privacy consent heartbeatEvery suspectAt deviationMin
@@ -141,6 +142,7 @@ export const cases: SystemCases = {
           trustedWorker: 'worker-01',
           rootSamples: 1,
           bucketSize: 3,
+          clippingNorm: 0.001,
           aggregateOptions: { a: 1 },
         },
         client: { stopAfterRound: 3 },

@@ -107,7 +107,7 @@ export const others: Readonly<Record<string, string>> = {
   'they are weights, against which only differential privacy protects': 'start resume',
   'only aggregators apply them': `aggregate byzantine clippingRadius clippingIterations smoothing smoothingIterations
     preAggregate bucketSize dncFilter dncCoordinates dncIterations trustedWorker rootSamples aggregateOptions serverRate
-    serverRateSchedule`,
+    serverRateSchedule clippingNorm`,
   'they are times': `roundTimeout joinTimeout bandwidth stretched heartbeatEvery suspectAt deviationMin followEvery
     retryAfter resendAfter`,
 };

@@ -28,7 +28,7 @@ export const cases: SystemCases = {
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
       trainerConfig trainerTimeout trainerProcesses
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
-      evaluateEvery compression topology neighbours aggregate byzantine preAggregate clippingRadius
+      evaluateEvery compression topology neighbours aggregate byzantine preAggregate clippingNorm clippingRadius
       clippingIterations smoothing smoothingIterations mixing wait staleness saveEvery
       sites siteMetrics privacy consent secureAggregation awaitSites result`,
     'shared-checkpoints': 'every vouchers keep retryAfter shareTimeout attempts',
@@ -38,7 +38,7 @@ export const cases: SystemCases = {
       trainerConfig trainerTimeout trainerProcesses result joinTimeout
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
       evaluateEvery compression outerRate outerMomentum divideBySpeed topology aggregate byzantine clippingRadius
-      clippingIterations smoothing smoothingIterations preAggregate bucketSize crossCheck crossCheckTolerance
+      clippingIterations smoothing smoothingIterations preAggregate bucketSize clippingNorm crossCheck crossCheckTolerance
       lostParts slack bandwidth minGroup groupWait requestTimeout heartbeatEvery stateTimeout linger awaitSites
       sites siteMetrics privacy consent secureAggregation`,
   },

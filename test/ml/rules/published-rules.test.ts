@@ -1,6 +1,6 @@
 /**
- * Bulyan, MDA, MoNNA, Meamed, DnC, FLTrust, SignGuard and pre-aggregation: known vectors, ByzFL's answers, and
- * properties.
+ * Bulyan, MDA, MoNNA, Meamed, DnC, FLTrust, SignGuard, CAF, SMEA and pre-aggregation: known vectors, ByzFL's answers,
+ * and properties.
  */
 import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
@@ -15,12 +15,12 @@ import {
   type RobustRule,
 } from '../../../src/ml/rules/aggregation-rule.ts';
 import { bulyan, bulyanSelection } from '../../../src/ml/rules/bulyan.ts';
-import { divideAndConquer } from '../../../src/ml/rules/divide-and-conquer.ts';
 import { flTrust, trustScores } from '../../../src/ml/rules/fltrust.ts';
 import { distanceRows, meanAt, normOf, outlierScores } from '../../../src/ml/rules/geometry.ts';
 import { leastDiameterSubset } from '../../../src/ml/rules/minimum-diameter.ts';
 import { monna } from '../../../src/ml/rules/monna.ts';
 import { bucketMeans, clipAdaptively, mixNeighbours } from '../../../src/ml/rules/pre-aggregation.ts';
+import { divideAndConquer } from '../../../src/ml/rules/spectral-rules.ts';
 import { streamOf } from '../../../src/ml/streams.ts';
 import {
   attackedUpdates,
@@ -50,16 +50,19 @@ function ruleOf(text: string, byzantine: number): RobustRule {
     ...settings,
     name: names.pop(),
     byzantine,
-    preAggregate: names.map((name) => ({ name, size: 2 })),
+    preAggregate: names.map((name) => ({ name, size: 2, norm: 1.5 })),
   } as unknown as RobustRule;
 }
 const run = (text: string, byzantine: number, updates: readonly Float32Array[]): Float32Array =>
   aggregateUpdates(ruleOf(text, byzantine), updates, undefined, { stream: stream(), trusted: 0, root: updates[0] });
 
 describe('known vectors', () => {
-  test.each(['mda', 'monna', 'meamed', 'dnc', 'nnm+trimmed-mean'])('%s gives the mean of the honest five', (name) => {
-    expectNear(run(name, 2, fiveAndTwoLiars), [1, 2, 3]);
-  });
+  test.each(['mda', 'monna', 'meamed', 'dnc', 'smea', 'nnm+trimmed-mean'])(
+    '%s gives the mean of the honest five',
+    (name) => {
+      expectNear(run(name, 2, fiveAndTwoLiars), [1, 2, 3]);
+    },
+  );
 
   test('MoNNA follows the update that it trusts, and by default trusts no outlier', () => {
     expectNear(monna(fiveAndTwoLiars.toReversed(), 2), [1, 2, 3]);
@@ -74,6 +77,13 @@ describe('known vectors', () => {
     const clipped = clipAdaptively(fiveAndTwoLiars, 2);
     expect(clipped.slice(0, 5)).toEqual(fiveAndTwoLiars.slice(0, 5));
     for (const row of clipped.slice(5)) expectNear(row, [2.270095445864, -2.270095445864, 2.270095445864]);
+  });
+
+  test('CAF ends although an update without weight lies far along the axis of the others', () => {
+    // Scaled by the last update, a step would take about 10⁻¹⁴ of the others' weight.
+    const updates = vectorsOf([1e-6], [2e-6], [3e-6], [9e-6], [60]);
+    expect(run('caf', 2, updates)[0]).toBeGreaterThan(1e-6);
+    expect(run('caf', 2, updates)[0]).toBeLessThan(3e-6);
   });
 
   test('FLTrust', () => {
@@ -120,7 +130,7 @@ test.each(recorded.map((text, place) => [place, text] as const))(
     const updates = vectorsOf(...lines.filter(([name]) => name === 'update').map(([, values]) => values));
     const rehearse = (forged: Float32Array) =>
       run('nnm+trimmed-mean', liars, [...updates, ...Array.from({ length: liars }, () => forged)]);
-    expect(lines).toHaveLength(updates.length + 26);
+    expect(lines).toHaveLength(updates.length + 40);
     for (const [name, expected] of lines.slice(updates.length)) {
       const found =
         name === 'optimal-alie' || name === 'optimal-ipm'
@@ -155,6 +165,9 @@ describe('properties', () => {
     'meamed',
     'fltrust',
     'signguard',
+    'caf',
+    'smea',
+    'static-clipping+average',
     'nnm+median',
     'arc+average',
     'bucketing+median',
@@ -172,7 +185,7 @@ describe('properties', () => {
   test.each(aggregationRuleNames.slice(1))(
     '%s after any step keeps what all agree on, of the fewest updates that it serves',
     (name) => {
-      for (const steps of ['', 'nnm+', 'arc+', 'bucketing+', 'bucketing+arc+nnm+']) {
+      for (const steps of ['', 'nnm+', 'arc+', 'static-clipping+', 'bucketing+', 'bucketing+arc+nnm+']) {
         for (const [liars, value] of [
           [0, 0.5],
           [1, 0],

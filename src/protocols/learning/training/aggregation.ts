@@ -71,6 +71,10 @@ export const aggregationWords = {
     'Steps that updates pass before the rule.',
   ),
   bucketSize: optional(aggregationFields.bucketSize, 'Bucketing: updates in a bucket; 2 by default.'),
+  clippingNorm: optional(
+    aggregationFields.clippingNorm,
+    'Static clipping: the greatest length of an update; 2 by default.',
+  ),
   dncFilter: optional(aggregationFields.dncFilter, 'DnC: an iteration drops this multiple of byzantine; 1 by default.'),
   dncCoordinates: optional(
     aggregationFields.dncCoordinates,
@@ -93,10 +97,11 @@ type AggregationWords = typeof AggregationWords.Type;
 
 /** The rule that a section describes, without what `prepareAggregation` takes from data and files. */
 export function ruleOf(words: AggregationWords): AggregationRule {
-  const { aggregate, byzantine, bucketSize: size = 2, aggregateOptions: options = {} } = words;
-  const steps = [words.preAggregate ?? []]
-    .flat()
-    .map((name): PreAggregation => (name === 'bucketing' ? { name, size } : { name }));
+  const { aggregate, byzantine, bucketSize: size = 2, clippingNorm: norm = 2, aggregateOptions: options = {} } = words;
+  const steps = [words.preAggregate ?? []].flat().map((name): PreAggregation => {
+    if (name === 'bucketing') return { name, size };
+    return name === 'static-clipping' ? { name, norm } : { name };
+  });
   const rule: AggregationRule = isModulePath(aggregate)
     ? { name: 'file', byzantine, file: aggregate, module: '', options, least: 1 }
     : aggregationRuleOf(aggregate as AggregationRuleName, words);
@@ -221,7 +226,14 @@ export function refuseUnservable(words: AggregationWords, workers: number): void
   if (refusal !== undefined) throw new SectionRefused(refusal, ['byzantine']);
 }
 
-const blindToByzantine: ReadonlySet<string> = new Set(['fltrust', 'signguard', 'average', 'file', 'bucketing']);
+const blindToByzantine: ReadonlySet<string> = new Set([
+  'fltrust',
+  'signguard',
+  'average',
+  'file',
+  'bucketing',
+  'static-clipping',
+]);
 
 /** Warnings about settings that may not do what the user expects. */
 export function aggregationAdvice(words: AggregationWords & { readonly quorum: number }, workers: number): string[] {

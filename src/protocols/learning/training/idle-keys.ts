@@ -77,6 +77,7 @@ export const idleRuleKeys: readonly IdleKeys[] = [
   onlyWith('aggregate', ['monna'], ['trustedWorker']),
   onlyWith('aggregate', ['fltrust'], ['rootSamples']),
   onlyWith('preAggregate', ['bucketing'], ['bucketSize']),
+  onlyWith('preAggregate', ['static-clipping'], ['clippingNorm']),
   idleIf(
     ['aggregateOptions'],
     ({ at }) => !isModulePath(String(at('aggregate'))),

@@ -42,6 +42,7 @@ const unusedKeys = [
   'averagePersonal',
   'bucketSize',
   'clientMetrics',
+  'clippingNorm',
   'compression',
   'earlyStopping',
   'optimizer',

@@ -38,6 +38,7 @@ export const allReduceWords = {
   smoothingIterations,
   preAggregate,
   bucketSize,
+  clippingNorm: aggregationWords.clippingNorm,
   crossCheck: described(
     Schema.optionalKey(Schema.Boolean),
     "Whether each member tests the result against the others' sketches; on if byzantine is above 0.",

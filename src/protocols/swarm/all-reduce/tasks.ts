@@ -262,7 +262,8 @@ function check(input: CheckInput, context: TaskContext): CheckResult {
   }
   // Krum returns one of the contributions, which lies a whole spread from their centre.
   const tolerance = input.tolerance + (rule.name === 'krum' ? 1 : 0);
-  const clipping = rule.name === 'centered-clipping' || rule.name === 'signguard' ? 1 : 0;
+  const clipsFirst = 'preAggregate' in rule && rule.preAggregate?.some(({ name }) => name === 'static-clipping');
+  const clipping = rule.name === 'centered-clipping' || rule.name === 'signguard' || clipsFirst ? 1 : 0;
   // Sketches are linear, so an honest mean lies at their centre, but for the members that gave only values or only a
   // sketch.
   const shareOfMean = (2 * Math.max(1, byzantine)) / all.length;

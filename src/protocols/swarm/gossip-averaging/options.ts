@@ -36,6 +36,8 @@ const ruleNames = [
   'mda',
   'monna',
   'meamed',
+  'caf',
+  'smea',
 ] as const;
 
 const Words = Schema.Struct({
@@ -54,6 +56,7 @@ const Words = Schema.Struct({
     'f: how many neighbours of one node may be Byzantine.',
   ),
   preAggregate: aggregationWords.preAggregate,
+  clippingNorm: aggregationWords.clippingNorm,
   clippingRadius: described(
     withDefault(aggregationFields.clippingRadius, 1),
     'Centered clipping: the longest pull of a neighbour.',

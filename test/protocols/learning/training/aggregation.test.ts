@@ -151,6 +151,7 @@ it.each([
   ],
   [{ aggregate: 'dnc', dncFilter: 4, byzantine: 10 }, 40, '⌊4 · 10⌋ + 1 = 41'],
   [{ aggregate: 'mda', byzantine: 30 }, 100, 'searches 2^30 subsets'],
+  [{ aggregate: 'smea', byzantine: 6 }, 25, 'tries C(25, 6) subsets a round, and the limit is 100,000: take caf'],
   [{ preAggregate: 'nnm' }, 3_000, 'distances, and the limit is'],
   [{ aggregate: 'bulyan', dimensions: 1_000_000 }, 1_000, '1.5e+12 operations a round'],
   [{ aggregate: 'monna', trustedWorker: 'worker-40' }, 40, 'worker-00 to worker-39'],

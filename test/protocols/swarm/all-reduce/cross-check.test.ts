@@ -190,6 +190,13 @@ describe('the cross-check', () => {
     expect(rejects[0]).toMatchObject({ reason: 'tooFewSketches' });
   });
 
+  it('passes results that static clipping has made far shorter than the contributions', () => {
+    const words = { aggregate: 'median', byzantine: 1, preAggregate: 'static-clipping', clippingNorm: 0.1 };
+    const { outcomes } = runGroup({ settings: settingsOf(words, 280), vectors: vectorsOf(7, 280, 2, 0.5) });
+    expect(outcomes[0]).toMatchObject({ corrupt: [] });
+    expect(Math.hypot(...floats(reducedOf(outcomes[0]).mean))).toBeCloseTo(0.1 * Math.sqrt(7), 1);
+  });
+
   it.each([
     'median',
     'trimmed-mean',
@@ -201,6 +208,8 @@ describe('the cross-check', () => {
     'mda',
     'meamed',
     'dnc',
+    'caf',
+    'smea',
   ])('passes the results of %s, which withstand a poisoned contribution', (aggregate) => {
     const trial = {
       settings: settingsOf({ aggregate, byzantine: 1, clippingRadius: 2 }, 280),
