@@ -1,5 +1,5 @@
 /**
- * Your own ways of training, models, strategies and aggregation rules, for the section `training` of a scenario.
+ * Your own ways of training, models, strategies, aggregation rules and attacks.
  *
  * @module orrery/ml
  */
@@ -46,6 +46,9 @@ export {
 
 // Aggregation rules
 export type { OwnRule, OwnRuleContext } from './ml/rules/own-rule.ts';
+
+// Attacks
+export type { OwnAttack, OwnAttackContext } from './ml/attacks/forge.ts';
 
 // Arithmetic that is the same on every engine
 export { exp, log } from './kernel/arithmetic.ts';

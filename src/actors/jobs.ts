@@ -10,7 +10,7 @@ import type { HostEvent } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { TaskDefinition } from '../kernel/node/tasks.ts';
 import { Step, type BaseStep } from '../kernel/step.ts';
-import type { AdversaryDefinition } from './adversaries/define.ts';
+import type { AdversaryDefinition, FileAdversaryMaker } from './adversaries/define.ts';
 import { raise, type RoleAction } from './define.ts';
 import { stepActions } from './step-actions.ts';
 
@@ -51,6 +51,8 @@ export type JobInput =
 export interface Jobs<Events = Record<string, ValueMap>, Restored = ValueMap> {
   readonly tasks: readonly TaskDefinition[];
   readonly adversaries: readonly AdversaryDefinition[];
+  /** @internal */
+  readonly makeFileAdversary?: FileAdversaryMaker;
   readonly events: readonly (keyof Events & string)[];
   readonly restoredNames: readonly (keyof Restored & string)[];
   /** Takes the next step of a job, and returns its event if the job has ended. */

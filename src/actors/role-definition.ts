@@ -11,7 +11,7 @@ import type { FileDamage } from '../kernel/storage/saves.ts';
 import type { RestartPolicy } from '../kernel/user-code/program-chart.ts';
 import type { Measure, ProtocolDefinition, SectionDefinition } from '../protocols/define.ts';
 import type { HttpTraits } from '../protocols/http-callers.ts';
-import type { AdversaryDefinition } from './adversaries/define.ts';
+import type { AdversaryDefinition, FileAdversaryMaker } from './adversaries/define.ts';
 import type { CarrierDefinition } from './carrier.ts';
 
 /** Who decides in a committee, as one of its nodes knows it. */
@@ -155,6 +155,8 @@ export interface RoleDefinition {
   readonly adversaries?: readonly AdversaryDefinition[];
   /** @internal The forms in which adversaries of other roles wrap this one, under the same names. */
   readonly adaptedAdversaries?: readonly AdversaryDefinition[];
+  /** @internal Set on a role that a user's attack from a file can wrap. */
+  readonly makeFileAdversary?: FileAdversaryMaker;
   /** Set on a built-in role if a scenario's own roles use some of its names (scenario/beside-own). */
   readonly goesBy?: OtherNames;
   /** Set on a role that the fault `upgrade` brings: the path of its file, as the scenario writes it. */

@@ -7,6 +7,7 @@ import type { FaultEffect } from '../faults/faults.ts';
 import { faultWords } from '../faults/naming.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import { isModulePath } from '../kernel/user-code/modules.ts';
 import { isWindows, wslRemedy } from '../platform/user-shell.ts';
 import type { Loaded } from './load.ts';
 import { listObjectionsToInviting } from './machines/joining-refusals.ts';
@@ -46,7 +47,10 @@ export function liveRefusals(
   }
   for (const { id, as, nodes } of wrap) {
     if (nodes.length === 0 || adversaries.get(as)?.tap === 'own') continue;
-    refusals.push(`${id}: ${as} overhears what others send, and a live network encrypts every connection`);
+    const reason = isModulePath(as)
+      ? 'is an attack from a file, which live nodes do not run'
+      : 'overhears what others send, and a live network encrypts every connection';
+    refusals.push(`${id}: ${as} ${reason}`);
   }
   for (const { name, proxies } of roles.values()) {
     if (proxies !== undefined && (cast[name]?.length ?? 0) > 0) {

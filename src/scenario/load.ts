@@ -28,7 +28,15 @@ import { currentProgram, notesOnStoredPrograms } from './programs/stored-program
 import { progressKeys } from './properties/expectations.ts';
 import { unknownKindsOf, type KindsKnown } from './properties/observation-kinds.ts';
 import { findMisfit } from './properties/ready-properties.ts';
-import { RegistryClash, createRegistry, printedKindsIn, vocabularyOf, youngerKey, type Registry } from './registry.ts';
+import {
+  findAdversaryOfWrap,
+  RegistryClash,
+  createRegistry,
+  printedKindsIn,
+  vocabularyOf,
+  youngerKey,
+  type Registry,
+} from './registry.ts';
 import { openScenario, resolveScenario, type Opened, type ResolveOptions } from './resolve.ts';
 import { isResolvedText, wrongWithMark } from './resolved-mark.ts';
 import type { ResolvedScenario } from './resolved.ts';
@@ -389,10 +397,10 @@ async function loadVersions(root: SourceNode, { file, refuseModule }: LoadReques
   return { kind: 'loaded', roles };
 }
 
-/** Imports the modules that sections name. What they must export, the sections check when they are prepared. */
+/** Imports the modules that sections and `wrap` name. Sections check the exports of theirs when they are prepared. */
 async function loadModules(
   scenario: ResolvedScenario,
-  { modules }: Registry,
+  registry: Registry,
   root: SourceNode,
   { file, refuseModule }: LoadRequest,
 ): Promise<Refused | undefined> {
@@ -404,8 +412,14 @@ async function loadModules(
     const refusal = isModulePath(name) ? refuseModule?.(written) : undefined;
     if (refusal !== undefined) return refusedAt(name, refusal);
   }
-  const failed = await importModules(ownRolesOf(scenario, file), modules);
-  return failed === undefined ? undefined : refusedAt(failed.name, `${scenario.roles[failed.name]} ${failed.wrong}`);
+  const failed = await importModules(ownRolesOf(scenario, file), registry.modules);
+  if (failed !== undefined) return refusedAt(failed.name, `${scenario.roles[failed.name]} ${failed.wrong}`);
+
+  for (const wrap of scenario.wrap.filter(({ as }) => isModulePath(as))) {
+    const refusal = findAdversaryOfWrap(registry, scenario, wrap)?.refuses?.(scenario.sections);
+    if (refusal !== undefined) return refusedAt(wrap.as, refusal);
+  }
+  return undefined;
 }
 
 /** The first key whose value is a text. */

@@ -21,7 +21,7 @@ import { SectionRefused, withoutModules } from '../protocols/define.ts';
 import type { SimWorldOptions } from '../simulator/world-options.ts';
 import type { JobWatch } from './invitations/stewardship.ts';
 import { fitTimeouts, type CarrierNote } from './machines/carrier-timeouts.ts';
-import { amongRoles, findAdversary, type Registry } from './registry.ts';
+import { amongRoles, findAdversaryOfWrap, type Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { versionsOf } from './roles/role-versions.ts';
 
@@ -187,16 +187,17 @@ function withActsOf({ definition: { acts } }: Wrapping, role: RoleDefinition): R
 /** The nodes of a role that are adversaries, each with its wrapping. */
 function wrappingsOf(
   role: string,
-  { wrap }: ResolvedScenario,
+  scenario: ResolvedScenario,
   nodes: readonly NodeId[],
   registry: Registry,
 ): ReadonlyMap<NodeId, NodeSpecification['wrapping']> {
-  const ofRole = wrap.filter((one) => one.role === role);
+  const ofRole = scenario.wrap.filter((one) => one.role === role);
   const wrapped = new Set(ofRole.flatMap((one) => one.nodes));
   const honest = nodes.filter((node) => !wrapped.has(node));
   return new Map(
-    ofRole.flatMap(({ id, as, options, nodes: liars, fromRound }) => {
-      const definition = present(findAdversary(registry, role, as), `the adversary "${as}"`);
+    ofRole.flatMap((wrap) => {
+      const { id, as, options, nodes: liars, fromRound } = wrap;
+      const definition = present(findAdversaryOfWrap(registry, scenario, wrap), `the adversary "${as}"`);
       const wrapping = {
         id,
         definition: fromRound === undefined ? definition : delayAdversary(definition, fromRound),

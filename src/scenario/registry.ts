@@ -6,7 +6,7 @@
  * scenario uses is that scenario's vocabulary. Nothing is registered by import: the caller passes
  * the roles.
  */
-import type { AdversaryDefinition } from '../actors/adversaries/define.ts';
+import type { AdversaryDefinition, AttackFile } from '../actors/adversaries/define.ts';
 import { adversariesOf } from '../actors/adversaries/general.ts';
 import type { RoleDefinition } from '../actors/define.ts';
 import type { PrintedKinds } from '../actors/role-definition.ts';
@@ -18,9 +18,10 @@ import type { ValueMap } from '../kernel/codec.ts';
 import { firstEdition } from '../kernel/editions.ts';
 import type { TaskDefinition } from '../kernel/node/tasks.ts';
 import type { Property } from '../kernel/properties.ts';
-import type { OwnModule } from '../kernel/user-code/modules.ts';
+import { isModulePath, type OwnModule } from '../kernel/user-code/modules.ts';
 import type { Measure, MessageDefinition, ProtocolDefinition, SectionDefinition } from '../protocols/define.ts';
 import type { Stewardship } from './invitations/stewardship.ts';
+import type { ResolvedScenario, Wrap } from './resolved.ts';
 import { besideOwn, builtInName } from './roles/beside-own.ts';
 import { ownAdversary, ownMeasure, ownSection, ownTask } from './roles/own-parts.ts';
 import { withVersions } from './roles/role-versions.ts';
@@ -322,6 +323,26 @@ export function findAdversary(
   name: string,
 ): AdversaryDefinition | undefined {
   return roles.get(role)?.adaptedAdversaries?.find((one) => one.name === name) ?? adversaries.get(name);
+}
+
+/** The adversary that runs an attack file on the nodes of a role; undefined for a role that sends no updates. */
+export function findFileAdversary(
+  { roles, modules }: Pick<Registry, 'roles' | 'modules'>,
+  role: string,
+  file: Omit<AttackFile, 'module'>,
+): AdversaryDefinition | undefined {
+  return roles.get(role)?.makeFileAdversary?.({ ...file, module: modules.get(file.path) });
+}
+
+/** The adversary of an entry of `wrap`. */
+export function findAdversaryOfWrap(
+  registry: Registry,
+  { nodes, sections }: Pick<ResolvedScenario, 'nodes' | 'sections'>,
+  { role, as, options, nodes: liars }: Wrap,
+): AdversaryDefinition | undefined {
+  if (!isModulePath(as)) return findAdversary(registry, role, as);
+  const counts = { liars: liars.length, nodes: nodes[role]?.length ?? 0 };
+  return findFileAdversary(registry, role, { path: as, sections, options, ...counts });
 }
 
 /** What the programs among the roles may observe without declaring it. */

@@ -16,6 +16,7 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent, Message, RecordCommand, Stamp, StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
+import type { OwnModule } from '../../kernel/user-code/modules.ts';
 import { notePrefix } from '../../kernel/verdicts/notes.ts';
 import type { IssuedCommand } from '../define.ts';
 import type { OptionName, OptionValues } from './options.ts';
@@ -134,6 +135,17 @@ export interface AdversaryDefinition<Memory extends Value = Value> {
   /** Intercepts a command of a copy. */
   speak?(memory: Memory, command: IssuedCommand, copy: number, stamp: Stamp): Turn<Memory> | undefined;
 }
+
+/** An entry of `wrap` whose `as` is the path of a file. */
+export interface AttackFile extends Wrapped {
+  readonly path: string;
+  /** Undefined until the scenario's files are imported. */
+  readonly module: OwnModule | undefined;
+  readonly sections: Readonly<Record<string, ValueMap>>;
+}
+
+/** Makes the adversary that runs a user's attack on the nodes of one role. */
+export type FileAdversaryMaker = (file: AttackFile) => AdversaryDefinition;
 
 /** An adversary as it wraps the nodes of a role in one scenario. */
 export interface Wrapping {

@@ -38,6 +38,9 @@ export const optionSchemas = {
     about('How many rounds old an update is that is sent again.'),
   ),
   patience: DurationUs.annotate(about('How long it waits for what its tap may still bring.')),
+  options: Schema.Record(Schema.String, Schema.Union([Schema.Finite, Schema.String, Schema.Boolean])).annotate(
+    about('What the attack of a TypeScript file gets as its options.'),
+  ),
   // These nodes are validated later, against the whole scenario; the error suggests the closest name.
   sides: Schema.NullOr(Sides).annotate(
     about('Which peers speak with which copy; null: halves, drawn. A peer on no side speaks with both.'),

@@ -257,6 +257,7 @@ export function chart(name: string, given: object): RoleDefinition {
     knows: parts.knows ?? [],
     tasks: [...tasks, ...(jobs?.tasks ?? [])],
     adversaries: [...adversaries, ...(jobs?.adversaries ?? [])],
+    ...(jobs?.makeFileAdversary && { makeFileAdversary: jobs.makeFileAdversary }),
     concludes: parts.concludes ?? false,
     ticks: parts.ticks ?? false,
     machine: makeMachine(name, parts, protocols, facts),

@@ -16,11 +16,12 @@ import {
   ownPrefix,
   type AdversaryCommand,
   type AdversaryDefinition,
+  type FileAdversaryMaker,
   type Turn,
 } from '../adversaries/define.ts';
 import { compute, observe, type IssuedCommand } from '../define.ts';
 import { forgeryKinds } from '../learning/adversaries/forgery-kinds.ts';
-import type { Forgery } from '../learning/adversaries/forging.ts';
+import { attackByFile, nameAttack, type Forgery } from '../learning/adversaries/forging.ts';
 
 const alone = { roles: ['supernode'], tap: 'own', overhears: [], copies: 1 } as const;
 const patienceTimer = `${ownPrefix}patience`;
@@ -69,7 +70,8 @@ function beginForging(memory: Forger, isPatient: boolean): Turn<Forger> {
 }
 
 /** Gives the node the forged result, or the honest one if nothing could be forged. */
-function finishForging(attack: string, memory: Forger, event: InputEvent): Turn<Forger> {
+function finishForging(memory: Forger, event: InputEvent): Turn<Forger> {
+  const attack = nameAttack(memory.input['attack'] as ValueMap);
   const held = memory.held!;
   const note = (weakening: Weakening): AdversaryCommand =>
     observe(weakenedKind, { attack, round: memory.instruction!.round, ...weakening });
@@ -122,7 +124,7 @@ function defineForger({ name, about, readsHonest, reads, refuses, attack }: Forg
     },
     notice(memory, event) {
       if (event.type === patienceTimer) return beginForging(memory, false);
-      if (event.type !== 'overheard') return finishForging(name, memory, event);
+      if (event.type !== 'overheard') return finishForging(memory, event);
 
       const { askedUs, reply } = event['message'] as Extract<FlowerMessage, { kind: 'FlowerReply' }>;
       const overheard = { ...memory.overheard, [event['from'] as NodeId]: { askedUs, content: reply.content } };
@@ -161,6 +163,9 @@ const silence = defineAdversary<null>({
   hear: (_, { event }) =>
     event.type === 'computed' ? { give: [], say: [{ type: 'act', what: 'kept a reply back' }] } : undefined,
 });
+
+/** Runs a user's attack on a SuperNode's replies. */
+export const attackSupernodeByFile: FileAdversaryMaker = attackByFile(defineForger, () => true);
 
 /** Attacks that try out the aggregation rule are missing, because only the app knows that rule. */
 export const supernodeAdversaries: readonly AdversaryDefinition[] = [

@@ -30,7 +30,7 @@ import {
 import { timerId } from '../alarms.ts';
 import { defineRole, roleSetup } from '../define.ts';
 import { stepActions } from '../step-actions.ts';
-import { supernodeAdversaries } from './adversaries.ts';
+import { attackSupernodeByFile, supernodeAdversaries } from './adversaries.ts';
 import {
   describeException,
   floorToSecond,
@@ -320,6 +320,7 @@ export const supernode = defineRole({
   knows: ['superlink', 'supernode'],
   tasks: [clientTask, forgeReplyTask],
   adaptedAdversaries: supernodeAdversaries,
+  makeFileAdversary: attackSupernodeByFile,
   ticks: true,
   whyNotLive,
 });

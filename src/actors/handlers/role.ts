@@ -120,6 +120,7 @@ export function role<
     concludes,
     ticks,
     adversaries: [...adversaries, ...(jobs?.adversaries ?? [])],
+    ...(jobs?.makeFileAdversary && { makeFileAdversary: jobs.makeFileAdversary }),
     machine: chartOf(name, parts, protocols, jobs),
     ...sectionOf(name, parts.options),
     ...byStanding(parts.properties),

@@ -14,6 +14,7 @@ import {
 } from '../../protocols/learning/private-training/worker-acts.ts';
 import { revocationOperations, revokeSubject } from '../../protocols/personal-data/revocation.ts';
 import type { RoleDefinition } from '../define.ts';
+import { attackLearnerByFile } from './adversaries/forging.ts';
 import { sumTask } from './sum-task.ts';
 import { workerTasks } from './tasks.ts';
 
@@ -26,7 +27,8 @@ type LearnerFields =
   | 'needsVault'
   | 'whyUnwilling'
   | 'notesIfUnwilling'
-  | 'recovery';
+  | 'recovery'
+  | 'makeFileAdversary';
 
 /**
  * What the local learner adds to the definition of a role whose options are in the section `sectionKey`. `ownRecovery`
@@ -40,6 +42,7 @@ export function learnerRole(
     acts: [sealShard, applyWithdrawals, openShard, chargeSite, countSpending, countSteps, revokeSubject],
     operations: revocationOperations,
     hasOwnToken: true,
+    makeFileAdversary: attackLearnerByFile,
     needsVault: (config) => guardsRows((config[sectionKey] ?? {}) as ValueMap),
     whyUnwilling: (config, vault) => whySiteDeclines(config, vault, sectionKey),
     notesIfUnwilling: (config, vault) => notesOnDeclining(config, vault, sectionKey),

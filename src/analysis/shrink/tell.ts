@@ -21,7 +21,7 @@ import { resolveEnvironment } from '../../scenario/environment.ts';
 import { shortFault } from '../../scenario/faults/short-words.ts';
 import { roleWordsOf } from '../../scenario/programs/program-roles.ts';
 import { modelFilesOf } from '../../scenario/properties/linearizable.ts';
-import { editionKeys, youngerKey, findAdversary, type Registry } from '../../scenario/registry.ts';
+import { editionKeys, youngerKey, findAdversaryOfWrap, type Registry } from '../../scenario/registry.ts';
 import { openScenario, resolveScenario } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { eventsDefault, stalledAfterDefaultUs, virtualTimeDefaultUs } from '../../scenario/run-limits.ts';
@@ -273,7 +273,7 @@ function withDefaults(scenario: ResolvedScenario, registry: Registry, network: P
     ...(scenario.lines && { lines: { keepTimeouts: [] } }),
     wrap: scenario.wrap.map((wrap) => ({
       ...wrap,
-      options: present(findAdversary(registry, wrap.role, wrap.as), wrap.as).reads,
+      options: present(findAdversaryOfWrap(registry, scenario, wrap), wrap.as).reads,
     })),
     virtualTimeMaxUs: virtualTimeDefaultUs,
     ...(calls && {

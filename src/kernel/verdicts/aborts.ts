@@ -1,5 +1,5 @@
 /**
- * Why a run was aborted: for trouble of the real machine, or to protect a file of the user's.
+ * Why a run was aborted: for trouble of the real machine, for a faulty attack file, or to protect a file of the user's.
  *
  * Such a run says nothing about its scenario, so it is no failure, and its result is never reused.
  */
@@ -15,6 +15,7 @@ const remedies = {
   slowTask: 'Use a smaller model or less data; `orrery run` has no such limit',
   slowTrainer: 'If the work needs that long, raise trainerTimeout',
   slowApp: 'If that is no endless loop, raise flower.timeout; in a hunt, raise --run-seconds',
+  attackFile: 'Correct the attack; this run says nothing about the rule',
   userFile: 'Write to a relative path inside the project instead, or allow this with ORRERY_ALLOW_WRITES=1',
 } as const;
 

@@ -55,6 +55,14 @@ export const Attack = Schema.Union([
   Schema.Struct({ name: Schema.Literal('fang'), against }),
   Schema.Struct({ name: Schema.Literal('optimal-alie'), evaluations, search }),
   Schema.Struct({ name: Schema.Literal('optimal-ipm'), evaluations, search }),
+  Schema.Struct({
+    name: Schema.Literal('file'),
+    file: Schema.String,
+    module: Schema.String,
+    options: Schema.Record(Schema.String, Schema.Union([Schema.Finite, Schema.String, Schema.Boolean])),
+    /** For an attacker that overhears nothing, and so cannot count a round: n and f as the scenario has them. */
+    alone: Schema.NullOr(Schema.Struct({ workers: Schema.Int, liars: Schema.Int })),
+  }),
 ]);
 export type Attack = typeof Attack.Type;
 

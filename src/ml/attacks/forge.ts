@@ -3,10 +3,13 @@
  *
  * An update counts only if it is within the range that a merge accepts. So the results of all attacks are clamped,
  * except the one that tests these limits, and clamping is reported as a weakening. An attack that lacks an input throws
- * `TaskRefused`.
+ * `TaskRefused`. A user's attack from a file is called with copies, and what it returns is checked.
  */
+import { present } from '../../kernel/assert.ts';
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
 import { TaskRefused } from '../../kernel/node/tasks.ts';
+import { moduleOf, type ModuleExports } from '../../kernel/user-code/modules.ts';
+import { callUser, UserMistake, valueWords } from '../../kernel/user-code/user-calls.ts';
 import { coordinateMax, requireMergeable } from '../merging/merge.ts';
 import { outlierScores, ranked } from '../rules/geometry.ts';
 import { streamOf, type Stream } from '../streams.ts';
@@ -36,6 +39,8 @@ export interface Knowledge {
   readonly round: number;
   /** The committee's rule, for attacks that simulate it. */
   readonly rehearse?: Rehearsal | undefined;
+  /** The model that the round began with, for an attack from a file. */
+  readonly weights?: Float32Array | undefined;
 }
 
 /** One way in which an attack fell short of its definition. */
@@ -55,7 +60,7 @@ export interface Forged {
 /** The largest float32 number below coordinateMax: float32 numbers from 32 on are 2^-18 apart. */
 const largestCoordinate = coordinateMax - 1 / 262_144;
 
-/** The update that is sent. Throws `TaskRefused` or `UpdateRefused`. */
+/** The update that is sent. Throws `TaskRefused`, `UpdateRefused`, or `UserMistake` for a faulty attack file. */
 export function forgeUpdate(attack: Attack, knowledge: Knowledge): Forged {
   switch (attack.name) {
     case 'non-finite':
@@ -78,6 +83,8 @@ export function forgeUpdate(attack: Attack, knowledge: Knowledge): Forged {
     case 'optimal-alie':
     case 'optimal-ipm':
       return searched(attack, knowledge);
+    case 'file':
+      return sendable(forgeByFile(attack, knowledge));
     default:
       return sendable(lieOf(attack, knowledge));
   }
@@ -93,6 +100,23 @@ function mimic(honest: readonly Float32Array[], named: number | null, stream: St
     throw new TaskRefused(`mimic: victim ${victim} is none of the honest workers 0 to ${honest.length - 1}`);
   }
   return { update: update.slice(), weakenings: [], victim };
+}
+
+function forgeByFile(attack: Extract<Attack, { name: 'file' }>, knowledge: Knowledge): Float32Array {
+  const { file, module, options, alone } = attack;
+  const { round, rehearse } = knowledge;
+  const { workers, liars } = alone ?? knowledge;
+  return runOwnAttack(`the attack of ${file}`, findOwnAttack(file, moduleOf(module)), {
+    own: ownOf(attack, knowledge),
+    honest: alone === null ? honestOf(attack, knowledge, 0) : undefined,
+    weights: present(knowledge.weights, 'the weights for an attack from a file'),
+    workers,
+    byzantine: liars,
+    round,
+    options,
+    random: streamFor(attack, knowledge),
+    rehearse: rehearse && ((forged) => rehearse(clamped(forged))),
+  });
 }
 
 type Searching = Extract<Attack, { evaluations: number }>;
@@ -126,7 +150,7 @@ function sendable(lie: Float32Array, weakenings: readonly Weakening[] = []): For
 }
 
 function lieOf(
-  attack: Exclude<Attack, { name: 'non-finite' | 'mimic' | 'fang' } | Searching>,
+  attack: Exclude<Attack, { name: 'non-finite' | 'mimic' | 'fang' | 'file' } | Searching>,
   knowledge: Knowledge,
 ): Float32Array {
   switch (attack.name) {
@@ -176,4 +200,105 @@ function streamFor({ name }: Attack, { seed, worker, round }: Knowledge): Stream
 
 function clamped(update: Float32Array): Float32Array {
   return update.map((coordinate) => Math.min(Math.max(coordinate, -largestCoordinate), largestCoordinate));
+}
+
+/** What an attacker knows of a round. All vectors are copies. */
+export interface OwnAttackContext {
+  /** The update that the attacker would send if it were honest. */
+  readonly own: Float32Array;
+  /** The honest updates that it has overheard, at least one, in the order of their senders' ids. */
+  readonly honest: Float32Array[];
+  /** The model that its training started from. */
+  readonly weights: Float32Array;
+  /** n: the workers of the round, attackers included. */
+  readonly workers: number;
+  /** f: how many of them run this attack. */
+  readonly byzantine: number;
+  readonly round: number;
+  /** `options` of its entry under `wrap`. */
+  readonly options: Readonly<Record<string, number | string | boolean>>;
+  /** Uniform in [0, 1), from the training seed, the attacker and the round. */
+  readonly random: () => number;
+  /** What the rule would make of the honest updates if every attacker sent `forged`. */
+  readonly tryRule: (forged: ArrayLike<number>) => Float32Array;
+}
+
+/** The export `attack` of the file, or its default export: a pure function that returns the update to send. */
+export type OwnAttack = (context: OwnAttackContext) => ArrayLike<number>;
+
+/** The function that an attack's file exports. Throws `UserMistake` if there is none. */
+export function findOwnAttack(file: string, exports: ModuleExports): OwnAttack {
+  const attack = exports['attack'] ?? exports['default'];
+  if (typeof attack === 'function') return attack as OwnAttack;
+  const found = Object.keys(exports).join(', ') || 'nothing';
+  throw new UserMistake(`${file} exports ${found}: expected "export function attack(context)"`);
+}
+
+/** What the caller of an attack knows. */
+export interface AttackInputs extends Omit<OwnAttackContext, 'honest' | 'tryRule'> {
+  /** Undefined for an attacker that overhears nothing. */
+  readonly honest: readonly Float32Array[] | undefined;
+  /** Undefined for an attacker that does not know the rule. */
+  readonly rehearse: ((forged: Float32Array) => Float32Array) | undefined;
+}
+
+const whereUnheard =
+  'it overhears none under secureAggregation, with patience: 0s, or in the sections asynchronous, swarm and gossip-averaging';
+
+/**
+ * Calls the attack `title`. Throws `UserMistake` unless it returns an update, and `TaskRefused` if it needs honest
+ * updates, of which none came in this round.
+ */
+export function runOwnAttack(title: string, attack: OwnAttack, inputs: AttackInputs): Float32Array {
+  const { own, honest, weights, workers, byzantine, round, options, random, rehearse } = inputs;
+  const where = `${title}, in round ${round},`;
+  let copies: Float32Array[] | undefined;
+  const requireHonest = (): readonly Float32Array[] => {
+    if (honest === undefined) throw new UserMistake(`${where} needs honest updates, and ${whereUnheard}`);
+    if (honest.length === 0) throw new TaskRefused(`${title} needs honest updates, and knows none`);
+    return honest;
+  };
+  const context: OwnAttackContext = {
+    own: own.slice(),
+    get honest() {
+      return (copies ??= requireHonest().map((update) => update.slice()));
+    },
+    weights: weights.slice(),
+    workers,
+    byzantine,
+    round,
+    options: { ...options },
+    random,
+    tryRule(forged) {
+      requireHonest();
+      if (rehearse === undefined) throw new UserMistake(`${where} called tryRule, but only the app knows the rule`);
+      return rehearse(checkUpdate(forged, own.length, `${where} gave tryRule`));
+    },
+  };
+  return checkUpdate(
+    callUser(where, () => attack(context)),
+    own.length,
+    `${where} returned`,
+  );
+}
+
+function checkUpdate(given: unknown, dimensions: number, subject: string): Float32Array {
+  const expected = `expected an array of ${dimensions} numbers, one for each weight`;
+  if (!(Array.isArray(given) || given instanceof Float32Array || given instanceof Float64Array)) {
+    throw new UserMistake(`${subject} ${valueWords(given)}: ${expected}`);
+  }
+  if (given.length !== dimensions) throw new UserMistake(`${subject} ${given.length} values: ${expected}`);
+  const unfit = given.findIndex((value: unknown) => !Number.isFinite(value));
+  if (unfit < 0) return new Float32Array(given);
+  throw new UserMistake(`${subject} ${valueWords(given[unfit])} at coordinate ${unfit}: expected a finite number`);
+}
+
+/** Turns the mistake of a user's attack into a result, so that it reaches the adversary from any thread. */
+export function catchMistake<Result>(compute: () => Result): Result | { readonly mistake: string } {
+  try {
+    return compute();
+  } catch (error) {
+    if (error instanceof UserMistake) return { mistake: error.message };
+    throw error;
+  }
 }

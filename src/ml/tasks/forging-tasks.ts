@@ -5,6 +5,7 @@
  * its own work and virtual time. Label flipping is not a forgery: `learning/train` does it.
  */
 import * as Schema from 'effect/Schema';
+import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { compareNodeIds } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
@@ -12,7 +13,7 @@ import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { notesKey } from '../../kernel/verdicts/notes.ts';
 import { Attack } from '../attacks/attack.ts';
-import { forgeUpdate, type Forged } from '../attacks/forge.ts';
+import { catchMistake, forgeUpdate, type Forged } from '../attacks/forge.ts';
 import { smallFactors, type Rehearsal } from '../attacks/optimised.ts';
 import { Compression } from '../compression/compression.ts';
 import { Model, parameterCount } from '../models/models.ts';
@@ -30,7 +31,7 @@ import { readVectors, writeVectors } from './vector-blobs.ts';
 
 /**
  * `learning/forge`: gives `{ update }`, mimic's `victim`, and weakenings as notes. What an attack needs is in
- * attacks/attack.ts.
+ * attacks/attack.ts. For an attack file that fails, it gives `{ mistake }`.
  */
 const ForgeInput = Schema.Struct({
   model: Model,
@@ -51,7 +52,7 @@ const ForgeInput = Schema.Struct({
   workers: integer(1, limits.nodesMax),
   /** How many of them are Byzantine. */
   liars: integer(1, limits.nodesMax),
-  /** For attacks that simulate the rule. `senders` are those of `honest`, and then the Byzantine workers. */
+  /** For attacks that may simulate the rule. `senders` are those of `honest`, and then the Byzantine workers. */
   defence: Schema.optionalKey(
     Schema.Struct({
       rule: AggregationRule,
@@ -90,43 +91,53 @@ export const forgeTask = defineLearningTask({
   version: 2,
   input: ForgeInput,
   work: ({ model, attack, honest }) => parameterCount(model) * operationsOf(attack, honest.length),
-  run(input, context) {
-    if (noteBytesOf(input.strategy) > 0) return forgeWithNote(input, context);
-    if (input.origin !== undefined) return forgeModel(input, input.origin, context);
-    const { model, own, honest } = input;
-    const dimensions = parameterCount(model);
-    // Under a strategy such as SCAFFOLD an update has a second vector, which is forged in the same way.
-    const plainVectors = (own ?? honest[0])?.bytes === 8 * dimensions ? 2 : 1;
-    const vectors = input.compression === undefined ? plainVectors : (input.strategy?.updateVectors ?? 1);
-    const ownParts = own === null ? [] : readVectors(model, own, vectors, 'own update', context);
-    const honestParts = honest.map((update, place) => {
-      if (input.compression === undefined) {
-        return readVectors(model, update, vectors, `honest update ${place + 1}`, context);
-      }
-      const joined = readUpdate(input, update, `honest update ${place + 1}`, context);
-      return [joined.subarray(0, dimensions), joined.subarray(dimensions)];
-    });
-    const parts: Forged[] = [];
-    for (let part = 0; part < vectors; part += 1) {
-      const seen = honestParts.map((update) => update[part]!);
-      const attack: Attack = parts[0]?.victim === undefined ? input.attack : { name: 'mimic', victim: parts[0].victim };
-      const rehearse = rehearsalOf(input, seen, part === 1, context);
-      parts.push(forgeUpdate(attack, { ...input, dimensions, own: ownParts[part] ?? null, honest: seen, rehearse }));
-    }
-    const { victim } = parts[0]!;
-    const notes = parts
-      .flatMap(({ weakenings }) => weakenings)
-      .filter((note, place, all) => all.findIndex(({ cause }) => cause === note.cause) === place);
-    return {
-      update: writeVectors(
-        parts.map(({ update }) => update),
-        context,
-      ),
-      ...(victim !== undefined && { victim }),
-      ...(notes.length > 0 && { [notesKey]: notes }),
-    };
-  },
+  run: (input, context) => catchMistake(() => forge(input, context)),
 });
+
+function forge(input: ForgeInput, context: TaskContext): ValueMap {
+  if (noteBytesOf(input.strategy) > 0) return forgeWithNote(input, context);
+  if (input.origin !== undefined) return forgeModel(input, input.origin, context);
+  const { model, own, honest } = input;
+  const dimensions = parameterCount(model);
+  // Under a strategy such as SCAFFOLD an update has a second vector, which is forged in the same way.
+  const plainVectors = (own ?? honest[0])?.bytes === 8 * dimensions ? 2 : 1;
+  const vectors = input.compression === undefined ? plainVectors : (input.strategy?.updateVectors ?? 1);
+  const ownParts = own === null ? [] : readVectors(model, own, vectors, 'own update', context);
+  const honestParts = honest.map((update, place) => {
+    if (input.compression === undefined) {
+      return readVectors(model, update, vectors, `honest update ${place + 1}`, context);
+    }
+    const joined = readUpdate(input, update, `honest update ${place + 1}`, context);
+    return [joined.subarray(0, dimensions), joined.subarray(dimensions)];
+  });
+  const weights =
+    input.attack.name === 'file' && input.defence
+      ? readVector(model, input.defence.weights, 'weights', context)
+      : undefined;
+  const parts: Forged[] = [];
+  for (let part = 0; part < vectors; part += 1) {
+    const seen = honestParts.map((update) => update[part]!);
+    const attack: Attack = parts[0]?.victim === undefined ? input.attack : { name: 'mimic', victim: parts[0].victim };
+    const prepareRehearsal = () => rehearsalOf(input, seen, part === 1, context);
+    // Most attack files never try the rule, and must not pay for it or be refused by it.
+    const rehearse = attack.name === 'file' ? lazily(prepareRehearsal) : prepareRehearsal();
+    parts.push(
+      forgeUpdate(attack, { ...input, dimensions, own: ownParts[part] ?? null, honest: seen, rehearse, weights }),
+    );
+  }
+  const { victim } = parts[0]!;
+  const notes = parts
+    .flatMap(({ weakenings }) => weakenings)
+    .filter((note, place, all) => all.findIndex(({ cause }) => cause === note.cause) === place);
+  return {
+    update: writeVectors(
+      parts.map(({ update }) => update),
+      context,
+    ),
+    ...(victim !== undefined && { victim }),
+    ...(notes.length > 0 && { [notesKey]: notes }),
+  };
+}
 
 /** Forges the update that leads from `origin` to a model, and gives the model to which the forged update leads. */
 function forgeModel(given: ForgeInput, origin: BlobRef, context: TaskContext): ValueMap {
@@ -136,7 +147,7 @@ function forgeModel(given: ForgeInput, origin: BlobRef, context: TaskContext): V
   const updateTo = (weights: BlobRef): BlobRef =>
     writeVectors([computeUpdate(model, read(origin), read(weights))], context);
   const ofUpdates = { ...input, own: own && updateTo(own), honest: honest.map(updateTo) };
-  const forged = forgeTask.run(ofUpdates, context) as { readonly update: BlobRef };
+  const forged = forge(ofUpdates, context) as { readonly update: BlobRef };
   return { ...forged, update: writeVectors([applyUpdate(model, read(origin), read(forged.update))], context) };
 }
 
@@ -147,10 +158,15 @@ function forgeWithNote(given: ForgeInput, context: TaskContext): ValueMap {
   const bytes = 4 * parameterCount(model);
   const numbersOf = (update: BlobRef): BlobRef => context.write(context.read(update).slice(0, bytes));
   const plain = { ...input, own: own && numbersOf(own), honest: honest.map(numbersOf) };
-  const forged = forgeTask.run(plain, context) as { readonly update: BlobRef };
+  const forged = forge(plain, context) as { readonly update: BlobRef };
   const source = own ?? honest[0];
   const note = source && context.read(source).subarray(bytes);
   return { ...forged, update: context.write(withNote(context.read(forged.update), note)) };
+}
+
+function lazily(prepare: () => Rehearsal | undefined): Rehearsal {
+  let rehearse: Rehearsal | undefined;
+  return (forged) => (rehearse ??= present(prepare(), 'the rule for an attack from a file'))(forged);
 }
 
 function rehearsalOf(
@@ -160,10 +176,10 @@ function rehearsalOf(
   context: TaskContext,
 ): Rehearsal | undefined {
   const { model, round, attack, defence } = input;
-  if (defence === undefined || !('evaluations' in attack)) return undefined;
+  if (defence === undefined) return undefined;
   const { senders } = defence;
   const rule: RobustRule = defence.rule.name === 'mean' ? { name: 'average', byzantine: 0 } : defence.rule;
-  const times = attack.evaluations + smallFactors.length;
+  const times = 'evaluations' in attack ? attack.evaluations + smallFactors.length : 1;
   const refusal = refusalOf(rule, senders.length) ?? excessOf(rule, senders.length, parameterCount(model), times);
   if (refusal !== undefined) throw new TaskRefused(`${attack.name} cannot try the rule out: ${refusal}`);
   if (isReport) {

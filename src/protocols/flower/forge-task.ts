@@ -4,7 +4,7 @@ import type { TaskContext, TaskDefinition } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { parseReply } from '../../kernel/user-code/programs.ts';
 import type { Attack } from '../../ml/attacks/attack.ts';
-import { forgeUpdate, type Knowledge, type Weakening } from '../../ml/attacks/forge.ts';
+import { catchMistake, forgeUpdate, type Knowledge, type Weakening } from '../../ml/attacks/forge.ts';
 import { asTaskRefusal } from '../../ml/tasks/task-definition.ts';
 
 /** `sent` is the content of the ServerApp's message, and `own` and `honest` are those of replies. */
@@ -55,7 +55,10 @@ function forgeReply({ attack, sent, own, honest, ...known }: ForgeInput, context
   const toUpdate = (weights: Float64Array) => new Float32Array(weights.map((weight, index) => weight - base[index]!));
   const others = honest.map(readWeights).filter(({ length }) => length === dimensions);
   const knowledge = { ...known, dimensions, own: toUpdate(trained), honest: others.map(toUpdate) };
-  const { update, weakenings } = forgeUpdate(attack, knowledge);
+  const { update, weakenings } = forgeUpdate(attack, {
+    ...knowledge,
+    weights: attack.name === 'file' ? new Float32Array(base) : undefined,
+  });
 
   const forged = base.map((weight, index) => weight + update[index]!);
   let offset = 0;
@@ -71,7 +74,7 @@ export const forgeReplyTask: TaskDefinition = {
   small: () => true,
   run(input, context) {
     try {
-      return forgeReply(input as ForgeInput, context);
+      return catchMistake(() => forgeReply(input as ForgeInput, context));
     } catch (error) {
       throw asTaskRefusal(error);
     }

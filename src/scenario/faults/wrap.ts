@@ -12,8 +12,9 @@ import type { Rung } from '../../actors/system.ts';
 import { present } from '../../kernel/assert.ts';
 import { childKey } from '../../kernel/draws.ts';
 import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
+import { isModulePath } from '../../kernel/user-code/modules.ts';
 import type { KeyPath } from '../problems.ts';
-import { findAdversary, type Registry } from '../registry.ts';
+import { findAdversary, findFileAdversary, type Registry } from '../registry.ts';
 import { allNodes, reportUnknown, type ResolveContext } from '../resolve-context.ts';
 import type { Expectation, ResolvedScenario, Wrap } from '../resolved.ts';
 import {
@@ -33,6 +34,11 @@ const optionWords = Object.fromEntries(
   Object.entries(optionSchemas).map(([name, schema]) => [name, optional(schema as Schema.Codec<unknown, unknown>)]),
 );
 
+const fileForm = 'the path of a TypeScript file';
+const AttackFile = Schema.String.annotate({ expected: fileForm, description: fileForm }).check(
+  Schema.isPattern(/\.[cm]?[jt]s$/u, { expected: fileForm }),
+);
+
 /** One kind of adversary for some nodes of a role. */
 const entryOf = (adversaries: Registry['adversaries']) =>
   Schema.Struct({
@@ -41,9 +47,10 @@ const entryOf = (adversaries: Registry['adversaries']) =>
         description: Array.from(adversaries.values(), ({ name, about }) => `${name}: ${about}`).join(' '),
       }),
       Schema.Array(Schema.Literals([...adversaries.keys()])).check(Schema.isMinLength(1)),
+      AttackFile,
     ]).annotateKey({
       description:
-        'The adversary that these nodes run. With a list, the seed chooses one of it; with any, one of the attacks on learning.',
+        'The adversary that these nodes run, or the file of your own attack. With a list, the seed chooses one of it; with any, one of the attacks on learning.',
     }),
     count: optional(
       Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)).annotate({ description: 'How many nodes the seed selects.' }),
@@ -104,12 +111,18 @@ export function resolveWrap(words: WrapWords, expect: readonly Expectation[], co
       wraps.push(new EntryResolver(role, entry, id, path, context).resolve(taken));
     }
     const isHarmful = ({ role: wrapped, as, nodes }: Wrap): boolean => {
-      const { isCurious = false, attacksOnlyData = false } = context.vocabulary.adversaries.get(as) ?? {};
+      const { isCurious = false, attacksOnlyData = false } =
+        (isModulePath(as) ? findUnloaded(role, as, context) : context.vocabulary.adversaries.get(as)) ?? {};
       return wrapped === role && nodes.length > 0 && !isCurious && !attacksOnlyData;
     };
     if (wraps.some(isHarmful)) checkTolerance(role, expect, context);
   }
   return wraps;
+}
+
+/** The adversary of an attack file, as far as it is known before its options are read and the file is imported. */
+function findUnloaded(role: string, path: string, { vocabulary, sections }: ResolveContext) {
+  return findFileAdversary(vocabulary, role, { path, sections, options: {}, liars: 0, nodes: 0 });
 }
 
 class EntryResolver {
@@ -143,10 +156,15 @@ class EntryResolver {
 
   /** The entry of a file that names its adversary. */
   #fix(as: string, taken: ReadonlySet<NodeId>): Wrap {
+    if (isModulePath(as) && findUnloaded(this.#role, as, this.#context) === undefined) {
+      const lack = `an attack from a file forges updates, and role ${this.#role} sends none`;
+      this.#report(['as'], `${lack}: wrap a role that trains`);
+      return { id: this.#id, role: this.#role, as, nodes: [], options: {} };
+    }
     const adversary = this.#find(as);
     this.#checkRole(adversary);
     this.#checkOptions([adversary]);
-    const wrap = this.#makeWrap(adversary, {}, this.#nodes(taken), this.#readFrom([as]) ?? 1);
+    const wrap = this.#makeWrap({ ...adversary, name: as }, {}, this.#nodes(taken), this.#readFrom([as]) ?? 1);
     const refusal = this.#findRefusal(wrap);
     if (refusal !== undefined) this.#report(['as'], refusal);
     return wrap;
@@ -202,7 +220,10 @@ class EntryResolver {
   }
 
   #find(name: string): AdversaryDefinition {
-    return present(findAdversary(this.#context.vocabulary, this.#role, name), 'the adversary that the schema let pass');
+    const adversary = isModulePath(name)
+      ? findUnloaded(this.#role, name, this.#context)
+      : findAdversary(this.#context.vocabulary, this.#role, name);
+    return present(adversary, 'the adversary that the schema let pass');
   }
 
   /** Of the options that the adversary reads, written ones go before `chosen` ones, and these before its defaults. */

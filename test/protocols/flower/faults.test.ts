@@ -1,9 +1,12 @@
 /** What each fault means to a Flower app, and that each default check can fail. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { failureShape, isFoundAgain, shapeText } from '../../../src/judge/failure-shape.ts';
 import { stopIdlePrograms } from '../../../src/platform/subprocesses/program-pool.ts';
 import { runPlanted, useFlower, type Words } from '../../actors/flower/planted-runs.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 useFlower();
 
@@ -174,6 +177,13 @@ describe('Byzantine nodes', () => {
     const { broken, of } = await runPlanted({ ...wrapping(adversary), flower: { config: { rounds: 3 } } });
     const sent = of('flower-pushed').map(({ data }) => Number(data.summary.split('=').at(-1)));
     expect([broken, sent]).toEqual([[], [10, ...weights]]);
+  });
+
+  test('an attack from a file sees the weights and the honest updates', async () => {
+    const as = join(temporaryFolder(), 'mine.ts');
+    writeFileSync(as, 'export default ({ weights, honest }) => weights.map((weight, at) => weight + honest[1][at]);');
+    const { of } = await runPlanted({ ...wrapping({ as }), flower: { config: { rounds: 2 } } });
+    expect(of('flower-pushed').map(({ data }) => Number(data.summary.split('=').at(-1)))).toEqual([10, 15]);
   });
 
   test('non-finite breaks a plain mean', async () => {

@@ -7,8 +7,9 @@
 import type { Message } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';
-import { defineAdversary, type AdversaryDefinition } from '../../adversaries/define.ts';
+import { defineAdversary, type AdversaryDefinition, type FileAdversaryMaker } from '../../adversaries/define.ts';
 import { forgeryKinds } from '../adversaries/forgery-kinds.ts';
+import { attackByFile } from '../adversaries/forging.ts';
 import { labelFlip } from '../adversaries/label-flip.ts';
 import { staleReplay } from '../adversaries/stale-replay.ts';
 import { findAttack, makeForger, type AttackedMessage } from './forger.ts';
@@ -64,6 +65,18 @@ function makeSilence(attacked: readonly AttackedMessage[]): AdversaryDefinition 
 function refuseForNoMessage(adversary: AdversaryDefinition): AdversaryDefinition {
   const remedy = "name the message that carries it, as in learning(…, { learners, updates: 'Update' }) or with models";
   return { ...adversary, refuses: () => `${adversary.name} changes the vector that a node sends: ${remedy}` };
+}
+
+/** Runs a user's attack on the `attacked` messages. */
+export function makeFileAttack(attacked: readonly AttackedMessage[]): FileAdversaryMaker {
+  const make = attackByFile(
+    (forgery) => makeForger(forgery, attacked),
+    () => true,
+  );
+  return (file) => ({
+    ...(attacked.length === 0 ? refuseForNoMessage(make(file)) : make(file)),
+    attacksOnlyData: true,
+  });
 }
 
 /** The adversaries of the roles of one `learning` protocol, whose `attacked` messages carry updates or models. */

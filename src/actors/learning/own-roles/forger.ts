@@ -26,7 +26,15 @@ import {
   type Turn,
 } from '../../adversaries/define.ts';
 import { compute, observe, type IssuedCommand } from '../../define.ts';
-import { attackOn, forgeTask, isShared, patienceDefaultUs, type Forgery } from '../adversaries/forging.ts';
+import {
+  attackOn,
+  forgeTask,
+  isShared,
+  knowsDefence,
+  nameAttack,
+  patienceDefaultUs,
+  type Forgery,
+} from '../adversaries/forging.ts';
 import {
   addMessage,
   findInputs,
@@ -60,7 +68,7 @@ type Held = Exchange & {
   readonly field: string;
   readonly isModel: boolean;
   readonly base: Base;
-  /** The honest senders that its forgery is made of; null until its task has past. */
+  /** The honest senders that its forgery is made of; null until its task has begun. */
   readonly sources: readonly NodeId[] | null;
 };
 
@@ -114,7 +122,7 @@ function makeFirstMemory(forgery: Forgery, { self, options, honest, liars, confi
 const arm = (id: string, delayUs: Micros): AdversaryCommand => ({ type: 'arm', id, delayUs, event: id });
 
 function noteWeakening({ attack }: Memory, round: number, weakening: Weakening): AdversaryCommand {
-  return observe(weakenedKind, { attack: attack['name']!, round, ...weakening });
+  return observe(weakenedKind, { attack: nameAttack(attack), round, ...weakening });
 }
 
 function listAwaitedFor({ self, overheard, honest, liars }: Memory, held: Held): NodeId[] {
@@ -226,7 +234,7 @@ function beginForgery(memory: Memory, held: Held): Turn<Memory> {
       ? { worker: drawNameOf(memory.liars[0]!), own: null }
       : { worker: drawNameOf(self), own: command.message[held.field]! }),
     ...(held.isModel && { origin: base.weights }),
-    ...('evaluations' in attack && { defence }),
+    ...(knowsDefence(attack) && { defence }),
   };
   const absent = patienceUs === null ? [] : [...overheard.absent, ...listAwaitedFor(memory, held)];
   const next = {

@@ -13,7 +13,7 @@ import { checkKeys, unknownName } from '../../handlers/mistakes.ts';
 import type { None, Protocol } from '../../handlers/protocol.ts';
 import { sectionType } from '../../handlers/typed-protocol.ts';
 import type { Jobs } from '../../jobs.ts';
-import { makeAttacks, type AttackedMessage } from './attacks.ts';
+import { makeAttacks, makeFileAttack, type AttackedMessage } from './attacks.ts';
 import { readDeliveryRecords } from './delivery-records.ts';
 import { listRunning, trainingOf } from './job-runner.ts';
 import type { DeliveredModels, LearningEvents } from './job-types.ts';
@@ -122,6 +122,6 @@ export function learning<Own extends Protocol>(
     measures: learningMeasures,
     outcome: learningOutcome,
   });
-  const jobs = { ...library, adversaries: makeAttacks(attacked) };
+  const jobs = { ...library, adversaries: makeAttacks(attacked), makeFileAdversary: makeFileAttack(attacked) };
   return Object.freeze([protocol, Object.freeze({ ...definition, fields, nestsOptions: true, jobs })] as const);
 }
