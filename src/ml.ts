@@ -46,9 +46,13 @@ export {
 
 // Aggregation rules
 export type { OwnRule, OwnRuleContext } from './ml/rules/own-rule.ts';
+export { makeRule, type PlainRule, type RuleWords } from './apps/learning/plain-functions/rules.ts';
 
 // Attacks
 export type { OwnAttack, OwnAttackContext } from './ml/attacks/forge.ts';
+export { builtInAttacks, makeAttack, type PlainAttack } from './apps/learning/plain-functions/attacks.ts';
+export { playRound, type PlayedRound } from './apps/learning/plain-functions/play-round.ts';
+export type { AttackedRound, AttackWords } from './actors/adversaries/attacked-round.ts';
 
 // Arithmetic that is the same on every engine
 export { exp, log } from './kernel/arithmetic.ts';

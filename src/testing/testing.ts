@@ -42,6 +42,9 @@ export {
   type ScenarioPropertyOptions,
 } from './scenario-property.ts';
 
+// Drawn attacks on an aggregation rule
+export { attackedRoundsOf, type RoundChoice } from './round-arbitrary.ts';
+
 // Guided search
 export { assertSearch, searchScenario, type ScenarioSearch, type ScenarioSearchOptions } from './search-scenario.ts';
 

@@ -198,7 +198,8 @@ function streamFor({ name }: Attack, { seed, worker, round }: Knowledge): Stream
   return streamOf(numberedKey(childKey(childKey(childKey(seedKey(seed, 0), 'forge'), name), worker), round));
 }
 
-function clamped(update: Float32Array): Float32Array {
+/** A copy within the range that a merge accepts. */
+export function clamped(update: Float32Array): Float32Array {
   return update.map((coordinate) => Math.min(Math.max(coordinate, -largestCoordinate), largestCoordinate));
 }
 
