@@ -82,7 +82,9 @@ class OwnRoles {
   /** Properties, measures and adversaries of its own are beside the known ones, which editors go on offering. */
   definition(name: string, definition: Json): Json {
     if (name === 'Phrase') return { anyOf: [definition, { type: 'string' }] };
-    if (name === 'BoundedMeasure') return { ...definition, additionalProperties: { type: 'string' } };
+    if (name === 'BoundedMeasure' || name === 'FinalMeasure') {
+      return { ...definition, additionalProperties: { type: 'string' } };
+    }
     const opened = this.#opened(definition) as Json;
     if (name !== 'Adversary') return opened;
     const properties = opened['properties'] as Json;

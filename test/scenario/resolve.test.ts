@@ -209,6 +209,7 @@ it('sections may take none of the keys of the house, but for one that came later
       'cryptography',
       'dataFolder',
       'programFolder',
+      'edition',
       'draws',
       'siteRules',
       'warm',

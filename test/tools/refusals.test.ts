@@ -13,7 +13,7 @@ const returnedCode = /(?:return|\?| :|reason:|refusal:|code:) '([a-z]+[A-Z][A-Za
 /** Keys and outcomes that are written like codes. */
 const otherWords = new Set(
   `allRounds byOwner byRequester clientMetrics clientTest endRead minimumStake probeEvery probeSpareEvery stakePerPower
-  underWay withheldSecret exclusiveMaximum exclusiveMinimum notLeader allHonest finished wrap`.split(/\s+/u),
+  underWay withheldSecret exclusiveMaximum exclusiveMinimum notLeader allHonest finished wrap heldOut`.split(/\s+/u),
 );
 
 function findCodes(path: string, source: string): string[] {
@@ -28,7 +28,7 @@ function findCodes(path: string, source: string): string[] {
 }
 
 /** The options of scenarios are refused by key, and the traps of contracts have their own page. */
-const sources = globSync('src/{actors,apps,crypto,faults,host,kernel,live,protocols,simulator}/**/*.ts', {
+const sources = globSync('src/{actors,apps,crypto,faults,host,kernel,live,ml/tasks,protocols,simulator}/**/*.ts', {
   cwd: repositoryRoot,
 })
   .filter((path) => !/options\.ts$|\/vm\//u.test(path))

@@ -16,7 +16,7 @@ Calls:
 Messages and disks:
   badBlob missingBlob: a blob that a message names has another size or hash, or is absent
   wrongSize: a vector has another size than the model of its receiver
-  wrongSamples: the samples of an update are no whole number from 0 to 2^32
+  wrongSamples: the samples of an update are no number from 0 to 2^32
   badSignature: a signature does not hold
   beyondWindow: a numbered piece or message is too far ahead of the next expected one
   damaged: the file of a live node did not take the save

@@ -121,9 +121,13 @@ function readTable(consent: ConsentOptions, index: number, form: RowForm, input:
     date !== undefined && !verdicts
       ? [`It has no manifests, so consent.date judges only a column such as consent_until.`]
       : [];
+  const isAssumed = verdicts === undefined && excluded.size === 0;
+  const ofAssumed = isAssumed
+    ? ['All its persons count as consenting, because no manifests are named under consents.']
+    : [];
   const notes = [
     ...[consented, ...ofDay, ...read.notes].map((note) => `${rows}: ${note}`),
-    ...ofRows.map((warning) => `warning: ${rows}: ${warning}`),
+    ...[...ofAssumed, ...ofRows].map((warning) => `warning: ${rows}: ${warning}`),
     ...[...ofManifests, ...ofDates].map((warning) => `warning: ${consents}: ${warning}`),
   ];
   return { persons, notes };

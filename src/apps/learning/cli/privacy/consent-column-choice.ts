@@ -48,7 +48,8 @@ const eitherFlag = '--consent-column if a yes means consent, with --withdrawal-c
 /** The remedy names the flag under which the column keeps its sense. */
 function describeDoubt({ column, polarity, unread }: Finding): string {
   const what = polarity === 'withdrawals' ? 'who has withdrawn or refused' : 'who does not consent';
-  const rewriting = unread === undefined ? '' : 'write yes or no in its cells and ';
+  // Under --withdrawal-column, any other text is the reason for a withdrawal.
+  const rewriting = unread === undefined || polarity === 'withdrawals' ? '' : 'write yes or no in its cells and ';
   const flag = polarity === undefined ? eitherFlag : flagOf[polarity];
   const remedy = `${rewriting}name it with ${flag}, or else with --ignore-column`;
   return `the column ${quoted(column.name)} may say ${what}, and is not used: ${remedy}`;

@@ -109,7 +109,8 @@ export function consent(subjects: readonly string[], flags: ConsentFlags, { term
     .filter((until) => until <= at)
     .sort();
   const which = ends.length === manifests.length ? 'these' : `${ends.length} of these`;
-  if (ends.length > 0) terminal.words(`warning: ${which} consents ended at ${ends.at(-1)}, so they allow no training.`);
+  const when = `${ends[0] === ends.at(-1) ? 'at' : 'by'} ${ends.at(-1)}`;
+  if (ends.length > 0) terminal.words(`warning: ${which} consents ended ${when}, so they allow no training.`);
   writeLines(
     manifests.map((manifest) => JSON.stringify(manifest)),
     flags.out,
