@@ -191,7 +191,7 @@ class Resolver {
     const faults = this.#faults({ ...words, seed }, edition, warm?.untilUs ?? 0, virtualTimeMaxUs, context);
     const calls = resolveCalls(words, this.#registry, { faults, expect, virtualTimeMaxUs }, context);
     const properties = (this.#registry.propertyFiles ?? []).map(({ path }) => path);
-    const attacks = Object.values(words.wrap ?? {}).flatMap((entries) => [entries].flat().map(({ as }) => as));
+    const attacks = Object.values(words.wrap ?? {}).flatMap((entries) => [entries].flat().flatMap(({ as }) => as));
     const modules = [...modelFilesOf(judged), ...generatorsOf(calls), ...properties, ...attacks];
     const scenario: ResolvedScenario = {
       name: words.name,
