@@ -282,7 +282,8 @@ describe('outside software', () => {
   test('comes from Debian and conda-forge, and Prometheus is only unpacked', () => {
     const says = Object.fromEntries(['apt-get', 'dpkg-deb', 'micromamba'].map((name) => [name, `echo "${name} $*"`]));
     const { stdout } = runWith(allWell, { ...others, ...says, id: 'echo 0' }, '--all');
-    expect(stdout.match(/^(?:apt-get (?!update)|dpkg-deb|micromamba).*$/gmu)).toEqual([
+    // PostgreSQL is installed only if this process has not inherited one from .ci/run.
+    expect(stdout.match(/^(?:apt-get (?!update)|dpkg-deb|micromamba(?!.*postgresql)).*$/gmu)).toEqual([
       'apt-get install -y -qq --no-install-recommends tinyproxy-bin',
       expect.stringMatching(/^micromamba create .* -c conda-forge go-nocgo/u),
       expect.stringMatching(/^micromamba create .* -c conda-forge llama\.cpp/u),

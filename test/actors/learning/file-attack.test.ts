@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
-import { weakenedKind } from '../../../src/actors/learning/adversaries/weakened.ts';
+import { weakenedKind } from '../../../src/kernel/verdicts/notes.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { modelOf, runFlat } from './own-roles/runs.ts';
 
