@@ -68,6 +68,10 @@ const covering = [
   'test/apps/learning/trainings/',
   'test/ml/data/site-data.test.ts',
   'test/ml/privacy/trainer-noise.test.ts',
+  // And the section, the result and the lineage of a user's own learning roles, and the judging of consents.
+  'test/actors/learning/own-roles/',
+  'test/apps/learning/cli/personal-data.test.ts',
+  'test/testing/dropped-violations.test.ts',
   // And rosters, the queue of trainings, discovery, routes and the time-outs of carriers.
   'test/simulator/supervisor/',
   'test/live/service/membership/',
