@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input 7a4c9f3595b3d13b7cd9d28dd0944c9e17ca3821077831051616876b145197b3.
+// Written by `npm run freeze` from the input fdef2e01fa62066c62bea3624711d275d58ab1f374eb0648cf7f27c477faa0a8.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -15273,12 +15273,20 @@ type MarketModelResponse struct {
 					} `json:"trivial,omitempty"`
 					Unit *MarketModel200JSONResponseBodyResultResultEvaluationUnit `json:"unit,omitempty"`
 				} `json:"evaluation,omitempty"`
-				Format        MarketModel200JSONResponseBodyResultResultFormat `json:"format"`
-				HasMoved      *bool                                            `json:"hasMoved,omitempty"`
-				Note          *string                                          `json:"note,omitempty"`
-				Privacy       *string                                          `json:"privacy,omitempty"`
-				ResumedRounds *int64                                           `json:"resumedRounds,omitempty"`
-				Round         int64                                            `json:"round"`
+				Format   MarketModel200JSONResponseBodyResultResultFormat `json:"format"`
+				HasMoved *bool                                            `json:"hasMoved,omitempty"`
+				Models   *[]struct {
+					Accuracy   *float64 `json:"accuracy,omitempty"`
+					IsPersonal *bool    `json:"isPersonal,omitempty"`
+					Loss       *float64 `json:"loss,omitempty"`
+					Name       string   `json:"name"`
+					Round      int64    `json:"round"`
+					Samples    *int64   `json:"samples,omitempty"`
+				} `json:"models,omitempty"`
+				Note          *string `json:"note,omitempty"`
+				Privacy       *string `json:"privacy,omitempty"`
+				ResumedRounds *int64  `json:"resumedRounds,omitempty"`
+				Round         int64   `json:"round"`
 				Sites         *[]struct {
 					IsEvaluated *bool    `json:"isEvaluated,omitempty"`
 					Reason      *string  `json:"reason,omitempty"`
@@ -15350,12 +15358,20 @@ func (r MarketModelResponse) GetJSON200() *struct {
 				} `json:"trivial,omitempty"`
 				Unit *MarketModel200JSONResponseBodyResultResultEvaluationUnit `json:"unit,omitempty"`
 			} `json:"evaluation,omitempty"`
-			Format        MarketModel200JSONResponseBodyResultResultFormat `json:"format"`
-			HasMoved      *bool                                            `json:"hasMoved,omitempty"`
-			Note          *string                                          `json:"note,omitempty"`
-			Privacy       *string                                          `json:"privacy,omitempty"`
-			ResumedRounds *int64                                           `json:"resumedRounds,omitempty"`
-			Round         int64                                            `json:"round"`
+			Format   MarketModel200JSONResponseBodyResultResultFormat `json:"format"`
+			HasMoved *bool                                            `json:"hasMoved,omitempty"`
+			Models   *[]struct {
+				Accuracy   *float64 `json:"accuracy,omitempty"`
+				IsPersonal *bool    `json:"isPersonal,omitempty"`
+				Loss       *float64 `json:"loss,omitempty"`
+				Name       string   `json:"name"`
+				Round      int64    `json:"round"`
+				Samples    *int64   `json:"samples,omitempty"`
+			} `json:"models,omitempty"`
+			Note          *string `json:"note,omitempty"`
+			Privacy       *string `json:"privacy,omitempty"`
+			ResumedRounds *int64  `json:"resumedRounds,omitempty"`
+			Round         int64   `json:"round"`
 			Sites         *[]struct {
 				IsEvaluated *bool    `json:"isEvaluated,omitempty"`
 				Reason      *string  `json:"reason,omitempty"`
@@ -19222,12 +19238,20 @@ func ParseMarketModelResponse(rsp *http.Response) (*MarketModelResponse, error) 
 						} `json:"trivial,omitempty"`
 						Unit *MarketModel200JSONResponseBodyResultResultEvaluationUnit `json:"unit,omitempty"`
 					} `json:"evaluation,omitempty"`
-					Format        MarketModel200JSONResponseBodyResultResultFormat `json:"format"`
-					HasMoved      *bool                                            `json:"hasMoved,omitempty"`
-					Note          *string                                          `json:"note,omitempty"`
-					Privacy       *string                                          `json:"privacy,omitempty"`
-					ResumedRounds *int64                                           `json:"resumedRounds,omitempty"`
-					Round         int64                                            `json:"round"`
+					Format   MarketModel200JSONResponseBodyResultResultFormat `json:"format"`
+					HasMoved *bool                                            `json:"hasMoved,omitempty"`
+					Models   *[]struct {
+						Accuracy   *float64 `json:"accuracy,omitempty"`
+						IsPersonal *bool    `json:"isPersonal,omitempty"`
+						Loss       *float64 `json:"loss,omitempty"`
+						Name       string   `json:"name"`
+						Round      int64    `json:"round"`
+						Samples    *int64   `json:"samples,omitempty"`
+					} `json:"models,omitempty"`
+					Note          *string `json:"note,omitempty"`
+					Privacy       *string `json:"privacy,omitempty"`
+					ResumedRounds *int64  `json:"resumedRounds,omitempty"`
+					Round         int64   `json:"round"`
 					Sites         *[]struct {
 						IsEvaluated *bool    `json:"isEvaluated,omitempty"`
 						Reason      *string  `json:"reason,omitempty"`

@@ -1564,6 +1564,18 @@ class MarketModelResultResultSitesItem(_MarketModelResultResultSitesItem):
     rounds: int
 
 
+class _MarketModelResultResultModelsItem(TypedDict, total=False):
+    isPersonal: bool
+    samples: int
+    accuracy: float
+    loss: float
+
+
+class MarketModelResultResultModelsItem(_MarketModelResultResultModelsItem):
+    name: str
+    round: int
+
+
 class _MarketModelResultResult(TypedDict, total=False):
     resumedRounds: int
     bestRound: int
@@ -1573,6 +1585,7 @@ class _MarketModelResultResult(TypedDict, total=False):
     privacy: str
     hasMoved: bool
     sites: List[MarketModelResultResultSitesItem]
+    models: List[MarketModelResultResultModelsItem]
     warnings: List[str]
 
 
