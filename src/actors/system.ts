@@ -113,8 +113,14 @@ export interface SystemOutline {
   readonly foundings?: readonly Founding[];
   readonly projectKind?: ProjectKind;
   readonly ladder?: AttackLadder;
-  /** For a control run of an attack: the same sections with a well-known rule in the place of their own, if they have one. */
-  readonly findReferenceRule?: (sections: Readonly<Record<string, ValueMap>>) => ReferenceRule | undefined;
+  /**
+   * For a control run: the same sections with the usual rule against so many attackers in the place of their own rule.
+   * The result is undefined if the sections have no rule.
+   */
+  readonly findReferenceRule?: (
+    sections: Readonly<Record<string, ValueMap>>,
+    attackers: number,
+  ) => ReferenceRule | undefined;
 }
 
 /** The attacks among which `as: any` chooses, those that break most rules first (scenario/faults/attack-ladder.ts). */

@@ -40,7 +40,7 @@ export interface RunEvidence {
   readonly exits?: readonly ExitCounts[];
   /** What the simulation could not show, if anything. */
   readonly unexplored?: readonly string[];
-  /** Present if the scenario has attacks that `as: any` may choose. */
+  /** Present if the scenario has attacks on learning. */
   readonly attacks?: readonly TriedAttack[];
   /** Present if an attack fell short of its definition. */
   readonly weakened?: readonly WeakenedAttack[];

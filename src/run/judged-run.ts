@@ -26,7 +26,7 @@ import { isStateKind } from '../kernel/verdicts/node-states.ts';
 import { weakenedKind } from '../kernel/verdicts/notes.ts';
 import type { SupervisedRole } from '../programs/restarts/restarter.ts';
 import type { CheckpointWatch } from '../protocols/checkpoints.ts';
-import { listLadderAttacks, nameAttack } from '../scenario/faults/attack-ladder.ts';
+import { listAttacksOnLearning, nameAttack } from '../scenario/faults/attack-ladder.ts';
 import type { Prepared } from '../scenario/prepare.ts';
 import { programNodesOf } from '../scenario/programs/program-roles.ts';
 import { evaluationOptions, programInvariantsOf } from '../scenario/properties/evaluation-options.ts';
@@ -191,7 +191,7 @@ export class JudgedRun {
       (role) => (interleaves ? undefined : role.unexploredWithoutInterleaving) ?? role.unexplored ?? [],
     );
     this.#unexplored = [...new Set(unexplored)];
-    this.#attacks = listLadderAttacks(scenario, registry).map((wrap) => ({
+    this.#attacks = listAttacksOnLearning(scenario, registry).map((wrap) => ({
       as: wrap.as,
       words: nameAttack(wrap, registry),
     }));

@@ -282,7 +282,7 @@ function registryOf(
   const progress = counting.find(({ closed }) => records.has(closed)) ?? counting[0];
   return {
     systems,
-    adversaries: new Map([...adversariesOf(systems), ...adversaries.inNameOrder()]),
+    adversaries: withAdapted(new Map([...adversariesOf(systems), ...adversaries.inNameOrder()]), definitions),
     roles: roles.inNameOrder(),
     protocols: protocols.inNameOrder(),
     sections: sections.inNameOrder(),
@@ -314,6 +314,18 @@ function roundBounds(
     });
   }
   return bounds;
+}
+
+/** `as: any` may choose an adversary that a role has adapted, although the system that defines it is not loaded. */
+function withAdapted(defined: Registry['adversaries'], roles: readonly RoleDefinition[]): Registry['adversaries'] {
+  const all = new Map(defined);
+  for (const { name, adaptedAdversaries = [] } of roles) {
+    for (const adapted of adaptedAdversaries) {
+      if (defined.has(adapted.name)) continue;
+      all.set(adapted.name, { ...adapted, roles: [...(all.get(adapted.name)?.roles ?? []), name] });
+    }
+  }
+  return all;
 }
 
 /** The adversary that a name means for the nodes of a role. */

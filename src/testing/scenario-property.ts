@@ -6,12 +6,13 @@
  * command line (kept-failure.ts).
  */
 import type * as FastCheck from 'fast-check';
-import { runAttackControls } from '../analysis/explain/attack-controls.ts';
+import { runAttackControls, warnOfLowBaseline } from '../analysis/explain/attack-controls.ts';
 import {
   countEvidence,
   describeWeakened,
   explainUnjudged,
   findUnjudged,
+  mayLearnBadly,
   noEvidence,
   sumEvidence,
   type Evidence,
@@ -27,6 +28,7 @@ import { faultsOf, keepFittingFaults, type FaultChoice, type FaultInWords } from
 import { keepDefaults, keepFailure } from './kept-failure.ts';
 import { replayWords } from './replay-words.ts';
 import {
+  prepareRuns,
   runScenario,
   scenarioOf,
   type LoadedScenario,
@@ -196,6 +198,7 @@ export async function assertScenario(
   if (details.counterexample === null) {
     reportEarlyEnd(details);
     for (const words of describeWeakened(evidence)) warnOnce(`an attack was weakened: ${words}`);
+    await reportLowBaseline(options, evidence);
     // A `path` repeats a single case, which need not show everything.
     const mustJudge = options.accepted === undefined && parameters.path === undefined;
     if (mustJudge) refuseVacuousRuns(evidence, describeEarlyEnd(details));
@@ -224,6 +227,13 @@ export async function assertScenario(
   throw new Error([failure.message, ...describeSettings(failed.drawn), ...controls, ...kept.words, again].join('\n'), {
     cause: failure,
   });
+}
+
+async function reportLowBaseline(options: ScenarioPropertyOptions, evidence: Evidence): Promise<void> {
+  if (!mayLearnBadly(evidence)) return;
+  const loaded = await loadWritten(options);
+  const warning = await warnOfLowBaseline({ ...loaded, files: await prepareRuns(loaded) }, evidence);
+  if (warning !== undefined) warnOnce(warning);
 }
 
 /** A line with the drawn settings of a case, if it has any. */

@@ -1,5 +1,6 @@
 /** The tables of the scenario reference, from the schema and the registry. */
 import * as Schema from 'effect/Schema';
+import type { AdversaryDefinition } from '../../src/actors/adversaries/define.ts';
 import { optionSchemas, type OptionName } from '../../src/actors/adversaries/options.ts';
 import { faultKinds } from '../../src/faults/registry.ts';
 import { builtInInvariants } from '../../src/judge/built-in-invariants.ts';
@@ -53,6 +54,14 @@ function adversaryOption([name, value]: [string, unknown]): string {
   return written({ [name]: encoded }).replaceAll(/[{}]/gu, '');
 }
 
+/** A role may adapt an adversary only to say why it cannot be used. Such a form is not listed. */
+function listUsableAdversaries({ adversaries, roles }: Registry): AdversaryDefinition[] {
+  const adapted = [...roles.values()].flatMap(({ adaptedAdversaries = [] }) => adaptedAdversaries);
+  return [...adversaries.values()].filter(
+    (adversary) => adapted.every(({ name }) => name !== adversary.name) || adversary.refuses?.({}) === undefined,
+  );
+}
+
 /** A list of things that scenarios can name. The first cell of a row is the name. */
 export interface Listing {
   readonly title: string;
@@ -74,8 +83,8 @@ export const listings: readonly Listing[] = [
   {
     title: 'Adversaries',
     head: ['adversary', 'roles', 'tap', 'options and defaults', 'behaviour'],
-    rows: ({ adversaries }) =>
-      Array.from(adversaries.values(), ({ name, roles, tap, reads, about }) => [
+    rows: (registry) =>
+      listUsableAdversaries(registry).map(({ name, roles, tap, reads, about }) => [
         code(name),
         roles?.join(', ') ?? 'any',
         tap,

@@ -210,7 +210,7 @@ export function delayAdversary(definition: AdversaryDefinition, fromRound: numbe
     ...turn,
     memory: { hasBegun, own: turn.memory === undefined ? own : turn.memory },
   });
-  return defineAdversary<Delayed>({
+  const delayed: AdversaryDefinition<Delayed> = {
     ...definition,
     start: (input) => ({ hasBegun: false, own: start(input) }),
     notice: (memory, event, stamp) => remember(memory, notice?.(memory.own, event, stamp)),
@@ -219,7 +219,8 @@ export function delayAdversary(definition: AdversaryDefinition, fromRound: numbe
       if (!hasBegun && (readRound(command) ?? 0) < fromRound) return undefined;
       return remember({ hasBegun: true, own }, speak?.(own, command, copy, stamp));
     },
-  });
+  };
+  return delayed as unknown as AdversaryDefinition;
 }
 
 /** A result of a task with some of its fields changed. */

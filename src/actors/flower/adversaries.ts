@@ -20,8 +20,9 @@ import {
   type Turn,
 } from '../adversaries/define.ts';
 import { compute, observe, type IssuedCommand } from '../define.ts';
+import { attackByFile } from '../learning/adversaries/attack-file.ts';
 import { forgeryKinds } from '../learning/adversaries/forgery-kinds.ts';
-import { attackByFile, nameAttack, type Forgery } from '../learning/adversaries/forging.ts';
+import { nameAttack, type Forgery } from '../learning/adversaries/forging.ts';
 
 const alone = { roles: ['supernode'], tap: 'own', overhears: [], copies: 1 } as const;
 const patienceTimer = `${ownPrefix}patience`;

@@ -14,7 +14,7 @@ import {
 } from '../../protocols/learning/private-training/worker-acts.ts';
 import { revocationOperations, revokeSubject } from '../../protocols/personal-data/revocation.ts';
 import type { RoleDefinition } from '../define.ts';
-import { attackLearnerByFile } from './adversaries/forging.ts';
+import { attackLearnerByFile, makeLearnerAttacks } from './adversaries/local-learners.ts';
 import { sumTask } from './sum-task.ts';
 import { workerTasks } from './tasks.ts';
 
@@ -28,6 +28,7 @@ type LearnerFields =
   | 'whyUnwilling'
   | 'notesIfUnwilling'
   | 'recovery'
+  | 'adaptedAdversaries'
   | 'makeFileAdversary';
 
 /**
@@ -42,6 +43,7 @@ export function learnerRole(
     acts: [sealShard, applyWithdrawals, openShard, chargeSite, countSpending, countSteps, revokeSubject],
     operations: revocationOperations,
     hasOwnToken: true,
+    adaptedAdversaries: makeLearnerAttacks(sectionKey),
     makeFileAdversary: attackLearnerByFile,
     needsVault: (config) => guardsRows((config[sectionKey] ?? {}) as ValueMap),
     whyUnwilling: (config, vault) => whySiteDeclines(config, vault, sectionKey),

@@ -1,5 +1,6 @@
 /** What the framework knows of the system `learning` without loading its roles. */
-import type { AttackLadder, SystemOutline } from '../system.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
+import type { AttackLadder, ReferenceRule, SystemOutline } from '../system.ts';
 import { withWeakenedAttacks } from './adversaries/weakened.ts';
 import { withCompression } from './compression-report.ts';
 import { roundReport } from './round-report.ts';
@@ -36,6 +37,22 @@ const ladder: AttackLadder = {
   ]),
 };
 
+/** The sections of the ways of training, each of which has a rule under `aggregate`. */
+const sectionsWithRules: readonly string[] = ['training', 'asynchronous', 'swarm', 'gossip-averaging'];
+
+/** The mean without attackers, and else the median. The median itself is compared with multi-Krum. */
+function findReferenceRule(sections: Readonly<Record<string, ValueMap>>, attackers: number): ReferenceRule | undefined {
+  const key = sectionsWithRules.find((one) => sections[one]?.['aggregate'] !== undefined);
+  if (key === undefined) return undefined;
+  const { aggregate, aggregateOptions: _options, preAggregate, ...others } = sections[key]!;
+  const isMedian = aggregate === 'median' && preAggregate === undefined;
+  const robustName = isMedian ? 'multi-krum' : 'median';
+  const name = attackers === 0 ? 'mean' : robustName;
+  // Multi-Krum drops as many updates as `byzantine` says, so without that number it would be the mean.
+  const dropped = name === 'multi-krum' && { byzantine: Math.max(Number(others['byzantine'] ?? 0), attackers) };
+  return { name: `the rule ${name}`, sections: { ...sections, [key]: { ...others, aggregate: name, ...dropped } } };
+}
+
 export const learningOutline: SystemOutline = {
   name: 'learning',
   about: 'Workers train, a committee of aggregators agrees on one model a round, and clients follow it.',
@@ -52,10 +69,5 @@ export const learningOutline: SystemOutline = {
   work: trainingWork,
   duties: { entrance: 'bootstrap', committee: 'aggregator', front: 'client' },
   ladder,
-  findReferenceRule(sections) {
-    const { aggregate, aggregateOptions: _options, preAggregate, ...training } = sections['training'] ?? {};
-    if (aggregate === undefined) return undefined;
-    const name = aggregate === 'median' && preAggregate === undefined ? 'multi-krum' : 'median';
-    return { name: `the rule ${name}`, sections: { ...sections, training: { ...training, aggregate: name } } };
-  },
+  findReferenceRule,
 };

@@ -16,7 +16,7 @@ import { trainingOptionsOf } from '../../protocols/learning/training/options.ts'
 import { trainingProtocol } from '../../protocols/learning/training/protocol.ts';
 import { revocationOperations, revokeSubject } from '../../protocols/personal-data/revocation.ts';
 import { defineRole, raise } from '../define.ts';
-import { attackWorkerByFile } from './adversaries/forging.ts';
+import { attackWorkerByFile } from './adversaries/attack-file.ts';
 import { presencePoints, presenceRegion } from './presence.ts';
 import { workerTasks } from './tasks.ts';
 import { describeWait } from './worker/actions.ts';

@@ -1,18 +1,21 @@
 /**
- * Runs the controls of a failure under an attack on learning, which tell a flawed rule from a hard task.
+ * Runs the controls of an attack on learning, which tell a flawed rule from a hard task.
  *
  * The baseline shows what the training reaches undisturbed. If the run with dead attackers fails too, the loss of their
  * data is enough to explain the failure. If the reference rule fails too, the attack is too strong for more than one rule.
  */
+import type { ReferenceRule } from '../../actors/system.ts';
 import type { Fault } from '../../faults/faults.ts';
 import { measureWords } from '../../judge/measures.ts';
 import { RunAborted } from '../../kernel/verdicts/aborts.ts';
 import { SectionRefused } from '../../protocols/define.ts';
-import { baselineOf } from '../../run/baseline.ts';
+import { baselineOf, needsBaseline } from '../../run/baseline.ts';
 import { trialEnd, TrialRunner, type TrialOptions } from '../../run/trial.ts';
-import { describeAttack, listLadderAttacks } from '../../scenario/faults/attack-ladder.ts';
+import { describeAttack, listAttacksOnLearning } from '../../scenario/faults/attack-ladder.ts';
+import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario, Wrap } from '../../scenario/resolved.ts';
 import { refusalOfVariants } from '../../scenario/subprocesses/programs.ts';
+import { baselineGapMax, findLowestQuality, type Evidence } from '../results/evidence.ts';
 
 /** A run that has failed. `property` is empty if its failure concerns none, as that of a stall does. */
 export interface AttackedRun extends Pick<TrialOptions, 'registry' | 'files' | 'signal'> {
@@ -29,9 +32,9 @@ interface Control {
 
 const deathsId = 'attackers-are-dead';
 
-/** A line for each attack of the run, and one for each control. A run without an attack of the ladder has none. */
+/** A line for each attack of the run, and one for each control. A run without an attack on learning has none. */
 export async function runAttackControls(run: AttackedRun): Promise<string[]> {
-  const attacks = listLadderAttacks(run.scenario, run.registry);
+  const attacks = listAttacksOnLearning(run.scenario, run.registry);
   const lines = attacks.map((attack) => `the attack: ${describeAttack(attack, run.registry)}`);
   if (attacks.length === 0 || refusalOfVariants(run.files) !== undefined) return lines;
 
@@ -46,17 +49,54 @@ export async function runAttackControls(run: AttackedRun): Promise<string[]> {
   return lines;
 }
 
+/**
+ * A warning for a scenario whose runs have all passed, if its rule learns badly even without attackers. A bound relative
+ * to the baseline is then easy to meet: a rule that ignores all updates loses nothing to any attack.
+ */
+export async function warnOfLowBaseline(
+  { scenario, registry, files, signal }: Omit<AttackedRun, 'property'>,
+  evidence: Evidence,
+): Promise<string | undefined> {
+  const measure = registry.progress?.quality ?? '';
+  const [mean] = listReferenceRules(scenario, registry, 0);
+  if (mean === undefined || !needsBaseline(scenario) || refusalOfVariants(files) !== undefined) return undefined;
+
+  const trials = new TrialRunner();
+  const measureBaseline = async (sections: ResolvedScenario['sections']): Promise<number> => {
+    const options = { registry, files, quick: true, ...(signal && { signal }) };
+    const { outcome } = await trials.execute(baselineOf({ ...scenario, sections }), options);
+    return signal?.aborted === true ? NaN : (outcome.measures[measure] ?? NaN);
+  };
+  try {
+    const ofMean = await measureBaseline(mean.sections);
+    if (ofMean - findLowestQuality(evidence) <= baselineGapMax) return undefined;
+    const own = await measureBaseline(scenario.sections);
+    const figures = `${measure} ${own.toFixed(3)} without attackers, and ${mean.name} ${ofMean.toFixed(3)}`;
+    return ofMean - own > baselineGapMax
+      ? `this rule reaches ${figures}, so a bound relative to its baseline says little: add a fixed bound`
+      : undefined;
+  } catch (error) {
+    if (error instanceof SectionRefused || error instanceof RunAborted) return undefined;
+    throw error;
+  }
+}
+
+function listReferenceRules({ sections }: ResolvedScenario, { systems }: Registry, attackers: number): ReferenceRule[] {
+  return systems.flatMap((system) => system.findReferenceRule?.(sections, attackers) ?? []);
+}
+
 function listControls({ scenario, registry }: AttackedRun, attacks: readonly Wrap[]): Control[] {
   // Nodes start one after another, and a kill misses a node that has not started.
   const startedUs = Object.values(scenario.nodes).flat().length * scenario.weather.startStaggerUs + 1;
+  const attackers = attacks.flatMap(({ nodes }) => nodes);
   const deaths: Fault = {
     id: deathsId,
     trigger: { kind: 'time', atUs: startedUs },
-    effect: { kind: 'kill', who: { kind: 'nodes', nodes: attacks.flatMap(({ nodes }) => nodes) } },
+    effect: { kind: 'kill', who: { kind: 'nodes', nodes: attackers } },
     drawn: false,
   };
   const wrap = scenario.wrap.filter((one) => !attacks.includes(one));
-  const references = registry.systems.flatMap((system) => system.findReferenceRule?.(scenario.sections) ?? []);
+  const references = listReferenceRules(scenario, registry, attackers.length);
   return [
     {
       title: 'the baseline, without attackers and faults',

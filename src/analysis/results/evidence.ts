@@ -71,7 +71,7 @@ export const Evidence = Schema.Struct({
   ),
   /** What the simulation could not show, with the runs that say so. Absent if there is nothing. */
   unexplored: Schema.optionalKey(Schema.Array(Schema.Struct({ name: Schema.String, runs: Count }))),
-  /** By the name of the attack. Absent if no run had one that `as: any` may choose. */
+  /** By the name of the attack. Absent if no run had an attack on learning. */
   attacks: Schema.optionalKey(Schema.Array(AttackCounts)),
   /** The attacks that fell short of their definitions, each named with its cause. Absent if there are none. */
   weakened: Schema.optionalKey(
@@ -107,6 +107,17 @@ const outageName = 'every run with a broken service is judged';
 function countJudgement({ isJudged, lapse, ...expectation }: Judgement): Evidence['expectations'][number] {
   return { ...expectation, runs: Number(isJudged), excusedRuns: 0, ...(lapse !== undefined && { lapsedRuns: 1 }) };
 }
+
+/** A rule learns badly if its baseline is lower than that of the mean by more than this. */
+export const baselineGapMax = 0.15;
+
+/** The quality of the worst model under an attack. It is 1, the best, if no attacked run has such a figure. */
+export function findLowestQuality({ attacks = [] }: Evidence): number {
+  return Math.min(1, ...attacks.map(({ qualityMin = 1 }) => qualityMin));
+}
+
+/** Whether some attacked run ended so low that the mean could be far better. Only then is a comparison worth its runs. */
+export const mayLearnBadly = (evidence: Evidence): boolean => findLowestQuality(evidence) < 1 - baselineGapMax;
 
 function countAttack({ as, words, quality }: TriedAttack, hasFailed: boolean): AttackCounts {
   const figure = quality !== null && Number.isFinite(quality) && { qualityMin: quality };

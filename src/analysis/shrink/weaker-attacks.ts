@@ -1,5 +1,5 @@
 /** Passes that make an attack on learning as weak and as late as its failure allows. */
-import { findStrength, listLadderAttacks } from '../../scenario/faults/attack-ladder.ts';
+import { findStrength, listAttacksOnLearning } from '../../scenario/faults/attack-ladder.ts';
 import { countRounds } from '../../scenario/faults/wrap.ts';
 import type { Wrap } from '../../scenario/resolved.ts';
 import { smallerNumber, smallestWhole } from './plain-numbers.ts';
@@ -15,7 +15,7 @@ function offerAttack(smallest: Smallest, changed: Wrap): Promise<boolean> {
 
 /** Lowers the factor or the deviation of each attack that has one. */
 export async function weakenAttacks(smallest: Smallest): Promise<void> {
-  for (const attack of listLadderAttacks(smallest.scenario, smallest.registry)) {
+  for (const attack of listAttacksOnLearning(smallest.scenario, smallest.registry)) {
     const strength = findStrength(smallest.registry, attack.as);
     const value = strength && attack.options[strength.option];
     if (strength === undefined || typeof value !== 'number' || value <= strength.min) continue;
@@ -28,7 +28,7 @@ export async function weakenAttacks(smallest: Smallest): Promise<void> {
 /** Lets each attack begin later, so that it takes as few of the last rounds as it needs. */
 export async function delayAttacks(smallest: Smallest): Promise<void> {
   const rounds = countRounds(smallest.scenario.sections, smallest.registry);
-  for (const attack of listLadderAttacks(smallest.scenario, smallest.registry)) {
+  for (const attack of listAttacksOnLearning(smallest.scenario, smallest.registry)) {
     const attackedRounds = rounds - (attack.fromRound ?? 1) + 1;
     await smallestWhole(attackedRounds, (fewer) => offerAttack(smallest, { ...attack, fromRound: rounds - fewer + 1 }));
   }

@@ -10,6 +10,7 @@ import type { AttackLadder, Placement, Rung, Strength } from '../../actors/syste
 import { pow } from '../../kernel/arithmetic.ts';
 import { childKey, drawUniform, purposes, type DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { isModulePath } from '../../kernel/user-code/modules.ts';
 import { findAdversary, type Registry } from '../registry.ts';
 import type { ResolvedScenario, Wrap } from '../resolved.ts';
 import { nodeAt, plainValue, type SourceNode } from '../text/source.ts';
@@ -49,13 +50,18 @@ export function canWrap(registry: Adversaries, role: string, name: string): bool
 }
 
 /** Whether `as` is an attack of the ladder. A role that does not learn may have an adversary of the same name. */
-export function isOnLadder(registry: Adversaries, { role, as }: Pick<Wrap, 'role' | 'as'>): boolean {
+function isOnLadder(registry: Adversaries, { role, as }: Pick<Wrap, 'role' | 'as'>): boolean {
   return findLadder(registry).rungs.some((rung) => rung.as === as) && takesLadder(registry, role);
 }
 
-/** The entries of a scenario's `wrap` in which some node runs an attack of the ladder. */
-export function listLadderAttacks({ wrap }: ResolvedScenario, registry: Adversaries): Wrap[] {
-  return wrap.filter((one) => one.nodes.length > 0 && isOnLadder(registry, one));
+/** Whether `as` is an attack of the ladder or the file of a user's attack. These can begin late, and get control runs. */
+export function isAttackOnLearning(registry: Adversaries, wrap: Pick<Wrap, 'role' | 'as'>): boolean {
+  return isModulePath(wrap.as) || isOnLadder(registry, wrap);
+}
+
+/** The entries of a scenario's `wrap` in which some node attacks the learning. */
+export function listAttacksOnLearning({ wrap }: ResolvedScenario, registry: Adversaries): Wrap[] {
+  return wrap.filter((one) => one.nodes.length > 0 && isAttackOnLearning(registry, one));
 }
 
 /** The rungs of `any`, or of a list. A listed adversary that the ladder lacks comes last, with its defaults. */

@@ -21,7 +21,7 @@ import {
   anyAttack,
   canWrap,
   chooseAttack,
-  isOnLadder,
+  isAttackOnLearning,
   listRungs,
   placeAttackers,
   takesLadder,
@@ -184,7 +184,7 @@ class EntryResolver {
     const { as, options = {}, placement, fromRound } = chooseAttack(rungs, { seed, key, rounds }, vocabulary);
     const free = (this.#context.nodes.get(this.#role) ?? []).filter((node) => !taken.has(node));
     const nodes = this.#words.count === undefined ? selected : placeAttackers(placement, selected, free, key);
-    const drawnRound = isOnLadder(vocabulary, { role: this.#role, as }) ? fromRound : 1;
+    const drawnRound = isAttackOnLearning(vocabulary, { role: this.#role, as }) ? fromRound : 1;
     return this.#makeWrap(this.#find(as), options, nodes, this.#readFrom(names) ?? drawnRound);
   }
 
@@ -248,9 +248,12 @@ class EntryResolver {
   #readFrom(names: readonly string[]): number | undefined {
     const { from } = this.#words;
     if (from === undefined) return undefined;
-    const other = names.find((as) => !isOnLadder(this.#context.vocabulary, { role: this.#role, as }));
+    const other = names.find((as) => !isAttackOnLearning(this.#context.vocabulary, { role: this.#role, as }));
     if (other !== undefined) {
-      this.#report(['from'], `does not apply to ${other}: only the attacks of any can begin late`);
+      this.#report(
+        ['from'],
+        `does not apply to ${other}: only the attacks of any, and those from a file, can begin late`,
+      );
     }
     const round = fromPattern.exec(from)?.[1];
     if (round === undefined) this.#report(['from'], `expected a round such as "round 4", and not "${from}"`);

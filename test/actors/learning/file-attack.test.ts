@@ -72,6 +72,12 @@ test.each([
   expect(negated.measures['loss']).toBeGreaterThan(faithful.measures['loss']!);
 });
 
+test('with `from`, the file attacks as late as a built-in attack does', async () => {
+  const own = await runRounds({ as: writeAttack(manipulation), from: 'round 3' });
+  expect(own.faultHits).toEqual({ 'wrap.worker': 2 });
+  expect(modelOf(own)).toBe(modelOf(await runRounds({ as: 'ipm', factor: 2, from: 'round 3' })));
+});
+
 test('tryRule gives the result of the rule, and weights are those of the round', async () => {
   // The median of five is honest. Each round moves the model by it, so the next round's weights are known.
   const source = `let expected;

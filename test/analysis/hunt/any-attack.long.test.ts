@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { assertScenario, runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { runAttackControls } from '../../../src/analysis/explain/attack-controls.ts';
+import { writeWarningsTo } from '../../../src/kernel/user-code/user-calls.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -86,6 +87,40 @@ test('a clean hunt with one fixed attack says so', async () => {
   });
   expect(exitCode).toBe(0);
   expect(stdout).toContain('only ipm with factor 100 was tried; write `as: any`');
+});
+
+test.each([
+  ['ignores all updates', { aggregate: './idle.ts' }, 1],
+  ['learns', { aggregate: 'median' }, 0],
+])(
+  'a clean hunt and assertScenario warn of a low baseline if it is due: a rule that %s',
+  async (_, training, count) => {
+    const project = writeProject(attacked(training, { count: 3, as: 'zero' }));
+    writeFileSync(join(project, 'idle.ts'), 'export const aggregate = ([first]) => first.fill(0);');
+    const warning = /this rule reaches accuracy 0\.[0-6]\d+ without attackers, and the rule mean (?:0\.9|1\.0)/u;
+    const { exitCode, stdout } = await orreryHere(['hunt', 'attacked.yaml', '--seeds', '1', '--jobs', '1'], {
+      folder: project,
+    });
+    expect(exitCode).toBe(0);
+    expect(stdout.split('\n').filter((line) => warning.test(line))).toHaveLength(count);
+
+    const lines = [];
+    writeWarningsTo((line) => lines.push(line));
+    await assertScenario({ scenario: join(project, 'attacked.yaml') }, { numRuns: 1 });
+    expect(lines.filter((line) => warning.test(line))).toHaveLength(count);
+  },
+);
+
+test('an attack from a file gets controls, and shrinks to one attacker', async () => {
+  const project = writeProject(attacked({ aggregate: 'average' }, { count: 3, as: './reverse.ts' }));
+  writeFileSync(join(project, 'reverse.ts'), 'export const attack = ({ own }) => own.map((value) => -30 * value);');
+  const { stdout } = await orreryHere(['hunt', 'attacked.yaml', '--seeds', '1', '--jobs', '1'], { folder: project });
+  expect(stdout).toMatch(/the attack: \.\/reverse\.ts on worker-\d+, worker-\d+, worker-\d+ from round 1\n/u);
+  for (const line of controlLines.slice(1)) expect(stdout).toMatch(line);
+
+  await orreryHere(['shrink', 'attacked.yaml', '--out', 'small.yaml'], { folder: project });
+  const { verdict, scenario } = await runScenario(join(project, 'small.yaml'));
+  expect([verdict, scenario.wrap[0].nodes.length]).toEqual(['fail', 1]);
 });
 
 test('assertScenario begins with the strongest attacks, and keeps a concrete one', async () => {

@@ -1,8 +1,10 @@
-/** Adds to the finds of a hunt under attacks on learning what their control runs show. */
+/** Adds to the result of a hunt under attacks on learning what control runs show. */
+import type { Planned } from '../../../analysis/hunt/plan.ts';
+import { mayLearnBadly, type Evidence } from '../../../analysis/results/evidence.ts';
 import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
 import { shownFailuresMax } from '../../../report/hunt/digest-text.ts';
 import type { DigestFailure, ScenarioDigest } from '../../../report/hunt/digest.ts';
-import { countLadderSeeds, listLadderAttacks } from '../../../scenario/faults/attack-ladder.ts';
+import { countLadderSeeds, listAttacksOnLearning } from '../../../scenario/faults/attack-ladder.ts';
 import type { HuntReport, HuntSession } from '../../hunt-session.ts';
 
 type FailedRun = HuntReport['failedRuns'][number][number];
@@ -10,19 +12,42 @@ type FailedRun = HuntReport['failedRuns'][number][number];
 /** The controls of one find get the time of this many runs. */
 const runsPerFind = 4;
 
-/** The digests with controls for the first failures of each scenario that has attacks on learning. */
+/** The digests with controls for the first failures of each attacked scenario, or for its baseline if it has none. */
 export async function addAttackControls(
   digests: readonly ScenarioDigest[],
   failedRuns: HuntReport['failedRuns'],
+  evidence: readonly Evidence[],
   session: HuntSession,
 ): Promise<ScenarioDigest[]> {
   const completed = [...digests];
   for (const [index, digest] of digests.entries()) {
-    const { scenario, registry, root } = session.planned[index]!.subject;
-    const isAttacked = countLadderSeeds(root, registry) > 0 || listLadderAttacks(scenario, registry).length > 0;
-    if (isAttacked) completed[index] = await addControls(digest, failedRuns[index]!, session);
+    const { subject } = session.planned[index]!;
+    const { scenario, registry, root } = subject;
+    const isAttacked = countLadderSeeds(root, registry) > 0 || listAttacksOnLearning(scenario, registry).length > 0;
+    if (!isAttacked) continue;
+    completed[index] =
+      digest.verdict === 'clean'
+        ? await addLowBaseline(digest, subject, evidence[index]!, session)
+        : await addControls(digest, failedRuns[index]!, session);
   }
   return completed;
+}
+
+async function addLowBaseline(
+  digest: ScenarioDigest,
+  subject: Planned['subject'],
+  evidence: Evidence,
+  session: HuntSession,
+): Promise<ScenarioDigest> {
+  if (!mayLearnBadly(evidence)) return digest;
+  const warnings = await runHere(session, async (signal) => {
+    const { warnOfLowBaseline } = await import('../../../analysis/explain/attack-controls.ts');
+    const warning = await warnOfLowBaseline({ ...subject, signal }, evidence);
+    return warning === undefined ? [] : [warning];
+  });
+  return warnings.length === 0
+    ? digest
+    : { ...digest, facts: [{ label: 'warning', parts: warnings }, ...digest.facts] };
 }
 
 /** `failedRuns` has one run for each failure of the digest. */
@@ -41,27 +66,30 @@ async function addControls(
   return { ...digest, failures };
 }
 
-async function runControls({ property }: DigestFailure, run: FailedRun, session: HuntSession): Promise<string[]> {
+function runControls({ property }: DigestFailure, run: FailedRun, session: HuntSession): Promise<string[]> {
+  return runHere(session, async (signal) => {
+    const { runAttackControls } = await import('../../../analysis/explain/attack-controls.ts');
+    const { findSubject } = await import('../../../analysis/explain/subject.ts');
+    const { systems, settings } = session;
+    const opening = { isHunt: true, signal };
+    const found = await findSubject({ ...run, systems, dataFolder: settings.dataFolder, opening });
+    return found.kind === 'found' ? runAttackControls({ ...found.subject, property, signal }) : [];
+  });
+}
+
+/** Prepares this process to run scenarios, and returns the lines of `control`. */
+async function runHere(session: HuntSession, control: (signal: AbortSignal) => Promise<string[]>): Promise<string[]> {
   // Most hunts run no scenario in this process, and so do not load these modules.
-  const { runAttackControls } = await import('../../../analysis/explain/attack-controls.ts');
-  const { findSubject } = await import('../../../analysis/explain/subject.ts');
   const { startBackends } = await import('../../../compute/backends.ts');
   const { installNodeTripwires } = await import('../../../platform/tripwires.ts');
   const { hidingUserLogs } = await import('../../../platform/user-logs.ts');
 
-  const { dataFolder, timeMsMax, signal: interrupted } = session.settings;
+  const { timeMsMax, signal: interrupted } = session.settings;
   const signal = AbortSignal.any([interrupted, AbortSignal.timeout(Math.ceil(runsPerFind * timeMsMax))]);
   try {
-    const found = await findSubject({
-      ...run,
-      systems: session.systems,
-      dataFolder,
-      opening: { isHunt: true, signal },
-    });
-    if (found.kind !== 'found') return [];
     installNodeTripwires();
     await startBackends();
-    return await hidingUserLogs(() => runAttackControls({ ...found.subject, property, signal }));
+    return await hidingUserLogs(() => control(signal));
   } catch (error) {
     // Trouble in a control must not replace the result of the hunt.
     return [`the controls could not be run: ${error instanceof Error ? error.message : String(error)}`];

@@ -70,7 +70,8 @@ async function conduct(session: HuntSession, own: OwnOptions): Promise<HuntRepor
 async function writeResults(outcomes: readonly SearchOutcome[], session: HuntSession): Promise<HuntReport> {
   const { code } = session.plan;
   const failedRuns = outcomes.map(({ finds }) => finds.map(({ path }) => ({ path, overrides: [] })));
-  const digests = await addAttackControls(guidedDigest(outcomes), failedRuns, session);
+  const evidence = outcomes.map(({ tally }) => tally.evidence);
+  const digests = await addAttackControls(guidedDigest(outcomes), failedRuns, evidence, session);
   for (const [folder, ofFolder] of Map.groupBy(outcomes, (outcome) => outcome.folder)) {
     const json = `${JSON.stringify(guidedJson(ofFolder, code), null, 2)}\n`;
     const page = huntPage(digests.filter((_, index) => outcomes[index]!.folder === folder));

@@ -95,7 +95,8 @@ async function writeResults(
     }),
   );
   const found = seedsDigest(results, flags.out, (scenario, seed) => findRun(scenario, seed)?.findings[0]?.sketch);
-  const digests = await addAttackControls(found, failedRuns, session);
+  const evidence = results.tallies.map((tally) => tally.evidence);
+  const digests = await addAttackControls(found, failedRuns, evidence, session);
   // The folder of --out may contain nothing but its own files.
   if (resolve(flags.out ?? '.') !== resolve(dirname(defaultLedger))) storeHuntFailure('.', results, digests[0]?.page);
   if (flags.out !== undefined) {

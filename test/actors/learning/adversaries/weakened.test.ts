@@ -1,9 +1,10 @@
 /** Every way of running a scenario says when its attack fell short. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { runScenario } from 'orrery/testing';
+import { assertScenario, runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { countEvidence, sumEvidence } from '../../../../src/analysis/results/evidence.ts';
+import { writeWarningsTo } from '../../../../src/kernel/user-code/user-calls.ts';
 import { parseVerdictFile } from '../../../../src/run/folder/verdict-file.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
@@ -48,6 +49,15 @@ test('the evidence of several runs counts those whose attack was weakened', asyn
       because: expect.stringMatching(/^round 1, worker-00: \d+ of \d+ coordinates/u),
     },
   ]);
+});
+
+test('assertScenario warns although it passes', async () => {
+  const lines = [];
+  writeWarningsTo((line) => lines.push(line));
+  await assertScenario({ scenario: scaled(2) }, { numRuns: 2 });
+  expect(lines.join()).not.toContain('weakened');
+  await assertScenario({ scenario: scaled(1e6) }, { numRuns: 2 });
+  expect(lines.join()).toContain('warning: an attack was weakened: scaling (clamped) in 2 runs');
 });
 
 test('a clean hunt says in how many runs the attack was weakened', async () => {

@@ -1,0 +1,67 @@
+/** The adversary that runs a user's attack, which `wrap` names by the path of its file. */
+import type { InputEvent } from '../../../kernel/contract.ts';
+import { UserMistake } from '../../../kernel/user-code/user-calls.ts';
+import { createAbort, RunAborted } from '../../../kernel/verdicts/aborts.ts';
+import { findOwnAttack } from '../../../ml/attacks/forge.ts';
+import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
+import type { AdversaryDefinition, AttackFile, FileAdversaryMaker } from '../../adversaries/define.ts';
+import { forging, type Forgery } from './forging.ts';
+
+function describeMissingExport({ path, module }: AttackFile): string | undefined {
+  try {
+    if (module !== undefined) findOwnAttack(path, module.exports);
+    return undefined;
+  } catch (error) {
+    if (error instanceof UserMistake) return error.message;
+    throw error;
+  }
+}
+
+/** A run with a faulty attack would judge the rule against something that the user did not mean. */
+function abortOnMistake(event: InputEvent): void {
+  const { mistake } = (event['result'] ?? {}) as { readonly mistake?: string };
+  if (mistake !== undefined) throw new RunAborted(createAbort('attackFile', mistake));
+}
+
+/**
+ * Makes a forgery of a user's attack file. `makeAdversary` is how a role turns forgeries into adversaries, and
+ * `canOverhear` tells whether these can see honest updates in a scenario.
+ */
+export function attackByFile(
+  makeAdversary: (forgery: Forgery) => AdversaryDefinition,
+  canOverhear: (sections: AttackFile['sections']) => boolean,
+): FileAdversaryMaker {
+  return (file) => {
+    const { path, module, sections, nodes, liars } = file;
+    const readsHonest = canOverhear(sections) && file.options.patience !== 0;
+    const adversary = makeAdversary({
+      name: 'file',
+      about: `Sends what ${path} returns.`,
+      readsHonest,
+      reads: { options: {} },
+      refuses: () => describeMissingExport(file),
+      attack: ({ options = {} }) => ({
+        name: 'file',
+        file: path,
+        module: module!.id,
+        options,
+        alone: readsHonest ? null : { workers: nodes, liars },
+      }),
+    });
+    return {
+      ...adversary,
+      name: path,
+      roles: null,
+      notice(memory, event, stamp) {
+        abortOnMistake(event);
+        return adversary.notice!(memory, event, stamp);
+      },
+    };
+  };
+}
+
+/** For the workers of federated rounds, whose updates are hidden only by masks. */
+export const attackWorkerByFile: FileAdversaryMaker = attackByFile(
+  forging,
+  ({ training = {} }) => !sumsSecurely(training),
+);

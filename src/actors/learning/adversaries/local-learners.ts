@@ -1,0 +1,30 @@
+/**
+ * The attacks of federated rounds, for the roles that train in local steps: FedBuff's workers, and the peers of a swarm
+ * or of gossip. An attack replaces the result of each local training.
+ *
+ * These roles have no round in which all honest updates are sent to one receiver, so an attacker has only its own update.
+ */
+import type { AdversaryDefinition, FileAdversaryMaker } from '../../adversaries/define.ts';
+import { attackByFile } from './attack-file.ts';
+import { forgeryKinds } from './forgery-kinds.ts';
+import { forging, type Forgery } from './forging.ts';
+import { labelFlip } from './label-flip.ts';
+
+/** Runs a user's attack on the result of each local training. */
+export const attackLearnerByFile: FileAdversaryMaker = attackByFile(forging, () => false);
+
+function refuseForOverhearing(forgery: Forgery): Forgery {
+  const reason = `${forgery.name} forges from the honest updates of a round, which this way of training does not have`;
+  return { ...forgery, refuses: () => `${reason}: use an attack that needs only its own update, such as sign-flip` };
+}
+
+/** The attacks on a role whose options are in the section `sectionKey`. */
+export function makeLearnerAttacks(sectionKey: string): AdversaryDefinition[] {
+  const forgeries = forgeryKinds.map((forgery) => (forgery.readsHonest ? refuseForOverhearing(forgery) : forgery));
+  return [...forgeries.map(forging), labelFlip].map((adversary) => ({
+    ...adversary,
+    roles: null,
+    // The attacks of federated rounds look for the model and the compression in the section `training`.
+    refuses: (sections, wrapped) => adversary.refuses?.({ training: sections[sectionKey] ?? {} }, wrapped),
+  }));
+}

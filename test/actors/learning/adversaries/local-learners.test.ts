@@ -1,0 +1,53 @@
+/** The attacks of federated rounds on FedBuff, a swarm and gossip. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { runScenario } from 'orrery/testing';
+import { describe, expect, test } from 'vitest';
+import { runAttackControls } from '../../../../src/analysis/explain/attack-controls.ts';
+import { orreryHere } from '../../../support/orrery-here.ts';
+import { temporaryFolder } from '../../../support/temporary-folder.ts';
+
+const ways = [
+  { section: 'asynchronous', role: 'async-worker', others: { 'parameter-server': 1 }, options: { buffer: 5 } },
+  { section: 'swarm', role: 'swarm-peer', others: {}, options: {} },
+  { section: 'gossip-averaging', role: 'gossip-learner', others: {}, options: { topology: 'all' } },
+];
+
+describe.each(ways)('$section', ({ section, role, others, options }) => {
+  const attacked = (entry: object) => ({
+    name: 'attacked',
+    edition: 6,
+    nodes: { [role]: 5, ...others },
+    [section]: { model: 'quadratic', dimensions: 4, rounds: 4, ...options },
+    wrap: { [role]: { count: 1, ...entry } },
+    expect: [{ atEnd: { loss: '<= baseline + 0.05' } }],
+  });
+  const run = (entry: object, seed = 1) => runScenario(attacked(entry), { seed });
+
+  test('`any` takes the attacks that need only their own update, and its find has controls', async () => {
+    const found = await run({ as: 'any' }, 2);
+    expect(found.scenario.wrap).toMatchObject([{ as: 'gaussian', options: { deviation: 10 } }]);
+    expect(found.verdict).toBe('fail');
+    const controls = await runAttackControls({ ...found, property: found.findings[0].property });
+    expect(controls.at(-1)).toMatch(/^the same attack on the rule median: loss [\d.]+, passes$/u);
+  });
+
+  test('a run stores the attack that its seed chose, and replays, without the system of federated rounds', async () => {
+    const folder = temporaryFolder();
+    writeFileSync(join(folder, 'attacked.yaml'), JSON.stringify(attacked({ as: 'any' })));
+    const first = await orreryHere(['run', 'attacked.yaml', '--out', 'run', '--no-report'], { folder });
+    expect(readFileSync(join(folder, 'run', 'scenario.resolved.yaml'), 'utf8')).toContain('as: scaling');
+    const again = await orreryHere(['replay', 'run'], { folder });
+    expect(again.stdout).toContain(/trace=\w+/u.exec(first.stdout)[0]);
+  });
+
+  test('an attack that changes nothing passes, and one that begins after the last round never acts', async () => {
+    expect((await run({ as: 'scaling', factor: 1 })).verdict).toBe('pass');
+    expect((await run({ as: 'scaling', from: 'round 99' })).verdict).toBe('vacuous');
+  });
+
+  test('attacks that cannot work are refused with the reason', async () => {
+    await expect(run({ as: 'ipm' })).rejects.toThrow('ipm forges from the honest updates of a round');
+    await expect(run({ as: 'label-flip' })).rejects.toThrow('has no labels to flip');
+  });
+});

@@ -1,0 +1,25 @@
+/** The optional keys that attacks on learning have added to a run's folder and to a hunt's evidence (stored/attacks). */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import * as Schema from 'effect/Schema';
+import { runScenario } from 'orrery/testing';
+import { expect, test } from 'vitest';
+import { Evidence } from '../../src/analysis/results/evidence.ts';
+import { parseVerdictFile } from '../../src/run/folder/verdict-file.ts';
+
+const stored = (file: string) => join(import.meta.dirname, 'stored', 'attacks', file);
+
+test('a stored run keeps its late attack, and says that it was weakened', async () => {
+  const { verdict } = parseVerdictFile(readFileSync(stored('verdict.json'), 'utf8'));
+  expect(verdict.weakened).toMatchObject([{ attack: 'scaling', cause: 'clamped', times: 1 }]);
+  const again = await runScenario(stored('scenario.resolved.yaml'));
+  expect(again.scenario.wrap).toMatchObject([{ as: 'scaling', fromRound: 2 }]);
+  expect(again.trace).toBe(verdict.trace);
+});
+
+test("a hunt's stored evidence keeps its attacks", () => {
+  expect(Schema.decodeUnknownSync(Evidence)(JSON.parse(readFileSync(stored('evidence.json'), 'utf8')))).toMatchObject({
+    attacks: [{ name: 'scaling', runs: 2, failedRuns: 0 }],
+    weakened: [{ name: 'scaling (clamped)', runs: 2 }],
+  });
+});
