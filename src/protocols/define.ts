@@ -257,8 +257,14 @@ export interface SectionDefinition {
   readonly about: string;
   /** Decodes the section and fills in defaults for missing keys. */
   readonly schema: Schema.Codec<unknown, unknown>;
-  /** Adds the defaults that depend on other keys to the decoded section. A run's own file states them. */
+  /** Adds the defaults that depend on other keys to the decoded section. A run's own file states them. Throws `SectionRefused` if written keys exclude each other. */
   readonly withDefaults?: (section: ValueMap, input: DefaultsInput) => ValueMap;
+  /** Set if the section deals data to the nodes of a role, and can leave out those that `wrap` gives none. */
+  readonly dealsData?: {
+    readonly role: string;
+    /** Why it cannot leave out any node beside the other keys of the decoded section; undefined if it can. */
+    readonly whyAllHoldData: (section: ValueMap) => string | undefined;
+  };
   /** Whether the section describes work between real sites, so that a run keeps to the time-outs of its deployment. */
   readonly isBetweenSites?: (section: ValueMap) => boolean;
   /** Names of the data files that the decoded section asks for; the caller reads them. */
@@ -363,6 +369,8 @@ export interface PrepareInput {
   readonly indices?: Readonly<Record<string, readonly number[]>>;
   /** All sections of the scenario by key, decoded but not prepared, where the caller has them. */
   readonly beside?: Readonly<Record<string, ValueMap>>;
+  /** The attackers that hold no data, of the role that the section's `dealsData` names. */
+  readonly withoutData?: readonly NodeId[];
   /** The scenario's `siteRules`; `protected` if left out. */
   readonly siteRules?: SiteRules | undefined;
   readonly gunzip: (bytes: Uint8Array) => Uint8Array;

@@ -22,7 +22,7 @@ import type { SimWorldOptions } from '../simulator/world-options.ts';
 import type { JobWatch } from './invitations/stewardship.ts';
 import { fitTimeouts, type CarrierNote } from './machines/carrier-timeouts.ts';
 import { amongRoles, findAdversaryOfWrap, type Registry } from './registry.ts';
-import type { ResolvedScenario } from './resolved.ts';
+import { listWithoutData, type ResolvedScenario } from './resolved.ts';
 import { versionsOf } from './roles/role-versions.ts';
 
 /** What a scenario needs from outside before it can start. */
@@ -116,13 +116,14 @@ export function prepareSections(
 ): Record<string, ValueMap> {
   const { counts } = membersOf(scenario);
   const { siteRules } = scenario;
+  const withoutData = listWithoutData(scenario);
   const sections: Record<string, ValueMap> = {};
   const module = (path: string): OwnModule => registry.modules.get(path) ?? withoutModules(path);
   for (const [key, section] of Object.entries(scenario.sections)) {
     const definition = present(registry.sections.get(key), `the section "${key}"`);
     const write = (bytes: Uint8Array) => blobs.put(bytes);
     const input = { files, counts, indices: scenario.nodes, beside: scenario.sections, gunzip, write, module };
-    sections[key] = underKey(key, () => definition.prepare?.(section, { ...input, siteRules }) ?? section);
+    sections[key] = underKey(key, () => definition.prepare?.(section, { ...input, siteRules, withoutData }) ?? section);
   }
 
   const fitted = fitTimeouts(scenario, registry, sections);

@@ -14,6 +14,7 @@ import { firstEdition, type Edition } from '../kernel/editions.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { Micros } from '../kernel/time.ts';
+import { SectionRefused } from '../protocols/define.ts';
 import type { DefaultsInput } from '../protocols/section-defaults.ts';
 import { expectedOfStatistics, resolveWrittenFaults } from './beside-statistics.ts';
 import { checkTogether } from './bounds.ts';
@@ -436,7 +437,12 @@ class Resolver {
     const isDeployed = this.#options.isDeployed === true;
     const input = { isWritten: this.#isWritten, beside: sections, ...line, isDeployed, ...run };
     for (const [key, section] of Object.entries(sections)) {
-      sections[key] = this.#registry.sections.get(key)!.withDefaults?.(section, input) ?? section;
+      try {
+        sections[key] = this.#registry.sections.get(key)!.withDefaults?.(section, input) ?? section;
+      } catch (error) {
+        if (!(error instanceof SectionRefused)) throw error;
+        this.#report([key, ...error.path], error.message);
+      }
     }
   }
 

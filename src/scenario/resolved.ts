@@ -45,7 +45,13 @@ export interface Wrap {
   readonly options: OptionValues;
   /** The first round of an attack on learning; left out where that is round 1. */
   readonly fromRound?: number;
+  /** Set if the data are dealt among the other nodes of the role. */
+  readonly holdsData?: false;
 }
+
+/** The attackers that hold no data. */
+export const listWithoutData = ({ wrap }: Pick<ResolvedScenario, 'wrap'>): NodeId[] =>
+  wrap.flatMap(({ nodes, holdsData }) => (holdsData === false ? nodes : []));
 
 /** The start that a run shares with other seeds: until `untilUs` it draws from this seed. */
 export interface WarmStart {

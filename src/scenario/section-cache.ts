@@ -11,7 +11,7 @@ import type { BlobRef, BlobStore } from '../kernel/storage/blobs.ts';
 import { figuresOf } from './machines/carry.ts';
 import { prepareSections, type Supplies } from './prepare.ts';
 import type { Registry } from './registry.ts';
-import type { ResolvedScenario } from './resolved.ts';
+import { listWithoutData, type ResolvedScenario } from './resolved.ts';
 
 type Sections = Record<string, ValueMap>;
 type Files = Pick<Supplies, 'files' | 'gunzip'>;
@@ -47,6 +47,7 @@ export class SectionCache {
       carried,
       lines,
       siteRules,
+      listWithoutData(scenario),
     ]);
     const known = this.#find(key, registry, supplies);
     if (known !== undefined) {

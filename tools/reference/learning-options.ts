@@ -81,6 +81,7 @@ export const learningOptions: readonly LearningOption[] = [
   ...choices('preAggregate', ways, preAggregationNames),
   ...choices('compression', ways, compressions),
   ...choices('optimizer', ways, ['adam', 'adamw']),
+  ...setting('workerMomentum', inRounds, 0.5),
   ...setting('weightDecay', ways, 0.1),
   ...setting('rateSchedule', ways, 'cosine'),
   ...choices('selection', inRounds, { random: { workers: 6 }, oort: { workers: 6, by: 'oort' } }),
@@ -197,6 +198,12 @@ export const refusals: readonly Refusal[] = [
     other: named('top-k', 'sign', 'ternary'),
     reason: "error feedback would carry a person's rows into updates after their consent has ended",
     remedy: 'set `errorFeedback: false`, or add `dp-sgd`',
+  },
+  {
+    one: named('consent'),
+    other: named('workerMomentum'),
+    reason: "a worker's momentum has no noise, and would carry a person's rows past their budget and consent",
+    remedy: 'add `dp-sgd`',
   },
   {
     one: named('scaffold'),

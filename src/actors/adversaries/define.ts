@@ -121,6 +121,8 @@ export interface AdversaryDefinition<Memory extends Value = Value> {
   readonly isCurious?: boolean;
   /** It changes only the data that a node learns from or sends, and so may wrap such a role too. */
   readonly attacksOnlyData?: boolean;
+  /** It uses nothing that its node has learned, so it also works with `holdsData: false`. */
+  readonly needsNoData?: boolean;
   /** Options of `wrap` that it reads, with their defaults. */
   readonly reads: { readonly [name in OptionName]?: OptionValues[name] };
   /** Why it cannot work in a scenario with these sections; undefined where it can. */

@@ -95,7 +95,8 @@ function listControls({ scenario, registry }: AttackedRun, attacks: readonly Wra
     effect: { kind: 'kill', who: { kind: 'nodes', nodes: attackers } },
     drawn: false,
   };
-  const wrap = scenario.wrap.filter((one) => !attacks.includes(one));
+  // Attackers without data stay wrapped, so that the honest workers keep their shares.
+  const wrap = scenario.wrap.filter((one) => !attacks.includes(one) || one.holdsData === false);
   const references = listReferenceRules(scenario, registry, attackers.length);
   return [
     {

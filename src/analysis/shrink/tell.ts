@@ -304,7 +304,7 @@ function shorterWrap(words: PlainWords, standard: PlainWords): PlainWords {
   const shorter = (entry: PlainWords, other: PlainWords): PlainWords =>
     Object.fromEntries(
       Object.entries(entry).filter(
-        ([key, word]) => ['as', 'ids', 'count', 'from'].includes(key) || !same(word, other[key]),
+        ([key, word]) => ['as', 'ids', 'count', 'from', 'holdsData'].includes(key) || !same(word, other[key]),
       ),
     );
   const roles = Object.entries(words).map(([role, entries]): [string, PlainValue] => {

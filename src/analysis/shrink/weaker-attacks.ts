@@ -29,6 +29,8 @@ export async function weakenAttacks(smallest: Smallest): Promise<void> {
 export async function delayAttacks(smallest: Smallest): Promise<void> {
   const rounds = countRounds(smallest.scenario.sections, smallest.registry);
   for (const attack of listAttacksOnLearning(smallest.scenario, smallest.registry)) {
+    // Without data, an attacker cannot be honest in the rounds before its attack.
+    if (attack.holdsData === false) continue;
     const attackedRounds = rounds - (attack.fromRound ?? 1) + 1;
     await smallestWhole(attackedRounds, (fewer) => offerAttack(smallest, { ...attack, fromRound: rounds - fewer + 1 }));
   }

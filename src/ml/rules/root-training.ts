@@ -13,6 +13,8 @@ export const RootTraining = Schema.Struct({
   samples: Count,
   rounds: Count,
   localEpochs: Count,
+  /** Replaces `localEpochs`. */
+  localSteps: Schema.optionalKey(Count),
   batch: Count,
   rate: Schema.Finite,
   momentum: Schema.Finite,

@@ -41,6 +41,7 @@ import { limitStatistics, samplesOfSteps, type TrainingOptions, type TrainingRes
 import { readDataset, readVector } from './task-blobs.ts';
 import type { TrainInput } from './task-inputs.ts';
 import { readVectors, writeVectors } from './vector-blobs.ts';
+import { applyMomentum } from './worker-momentum.ts';
 
 type Input = typeof TrainInput.Type;
 type Objective = { readonly proximal?: number; readonly correction?: Float32Array };
@@ -61,7 +62,7 @@ export interface BegunTraining {
 
 /**
  * What a worker carries from one of its rounds to the next: the vectors of its strategy, the values of its personal
- * tensors, and the state of its trainer.
+ * tensors, its momentum, and the state of its trainer.
  */
 export type Kept = NonNullable<Input['kept']>;
 
@@ -150,7 +151,11 @@ export function faultOfSteps(data: Dataset, steps: number, batch: number): strin
 }
 
 /** The steps become one epoch over exactly their samples, which every kind of trainer can run. One that reads its own data must choose the samples itself. */
-function inSteps(begun: BegunTraining, steps: number, model: Input['model']): BegunTraining {
+export function inSteps<Begun extends Pick<BegunTraining, 'data' | 'options'>>(
+  begun: Begun,
+  steps: number,
+  model: Input['model'],
+): Begun {
   const { data, options } = begun;
   if (model.name === 'bowl') return { ...begun, options: { ...options, epochs: steps } };
   if (data === null) return { ...begun, options: { ...options, localSteps: steps } };
@@ -266,7 +271,7 @@ export function finishTraining(
   const ofTrainer = trained.attached?.['kept'];
   const sent: Pick<TrainResult, 'update' | 'kept'> =
     strategy === undefined
-      ? { update: context.write(bytesOfFloats(trained.update ?? changeSince(input, begun.weights, trained.weights))) }
+      ? writeUpdate(input, trained.update ?? changeSince(input, begun.weights, trained.weights), context)
       : updateByStrategy(strategy, input, begun, trained, context);
   const optimizerState =
     carried === undefined ? null : { moments: writeVectors(carried.moments, context), steps: carried.steps };
@@ -287,6 +292,17 @@ export function finishTraining(
   if (measure === 'training' || (input.heldOut && begun.heldOut === null)) return { ...result, metrics };
   const test = begun.heldOut === null ? input.shard : context.write(encodeDataset(begun.heldOut));
   return { ...result, metrics, own: { weights: writeVectors([trained.weights], context), test } };
+}
+
+/** Writes a change of the weights as an update of one vector. `pack` adds what travels with it. */
+function writeUpdate(
+  input: Input,
+  change: Float32Array,
+  context: TaskContext,
+  pack: (bytes: Uint8Array) => Uint8Array = (bytes) => bytes,
+): Pick<TrainResult, 'update' | 'kept'> {
+  const kept = applyMomentum(input, change, context);
+  return { update: context.write(pack(bytesOfFloats(change))), ...(kept && { kept }) };
 }
 
 /** The quadratic model also trains on machines without SIMD. */
@@ -321,10 +337,9 @@ function updateByStrategy(
   context: TaskContext,
 ): Pick<TrainResult, 'update' | 'kept'> {
   if (strategy.process !== undefined) {
-    const change = bytesOfFloats(changeSince(input, begun.weights, trained.weights));
-    return {
-      update: context.write(strategy.process === 'notes' ? withNote(change, trained.attached?.['note']) : change),
-    };
+    const change = changeSince(input, begun.weights, trained.weights);
+    if (strategy.process !== 'notes') return writeUpdate(input, change, context);
+    return writeUpdate(input, change, context, (bytes) => withNote(bytes, trained.attached?.['note']));
   }
   const personal = personalTensorsOf(strategy, input.model);
   // The server adds the update to the shared values, from which a worker's personal ones have moved away.
@@ -348,8 +363,9 @@ function updateByStrategy(
   const kept = {
     ...(state.length > 0 && { state: writeVectors(state, context) }),
     ...(own.length > 0 && { personal: writeVectors(own, context) }),
+    ...applyMomentum(input, sent[0]!, context),
   };
-  return { update: writeVectors(sent, context), ...(state.length + own.length > 0 && { kept }) };
+  return { update: writeVectors(sent, context), ...(Object.keys(kept).length > 0 && { kept }) };
 }
 
 function afterTraining(

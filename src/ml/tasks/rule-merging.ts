@@ -11,6 +11,7 @@ import { forwardOperations, parameterCount, type Model } from '../models/models.
 import { clearRanges, isNeverSent, untrainedTensorsOf } from '../models/tensor-kinds.ts';
 import { aggregateUpdates, hasBuckets, type RobustRule, type RuleAids } from '../rules/aggregation-rule.ts';
 import { runOwnRule } from '../rules/own-rule.ts';
+import type { RootTraining } from '../rules/root-training.ts';
 import { aggregationWork } from '../rules/rule-work.ts';
 import { trimmedMean } from '../rules/trimmed-mean.ts';
 import { aggregateBeside, scalesUpdates, unmovedRanges, withoutRanges } from '../rules/untrained-tensors.ts';
@@ -18,6 +19,7 @@ import { hyperparametersOf } from '../strategies/schedules.ts';
 import { clearTensors, personalTensorsOf, type Strategy } from '../strategies/strategy.ts';
 import { streamOf } from '../streams.ts';
 import { trainLocally } from '../training/local-training.ts';
+import { inSteps } from './local-training.ts';
 import { readDataset, readVector } from './task-blobs.ts';
 
 /** The fields of a task's input that rules read. */
@@ -36,8 +38,13 @@ export interface RuleInput {
 /** Estimated floating-point operations of `aggregateByRule` for `count` updates, over all coordinates. */
 export function workOfRule(rule: RobustRule, { model }: Pick<RuleInput, 'model'>, count: number): number {
   const root = rule.name === 'fltrust' ? rule.root : undefined;
-  const training = root === undefined ? 0 : 3 * forwardOperations(model) * root.samples * root.localEpochs;
+  const training = root === undefined ? 0 : 3 * forwardOperations(model) * countRootSamples(root);
   return aggregationWork(rule, count, parameterCount(model)) + training;
+}
+
+/** How many samples the committee's training of one round goes through. */
+function countRootSamples({ samples, batch, localEpochs, localSteps }: RootTraining): number {
+  return localSteps === undefined ? samples * localEpochs : Math.min(batch, samples) * localSteps;
 }
 
 /** Aggregates updates, which must be in id order and enough for the rule. Throws `UpdateRefused` or `TaskRefused`. */
@@ -113,12 +120,9 @@ function rootUpdateOf(
   if (root === undefined) throw new TaskRefused('FLTrust needs a root data set, and has none');
   const { model, strategy, round = 1 } = input;
   const data = model.name === 'bowl' ? null : readDataset(model, root.data, 'root data set', context);
-  const trained = trainLocally(model, weights, data, {
-    ...hyperparametersOf(root, round),
-    seed,
-    round,
-    worker: 'root',
-  });
+  const inEpochs = { data, options: { ...hyperparametersOf(root, round), seed, round, worker: 'root' } };
+  const begun = root.localSteps === undefined ? inEpochs : inSteps(inEpochs, root.localSteps, model);
+  const trained = trainLocally(model, weights, begun.data, begun.options);
   const update = clearRanges(
     trained.weights.map((weight, index) => weight - weights[index]!),
     untrainedTensorsOf(model),

@@ -27,6 +27,8 @@ const CutShardInput = Schema.Struct({
   /** All workers that share the data, in any order, and the one whose shard is cut. */
   workers: Schema.Array(Schema.String).check(Schema.isMinLength(1), Schema.isMaxLength(limits.nodesMax)),
   worker: Schema.String,
+  /** Workers that get no shard. Each is taken to have as many samples as the others have on average. */
+  withoutData: Schema.optionalKey(Schema.Array(Schema.String).check(Schema.isMaxLength(limits.nodesMax))),
 });
 
 const { worker: oneWorker, ...division } = CutShardInput.fields;
@@ -58,7 +60,15 @@ export const cutShardsTask = defineLearningTask({
 });
 
 function sharesOf(
-  { model, train, seed, partition, workers, isAtSites = false }: Omit<typeof CutShardInput.Type, 'worker'>,
+  {
+    model,
+    train,
+    seed,
+    partition,
+    workers,
+    isAtSites = false,
+    withoutData = [],
+  }: Omit<typeof CutShardInput.Type, 'worker'>,
   owners: readonly string[],
   context: TaskContext,
 ): readonly { shard: BlobRef | null; samples: number }[] {
@@ -68,8 +78,14 @@ function sharesOf(
   if (isAtSites) return owners.map(() => ({ shard: null, samples: 1 }));
   if (model.name === 'bowl') return owners.map(() => ({ shard: null, samples: quadraticSamplesPerWorker }));
   const dataset = readDataset(model, train, 'training set', context);
-  const shares = samplesOfShares({ partition, seed, workers, data: train?.blob ?? '' }, dataset);
+  const excluded = new Set(withoutData);
+  const holders = workers.filter((worker) => !excluded.has(worker));
+  const claim = { shard: null, samples: Math.ceil(dataset.labels.length / Math.max(1, holders.length)) };
+  if (holders.length === 0) return owners.map(() => claim);
+
+  const shares = samplesOfShares({ partition, seed, workers: holders, data: train?.blob ?? '' }, dataset);
   return owners.map((owner) => {
+    if (excluded.has(owner)) return claim;
     const indices = shares.get(owner)!;
     return {
       shard: indices.length === 0 ? null : context.write(encodeDataset(selectSamples(dataset, indices))),

@@ -36,6 +36,9 @@ export const FirstWeightsInput = Schema.Struct({
 
 export const localStepsMax = 100_000;
 
+/** β of a worker's momentum. At 1, the momentum would stay 0. */
+export const WorkerMomentum = Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0), Schema.isLessThan(1));
+
 /** `learning/train`: gives a `TrainResult` (local-training.ts). */
 export const TrainInput = Schema.Struct({
   model: Model,
@@ -56,6 +59,10 @@ export const TrainInput = Schema.Struct({
   batch: integer(1, 65_536),
   rate: number(0, 1_000),
   momentum: number(0, 1),
+  /** With it, the update is the momentum that the worker keeps between rounds: see worker-momentum.ts. */
+  workerMomentum: Schema.optionalKey(WorkerMomentum),
+  /** Set for an attacker that holds no data. Nothing is trained: the update is 0, and weighs so many samples. */
+  claimedSamples: Schema.optionalKey(Samples),
   /** Flipped labels are an attack: see attacks/flipped-labels.ts. */
   labels: Schema.optionalKey(Schema.Literals(['given', 'flipped'])),
   optimizer: Schema.optionalKey(Schema.Literals(optimizerNames)),
@@ -73,6 +80,7 @@ export const TrainInput = Schema.Struct({
       state: Schema.optionalKey(Blob),
       personal: Schema.optionalKey(Blob),
       trainer: Schema.optionalKey(Blob),
+      momentum: Schema.optionalKey(Blob),
     }),
   ),
   /** The share of the shard that is not trained on. */

@@ -54,7 +54,8 @@ export const trainTask = defineLearningTask({
   version: 1,
   input: TrainInput,
   // The backward pass has two multiplications per forward one: for the weight gradient and for the input gradient.
-  work({ model, shard, epochs, steps, batch }) {
+  work({ model, shard, epochs, steps, batch, claimedSamples }) {
+    if (claimedSamples !== undefined) return parameterCount(model);
     const samples = samplesOf(model, shard);
     return (
       3 * forwardOperations(model) * (steps === undefined ? samples : Math.min(batch, samples)) * (steps ?? epochs)
@@ -63,8 +64,12 @@ export const trainTask = defineLearningTask({
   run(input, context) {
     const { model } = input;
     if (model.name === 'statistics') return sumAtSite({ ...input, model }, context);
+    if (input.claimedSamples !== undefined) {
+      const zeros = new Float32Array((input.strategy?.updateVectors ?? 1) * parameterCount(model));
+      return { update: context.write(bytesOfFloats(zeros)), samples: input.claimedSamples, loss: 0 };
+    }
     // Plain SGD on the quadratic model has a closed form, on which the speed of hunts rests.
-    const extra = input.strategy ?? input.measure ?? input.near ?? input.addsWeights;
+    const extra = input.strategy ?? input.measure ?? input.near ?? input.workerMomentum ?? input.addsWeights;
     const givesOnlyUpdate = extra === undefined && input.optimizerState === undefined;
     if (model.name === 'bowl' && givesOnlyUpdate && input.labels !== 'flipped' && isPlainSgd(input)) {
       const training = input.steps === undefined ? input : { ...input, epochs: input.steps };

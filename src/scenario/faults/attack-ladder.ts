@@ -172,5 +172,6 @@ const namedAttackersMax = 5;
 export function describeAttack(wrap: Wrap, registry: Systems): string {
   const { nodes, fromRound = 1 } = wrap;
   const more = nodes.length > namedAttackersMax ? ` and ${nodes.length - namedAttackersMax} more` : '';
-  return `${nameAttack(wrap, registry)} on ${nodes.slice(0, namedAttackersMax).join(', ')}${more} from round ${fromRound}`;
+  const data = wrap.holdsData === false ? ', without data' : '';
+  return `${nameAttack(wrap, registry)} on ${nodes.slice(0, namedAttackersMax).join(', ')}${more} from round ${fromRound}${data}`;
 }

@@ -60,6 +60,9 @@ const entryOf = (adversaries: Registry['adversaries']) =>
     from: optional(
       Schema.String.annotate({ description: 'The first round of an attack on learning, such as round 4.' }),
     ),
+    holdsData: optional(
+      Schema.Boolean.annotate({ description: 'With false, the training data are dealt among the other workers only.' }),
+    ),
     ...optionWords,
   }).annotate({ identifier: 'Adversary' });
 
@@ -77,6 +80,7 @@ export function wrapWords({ roles, adversaries }: Pick<Registry, 'roles' | 'adve
 type EntryWords = {
   readonly as: string | readonly string[];
   readonly from?: string;
+  readonly holdsData?: boolean;
   readonly count?: number;
   readonly who?: string;
   readonly ids?: readonly string[];
@@ -144,6 +148,7 @@ class EntryResolver {
   resolve(taken: Set<NodeId>): Wrap {
     const { as } = this.#words;
     this.#checkSides();
+    this.#checkWithoutData();
     // A user's own adversary may be called `any`.
     const isFixed = typeof as === 'string' && (as !== anyAttack || this.#context.vocabulary.adversaries.has(as));
     const wrap = isFixed ? this.#fix(as, taken) : this.#choose(taken);
@@ -184,7 +189,8 @@ class EntryResolver {
     const { as, options = {}, placement, fromRound } = chooseAttack(rungs, { seed, key, rounds }, vocabulary);
     const free = (this.#context.nodes.get(this.#role) ?? []).filter((node) => !taken.has(node));
     const nodes = this.#words.count === undefined ? selected : placeAttackers(placement, selected, free, key);
-    const drawnRound = isAttackOnLearning(vocabulary, { role: this.#role, as }) ? fromRound : 1;
+    const canBeginLate = isAttackOnLearning(vocabulary, { role: this.#role, as }) && this.#words.holdsData !== false;
+    const drawnRound = canBeginLate ? fromRound : 1;
     return this.#makeWrap(this.#find(as), options, nodes, this.#readFrom(names) ?? drawnRound);
   }
 
@@ -216,7 +222,9 @@ class EntryResolver {
         `${this.#id}: any leaves out ${[...refusals.keys()].join(', ')}. For ${first}, the reason is: ${reason}.`,
       );
     }
-    return rungs.filter((rung) => !refusals.has(rung.as));
+    // Without data, an attacker cannot be honest before a late attack.
+    const mayBeLate = this.#words.holdsData !== false;
+    return rungs.filter((rung) => !refusals.has(rung.as) && (mayBeLate || rung.isLate !== true));
   }
 
   #find(name: string): AdversaryDefinition {
@@ -236,10 +244,17 @@ class EntryResolver {
     const written = this.#listWrittenOptions().map((option) => [option, this.#words[option]] as const);
     const read = [...Object.entries(chosen), ...written].filter(([option]) => Object.hasOwn(reads, option));
     const options = { ...reads, ...Object.fromEntries(read) };
-    return { id: this.#id, role: this.#role, as: name, nodes, options, ...(fromRound > 1 && { fromRound }) };
+    const further = {
+      ...(fromRound > 1 && { fromRound }),
+      ...(this.#words.holdsData === false && { holdsData: false as const }),
+    };
+    return { id: this.#id, role: this.#role, as: name, nodes, options, ...further };
   }
 
-  #findRefusal({ as, options, nodes }: Wrap): string | undefined {
+  #findRefusal({ as, options, nodes, holdsData }: Wrap): string | undefined {
+    if (holdsData === false && this.#find(as).needsNoData !== true) {
+      return `${as} needs data of its own: remove holdsData, or take an attack that forges from honest updates, such as ipm`;
+    }
     const wrapped = { options, liars: nodes.length, nodes: this.#context.nodes.get(this.#role)?.length ?? 0 };
     return this.#find(as).refuses?.(this.#context.sections, wrapped);
   }
@@ -267,6 +282,21 @@ class EntryResolver {
   #checkRole({ name, roles }: AdversaryDefinition): void {
     if (roles !== null && !roles.includes(this.#role)) {
       this.#report(['as'], `${name} wraps nodes of role ${roles.join(', ')}, not of role ${this.#role}`);
+    }
+  }
+
+  /** `holdsData: false` needs a section that can deal its data to the other nodes of the role. */
+  #checkWithoutData(): void {
+    if (this.#words.holdsData !== false) return;
+    const { vocabulary, sections } = this.#context;
+    const dealer = [...vocabulary.sections.values()].find(({ dealsData }) => dealsData?.role === this.#role);
+    const reason =
+      dealer === undefined
+        ? `only the workers of federated rounds can do without data, and not the role ${this.#role}`
+        : dealer.dealsData!.whyAllHoldData(sections[dealer.key] ?? {});
+    if (reason !== undefined) this.#report(['holdsData'], `${reason}: remove this key`);
+    if (this.#words.from !== undefined) {
+      this.#report(['from'], 'an attacker without data cannot train honestly until then: remove from or holdsData');
     }
   }
 
@@ -340,12 +370,13 @@ function checkTolerance(role: string, expect: readonly Expectation[], { vocabula
 /** The words of a wrapping, everything written out. */
 export function wrapWordsOf(wraps: readonly Wrap[]): WrapWords {
   const words: Record<string, EntryWords[]> = {};
-  for (const { role, as, nodes, options, fromRound } of wraps) {
+  for (const { role, as, nodes, options, fromRound, holdsData } of wraps) {
     const whom = nodes.length === 0 ? { count: 0 } : { ids: nodes };
     (words[role] ??= []).push({
       as,
       ...whom,
       ...(fromRound !== undefined && { from: `round ${fromRound}` }),
+      ...(holdsData === false && { holdsData }),
       ...options,
     });
   }

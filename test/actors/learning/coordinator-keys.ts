@@ -54,6 +54,8 @@ export const extremes: Extremes = {
   ...values('seed', [0, Number.MAX_SAFE_INTEGER]),
   ...values('batch', [1, 47, 65_536]),
   ...values('localEpochs', [1, 1_000]),
+  ...values('localSteps', [1], { batch: 1 }),
+  ...values('workerMomentum', [0.9], { rounds: 2 }),
   ...values('rate', [0]),
   ...values('momentum', [0, 1]),
   ...values('optimizer', ['adam']),

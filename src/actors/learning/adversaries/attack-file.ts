@@ -38,6 +38,7 @@ export function attackByFile(
       name: 'file',
       about: `Sends what ${path} returns.`,
       readsHonest,
+      needsNoData: true,
       reads: { options: {} },
       refuses: () => describeMissingExport(file),
       attack: ({ options = {} }) => ({

@@ -40,6 +40,8 @@ export interface Forgery {
   readonly about: string;
   /** Whether it is made of the honest updates of the round. */
   readonly readsHonest: boolean;
+  /** Whether it works without a training of its own. By default, those do that are made of the honest updates. */
+  readonly needsNoData?: boolean;
   readonly refuses?: AdversaryDefinition['refuses'];
   readonly reads: AdversaryDefinition['reads'];
   /** The attack as src/ml/attacks knows it, from the options of the scenario. */
@@ -76,7 +78,7 @@ type Memory = {
 
 /** The adversary that sends this forgery. */
 export function forging(forgery: Forgery): AdversaryDefinition {
-  const { name, about, readsHonest, reads, refuses } = forgery;
+  const { name, about, readsHonest, needsNoData = readsHonest, reads, refuses } = forgery;
   return defineAdversary<Memory>({
     name,
     about,
@@ -84,6 +86,7 @@ export function forging(forgery: Forgery): AdversaryDefinition {
     tap: readsHonest ? 'allHonest' : 'own',
     overhears: readsHonest ? ['UpdateSubmitted'] : [],
     copies: 1,
+    needsNoData,
     reads: readsHonest ? { ...reads, patience: patienceDefaultUs } : reads,
     refuses: (sections, wrapped) =>
       readsHonest && sumsSecurely(sections['training'] ?? {})

@@ -10,6 +10,7 @@ export const silence = defineAdversary<null>({
   tap: 'own',
   overhears: [],
   copies: 1,
+  needsNoData: true,
   reads: {},
   start: () => null,
   speak(_, command) {

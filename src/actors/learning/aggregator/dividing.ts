@@ -112,8 +112,8 @@ function newlyServed({ context, nowUs }: Draft, node: NodeId, fresh: boolean): S
   });
 }
 
-function dataToCut({ model, train, seed, partition, sites }: AggregatorContext['options']): ValueMap {
-  return { model, train, seed, partition, ...(sites && { isAtSites: true }) };
+function dataToCut({ model, train, seed, partition, sites, withoutData }: AggregatorContext['options']): ValueMap {
+  return { model, train, seed, partition, ...(sites && { isAtSites: true }), ...(withoutData && { withoutData }) };
 }
 
 /** Starts computing the missing shards, up to the concurrency limit. */

@@ -13,7 +13,7 @@ import { warnOfSmallCount } from '../../../protocols/learning/learner/releases.t
 import { enrolledWeightOf, rowsMaxOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
 import { figuresOf } from '../../../protocols/learning/training/site-figures.ts';
-import { batchAtSite, policyOf, siteDataOf } from '../../../protocols/learning/training/site-options.ts';
+import { batchAtSite, batchOfSteps, policyOf, siteDataOf } from '../../../protocols/learning/training/site-options.ts';
 import { act, compute, record, save, type Effects, type IssuedCommand } from '../../define.ts';
 import {
   basisOf,
@@ -31,7 +31,7 @@ const evaluateTask = 'learning/evaluate';
 
 /** The input of `learning/train` for the present round. */
 export function trainingInput({ options, weights, round, held, presence, kept, broadcast }: WorkerContext): ValueMap {
-  const { model, seed, strategy, clientTest } = options;
+  const { model, seed, strategy, clientTest, localSteps, workerMomentum } = options;
   const shard = options.sites ? siteDataOf(options).train : present(held, 'the shard of a worker that trains').shard;
   const { residual: _, ...ofTraining } = kept ?? {};
   const measure = options.clientMetrics === true ? 'models' : selectionNeedsMetrics(options) && 'training';
@@ -39,6 +39,7 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
   const { samples, batchMin } = siteDataOf(options);
   // DP-SGD draws its own batches, and so does a trainer that reads the data itself.
   const hasBatches = samples > 0 && options.privacy?.mechanism !== 'dp-sgd';
+  const countsSteps = localSteps !== undefined && options.privacy?.mechanism !== 'dp-sgd';
   return {
     model,
     weights,
@@ -48,6 +49,9 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
     round,
     ...stepping,
     ...(hasBatches && { batch: batchAtSite(stepping.batch, samples, policyOf(options), batchMin) }),
+    ...(countsSteps && { steps: localSteps, batch: batchOfSteps(options, localSteps) }),
+    ...(workerMomentum ? { workerMomentum, ...(kept && { kept: ofTraining }) } : {}),
+    ...(options.withoutData?.includes(presence.self) && { claimedSamples: held!.samples }),
     ...(strategy && { strategy, ...(kept && { kept: ofTraining }), ...(broadcast && { broadcast }) }),
     ...(kept?.trainer && { kept: ofTraining }),
     ...(clientTest !== undefined && { heldOut: clientTest }),

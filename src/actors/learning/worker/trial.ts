@@ -28,7 +28,13 @@ export const beginTrial = act<WorkerContext, WorkerEvent>(({ context }): Effects
   const { start, batch } = context.options;
   // The worker's state, and the batch that a site chooses, derive from its rows.
   const usual = trainingInput({ ...context, weights: start, round: 1, kept: null });
-  const input = { ...usual, epochs: 1, batch: Math.max(2, batch), rate: trialRate };
+  const input = {
+    ...usual,
+    epochs: 1,
+    ...('steps' in usual && { steps: 1 }),
+    batch: Math.max(2, batch),
+    rate: trialRate,
+  };
   return { context: { trial: 'running' }, commands: [compute(tryTrainerTask.name, 'trial', input)] };
 });
 

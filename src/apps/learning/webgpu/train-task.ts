@@ -42,7 +42,7 @@ export function deviceTaskOf(task: TaskDefinition, value: Value): DeviceTask | u
     success: input,
     success: { model },
   } = decoded;
-  if (!runsOnDevice(model)) return undefined;
+  if (!runsOnDevice(model) || input.claimedSamples !== undefined) return undefined;
   return async (train, context) => {
     try {
       const begun = beginTraining(input, context);

@@ -21,7 +21,7 @@ import { replaceSpending, spendingOf } from '../private-training/spending.ts';
 import { countSteps, type OwnSpending } from '../private-training/step-count.ts';
 import { refusalWords, type Paid } from '../private-training/worker-acts.ts';
 import type { SiteReport } from '../training/site-figures.ts';
-import { policyOf, siteDataOf } from '../training/site-options.ts';
+import { batchOfSteps, siteDataOf } from '../training/site-options.ts';
 import { evaluateCommand, trainCommand, type LocalSteps, type OwnShard, type Trained } from './commands.ts';
 import { observation, roundEvaluated } from './observations.ts';
 import type { LearnerOptions } from './options.ts';
@@ -123,7 +123,10 @@ export function checkSiteFits(step: LocalStep): Refusal | undefined {
 export function requestTraining(step: LocalStep, key: string, order: Order): void {
   const { self, local } = step.state;
   const options = { ...step.state.options, ...order.overrides };
-  const command = trainCommand({ ...options, batch: batchOf(options) }, key, { ...order, worker: self });
+  const command = trainCommand({ ...options, batch: batchOfSteps(options, options.localSteps) }, key, {
+    ...order,
+    worker: self,
+  });
   const input = { ...(command.input as ValueMap), ...order.input };
   if (local === undefined) return void step.commands.push({ ...command, input });
 
@@ -136,14 +139,6 @@ export function requestTraining(step: LocalStep, key: string, order: Order): voi
   if (!needsSealing) return void step.commands.push(beginAccess(accessOf(step, pending)));
 
   askVault(step, { ...pending, awaits: 'sealing' }, [sealingCall(siteOf(step, pending), step.at, order.shard)]);
-}
-
-/** At a site, a step has at least the policy's `groupMin` persons, and an update at least `personsMin`. */
-function batchOf(options: LearnerOptions): number {
-  if (options.sites === undefined) return options.batch;
-  const { groupMin, personsMin } = policyOf(options);
-  const { rowsMin = personsMin, batchMin = groupMin } = siteDataOf(options);
-  return Math.max(options.batch, batchMin, Math.ceil(rowsMin / options.localSteps));
 }
 
 const localOf = ({ state }: LocalStep): LocalState => present(state.local, 'the state of a local learner');

@@ -21,6 +21,10 @@ const keysByReason: readonly (readonly [reason: string, keys: readonly string[]]
     `your own roles are the strategy: write its steps with the jobs train, merge and sum, or ${builtIn}`,
     ['strategy', 'strategies', 'serverRate', 'serverRateSchedule', 'personal', 'averagePersonal'],
   ],
+  [
+    `your own roles decide what a learner keeps and sends: compute its momentum with the job sum, or ${builtIn}`,
+    ['workerMomentum'],
+  ],
   [`your own roles send each vector whole: leave this key out, or ${builtIn}`, ['compression']],
   [
     'your own roles decide when a model is evaluated, by the jobs deliver and evaluate: leave this key out',

@@ -201,6 +201,7 @@ type Words = PrivateWords &
     readonly rounds: number;
     readonly batch: number;
     readonly localEpochs: number;
+    readonly localSteps?: number;
     readonly selection?: Omit<SelectionOptions, 'availability'> & { readonly availability?: string };
     readonly clientMetrics?: boolean;
     readonly clientTest?: number;
@@ -353,7 +354,10 @@ function samplingOf(
   }
   const persons = consent && Math.ceil(rowsPerWorker / consent.rowsPerPerson!);
   const rate = samplingRate ?? (persons === undefined ? siteSamplingRate : Math.min(1, words.batch / persons));
-  return { samplingRate: rate, steps: plan?.steps ?? Math.max(1, Math.round(words.localEpochs / rate)) };
+  return {
+    samplingRate: rate,
+    steps: plan?.steps ?? words.localSteps ?? Math.max(1, Math.round(words.localEpochs / rate)),
+  };
 }
 
 function preparePrivacy(
@@ -371,7 +375,7 @@ function preparePrivacy(
   const steps = unit.steps * (training.plan?.trainings ?? roundsOfWorker(words, perRound / training.workers));
   if (steps > accountingRanges.steps[1]) {
     refuse(
-      `${steps} steps are too many to account for: ${training.plan ? 'take fewer' : 'raise samplingRate'}`,
+      `${steps} steps are too many to account for: ${(training.plan ?? words.localSteps) ? 'take fewer' : 'raise samplingRate'}`,
       'privacy',
     );
   }

@@ -62,6 +62,10 @@ function noiseOf({ privacy, secureAggregation }: TrainingOptions): Noise | null 
   return { mechanism, epsilon, delta, clip, noiseMultiplier, samplingRate, steps, colluders, mock };
 }
 
+/** Whether learners count what they spend, because no committee counts their rounds. Only a committee has followers. */
+const countsSteps = (options: object): boolean =>
+  'learners' in options && 'localSteps' in options && !('followEvery' in options);
+
 export function termsOf(options: TrainingOptions): Terms {
   const { consent, train, start, resumed, seed, modelProvenance } = options;
   const fresh = start === null ? 'drawn' : 'given';
@@ -78,7 +82,7 @@ export function termsOf(options: TrainingOptions): Terms {
     },
     ...(isAtSites(options) && { isAtSites: true }),
     ...(consent?.tables !== undefined && { hasTables: true }),
-    ...('learners' in options && 'localSteps' in options && { countsSteps: true }),
+    ...(countsSteps(options) && { countsSteps: true }),
     ...(options.privacy?.mechanism === 'dp-sgd' && options.model.name === 'process' && { trustsTrainer: true }),
   };
 }

@@ -117,6 +117,8 @@ export function aggregationModules({ aggregate }: Pick<AggregationWords, 'aggreg
 
 /** The other prepared options that a rule depends on. */
 interface Training extends LocalOptions {
+  /** The steps of FLTrust's own training, in place of as many epochs as match `localEpochs`. */
+  readonly rootSteps?: number | undefined;
   readonly seed: number;
   readonly model: Model;
   readonly train: BlobRef | null;
@@ -191,6 +193,7 @@ function rootTrainingOf(
     ...(rateSchedule && { rateSchedule }),
     ...(optimizer && { optimizer }),
     ...(weightDecay !== undefined && { weightDecay }),
+    ...(training.rootSteps !== undefined && { localSteps: training.rootSteps }),
   };
   if (train === null) return { ...options, localEpochs, data: null, samples: quadraticSamplesPerWorker };
   const dataset = decodeDataset(read(train), 'training set');

@@ -152,6 +152,12 @@ export const idleTrainingKeys: readonly IdleKeys[] = [
     'a Flower client has its own loop',
     'give it settings under trainerConfig',
   ),
+  idleIf(
+    ['momentum'],
+    (settings) => settings.at('localSteps') === 1 && settings.at('momentum') !== 0 && !hasOwnCode(settings),
+    'it is reset each round, and a round has one step',
+    'set workerMomentum instead',
+  ),
   idleIf(['batch'], ({ at }) => at('model') === 'bowl', 'the quadratic model has no samples', 'change model'),
   idleIf(
     ['averagePersonal'],

@@ -45,6 +45,13 @@ import { earlyStoppingWords, refuseEndless } from './early-stopping.ts';
 import { flowerStrategyName } from './flower.ts';
 import { idleTrainingKeys } from './idle-keys.ts';
 import { learningAdvice, learningFiles, learningWords, prepareLearning, type LearningOptions } from './learning.ts';
+import {
+  localWorkWords,
+  refuseTooManySteps,
+  refuseUnfitLocalWork,
+  withEpochs,
+  withoutIdleEpochs,
+} from './local-work.ts';
 import { modelModules } from './model.ts';
 import {
   participationFiles,
@@ -87,6 +94,7 @@ import {
 } from './timeouts.ts';
 import { simulatedTrainerKeys, trainerProgram, trainerWords } from './trainer.ts';
 import { prepareWeighing, weighingAdvice, withShareOfRound } from './weighing.ts';
+import { prepareWithoutData, whyAllHoldData, type WithoutDataOptions } from './without-data.ts';
 
 const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
@@ -117,6 +125,7 @@ const TrainingWords = Schema.Struct({
   localEpochs: withDefault(integer(1, 1_000), 2).annotateKey(
     about('Passes over its shard that a worker makes a round.'),
   ),
+  ...localWorkWords,
   batch: withDefault(integer(1, 65_536), 32).annotateKey(about('Samples of one step.')),
   momentum: withDefault(number(0, 1), 0.9).annotateKey(about('Momentum, reset each round.')),
   ...strategyWords,
@@ -149,6 +158,7 @@ export type TrainingOptions = Omit<
   ResumeOptions &
   TimeoutOptions &
   PrivateOptions &
+  WithoutDataOptions &
   CompressionOptions & { readonly aggregate: AggregationRule };
 
 /** Whether workers send `metrics` with their updates. */
@@ -193,6 +203,7 @@ function refuseWhatCannotWork(words: Words, counts: PrepareInput['counts']): voi
   refuseUnservable(words, workersPerRound(words, workers));
   if (words.earlyStopping !== undefined) refuseEndless(words.earlyStopping);
   refuseUnmeasurable(words);
+  refuseUnfitLocalWork(words);
   if (words.heartbeatEvery === null && words.suspectAt !== null) {
     throw new SectionRefused('without heartbeats every worker would be suspected: set suspectAt: off too', [
       'heartbeatEvery',
@@ -201,7 +212,8 @@ function refuseWhatCannotWork(words: Words, counts: PrepareInput['counts']): voi
 }
 
 /** Makes `TrainingOptions` of the decoded section. Throws `SectionRefused`. */
-function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
+function prepareTraining(given: ValueMap, input: PrepareInput): ValueMap {
+  const section = withEpochs(given);
   const words = section as unknown as Words;
   refuseWhatCannotWork(words, input.counts);
   const written = new Map<string, Uint8Array>();
@@ -210,7 +222,10 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
     written.set(ref.blob, bytes);
     return ref;
   };
-  const learned = withStatistics(words, prepareLearning(withPrediction(words), { ...input, write }), input);
+  const loaded = prepareLearning(withPrediction(words), { ...input, write }, (train) =>
+    refuseTooManySteps(words, train),
+  );
+  const learned = withStatistics(words, loaded, input);
   const learning = { aggregate: ruleOf(words), ...learned };
   const samplesIn = (data: BlobRef): number => decodeDataset(written.get(data.blob)!, 'training set').labels.length;
   const read = ({ blob }: BlobRef): Uint8Array => written.get(blob)!;
@@ -232,7 +247,8 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
       keepsState: keepsWorkerState(strategy),
       rowsPerWorker: learning.train === null ? quadraticSamplesPerWorker : samplesIn(learning.train) / workers,
     });
-  learning.aggregate = prepareAggregation(words, { ...words, ...learning }, updatesPerRound(words, workers), {
+  const training = { ...words, ...learning, rootSteps: words.localSteps };
+  learning.aggregate = prepareAggregation(words, training, updatesPerRound(words, workers), {
     ...input,
     read,
   });
@@ -246,6 +262,7 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
     ...weighing,
     ...strategy,
     ...prepareParticipation(words, input),
+    ...prepareWithoutData(input),
     ...secrecy,
     ...dealTables(words, input, 'worker'),
     ...compressed,
@@ -267,7 +284,11 @@ export const trainingSection: SectionDefinition = {
   about: 'What is trained, by whom, and in how many rounds.',
   schema: TrainingWords,
   sizes: ['rounds'],
-  withDefaults: (section, input) => withDefaultTimeouts(withDefaultResult(asStatistics(section), input), input),
+  withDefaults: (section, input) => {
+    const local = withoutIdleEpochs(asStatistics(section), input);
+    return withDefaultTimeouts(withDefaultResult(local, input), input);
+  },
+  dealsData: { role: 'worker', whyAllHoldData },
   ...siteHooks(federatedRounds, sharedFiles),
   takesSiteRules: (section) => hasSites(section as unknown as Words) && section['statistics'] !== 'columns',
   optionalFiles: (section) => [...resumeFiles(section), ...policyFiles(section as unknown as Words)],

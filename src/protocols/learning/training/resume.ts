@@ -83,8 +83,7 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
   const read = readCheckpoint(input.files.get(name)!);
   if (typeof read === 'string') refuse(`${name} ${read}; ${instead}`);
   const { round, weights, modelBefore, carried, strategy, bestModel } = read.checkpoint;
-  const takesResiduals = options.compression?.errorFeedback && options.privacy === undefined;
-  const workers = takesResiduals ? read.checkpoint.workers : withoutResiduals(read.checkpoint.workers);
+  const workers = keepUsableState(read.checkpoint.workers, options);
   const start = weightsOf(name, read.modelFile, options, input);
   // Copies, because floats are read in place and must be aligned.
   if (start.blob !== weights || read.blobs.some((blob) => input.write(new Uint8Array(blob.bytes)).blob !== blob.name)) {
@@ -106,10 +105,21 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
   return { start, resumed: { ...resumed, ...forSites }, ...best, ...(hasWorkers ? { resumedWorkers: workers } : {}) };
 }
 
-/** A training without error feedback has no use for them. A private one must not send them: they may have no noise. */
-function withoutResiduals(workers: Checkpoint['workers']): Checkpoint['workers'] {
+/**
+ * Drops the residuals of error feedback and the momenta, if the training has no use for them. A private training must
+ * not send them either: they may have no noise.
+ */
+function keepUsableState(workers: Checkpoint['workers'], options: TrainingOptions): Checkpoint['workers'] {
+  const isPlain = options.privacy === undefined;
+  const takesResidual = isPlain && options.compression?.errorFeedback === true;
+  const takesMomentum = isPlain && Boolean(options.workerMomentum);
   const states = Object.entries(workers).map(([worker, state]) => {
-    const { residual: _, ...kept } = state;
+    const { residual, momentum, ...others } = state;
+    const kept = {
+      ...others,
+      ...(takesResidual && residual !== undefined && { residual }),
+      ...(takesMomentum && momentum !== undefined && { momentum }),
+    };
     return [worker, kept] as const;
   });
   return Object.fromEntries(states.filter(([, kept]) => Object.keys(kept).length > 0));

@@ -108,3 +108,14 @@ export function batchAtSite(
   while (size < rows && rows % size > 0 && rows % size < batchMin) size += 1;
   return size;
 }
+
+/**
+ * The batch of a training of so many full steps. At a site, a step has at least the policy's `groupMin` persons, and an
+ * update at least `personsMin`.
+ */
+export function batchOfSteps(options: SiteOptions & { readonly batch: number }, steps: number): number {
+  if (options.sites === undefined) return options.batch;
+  const { groupMin, personsMin } = policyOf(options);
+  const { rowsMin = personsMin, batchMin = groupMin } = siteDataOf(options);
+  return Math.max(options.batch, batchMin, Math.ceil(rowsMin / steps));
+}

@@ -45,6 +45,7 @@ const unusedKeys = [
   'clippingNorm',
   'compression',
   'earlyStopping',
+  'localSteps',
   'optimizer',
   'personal',
   'preAggregate',
@@ -58,6 +59,7 @@ const unusedKeys = [
   'strategy',
   'trustedWorker',
   'weightDecay',
+  'workerMomentum',
 ];
 const trainerKeys = ['trainer', 'trainerConfig', 'trainerTimeout', 'trainerProcesses', 'trainerAnswers'];
 

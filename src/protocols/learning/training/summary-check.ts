@@ -21,7 +21,11 @@ import { hasFullResult, sharesMetrics } from './site-metrics.ts';
 import type { StatisticsWords } from './statistics.ts';
 import { keepsWorkerState, vectorsOfUpdate } from './strategy.ts';
 
-type Words = Parameters<typeof preparePrivate>[0] & Parameters<typeof sharesMetrics>[0] & FlowerWords & StatisticsWords;
+type Words = Pick<TrainingOptions, 'workerMomentum'> &
+  Parameters<typeof preparePrivate>[0] &
+  Parameters<typeof sharesMetrics>[0] &
+  FlowerWords &
+  StatisticsWords;
 
 const isSame = (a: unknown, b: unknown): boolean =>
   equalBytes(encode((a ?? null) as Value), encode((b ?? null) as Value));
@@ -90,6 +94,8 @@ export function contradictedKey(words: Words, prepared: TrainingOptions, workers
   const ofProtection = contradictedProtection(words, prepared, (own) => expectedProtection(own, prepared, workers));
   if (ofProtection !== undefined || !isAtSites(words)) return ofProtection;
   return firstUnkept({
+    localSteps: prepared.localSteps === words.localSteps,
+    workerMomentum: prepared.workerMomentum === words.workerMomentum,
     clientMetrics: words.clientMetrics === true || !prepared.clientMetrics,
     selection: words.selection?.by === 'oort' || prepared.selection?.by !== 'oort',
     strategy: hasItsStrategy(words, prepared),

@@ -1,0 +1,59 @@
+/** The keys of `training` that say how many steps a worker takes in a round, and what it remembers of earlier rounds. */
+import * as Schema from 'effect/Schema';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { Dataset } from '../../../ml/data/dataset.ts';
+import { faultOfSteps } from '../../../ml/tasks/local-training.ts';
+import { localStepsMax, WorkerMomentum } from '../../../ml/tasks/task-inputs.ts';
+import { SectionRefused } from '../../define.ts';
+import type { DefaultsInput } from '../../section-defaults.ts';
+import { isAtSites, type PrivateWords } from '../private-training/options.ts';
+import { isFlower } from './flower.ts';
+
+/** The part of the section `training` that this file is about. */
+export const localWorkWords = {
+  localSteps: Schema.optionalKey(
+    Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: localStepsMax })),
+  ).annotateKey({ description: 'Steps that a worker takes a round, in place of localEpochs.' }),
+  workerMomentum: Schema.optionalKey(WorkerMomentum).annotateKey({
+    description: 'β of a momentum that each worker keeps between rounds, and sends: m ← βm + (1 − β) · update.',
+  }),
+} as const;
+
+type Words = Schema.Struct.Type<typeof localWorkWords> &
+  PrivateWords & { readonly dataset: string; readonly batch: number; readonly trainer?: string };
+
+/** Removes the default of `localEpochs` beside `localSteps`, so that a run's own file has only one of them. Throws `SectionRefused`. */
+export function withoutIdleEpochs(section: ValueMap, { isWritten }: DefaultsInput): ValueMap {
+  if (section['localSteps'] === undefined) return section;
+  if (isWritten(['training', 'localEpochs'])) {
+    throw new SectionRefused('localSteps takes the place of localEpochs: remove one of the two', ['localSteps']);
+  }
+  const { localEpochs: _, ...others } = section;
+  return others;
+}
+
+/** Tasks take a number of epochs also where steps replace it. */
+export const withEpochs = (section: ValueMap): ValueMap =>
+  section['localSteps'] === undefined ? section : { ...section, localEpochs: 1 };
+
+/** Throws `SectionRefused` if one of these keys cannot work beside the other keys. */
+export function refuseUnfitLocalWork(words: Words): void {
+  if (words.localSteps !== undefined && isFlower(words.trainer)) {
+    const remedy = 'remove this key, and give the client its steps under trainerConfig';
+    throw new SectionRefused(`a Flower client has its own loop: ${remedy}`, ['localSteps']);
+  }
+
+  // Under DP-SGD, the momentum is made of updates that have their noise and have been paid for.
+  if (!words.workerMomentum || words.privacy?.mechanism === 'dp-sgd') return;
+  const hasPersons = isAtSites(words) ? words.privacy !== undefined : words.consent !== undefined;
+  if (!hasPersons) return;
+  const why = "a worker's momentum has no noise, and would carry a person's rows past their budget and consent";
+  throw new SectionRefused(`${why}: remove this key, or set privacy.mechanism to dp-sgd`, ['workerMomentum']);
+}
+
+/** Throws `SectionRefused` if the samples of a round's steps do not fit into memory. DP-SGD holds one step at a time. */
+export function refuseTooManySteps({ localSteps, batch, privacy }: Words, train: Dataset): void {
+  if (localSteps === undefined || privacy?.mechanism === 'dp-sgd') return;
+  const fault = faultOfSteps(train, localSteps, Math.min(batch, train.labels.length));
+  if (fault !== undefined) throw new SectionRefused(fault, ['localSteps']);
+}

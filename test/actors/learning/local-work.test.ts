@@ -1,0 +1,96 @@
+/** `localSteps` and `workerMomentum` in federated rounds. */
+import { describe, expect, it } from 'vitest';
+import { systems } from '../../../src/actors/systems.ts';
+import { createRegistry } from '../../../src/scenario/registry.ts';
+import { toYaml } from '../../../src/scenario/write.ts';
+import { problemsOf, resolved } from '../../scenario/reading.ts';
+import { dataOf, distanceOf, modelOf, runBuiltIn, runFlat, weightsOf } from './own-roles/runs.ts';
+
+const registry = createRegistry(systems);
+const fileWith = (training: string) => `name: steps
+nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 }
+training: { ${training} }
+expect: [{ eventually: training finished }]
+`;
+const oneStep = { localSteps: 1, batch: 2, momentum: 0 };
+
+describe('localSteps', () => {
+  it('is the number of steps, whatever the size of a shard', async () => {
+    const run = await runBuiltIn({
+      training: { localSteps: 5, batch: 2, clientMetrics: true, partition: 'dirichlet' },
+    });
+    expect(dataOf(run, 'client-trained').map(({ steps }) => steps)).toEqual(Array(21).fill(5));
+  });
+
+  it('takes other batches in each round', async () => {
+    const run = await runBuiltIn({ training: { ...oneStep, rate: 0, clientMetrics: true } });
+    const ofFirst = run.observations.filter(({ kind, node }) => kind === 'client-trained' && node === 'worker-00');
+    expect(new Set(ofFirst.map(({ data }) => data.loss)).size).toBe(3);
+  });
+
+  it('is what DP-SGD takes and charges', async () => {
+    const privacy = { mechanism: 'dp-sgd', epsilon: 100, noiseMultiplier: 2, samplingRate: '50%' };
+    // At this sampling rate, an epoch has two steps.
+    const inEpochs = await runBuiltIn({ training: { privacy, localEpochs: 3 } });
+    const inSteps = await runBuiltIn({ training: { privacy, localSteps: 6 } });
+    expect([modelOf(inSteps), inSteps.measures]).toEqual([modelOf(inEpochs), inEpochs.measures]);
+  });
+
+  it('is also the number of steps of FLTrust', async () => {
+    const lengthAfter = async (localSteps: number, rate: number) => {
+      const training = { ...oneStep, aggregate: 'fltrust', rounds: 1, batch: 1_000, localSteps };
+      const first = weightsOf(await runBuiltIn({ training: { ...training, rate: 0 } }));
+      return distanceOf(first, weightsOf(await runBuiltIn({ training: { ...training, rate } })));
+    };
+    // The result has the length of the committee's update. So small a rate makes that linear in the steps.
+    expect((await lengthAfter(1_500, 1e-6)) / (await lengthAfter(1, 1e-3))).toBeCloseTo(1.5, 1);
+  });
+
+  it('is refused beside localEpochs, and stands alone in the file of a run', async () => {
+    const refusal = 'localSteps takes the place of localEpochs: remove one of the two';
+    expect(problemsOf(fileWith('localSteps: 1, localEpochs: 2'), [], registry)).toEqual([
+      expect.stringContaining(refusal),
+    ]);
+    await expect(runFlat({ training: { localSteps: 1, localEpochs: 2 } })).rejects.toThrow(refusal);
+    const scenario = resolved(fileWith('localSteps: 1'), [], {}, registry);
+    expect(resolved(toYaml(scenario, registry), [], {}, registry)).toEqual(scenario);
+  });
+
+  it('is refused if the samples of a round do not fit into memory', async () => {
+    const training = { dataset: 'digits', localSteps: 100_000 };
+    await expect(runBuiltIn({ training })).rejects.toThrow('take fewer local steps');
+  });
+});
+
+describe('workerMomentum', () => {
+  const training = { ...oneStep, workerMomentum: 0.9, rounds: 4 };
+
+  it("equals the server's momentum under the mean, which is linear", async () => {
+    const atServer = { ...oneStep, rounds: 4, strategy: { name: 'fedavgm', momentum: 0.9 }, serverRate: 0.1 };
+    const weights = weightsOf(await runBuiltIn({ training }));
+    expect(distanceOf(weights, weightsOf(await runBuiltIn({ training: atServer })))).toBeLessThan(1e-6);
+    expect(distanceOf(weights, weightsOf(await runBuiltIn({ training: { ...oneStep, rounds: 4 } })))).toBeGreaterThan(
+      0.01,
+    );
+  });
+
+  it.each(['round-opened', 'update-sent'])('survives a restart of all workers at %s', async (record) => {
+    const faults = [
+      { id: 'cut', at: { observe: record, where: { round: 3 } }, powerOff: { worker: 'all' }, restart: '100ms' },
+    ];
+    const restarted = await runBuiltIn({ training, faults });
+    expect(dataOf(restarted, 'worker-resumed')).toHaveLength(7);
+    expect(modelOf(restarted)).toBe(modelOf(await runBuiltIn({ training })));
+  });
+
+  it.each([
+    [{ consent: {} }, "would carry a person's rows past their budget and consent"],
+    [{ workerMomentum: 1 }, 'workerMomentum'],
+  ])('is refused with %j', async (more, reason) => {
+    await expect(runBuiltIn({ training: { ...training, ...more } })).rejects.toThrow(reason);
+  });
+
+  it("is refused for a user's own roles", async () => {
+    await expect(runFlat({ training })).rejects.toThrow('compute its momentum with the job sum');
+  });
+});
