@@ -37,6 +37,7 @@ it('runs the commands of the manual, and replays without the earlier folder', as
 
 it.each([
   `${bowl}, strategy: fedadam`,
+  `${bowl}, localSteps: 1, workerMomentum: 0.9`,
   `${bowl}, strategy: scaffold, selection: { fraction: 50% }`,
   `${bowl}, selection: { workers: 2, by: oort, stragglerPenalty: 0 }`,
   `${bowl}, aggregate: centered-clipping, byzantine: 1, clippingRadius: 0.01`,

@@ -76,6 +76,12 @@ export const cases: SystemCases = {
     variant('secure-sum', { secureAggregation: { protocol: 'secagg' } }),
   ],
   idleCases: [
+    idleCase(
+      'one step a round',
+      trainingNodes,
+      { training: { ...arrays, localSteps: 1 } },
+      { training: { momentum: 0.5 } },
+    ),
     idleCase('a shape without sites', trainingNodes, { training: arrays }, { training: { sites: { classes: 2 } } }),
     idleCase(
       'sites under the quadratic model',

@@ -1,6 +1,7 @@
 /** `localSteps` and `workerMomentum` in federated rounds. */
 import { describe, expect, it } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
+import { refuseUnfitLocalWork } from '../../../src/protocols/learning/training/local-work.ts';
 import { createRegistry } from '../../../src/scenario/registry.ts';
 import { toYaml } from '../../../src/scenario/write.ts';
 import { problemsOf, resolved } from '../../scenario/reading.ts';
@@ -56,6 +57,11 @@ describe('localSteps', () => {
     expect(resolved(toYaml(scenario, registry), [], {}, registry)).toEqual(scenario);
   });
 
+  it('is refused for a Flower client', () => {
+    const words = { dataset: 'sites', trainer: 'flower:client:app', batch: 32, localSteps: 1 };
+    expect(() => refuseUnfitLocalWork(words)).toThrow('give the client its steps under trainerConfig');
+  });
+
   it('is refused if the samples of a round do not fit into memory', async () => {
     const training = { dataset: 'digits', localSteps: 100_000 };
     await expect(runBuiltIn({ training })).rejects.toThrow('take fewer local steps');
@@ -85,6 +91,10 @@ describe('workerMomentum', () => {
 
   it.each([
     [{ consent: {} }, "would carry a person's rows past their budget and consent"],
+    [
+      { dataset: 'sites', model: 'bowl', privacy: { mechanism: 'dp-fedavg', epsilon: 9 } },
+      'set privacy.mechanism to dp-sgd',
+    ],
     [{ workerMomentum: 1 }, 'workerMomentum'],
   ])('is refused with %j', async (more, reason) => {
     await expect(runBuiltIn({ training: { ...training, ...more } })).rejects.toThrow(reason);
