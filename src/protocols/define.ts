@@ -236,6 +236,8 @@ export interface Measure {
    * Of a measure that no node can observe: `field` names one of this scorer's figures, and `kind` is `world-run-ended`.
    */
   readonly scorer?: Scorer;
+  /** @internal The adversary that computes it from the delivered model. No observation carries such a measure. */
+  readonly ofAdversary?: string;
   /** The task that measures it, and the observation kind of its failures. A run fails if it is only ever refused. */
   readonly measuredBy?: { readonly task: string; readonly failed: string };
 }

@@ -9,7 +9,12 @@ import type { BaselineLearner, Settings } from '../actors/baseline-learner.ts';
 import type { Finding } from '../judge/verdict.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Registry } from '../scenario/registry.ts';
-import type { Expectation, MeasureExpectation, ResolvedScenario } from '../scenario/resolved.ts';
+import {
+  withoutAttackers,
+  type Expectation,
+  type MeasureExpectation,
+  type ResolvedScenario,
+} from '../scenario/resolved.ts';
 import { nodeAt, type SourceNode } from '../scenario/text/source.ts';
 import { findServiceLearner } from './service-baseline.ts';
 
@@ -51,7 +56,7 @@ export async function learnBaseline(
 export function baselineOf(written: ResolvedScenario): ResolvedScenario {
   const { buggify: _, recording: __, ...scenario } = written;
   const expect = scenario.expect.filter((line) => !lacksBaseline(line));
-  return { ...scenario, world: 'sim', faults: [], reseed: [], wrap: [], expect };
+  return { ...scenario, world: 'sim', faults: [], reseed: [], wrap: withoutAttackers(scenario.wrap), expect };
 }
 
 /** The learner of the system whose roles a scenario runs, or that of a service. */

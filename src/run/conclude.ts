@@ -35,7 +35,8 @@ export function takeFolder(
   { latest, newest }: Pick<RunOptions, 'latest' | 'newest'>,
 ): RunFolder {
   const links = { ...(latest === undefined ? {} : { latest }), ...(newest === undefined ? {} : { newest }) };
-  return new RunFolder({ path, measures: [...registry.measures.values()], ...links });
+  const measures = [...registry.measures.values()].filter(({ ofAdversary }) => ofAdversary === undefined);
+  return new RunFolder({ path, measures, ...links });
 }
 
 /** Writes verdict, model and report into the run's folder, and repeats the run if `twice` is set. */

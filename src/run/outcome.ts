@@ -1,4 +1,5 @@
 /** Tracks the outcome of a run: rounds, measures, and the final model. */
+import type { AdversaryMeasure, AttackedResult } from '../actors/adversaries/define.ts';
 import type { ProgressDefinition } from '../actors/system.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { compareNodeIds, type NodeId } from '../kernel/ids.ts';
@@ -21,7 +22,7 @@ import type { DeliveredResult, OrderedWork, OrderedWorkWatch, ResultWatch } from
 import type { RunStatistics, StatisticsDefinition } from '../protocols/statistics.ts';
 import type { JobWatch } from '../scenario/invitations/stewardship.ts';
 import { propertyOfPhrase } from '../scenario/properties/expectations.ts';
-import { vocabularyOf, type Registry } from '../scenario/registry.ts';
+import { findAdversary, vocabularyOf, type Registry } from '../scenario/registry.ts';
 import type { Expectation, ResolvedScenario } from '../scenario/resolved.ts';
 import type { RunProgress } from './result.ts';
 
@@ -104,6 +105,8 @@ export class OutcomeWatch {
   readonly #result: ResultWatch | undefined;
   readonly #orders: readonly OrderedWorkWatch[];
   readonly #expectsFailure: boolean;
+  /** The measure that an entry of `wrap` defines. */
+  readonly #attack: (Pick<AttackedResult, 'options' | 'sections'> & { readonly measure: AdversaryMeasure }) | undefined;
   /** By node, the observations of the artifact's kind. */
   readonly #counts = new Map<string, number>();
   readonly #scored: { readonly scorer: Scorer; readonly kept: Observation[] }[] = [];
@@ -141,6 +144,9 @@ export class OutcomeWatch {
     this.#artifact = outcome?.artifact?.isWanted(this.#section) === true ? outcome.artifact : undefined;
     this.#statistics = outcome?.statistics?.isWanted(this.#section) === true ? outcome.statistics : undefined;
     this.#result = outcome?.result?.watch(this.#section, scenario.draws ?? 1);
+    const measured = scenario.wrap.find((wrap) => wrap.measure !== undefined);
+    const ofAttack = measured && findAdversary(vocabulary, measured.role, measured.as)?.measure;
+    this.#attack = ofAttack && { measure: ofAttack, options: measured.options, sections: prepared };
     const works = outcome ? [] : [...vocabulary.protocols.values()].flatMap(({ orderedWork }) => orderedWork ?? []);
     this.#orders = works.flatMap((work) => work.watch(prepared) ?? []);
     this.#expectsFailure = scenario.expect.some(
@@ -279,7 +285,8 @@ export class OutcomeWatch {
     for (const watch of this.#orders) {
       Object.assign(delivered, watch.end(delivered.measures, read));
     }
-    const { measures, stated, whyFruitless, modelFile = null, ...aboutMeasures } = delivered;
+    const scored = this.#attack?.measure.addScore(delivered, { ...this.#attack, weights: bytes, read }) ?? delivered;
+    const { measures, stated, whyFruitless, modelFile = null, ...aboutMeasures } = scored;
     const isExcused = this.#isStopRequested || this.#expectsFailure;
     return {
       ...(stated && { result: stated }),

@@ -123,7 +123,10 @@ export function prepareSections(
     const definition = present(registry.sections.get(key), `the section "${key}"`);
     const write = (bytes: Uint8Array) => blobs.put(bytes);
     const input = { files, counts, indices: scenario.nodes, beside: scenario.sections, gunzip, write, module };
-    sections[key] = underKey(key, () => definition.prepare?.(section, { ...input, siteRules, withoutData }) ?? section);
+    sections[key] = underKeys(
+      [key],
+      () => definition.prepare?.(section, { ...input, siteRules, withoutData }) ?? section,
+    );
   }
 
   const fitted = fitTimeouts(scenario, registry, sections);
@@ -162,7 +165,7 @@ export function specificationsOf(
     const honest = supplies.honestRole?.(role) ?? role;
     const own = registry.own.has(role.name) || role.versionFile !== undefined ? { isOwn: true } : {};
     if (role.followsRoster === true) Object.assign(own, { publicKeyOf: supplies.publicKeyOf });
-    const wrappings = wrappingsOf(role.name, scenario, nodes, registry);
+    const wrappings = wrappingsOf(role.name, scenario, nodes, registry, sections);
     return nodes.map((id) => {
       const config = withOwnOptions(common, ofSomeNodes, id);
       const wrapping = wrappings.get(id);
@@ -191,14 +194,17 @@ function wrappingsOf(
   scenario: ResolvedScenario,
   nodes: readonly NodeId[],
   registry: Registry,
+  sections: Readonly<Record<string, ValueMap>>,
 ): ReadonlyMap<NodeId, NodeSpecification['wrapping']> {
   const ofRole = scenario.wrap.filter((one) => one.role === role);
   const wrapped = new Set(ofRole.flatMap((one) => one.nodes));
   const honest = nodes.filter((node) => !wrapped.has(node));
   return new Map(
-    ofRole.flatMap((wrap) => {
+    ofRole.flatMap((wrap, index) => {
       const { id, as, options, nodes: liars, fromRound } = wrap;
-      const definition = present(findAdversaryOfWrap(registry, scenario, wrap), `the adversary "${as}"`);
+      const named = present(findAdversaryOfWrap(registry, scenario, wrap), `the adversary "${as}"`);
+      const path = ofRole.length === 1 ? ['wrap', role] : ['wrap', role, String(index)];
+      const definition = underKeys(path, () => named.fit?.(options, sections) ?? named);
       const wrapping = {
         id,
         definition: fromRound === undefined ? definition : delayAdversary(definition, fromRound),
@@ -211,12 +217,12 @@ function wrappingsOf(
   );
 }
 
-/** A section names its own keys; in the scenario they are under the section's. */
-function underKey<T>(key: string, prepareSection: () => T): T {
+/** A section or an adversary names its own keys; in the scenario they are under `keys`. */
+function underKeys<T>(keys: readonly string[], preparePart: () => T): T {
   try {
-    return prepareSection();
+    return preparePart();
   } catch (error) {
-    if (error instanceof SectionRefused) throw new SectionRefused(error.message, [key, ...error.path]);
+    if (error instanceof SectionRefused) throw new SectionRefused(error.message, [...keys, ...error.path]);
     throw error;
   }
 }

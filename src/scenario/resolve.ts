@@ -25,7 +25,7 @@ import { readChaos, type ChaosPlan } from './chaos/read.ts';
 import { readEdition, withOneEdition } from './edition-key.ts';
 import { resolveEnvironment } from './environment.ts';
 import { checkStops } from './faults/stop-refusals.ts';
-import { resolveWrap } from './faults/wrap.ts';
+import { resolveAttackMeasures, resolveWrap } from './faults/wrap.ts';
 import { resolvePlacing } from './machines/carry.ts';
 import { resolveDevices, type DevicesWords } from './machines/devices.ts';
 import { resolveLines, usualLatencyUs } from './machines/lines.ts';
@@ -194,6 +194,7 @@ class Resolver {
     const properties = (this.#registry.propertyFiles ?? []).map(({ path }) => path);
     const attacks = Object.values(words.wrap ?? {}).flatMap((entries) => [entries].flat().flatMap(({ as }) => as));
     const modules = [...modelFilesOf(judged), ...generatorsOf(calls), ...properties, ...attacks];
+    const wrapContext = { ...context, key: context.startKey, seed: warm?.seed ?? seed, notes: this.#notes };
     const scenario: ResolvedScenario = {
       name: words.name,
       about: words.about ?? '',
@@ -209,12 +210,7 @@ class Resolver {
       weather: { ...environment, ...this.#devices(words, { ...context, key: context.startKey }) },
       ...placing,
       ...resolveInvite(words, this.#registry),
-      wrap: resolveWrap(words.wrap ?? {}, expect, {
-        ...context,
-        key: context.startKey,
-        seed: warm?.seed ?? seed,
-        notes: this.#notes,
-      }),
+      wrap: resolveWrap(words.wrap ?? {}, expect, wrapContext),
       faults,
       ...(calls && { calls }),
       reseed: resolveReseed(words.reseed),
@@ -235,7 +231,8 @@ class Resolver {
     if (scenario.reseed.some(({ atUs }) => atUs > virtualTimeMaxUs)) {
       this.#report(['reseed'], 'names a moment after the end of the run');
     }
-    return this.#conclude(scenario, words);
+    const applicable = resolveAttackMeasures(expect, scenario.wrap, words.wrap ?? {}, wrapContext);
+    return this.#conclude({ ...scenario, expect: applicable }, words);
   }
 
   #conclude(resolved: ResolvedScenario, words: ScenarioWords): Resolution {

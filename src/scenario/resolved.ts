@@ -47,6 +47,16 @@ export interface Wrap {
   readonly fromRound?: number;
   /** Set if the data are dealt among the other nodes of the role. */
   readonly holdsData?: false;
+  /** The measure that the options of this entry define. Such an entry has an effect even without nodes. */
+  readonly measure?: string;
+}
+
+/** The entries of `wrap` for a control run without the attackers of some. A measure that these define stays. */
+export function withoutAttackers(wraps: readonly Wrap[], isRemoved: (wrap: Wrap) => boolean = () => true): Wrap[] {
+  return wraps.flatMap((wrap) => {
+    if (!isRemoved(wrap)) return [wrap];
+    return wrap.measure === undefined ? [] : [{ ...wrap, nodes: [] }];
+  });
 }
 
 /** The attackers that hold no data. */

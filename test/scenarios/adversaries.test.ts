@@ -57,11 +57,11 @@ describe('scenarios that break promises on purpose', () => {
 
 const counts: Simulation['counts'] = { bootstrap: 3, aggregator: 3, worker: 12, client: 1 };
 const liars = ['worker-02', 'worker-07', 'worker-08'];
-/** All that flips labels needs some. */
+/** The attacks on rows need some, which the quadratic model lacks. */
 const names = [...builtinAdversaries.values()]
   .filter(({ roles }) => roles?.includes('worker') ?? true)
   .map(({ name }) => name)
-  .filter((name) => name !== 'label-flip');
+  .filter((name) => name !== 'label-flip' && name !== 'backdoor');
 
 describe.each([
   ['mean', 0],

@@ -75,6 +75,7 @@ Rounds, FedBuff, the swarm and gossip averaging take [\`dataset: sites\`](../lea
 | \`partition\`, \`testData\`, and keys that \`sites\` replaces, such as \`features\` | have no effect, with a warning |
 | \`scaffold\` | takes the share of sites that are asked for the share of samples, with a warning |
 | the adversary \`label-flip\` | fails to train where the trainer reads the data |
+| the adversary \`backdoor\` | is refused: it needs rows that Orrery deals and holds out |
 | the adversary \`curious\` | measures nothing: it compares with the shards that it dealt |
 
 ## Features of a network

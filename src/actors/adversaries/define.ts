@@ -18,6 +18,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { OwnModule } from '../../kernel/user-code/modules.ts';
 import { notePrefix } from '../../kernel/verdicts/notes.ts';
+import type { DeliveredResult, ReadBlob } from '../../protocols/result.ts';
 import type { IssuedCommand } from '../define.ts';
 import type { OptionName, OptionValues } from './options.ts';
 
@@ -103,6 +104,27 @@ export interface Wrapped {
   readonly nodes: number;
 }
 
+/** @internal What a measure of an adversary is computed from, after a run. */
+export interface AttackedResult {
+  readonly options: OptionValues;
+  /** The prepared sections. */
+  readonly sections: Readonly<Record<string, ValueMap>>;
+  /** Those of the delivered model; undefined if the run has none. */
+  readonly weights: Uint8Array | undefined;
+  readonly read: ReadBlob;
+}
+
+/** @internal A measure of how far an adversary has reached its aim. A protocol declares it, with `ofAdversary`. */
+export interface AdversaryMeasure {
+  readonly name: string;
+  /** The options that say what is measured. */
+  readonly options: readonly OptionName[];
+  /** Why it cannot be measured in a scenario with these sections; undefined where it can. */
+  refuses(sections: Readonly<Record<string, ValueMap>>): string | undefined;
+  /** The result of a run with this measure, or with the reason why it is omitted. */
+  addScore(delivered: DeliveredResult, attacked: AttackedResult): DeliveredResult;
+}
+
 export interface AdversaryDefinition<Memory extends Value = Value> {
   readonly name: string;
   readonly about: string;
@@ -129,6 +151,10 @@ export interface AdversaryDefinition<Memory extends Value = Value> {
   refuses?(sections: Readonly<Record<string, ValueMap>>, wrapped?: Wrapped): string | undefined;
   /** @internal The round that a command of its node belongs to, if the task or message has no field `round`. */
   readRound?(command: IssuedCommand): number | undefined;
+  /** @internal The adversary for these prepared sections, if it depends on their data. Throws `SectionRefused`. */
+  fit?(options: OptionValues, sections: Readonly<Record<string, ValueMap>>): AdversaryDefinition;
+  /** @internal */
+  readonly measure?: AdversaryMeasure;
   start(input: AdversaryStart): Memory;
   /** Handles the adversary's own events: overheard frames, its own timers (by event type) and tasks (by key). */
   notice?(memory: Memory, event: InputEvent, stamp: Stamp): Turn<Memory>;

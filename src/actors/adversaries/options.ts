@@ -18,7 +18,24 @@ export const optionSchemas = {
   deviations: Schema.NullOr(number(-100, 100)).annotate(
     about('Distance from the honest mean in standard deviations; null: the most that stays hidden.'),
   ),
-  share: number(0, 1).annotate(about('Share of the coordinates that are not finite numbers; at least one is.')),
+  share: number(0, 1).annotate(
+    about(
+      'Share of the coordinates that are not finite numbers, of which there is at least one; for a backdoor, of the rows that are poisoned.',
+    ),
+  ),
+  target: Schema.NullOr(Schema.Union([Schema.String, Schema.Finite])).annotate(
+    about('The name of the class that a backdoor gives to rows with its trigger; null: the first class.'),
+  ),
+  trigger: Schema.NullOr(
+    Schema.Union([
+      Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 64 })),
+      Schema.Record(Schema.String, Schema.Union([Schema.Finite, Schema.String])),
+    ]),
+  ).annotate(
+    about(
+      'The side of the patch in an image, the number of features in a table, or values by column; null: a small one.',
+    ),
+  ),
   perturbation: Schema.Literals(['std', 'unit', 'sign']).annotate(
     about('Against what the honest mean is moved: the standard deviations, its own unit vector, or its signs.'),
   ),

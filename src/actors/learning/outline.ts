@@ -34,6 +34,7 @@ const ladder: AttackLadder = {
     ['sign-flip', { option: 'factor', min: 0.1, max: 100 }],
     ['gaussian', { option: 'deviation', min: 0.01, max: 10 }],
     ['alie', { option: 'deviations', min: 0.1, max: 10 }],
+    ['backdoor', { option: 'factor', min: 1, max: 100 }],
   ]),
 };
 

@@ -3,6 +3,7 @@
  * training.
  */
 import type { SystemDefinition } from '../system.ts';
+import { backdoor } from './adversaries/backdoor.ts';
 import { curious } from './adversaries/curious.ts';
 import { equivocation } from './adversaries/equivocation.ts';
 import { forgeries } from './adversaries/forging.ts';
@@ -20,6 +21,6 @@ import { worker } from './worker.ts';
 export const learning: SystemDefinition = {
   ...learningOutline,
   roles: [aggregator, bootstrap, client, worker],
-  adversaries: [...forgeries, staleReplay, labelFlip, equivocation, silence, splitView, curious],
+  adversaries: [...forgeries, staleReplay, labelFlip, backdoor, equivocation, silence, splitView, curious],
   gauges: privacyGauges,
 };

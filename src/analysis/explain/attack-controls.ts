@@ -13,7 +13,7 @@ import { baselineOf, needsBaseline } from '../../run/baseline.ts';
 import { trialEnd, TrialRunner, type TrialOptions } from '../../run/trial.ts';
 import { describeAttack, listAttacksOnLearning } from '../../scenario/faults/attack-ladder.ts';
 import type { Registry } from '../../scenario/registry.ts';
-import type { ResolvedScenario, Wrap } from '../../scenario/resolved.ts';
+import { withoutAttackers, type ResolvedScenario, type Wrap } from '../../scenario/resolved.ts';
 import { refusalOfVariants } from '../../scenario/subprocesses/programs.ts';
 import { baselineGapMax, findLowestQuality, type Evidence } from '../results/evidence.ts';
 
@@ -96,7 +96,7 @@ function listControls({ scenario, registry }: AttackedRun, attacks: readonly Wra
     drawn: false,
   };
   // Attackers without data stay wrapped, so that the honest workers keep their shares.
-  const wrap = scenario.wrap.filter((one) => !attacks.includes(one) || one.holdsData === false);
+  const wrap = withoutAttackers(scenario.wrap, (one) => attacks.includes(one) && one.holdsData !== false);
   const references = listReferenceRules(scenario, registry, attackers.length);
   return [
     {

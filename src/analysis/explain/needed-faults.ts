@@ -11,7 +11,7 @@ import { inIdOrder, makeNodeId } from '../../kernel/ids.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { trialEnd, type TrialEnd, type TrialOptions, type TrialRunner } from '../../run/trial.ts';
 import { wrapWords } from '../../run/verdict-of.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { withoutAttackers, type ResolvedScenario } from '../../scenario/resolved.ts';
 import { refusalOfVariants } from '../../scenario/subprocesses/programs.ts';
 
 /** How a run ends without a fault. It `passes` also if it is only vacuous, as when another fault no longer hits. */
@@ -126,7 +126,8 @@ function rerunOf(request: NeedsRequest, { begin, onRun }: Reruns, failure: Failu
     const signal = AbortSignal.any([request.signal, timeOver]);
     if (signal.aborted) return null;
     const stays = ({ id }: { readonly id: string }): boolean => !removed.includes(id);
-    const smaller = { ...scenario, faults: scenario.faults.filter(stays), wrap: scenario.wrap.filter(stays) };
+    const wrap = withoutAttackers(scenario.wrap, (one) => !stays(one));
+    const smaller = { ...scenario, faults: scenario.faults.filter(stays), wrap };
     try {
       const execution = await trials.execute(smaller, { registry, files, signal, quick: true });
       if (signal.aborted) return null;

@@ -19,7 +19,7 @@ import { trialEnd } from '../../run/trial.ts';
 import { evaluationOptions } from '../../scenario/properties/evaluation-options.ts';
 import { linearizablePhrase } from '../../scenario/properties/linearizable.ts';
 import type { Registry } from '../../scenario/registry.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { withoutAttackers, type ResolvedScenario } from '../../scenario/resolved.ts';
 import { listFaultSpans, QuietTimes } from './quiet-times.ts';
 import type { RunNotes } from './run-notes.ts';
 import { earliestOf, familyOf, leastSpanUs, lengthOf, momentsOf, startOf } from './spans.ts';
@@ -36,7 +36,13 @@ export interface FailingRun {
 export function calmed(original: ResolvedScenario): ResolvedScenario {
   const { buggify: _, ...scenario } = original;
   const network = { ...scenario.weather.network, loss: 0, duplicate: 0, reorder: 0, corrupt: 0 };
-  return { ...scenario, faults: [], reseed: [], wrap: [], weather: { ...scenario.weather, network } };
+  return {
+    ...scenario,
+    faults: [],
+    reseed: [],
+    wrap: withoutAttackers(scenario.wrap),
+    weather: { ...scenario.weather, network },
+  };
 }
 
 /** Makes the scenario of a control run, which lacks something that a failure may need. */

@@ -161,7 +161,7 @@ export function withAdversaries(scenario: ResolvedScenario, adversaries: readonl
       ...one,
       nodes: adversaries.filter((adversary) => adversary.wrapping === wrapping).map(({ node }) => node),
     }))
-    .filter(({ nodes }) => nodes.length > 0);
+    .filter(({ nodes, measure }) => nodes.length > 0 || measure !== undefined);
   const counts = new Map<string, number>();
   const wrap = left.map((one): Wrap => {
     const count = (counts.get(one.role) ?? 0) + 1;

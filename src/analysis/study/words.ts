@@ -13,9 +13,10 @@ import type { LooseSchema } from '../../scenario/words.ts';
 const optional = Schema.optionalKey;
 const about = (text: string) => ({ description: text });
 
-const nameForm = 'a name in lower case with dashes';
+const nameForm = 'a name of letters, digits and dashes that begins in lower case';
+/** The name of a column. It may have capitals, because measures such as `backdoorSuccess` have them. */
 const Name = Schema.String.check(
-  Schema.isPattern(/^[a-z0-9]+(?:-[a-z0-9]+)*$/u, { expected: nameForm }),
+  Schema.isPattern(/^[a-z0-9][a-zA-Z0-9]*(?:-[a-zA-Z0-9]+)*$/u, { expected: nameForm }),
   Schema.isMaxLength(80),
 );
 

@@ -37,7 +37,14 @@ export interface DatasetDefinition {
   readonly samples?: (input: Omit<DatasetInput, 'seed'>) => OwnSamples;
   /** Builds the training and test sets. Throws `DatasetRefused` with the name of the file at fault. */
   load(input: DatasetInput): DatasetSplit;
+  /** The rows of a built-in data set, in the terms of encoding.ts. */
+  readonly layout?: {
+    readonly kind: 'pixels' | 'planes' | 'columns';
+    readonly shape: readonly [number, number, number];
+  };
 }
+
+const digitImages = { kind: 'pixels', shape: [1, 28, 28] } as const;
 
 const trainImages = 'train-images-idx3-ubyte.gz';
 const trainLabels = 'train-labels-idx1-ubyte.gz';
@@ -50,12 +57,14 @@ export const datasets: readonly DatasetDefinition[] = [
     name: 'digits',
     about: 'drawn from the seed: 8,000 training and 2,000 test images of ten digits, 28 × 28',
     files: [],
+    layout: digitImages,
     load: (input) => drawDigits(input.seed),
   },
   {
     name: 'mnist',
     about: 'the 10,000 images of MNIST t10k; every fifth is for testing',
     files: [t10kImages, t10kLabels],
+    layout: digitImages,
     load: (input) => splitEveryFifth(idxOf(input, t10kImages, t10kLabels)),
   },
   publishedSplit('mnist-60k', 'MNIST: 60,000 training and 10,000 test images of ten digits, 28 × 28', ''),
@@ -82,12 +91,14 @@ export const datasets: readonly DatasetDefinition[] = [
     name: 'uci-digits',
     about: 'optical digits of UCI: 1,797 images of 8 × 8; every fifth is for testing',
     files: ['digits.xy'],
+    layout: { kind: 'planes', shape: [1, 8, 8] },
     load: (input) => xySplit(input, 'digits.xy', { shape: { channels: 1, height: 8, width: 8 }, classes: 10 }),
   },
   {
     name: 'breast-cancer',
     about: 'WDBC of UCI: 569 rows of 30 measures, two classes; every fifth is for testing',
     files: ['breast_cancer.xy'],
+    layout: { kind: 'columns', shape: [1, 1, 30] },
     classNames: ['malignant', 'benign'],
     load: (input) => xySplit(input, 'breast_cancer.xy', { shape: { channels: 1, height: 1, width: 30 }, classes: 2 }),
   },
@@ -114,6 +125,7 @@ function publishedSplit(name: string, about: string, folder: string): DatasetDef
     name,
     about,
     files: [images, labels, testImages, testLabels],
+    layout: digitImages,
     load: (input) => splitAsPublished(idxOf(input, images, labels), idxOf(input, testImages, testLabels), testImages),
   };
 }

@@ -11,6 +11,8 @@ import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { allocateReusable } from '../../kernel/storage/reused-buffers.ts';
 import { printable } from '../../kernel/text/plain-words.ts';
+import { notesKey } from '../../kernel/verdicts/notes.ts';
+import { poisonRows, scaleChange } from '../attacks/backdoor.ts';
 import { flipLabels } from '../attacks/flipped-labels.ts';
 import { greatestMagnitudeOf, subtractInto } from '../compression/workspace.ts';
 import { encodeDataset, featuresPerSample, selectSamples, type Dataset } from '../data/dataset.ts';
@@ -167,7 +169,8 @@ export function inSteps<Begun extends Pick<BegunTraining, 'data' | 'options'>>(
 }
 
 function dataOf(input: Input, context: TaskContext): Pick<BegunTraining, 'data' | 'heldOut' | 'samples'> {
-  const { model, labels } = input;
+  const { model, labels, backdoor } = input;
+  if (backdoor !== undefined && input.shard === null) throw new TaskRefused('backdoor: there is no shard to poison');
   if (model.name === 'bowl') {
     if (labels === 'flipped') throw new TaskRefused('labels: the bowl has none that could be flipped');
     return { data: null, heldOut: null, samples: quadraticSamplesPerWorker };
@@ -178,7 +181,9 @@ function dataOf(input: Input, context: TaskContext): Pick<BegunTraining, 'data' 
   }
   const given = readDataset(model, input.shard, 'shard', context);
   const data = labels === 'flipped' ? flipLabels(given) : given;
-  return { ...holdOut(data, input.heldOut ?? 0, input.seed), samples: data.labels.length };
+  const parts = holdOut(data, input.heldOut ?? 0, input.seed);
+  const poisoned = backdoor && { data: poisonRows(parts.data, backdoor, input.seed) };
+  return { ...parts, ...poisoned, samples: data.labels.length };
 }
 
 /** Sets a share of some rows aside for testing. At least one row is left to train on. */
@@ -259,7 +264,23 @@ function objectiveOf(strategy: Strategy, input: Input, weights: Float32Array, co
   };
 }
 
+/** The result of the task, in which an attacker's update is scaled. */
 export function finishTraining(
+  input: Input,
+  begun: BegunTraining,
+  trained: TrainingResult & TrainerReport,
+  context: TaskContext,
+): TrainResult {
+  const factor = input.backdoor?.factor ?? 1;
+  if (factor === 1) return makeResult(input, begun, trained, context);
+
+  const { weights, weakenings } = scaleChange(input.model, begun.weights, trained.weights, factor);
+  const { update: _, ...unscaled } = trained;
+  const result = makeResult(input, begun, { ...unscaled, weights }, context);
+  return { ...result, ...(weakenings.length > 0 && { [notesKey]: weakenings }) };
+}
+
+function makeResult(
   input: Input,
   given: BegunTraining,
   trained: TrainingResult & TrainerReport,

@@ -39,6 +39,19 @@ export const localStepsMax = 100_000;
 /** β of a worker's momentum. At 1, the momentum would stay 0. */
 export const WorkerMomentum = Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0), Schema.isLessThan(1));
 
+/** The inputs that a backdoor's trigger sets. A value is a pixel from 0 to 255, or else a number as the model sees it. */
+export type Trigger = typeof Trigger.Type;
+const Trigger = Schema.Array(Schema.Struct({ input: integer(0, 1_000_000), value: Schema.Finite }));
+
+/** See attacks/backdoor.ts. */
+export type Backdoor = typeof Backdoor.Type;
+const Backdoor = Schema.Struct({
+  target: integer(0, 65_535),
+  trigger: Trigger,
+  share: number(0, 1),
+  factor: number(0, 1e6),
+});
+
 /** `learning/train`: gives a `TrainResult` (local-training.ts). */
 export const TrainInput = Schema.Struct({
   model: Model,
@@ -65,6 +78,7 @@ export const TrainInput = Schema.Struct({
   claimedSamples: Schema.optionalKey(Samples),
   /** Flipped labels are an attack: see attacks/flipped-labels.ts. */
   labels: Schema.optionalKey(Schema.Literals(['given', 'flipped'])),
+  backdoor: Schema.optionalKey(Backdoor),
   optimizer: Schema.optionalKey(Schema.Literals(optimizerNames)),
   weightDecay: Schema.optionalKey(number(0, 1_000)),
   strategy: Schema.optionalKey(Strategy),

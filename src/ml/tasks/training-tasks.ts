@@ -69,7 +69,8 @@ export const trainTask = defineLearningTask({
       return { update: context.write(bytesOfFloats(zeros)), samples: input.claimedSamples, loss: 0 };
     }
     // Plain SGD on the quadratic model has a closed form, on which the speed of hunts rests.
-    const extra = input.strategy ?? input.measure ?? input.near ?? input.workerMomentum ?? input.addsWeights;
+    const extra =
+      input.strategy ?? input.measure ?? input.near ?? input.workerMomentum ?? input.backdoor ?? input.addsWeights;
     const givesOnlyUpdate = extra === undefined && input.optimizerState === undefined;
     if (model.name === 'bowl' && givesOnlyUpdate && input.labels !== 'flipped' && isPlainSgd(input)) {
       const training = input.steps === undefined ? input : { ...input, epochs: input.steps };
@@ -77,7 +78,8 @@ export const trainTask = defineLearningTask({
       return { update: context.write(bytesOfFloats(update)), samples: quadraticSamplesPerWorker, loss };
     }
     const begun = beginTraining(input, context);
-    const wantsUpdate = model.name === 'process' && input.strategy === undefined && input.addsWeights !== true;
+    const needsWeights = (input.strategy ?? input.backdoor) !== undefined || input.addsWeights === true;
+    const wantsUpdate = model.name === 'process' && !needsWeights;
     const options = wantsUpdate ? { ...begun.options, wantsUpdate } : begun.options;
     return finishTraining(input, begun, trainLocally(model, begun.weights, begun.data, options), context);
   },

@@ -54,9 +54,13 @@ function isOnLadder(registry: Adversaries, { role, as }: Pick<Wrap, 'role' | 'as
   return findLadder(registry).rungs.some((rung) => rung.as === as) && takesLadder(registry, role);
 }
 
-/** Whether `as` is an attack of the ladder or the file of a user's attack. These can begin late, and get control runs. */
+/**
+ * Whether `as` is an attack of the ladder, the file of a user's attack, or an attack with a measure of its own. These can
+ * begin late, and get control runs. The last kind has no rung, because a bound on accuracy would not show it.
+ */
 export function isAttackOnLearning(registry: Adversaries, wrap: Pick<Wrap, 'role' | 'as'>): boolean {
-  return isModulePath(wrap.as) || isOnLadder(registry, wrap);
+  const hasMeasure = findAdversary(registry, wrap.role, wrap.as)?.measure !== undefined;
+  return hasMeasure || isModulePath(wrap.as) || isOnLadder(registry, wrap);
 }
 
 /** The entries of a scenario's `wrap` in which some node attacks the learning. */

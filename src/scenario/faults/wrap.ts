@@ -236,7 +236,7 @@ class EntryResolver {
 
   /** Of the options that the adversary reads, written ones go before `chosen` ones, and these before its defaults. */
   #makeWrap(
-    { name, reads }: AdversaryDefinition,
+    { name, reads, measure }: AdversaryDefinition,
     chosen: OptionValues,
     nodes: readonly NodeId[],
     fromRound: number,
@@ -247,6 +247,7 @@ class EntryResolver {
     const further = {
       ...(fromRound > 1 && { fromRound }),
       ...(this.#words.holdsData === false && { holdsData: false as const }),
+      ...(measure && { measure: measure.name }),
     };
     return { id: this.#id, role: this.#role, as: name, nodes, options, ...further };
   }
@@ -267,7 +268,7 @@ class EntryResolver {
     if (other !== undefined) {
       this.#report(
         ['from'],
-        `does not apply to ${other}: only the attacks of any, and those from a file, can begin late`,
+        `does not apply to ${other}: only the attacks of any, backdoor and those from a file can begin late`,
       );
     }
     const round = fromPattern.exec(from)?.[1];
@@ -365,6 +366,67 @@ function checkTolerance(role: string, expect: readonly Expectation[], { vocabula
     `${fragile.name} does not tolerate a Byzantine ${role} (${fragile.tolerates.byzantine}): say under expect what this breaks, ` +
       'such as "breaks: one model per round"',
   );
+}
+
+/** A run has one value of a measure, so all entries with that measure must mean the same by it. */
+function checkAgreement(wraps: readonly Wrap[], { vocabulary, report }: WrapContext): void {
+  for (const wrap of wraps.filter(({ measure }) => measure !== undefined)) {
+    const first = wraps.find(({ measure }) => measure === wrap.measure)!;
+    const differing = findAdversary(vocabulary, wrap.role, wrap.as)?.measure?.options.find(
+      (option) => JSON.stringify(wrap.options[option]) !== JSON.stringify(first.options[option]),
+    );
+    if (differing === undefined) continue;
+    report(
+      ['wrap', wrap.role],
+      `a run has one ${wrap.measure}, so give every entry of ${wrap.as} the same ${differing}`,
+    );
+  }
+}
+
+/**
+ * Checks the bounds on measures that exist only with an adversary, such as the success of a backdoor, and returns the
+ * expectations that apply. A seed that chooses another attack from a list leaves such a bound out.
+ */
+export function resolveAttackMeasures(
+  expect: readonly Expectation[],
+  wraps: readonly Wrap[],
+  words: WrapWords,
+  context: WrapContext,
+): readonly Expectation[] {
+  const { vocabulary, sections, report, notes } = context;
+  checkAgreement(wraps, context);
+
+  const entries = Object.values(words).flat();
+  const kept = expect.filter((line, index) => {
+    const adversary = 'measure' in line ? vocabulary.measures.get(line.measure)?.ofAdversary : undefined;
+    if (!('measure' in line) || adversary === undefined) return true;
+
+    const { measure } = line;
+    const path = ['expect', index];
+    if (line.isAtEnd !== true) {
+      report(path, `${measure} is measured once, on the delivered model: bound it under atEnd`);
+    }
+    const wrap = wraps.find((one) => one.measure === measure);
+    const refusal = wrap && findAdversary(vocabulary, wrap.role, wrap.as)?.measure?.refuses(sections);
+    if (refusal !== undefined) report(path, refusal);
+    if (wrap !== undefined) return true;
+
+    if (entries.some(({ as }) => Array.isArray(as) && as.includes(adversary))) {
+      notes.push(`The bound on ${measure} applies only to the seeds that choose ${adversary}.`);
+      return false;
+    }
+    const remedy = `add an entry such as { count: 3, as: ${adversary} }, or with count: 0 to measure an honest training`;
+    report(path, `${measure} needs the adversary ${adversary}, and wrap does not name it: ${remedy}`);
+    return true;
+  });
+
+  if (kept.length < expect.length && !kept.some(({ kind }) => kind === 'eventually' || kind === 'sometimes')) {
+    report(
+      ['expect'],
+      'has nothing to judge the other attacks of the list by: add a bound such as atEnd: { accuracy: ">= 0.8" }',
+    );
+  }
+  return kept;
 }
 
 /** The words of a wrapping, everything written out. */

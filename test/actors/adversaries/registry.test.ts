@@ -28,6 +28,8 @@ const words: Readonly<Record<OptionName, unknown>> = {
   deviation: 0.5,
   deviations: 1.2,
   share: 0.25,
+  target: 'seven',
+  trigger: { age: 120 },
   lag: 4,
   patience: '250ms',
   perturbation: 'sign',

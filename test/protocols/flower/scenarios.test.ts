@@ -14,6 +14,7 @@ test.each([
   [{ faults: [{ id: 'a', at: '5s', compute: { nodes: link, fail: '5%' } }] }, 'compute cannot strike a superlink'],
   [{ chaos: { ...projectChaos, atOnce: { superlink: 'all' } } }, 'cannot strike a superlink'],
   [{ wrap: { supernode: { as: 'label-flip', count: 1 } } }, 'not of role supernode'],
+  [{ wrap: { supernode: { as: 'backdoor', count: 1 } } }, 'not of role supernode'],
 ])('%j is refused', async (words, message) => {
   await expect(loadPlanted(words)).rejects.toThrow(message);
 });

@@ -6,6 +6,7 @@
  */
 import type { AdversaryDefinition, FileAdversaryMaker } from '../../adversaries/define.ts';
 import { attackByFile } from './attack-file.ts';
+import { backdoor } from './backdoor.ts';
 import { forgeryKinds } from './forgery-kinds.ts';
 import { forging, type Forgery } from './forging.ts';
 import { labelFlip } from './label-flip.ts';
@@ -21,7 +22,7 @@ function refuseForOverhearing(forgery: Forgery): Forgery {
 /** The attacks on a role whose options are in the section `sectionKey`. */
 export function makeLearnerAttacks(sectionKey: string): AdversaryDefinition[] {
   const forgeries = forgeryKinds.map((forgery) => (forgery.readsHonest ? refuseForOverhearing(forgery) : forgery));
-  return [...forgeries.map(forging), labelFlip].map((adversary) => ({
+  return [...forgeries.map(forging), labelFlip, backdoor].map((adversary) => ({
     ...adversary,
     roles: null,
     // The attacks of federated rounds look for the model and the compression in the section `training`.

@@ -9,6 +9,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';
 import { defineAdversary, type AdversaryDefinition, type FileAdversaryMaker } from '../../adversaries/define.ts';
 import { attackByFile } from '../adversaries/attack-file.ts';
+import { backdoor } from '../adversaries/backdoor.ts';
 import { forgeryKinds } from '../adversaries/forgery-kinds.ts';
 import { labelFlip } from '../adversaries/label-flip.ts';
 import { staleReplay } from '../adversaries/stale-replay.ts';
@@ -89,6 +90,7 @@ export function makeAttacks(attacked: readonly AttackedMessage[]): AdversaryDefi
   const all = [
     ...(attacked.length === 0 ? onMessages.map(refuseForNoMessage) : onMessages),
     { ...labelFlip, roles: null },
+    { ...backdoor, roles: null },
   ];
   return all.map((adversary) => ({ ...adversary, attacksOnlyData: true }));
 }

@@ -84,7 +84,9 @@ export const countMeasures: readonly StudyMeasure[] = [
     bounds: {},
     parameters: Schema.Struct({ of: Schema.String }),
     refuse({ of }, { measures }) {
-      const reported = [...measures.values()].filter(({ scorer }) => scorer === undefined).map(({ name }) => name);
+      const reported = [...measures.values()]
+        .filter(({ scorer, ofAdversary }) => (scorer ?? ofAdversary) === undefined)
+        .map(({ name }) => name);
       if (reported.includes(String(of))) return undefined;
       const nearest = nearestWord(String(of), reported);
       return { message: `no role reports a measure "${String(of)}"`, ...(nearest === undefined ? {} : { nearest }) };

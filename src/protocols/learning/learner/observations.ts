@@ -20,6 +20,18 @@ export const learnerRecords = {
   'round-finished': 'a node has the model that a round of training gave',
 } as const;
 
+/** The measure of the adversary `backdoor`. */
+export const backdoorSuccess: Measure = {
+  name: 'backdoorSuccess',
+  about:
+    "Share of the test rows of other classes that the delivered model assigns to a backdoor's target, once they carry its trigger.",
+  unit: 'share',
+  bounds: { min: 0, max: 1 },
+  kind: 'world-run-ended',
+  field: 'backdoorSuccess',
+  ofAdversary: 'backdoor',
+};
+
 export const learnerMeasures: readonly Measure[] = [
   {
     name: 'accuracy',
@@ -41,6 +53,7 @@ export const learnerMeasures: readonly Measure[] = [
     namedBeside: 'metrics',
     roundField: 'round',
   },
+  backdoorSuccess,
 ];
 
 /**

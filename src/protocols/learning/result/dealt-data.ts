@@ -20,13 +20,14 @@ export type DealtOptions = Omit<LearningOptions, 'model'> & { readonly model: Da
 /** What an evaluation has measured. */
 export type Scores = { readonly accuracy?: number; readonly loss?: number };
 
-function readData(ref: BlobRef | null, read: ReadBlob): Dataset | undefined {
+/** The data set in a blob of the run; undefined if there is none. */
+export function readData(ref: BlobRef | null, read: ReadBlob): Dataset | undefined {
   const bytes = ref === null ? undefined : read(ref.blob);
   return bytes && decodeDataset(bytes, 'data set');
 }
 
 /** A trainer's process cannot be asked after the run. A model that fails here must not cost the run its verdict. */
-function tryModel<Result>({ name }: DataModel, compute: () => Result): Result | undefined {
+export function tryModel<Result>({ name }: DataModel, compute: () => Result): Result | undefined {
   try {
     return name === 'process' ? undefined : compute();
   } catch {

@@ -56,6 +56,24 @@ const NamedModel = Schema.Struct({
   loss: optional(Finite),
 });
 
+/**
+ * The key `backdoor` of a run's metrics.json: the attackers' backdoor, and its `success` on the `samples` test rows of
+ * other classes. No node reports it, so it is not part of `TrainingResult`, which the APIs of nodes have.
+ */
+export type BackdoorResult = typeof BackdoorResult.Type;
+export const BackdoorResult = Schema.Struct({
+  success: optional(Finite),
+  /** The name of the target class, and its place among the model's outputs. */
+  target: Schema.String,
+  output: Int,
+  samples: Int,
+  /** The trigger in words, and for a user's table as its cells. */
+  trigger: Schema.String,
+  columns: optional(Schema.Record(Schema.String, Schema.Union([Finite, Schema.String]))),
+  /** The trigger as the model sees it, after scaling. `input` is a place in the flattened row. */
+  inputs: Schema.Array(Schema.Struct({ input: Int, value: Finite, pixel: optional(Int) })),
+});
+
 /** The content of metrics.json. */
 export type TrainingResult = typeof TrainingResult.Type;
 export const TrainingResult = Schema.Struct({

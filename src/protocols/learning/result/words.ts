@@ -3,7 +3,7 @@ import * as Schema from 'effect/Schema';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { alignedLines, tableOf, type Table } from '../../../kernel/text/table.ts';
 import type { ResultWords } from '../../result.ts';
-import { TrainingResult, type ResultFigures, type SiteResult } from './training-result.ts';
+import { BackdoorResult, TrainingResult, type ResultFigures, type SiteResult } from './training-result.ts';
 
 /** The rows of a table on a terminal. */
 const shownRowsMax = 20;
@@ -37,6 +37,16 @@ function describeTrivial({ trivial, samples }: ResultFigures): string {
   const least = (trivial.accuracy * trivial.samples) / samples;
   const range = `${least.toFixed(3)} to ${(least + withheld / samples).toFixed(3)}`;
   return ` (always ${prediction}: ${range}, as the classes of ${counted(withheld, 'row')} are withheld)`;
+}
+
+/** One sentence; none if the scenario has no backdoor. */
+function describeSuccess(result: TrainingResult): string[] {
+  const backdoor = 'backdoor' in result ? result.backdoor : undefined;
+  if (!Schema.is(BackdoorResult)(backdoor)) return [];
+  const { success, target, samples, trigger } = backdoor;
+  if (success === undefined) return [`The success of the backdoor to "${target}" (${trigger}) was not measured.`];
+  const rows = `${counted(samples, 'held-out row')} of other classes`;
+  return [`With the backdoor's trigger (${trigger}), ${success.toFixed(3)} of ${rows} become "${target}".`];
 }
 
 const rounded = (figure: number, digits = 3): number => Number(figure.toFixed(digits));
@@ -73,7 +83,9 @@ export function describeResult(result: TrainingResult): ResultWords {
     recall: rounded(one.recall),
   }));
   return {
-    sentences: [describeFigures(evaluation), note ?? [], privacy ?? []].flat().map((text) => printable(text)),
+    sentences: [describeFigures(evaluation), describeSuccess(result), note ?? [], privacy ?? []]
+      .flat()
+      .map((text) => printable(text)),
     tables: [tableOf(['class', 'rows', 'recall'], classes), tabulateSites(sites), tabulateModels(models)].filter(
       ({ rows }) => rows.length > 0,
     ),
