@@ -47,12 +47,11 @@ describe('localSteps', () => {
     expect((await lengthAfter(1_500, 1e-6)) / (await lengthAfter(1, 1e-3))).toBeCloseTo(1.5, 1);
   });
 
-  it('is refused beside localEpochs, and stands alone in the file of a run', async () => {
+  it('is refused beside localEpochs, and stands alone in the file of a run', () => {
     const refusal = 'localSteps takes the place of localEpochs: remove one of the two';
     expect(problemsOf(fileWith('localSteps: 1, localEpochs: 2'), [], registry)).toEqual([
       expect.stringContaining(refusal),
     ]);
-    await expect(runFlat({ training: { localSteps: 1, localEpochs: 2 } })).rejects.toThrow(refusal);
     const scenario = resolved(fileWith('localSteps: 1'), [], {}, registry);
     expect(resolved(toYaml(scenario, registry), [], {}, registry)).toEqual(scenario);
   });

@@ -19,6 +19,7 @@ import { localStepsMax } from '../../../ml/tasks/task-inputs.ts';
 import { firstWeightsTask } from '../../../ml/tasks/training-tasks.ts';
 import { datasetWord } from '../../data-sets/words.ts';
 import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
+import { idleIf } from '../../idle-keys.ts';
 import { described, Share, withDefault } from '../../quantities.ts';
 import { learnerSection, learnersOf, learnerWords, type LearnerOptions } from '../learner/options.ts';
 import {
@@ -30,7 +31,6 @@ import {
 } from '../training/aggregation.ts';
 import { isFlower } from '../training/flower.ts';
 import { idleRuleKeys } from '../training/idle-keys.ts';
-import { withEpochs, withoutIdleEpochs } from '../training/local-work.ts';
 import { makeDeployedShares } from './deployed-shares.ts';
 import { unsupportedWords, whyNoSites } from './unsupported.ts';
 
@@ -213,13 +213,15 @@ export function makeTrainingSection(roles: DataRoles): SectionDefinition {
     schema: OwnWords as never,
     modules: (words) => aggregationModules(wordsOf(words)),
     advise: (words, counts) => aggregationAdvice({ ...wordsOf(words), quorum: 1 }, counts[roles.learners] ?? 0),
-    idleKeys: idleRuleKeys,
+    idleKeys: [
+      ...idleRuleKeys,
+      idleIf(['localEpochs'], ({ at }) => at('localSteps') !== undefined, 'localSteps takes its place'),
+    ],
   });
   return {
     ...common,
     schema: Words as never,
-    withDefaults: (section, input) => withoutIdleEpochs(common.withDefaults?.(section, input) ?? section, input),
-    prepare: (section, input) => prepare(common, roles, withEpochs(section), input),
+    prepare: (section, input) => prepare(common, roles, section, input),
     // The quadratic model has no rows.
     shares: (section, indices) =>
       wordsOf(section).model === 'bowl' ? undefined : makeDeployedShares(roles.learners, listTesters(roles, indices)),
