@@ -5,6 +5,7 @@ import * as Schema from 'effect/Schema';
 import { runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { Evidence } from '../../src/analysis/results/evidence.ts';
+import { describeResult, isTrainingResult } from '../../src/protocols/learning/result/words.ts';
 import { parseVerdictFile } from '../../src/run/folder/verdict-file.ts';
 
 const stored = (file: string) => join(import.meta.dirname, 'stored', 'attacks', file);
@@ -22,4 +23,12 @@ test("a hunt's stored evidence keeps its attacks", () => {
     attacks: [{ name: 'scaling', runs: 2, failedRuns: 0 }],
     weakened: [{ name: 'scaling (clamped)', runs: 2 }],
   });
+});
+
+test('a stored metrics.json keeps its backdoor', () => {
+  const result = JSON.parse(readFileSync(stored('backdoor-metrics.json'), 'utf8'));
+  expect(isTrainingResult(result)).toBe(true);
+  expect(describeResult(result).sentences).toContain(
+    `With the backdoor's trigger (d = 8), 0.143 of 28 held-out rows of other classes become "fly".`,
+  );
 });
