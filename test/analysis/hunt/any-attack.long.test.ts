@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { assertScenario, runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { runAttackControls } from '../../../src/analysis/explain/attack-controls.ts';
-import { writeWarningsTo } from '../../../src/kernel/user-code/user-calls.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
+import { capturePrinted } from '../../support/printed.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const folder = import.meta.dirname;
@@ -104,10 +104,13 @@ test.each([
     expect(exitCode).toBe(0);
     expect(stdout.split('\n').filter((line) => warning.test(line))).toHaveLength(count);
 
-    const lines = [];
-    writeWarningsTo((line) => lines.push(line));
+    const readPrinted = capturePrinted();
     await assertScenario({ scenario: join(project, 'attacked.yaml') }, { numRuns: 1 });
-    expect(lines.filter((line) => warning.test(line))).toHaveLength(count);
+    expect(
+      readPrinted()
+        .split('\n')
+        .filter((line) => warning.test(line)),
+    ).toHaveLength(count);
   },
 );
 

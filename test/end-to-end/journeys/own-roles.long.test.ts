@@ -4,24 +4,13 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { outputOf } from '../../support/outside-programs.ts';
 import { freeRange } from '../../support/ports.ts';
-import { needs, python } from '../../support/python.ts';
+import { needs } from '../../support/python.ts';
 import { ended } from '../orrery-process.ts';
+import { rescore, writePatients } from './patients.ts';
 import { installForFile, type User } from './user.ts';
 
 const createUser = installForFile(['fast-check', 'vitest']);
-
-/** Patients in three stages. The stages overlap, so that no model is always right. */
-function writePatients(first: number, count: number): string {
-  const rows = Array.from({ length: count }, (_, index) => {
-    const stage = index % 3;
-    const noise = (column: number) => (Math.sin((first + index) * (12.9898 + column)) * 43_758.5453) % 1;
-    const figures = [70 + 12 * stage + 12 * noise(0), 5 + (stage % 2) + noise(1), 50 + 20 * noise(2)];
-    return [...figures.map((figure) => figure.toFixed(2)), ['mild', 'moderate', 'severe'][stage]].join();
-  });
-  return ['pulse,glucose,age,stage', ...rows].join('\n');
-}
 
 function startProject(words: { training?: object } & Record<string, unknown>): User {
   const user = createUser();
@@ -38,15 +27,6 @@ function startProject(words: { training?: object } & Record<string, unknown>): U
     training: { ...training, ...words.training },
   });
   return user;
-}
-
-/** Returns the accuracy that scikit-learn gives the model in a folder, which the folder's metrics.json must state too. */
-function rescore(user: User, folder: string): number {
-  const files = [join(user.folder, folder, 'model.safetensors'), join(user.folder, 'later.csv')];
-  const { accuracy, loss } = JSON.parse(outputOf(python, ['-B', join(import.meta.dirname, 'own-roles.py'), ...files]));
-  const { evaluation } = JSON.parse(user.read(`${folder}/metrics.json`));
-  expect(evaluation).toMatchObject({ accuracy: expect.closeTo(accuracy, 6), loss: expect.closeTo(loss, 4) });
-  return accuracy;
 }
 
 test('own roles: the median learns while five clinics die and two lie, and the mean does not', async (context) => {

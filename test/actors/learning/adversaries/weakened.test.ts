@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { assertScenario, runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { countEvidence, sumEvidence } from '../../../../src/analysis/results/evidence.ts';
-import { writeWarningsTo } from '../../../../src/kernel/user-code/user-calls.ts';
 import { parseVerdictFile } from '../../../../src/run/folder/verdict-file.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
+import { capturePrinted } from '../../../support/printed.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 /** An update that is scaled by a million is cut to what an update may have, and one that is doubled is not. */
@@ -52,12 +52,11 @@ test('the evidence of several runs counts those whose attack was weakened', asyn
 });
 
 test('assertScenario warns although it passes', async () => {
-  const lines = [];
-  writeWarningsTo((line) => lines.push(line));
+  const readPrinted = capturePrinted();
   await assertScenario({ scenario: scaled(2) }, { numRuns: 2 });
-  expect(lines.join()).not.toContain('weakened');
+  expect(readPrinted()).not.toContain('weakened');
   await assertScenario({ scenario: scaled(1e6) }, { numRuns: 2 });
-  expect(lines.join()).toContain('warning: an attack was weakened: scaling (clamped) in 2 runs');
+  expect(readPrinted()).toContain('warning: an attack was weakened: scaling (clamped) in 2 runs');
 });
 
 test('a clean hunt says in how many runs the attack was weakened', async () => {

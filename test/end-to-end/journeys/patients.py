@@ -4,7 +4,8 @@ import sys
 
 import numpy as np
 import pandas as pd
-from sklearn.metrics import accuracy_score, log_loss
+from scipy.special import log_softmax
+from sklearn.metrics import accuracy_score
 
 with open(sys.argv[1], "rb") as file:
     header = json.loads(file.read(int.from_bytes(file.read(8), "little")))
@@ -18,6 +19,7 @@ bias, weight = (
 rows = pd.read_csv(sys.argv[2])
 x = (rows.drop(columns="stage").to_numpy() - encoding["features"]["means"]) / encoding["features"]["deviations"]
 y = rows["stage"].map(encoding["outputs"].index)
-odds = np.exp(x @ weight.T + bias)
-chances = odds / odds.sum(1, keepdims=True)
-print(json.dumps({"accuracy": accuracy_score(y, chances.argmax(1)), "loss": log_loss(y, chances)}))
+# The log_loss of scikit-learn clips tiny chances, and so understates the loss of a ruined model.
+log_chances = log_softmax(x @ weight.T + bias, axis=1)
+loss = -log_chances[np.arange(len(y)), y].mean()
+print(json.dumps({"accuracy": accuracy_score(y, log_chances.argmax(1)), "loss": loss}))
