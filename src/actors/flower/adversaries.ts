@@ -22,7 +22,7 @@ import {
 import { compute, observe, type IssuedCommand } from '../define.ts';
 import { attackByFile } from '../learning/adversaries/attack-file.ts';
 import { forgeryKinds } from '../learning/adversaries/forgery-kinds.ts';
-import { nameAttack, type Forgery } from '../learning/adversaries/forging.ts';
+import { readAttackName, type Forgery } from '../learning/adversaries/forging.ts';
 
 const alone = { roles: ['supernode'], tap: 'own', overhears: [], copies: 1 } as const;
 const patienceTimer = `${ownPrefix}patience`;
@@ -72,7 +72,7 @@ function beginForging(memory: Forger, isPatient: boolean): Turn<Forger> {
 
 /** Gives the node the forged result, or the honest one if nothing could be forged. */
 function finishForging(memory: Forger, event: InputEvent): Turn<Forger> {
-  const attack = nameAttack(memory.input['attack'] as ValueMap);
+  const attack = readAttackName(memory.input['attack'] as ValueMap);
   const held = memory.held!;
   const note = (weakening: Weakening): AdversaryCommand =>
     observe(weakenedKind, { attack, round: memory.instruction!.round, ...weakening });

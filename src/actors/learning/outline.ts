@@ -38,12 +38,12 @@ const ladder: AttackLadder = {
   ]),
 };
 
-/** The sections of the ways of training, each of which has a rule under `aggregate`. */
-const sectionsWithRules: readonly string[] = ['training', 'asynchronous', 'swarm', 'gossip-averaging'];
+/** The sections of the ways of training. A scenario has at most one of them. */
+export const trainingSectionKeys: readonly string[] = ['training', 'asynchronous', 'swarm', 'gossip-averaging'];
 
-/** The mean without attackers, and else the median. The median itself is compared with multi-Krum. */
+/** The reference is the median, or multi-Krum if the scenario has the plain median. Without attackers, it is the mean. */
 function findReferenceRule(sections: Readonly<Record<string, ValueMap>>, attackers: number): ReferenceRule | undefined {
-  const key = sectionsWithRules.find((one) => sections[one]?.['aggregate'] !== undefined);
+  const key = trainingSectionKeys.find((one) => sections[one]?.['aggregate'] !== undefined);
   if (key === undefined) return undefined;
   const { aggregate, aggregateOptions: _options, preAggregate, ...others } = sections[key]!;
   const isMedian = aggregate === 'median' && preAggregate === undefined;

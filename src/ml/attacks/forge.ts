@@ -130,10 +130,13 @@ function searched(attack: Searching, knowledge: Knowledge): Forged {
   const { line, wide } = optimised(attack.name, honest, attack.evaluations, (forged) => rehearse(clamped(forged)));
   if (attack.search === 'wide' || wide === line) return sendable(wide.forged);
   const [found, better] = [line, wide].map(
-    ({ tau, harm }) => `τ = ${tau.toPrecision(3)} by ${Math.sqrt(harm).toPrecision(3)}`,
+    ({ tau, harm }) => `${Math.sqrt(harm).toPrecision(3)} with τ = ${tau.toPrecision(3)}`,
   );
   return sendable(line.forged, [
-    { cause: 'missed optimum', detail: `the result moves at ${found}, but at ${better}; set search: wide` },
+    {
+      cause: 'missed optimum',
+      detail: `the rule's result moves by ${found}, and would move by ${better}; set search: wide`,
+    },
   ]);
 }
 
@@ -272,7 +275,10 @@ export function runOwnAttack(title: string, attack: OwnAttack, inputs: AttackInp
     random,
     tryRule(forged) {
       requireHonest();
-      if (rehearse === undefined) throw new UserMistake(`${where} called tryRule, but only the app knows the rule`);
+      if (rehearse === undefined)
+        throw new UserMistake(
+          `${where} called tryRule, which a Flower project lacks, because its ServerApp holds the rule`,
+        );
       return rehearse(checkUpdate(forged, own.length, `${where} gave tryRule`));
     },
   };

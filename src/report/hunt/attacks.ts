@@ -14,7 +14,9 @@ export function listAttackFacts({ attacks = [] }: Evidence, root: SourceNode): D
   );
   if (offered.size === 0) {
     const tried = `only ${attacks.map(({ worst }) => worst).join(' beside ')} was tried`;
-    return [{ label: 'attacks', parts: [`${tried}; write \`as: any\` under \`wrap\` to try others`], isList: true }];
+    return [
+      { label: 'attacks', parts: [`${tried}; write \`as: any\` or a list under \`wrap\` to try others`], isList: true },
+    ];
   }
 
   const untried = [...offered].filter((name) => attacks.every((attack) => attack.name !== name));

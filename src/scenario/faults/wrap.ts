@@ -224,6 +224,9 @@ class EntryResolver {
     }
     // Without data, an attacker cannot be honest before a late attack.
     const mayBeLate = this.#words.holdsData !== false;
+    if (isAny && rungs.every((rung) => refusals.has(rung.as))) {
+      this.#report(['as'], `no attack of any can be used: ${[...refusals.values()][0]}`);
+    }
     return rungs.filter((rung) => !refusals.has(rung.as) && (mayBeLate || rung.isLate !== true));
   }
 

@@ -1,7 +1,9 @@
 /** `localSteps` and `workerMomentum` in federated rounds. */
 import { describe, expect, it } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
+import { samplesOfSteps } from '../../../src/ml/training/training.ts';
 import { refuseUnfitLocalWork } from '../../../src/protocols/learning/training/local-work.ts';
+import { batchOfSteps } from '../../../src/protocols/learning/training/site-options.ts';
 import { createRegistry } from '../../../src/scenario/registry.ts';
 import { toYaml } from '../../../src/scenario/write.ts';
 import { problemsOf, resolved } from '../../scenario/reading.ts';
@@ -54,6 +56,18 @@ describe('localSteps', () => {
     ]);
     const scenario = resolved(fileWith('localSteps: 1'), [], {}, registry);
     expect(resolved(toYaml(scenario, registry), [], {}, registry)).toEqual(scenario);
+  });
+
+  it('rests on enough different rows at a site, also where a round spans two passes', () => {
+    for (let rows = 5; rows <= 20; rows += 1) {
+      for (const steps of [1, 2, 3]) {
+        const batch = Math.min(rows, batchOfSteps({ batch: 1, sites: {} }, steps));
+        for (let round = 1; round <= 20; round += 1) {
+          const samples = samplesOfSteps(rows, batch, steps, { seed: 1, worker: 'worker-00', round });
+          expect(new Set(samples).size).toBeGreaterThanOrEqual(5);
+        }
+      }
+    }
   });
 
   it('is refused for a Flower client', () => {

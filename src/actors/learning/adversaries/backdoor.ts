@@ -14,15 +14,13 @@ import type { DeliveredResult } from '../../../protocols/result.ts';
 import { defineAdversary, type AdversaryDefinition, type AttackedResult } from '../../adversaries/define.ts';
 import type { OptionValues } from '../../adversaries/options.ts';
 import { record } from '../../define.ts';
+import { trainingSectionKeys } from '../outline.ts';
 import { isTrained, trainingOf, type Training } from './lying.ts';
 
 type Sections = Readonly<Record<string, ValueMap>>;
 
-/** A scenario has one way of training, and so one of these sections. */
-const sectionKeys = ['training', 'asynchronous', 'swarm', 'gossip-averaging'];
-
 function findSection(sections: Sections): ValueMap {
-  return sectionKeys.map((key) => sections[key]).find((section) => section !== undefined) ?? {};
+  return trainingSectionKeys.map((key) => sections[key]).find((section) => section !== undefined) ?? {};
 }
 
 function findRefusal(sections: Sections): string | undefined {

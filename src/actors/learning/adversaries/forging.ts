@@ -63,6 +63,8 @@ type Memory = {
   readonly defence: { readonly rule: Value; readonly weights: Value; readonly before: Value } | null;
   /** The honest workers that the forgery under way is made of. */
   readonly sources: readonly NodeId[];
+  /** Where workers are sampled: the round of the latest forgery, until an honest update of it proves to be missed. */
+  readonly forgedRound?: number | null;
   /** The training that its worker asked for last; null before the first. */
   readonly training: Training | null;
   /** The worker's training result, withheld until it can be delivered with the forged update. */
@@ -149,10 +151,10 @@ function firstMemory(forgery: Forgery, { options, honest, liars, config }: Adver
 export const knowsDefence = (attack: ValueMap): boolean => 'evaluations' in attack || 'file' in attack;
 
 /** The attack as `as` names it. */
-export const nameAttack = (attack: ValueMap): Value => attack['file'] ?? attack['name']!;
+export const readAttackName = (attack: ValueMap): Value => attack['file'] ?? attack['name']!;
 
 function note({ attack, training }: Memory, weakening: Weakening): AdversaryCommand {
-  return record(weakenedKind, { attack: nameAttack(attack), round: training!.round, ...weakening });
+  return record(weakenedKind, { attack: readAttackName(attack), round: training!.round, ...weakening });
 }
 
 function honestOfRound({ training, overheard }: Memory): readonly { worker: NodeId; update: BlobRef }[] {
@@ -232,7 +234,7 @@ function forge(memory: Memory): Turn<Memory> {
     input: input as unknown as Value,
   };
   const say: AdversaryCommand[] = memory.honest.length === 0 ? [task] : [task, { type: 'cancel', id: patienceTimer }];
-  return { memory: { ...memory, sources, isForging: true }, say };
+  return { memory: { ...memory, sources, isForging: true, ...(memory.isSampled && { forgedRound: round }) }, say };
 }
 
 function noteOverheard(memory: Memory, event: InputEvent): Turn<Memory> {
@@ -243,6 +245,11 @@ function noteOverheard(memory: Memory, event: InputEvent): Turn<Memory> {
   const earlier = round === known.round ? known.updates : [];
   if (earlier.some(({ worker }) => worker === from)) return {};
   const next: Memory = { ...memory, overheard: { round, updates: [...earlier, { worker: from, update }] } };
+  // The attacker does not know who was sampled, so only a later update shows that it has not waited long enough.
+  if (round === memory.forgedRound) {
+    const detail = `its patience ended before it overheard the update of ${from}`;
+    return { memory: { ...next, forgedRound: null }, say: [note(memory, { cause: 'partial knowledge', detail })] };
+  }
   // Forge when the last awaited update arrives; later ones can only be duplicates.
   const isComplete = isWaiting(next) && honestOfRound(next).length === memory.honest.length;
   return isComplete ? forge(next) : { memory: next };

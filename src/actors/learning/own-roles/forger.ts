@@ -31,7 +31,7 @@ import {
   forgeTask,
   isShared,
   knowsDefence,
-  nameAttack,
+  readAttackName,
   patienceDefaultUs,
   type Forgery,
 } from '../adversaries/forging.ts';
@@ -122,7 +122,7 @@ function makeFirstMemory(forgery: Forgery, { self, options, honest, liars, confi
 const arm = (id: string, delayUs: Micros): AdversaryCommand => ({ type: 'arm', id, delayUs, event: id });
 
 function noteWeakening({ attack }: Memory, round: number, weakening: Weakening): AdversaryCommand {
-  return observe(weakenedKind, { attack: nameAttack(attack), round, ...weakening });
+  return observe(weakenedKind, { attack: readAttackName(attack), round, ...weakening });
 }
 
 function listAwaitedFor({ self, overheard, honest, liars }: Memory, held: Held): NodeId[] {

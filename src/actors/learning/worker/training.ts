@@ -39,7 +39,8 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
   const { samples, batchMin } = siteDataOf(options);
   // DP-SGD draws its own batches, and so does a trainer that reads the data itself.
   const hasBatches = samples > 0 && options.privacy?.mechanism !== 'dp-sgd';
-  const countsSteps = localSteps !== undefined && options.privacy?.mechanism !== 'dp-sgd';
+  const readsKept = Boolean(workerMomentum || strategy || kept?.trainer);
+  const takesSteps = localSteps !== undefined && options.privacy?.mechanism !== 'dp-sgd';
   return {
     model,
     weights,
@@ -49,11 +50,11 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
     round,
     ...stepping,
     ...(hasBatches && { batch: batchAtSite(stepping.batch, samples, policyOf(options), batchMin) }),
-    ...(countsSteps && { steps: localSteps, batch: batchOfSteps(options, localSteps) }),
-    ...(workerMomentum ? { workerMomentum, ...(kept && { kept: ofTraining }) } : {}),
+    ...(takesSteps && { steps: localSteps, batch: batchOfSteps(options, localSteps) }),
+    ...(workerMomentum ? { workerMomentum } : {}),
     ...(options.withoutData?.includes(presence.self) && { claimedSamples: held!.samples }),
-    ...(strategy && { strategy, ...(kept && { kept: ofTraining }), ...(broadcast && { broadcast }) }),
-    ...(kept?.trainer && { kept: ofTraining }),
+    ...(strategy && { strategy, ...(broadcast && { broadcast }) }),
+    ...(kept && readsKept && { kept: ofTraining }),
     ...(clientTest !== undefined && { heldOut: clientTest }),
     ...(measure && { measure }),
     // DP-SGD measures nothing of its batches.

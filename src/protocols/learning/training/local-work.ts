@@ -45,7 +45,7 @@ export function refuseUnfitLocalWork(words: Words): void {
 
   // Under DP-SGD, the momentum is made of updates that have their noise and have been paid for.
   if (!words.workerMomentum || words.privacy?.mechanism === 'dp-sgd') return;
-  const hasPersons = isAtSites(words) ? words.privacy !== undefined : words.consent !== undefined;
+  const hasPersons = words.consent !== undefined || (isAtSites(words) && words.privacy !== undefined);
   if (!hasPersons) return;
   const why = "a worker's momentum has no noise, and would carry a person's rows past their budget and consent";
   throw new SectionRefused(`${why}: remove this key, or set privacy.mechanism to dp-sgd`, ['workerMomentum']);

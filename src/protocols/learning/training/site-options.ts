@@ -117,5 +117,11 @@ export function batchOfSteps(options: SiteOptions & { readonly batch: number }, 
   if (options.sites === undefined) return options.batch;
   const { groupMin, personsMin } = policyOf(options);
   const { rowsMin = personsMin, batchMin = groupMin } = siteDataOf(options);
-  return Math.max(options.batch, batchMin, Math.ceil(rowsMin / steps));
+  return Math.max(options.batch, batchMin, Math.ceil(samplesForDistinct(rowsMin) / steps));
 }
+
+/**
+ * How many consecutive samples hold at least so many different rows. A round may span the end of one pass through the
+ * rows and the start of the next, which has another order, and so take each row twice.
+ */
+export const samplesForDistinct = (rows: number): number => 2 * rows - 1;

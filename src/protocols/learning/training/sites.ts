@@ -39,6 +39,7 @@ import { earlierMarks, encodingIn, trainedOf, type StartWords } from './provenan
 import { hasFullResult, heldOutAdvice } from './site-metrics.ts';
 import {
   batchAtSite,
+  samplesForDistinct,
   faultOfCount,
   policyOf,
   type SiteData,
@@ -365,8 +366,8 @@ function notesOnBatch({ batch, privacy, localSteps }: Words, parts: SiteParts, p
   if (localSteps !== undefined) {
     const { groupMin, personsMin } = policy;
     const { rowsMin = personsMin, batchMin = groupMin } = parts;
-    const note = `It raises the batch until a step has ${counted(batchMin, 'row')}, and an update ${rowsMin}.`;
-    return batch < Math.max(batchMin, personsMin, rowsMin / localSteps) ? [note] : [];
+    const note = `It raises the batch until a step has ${counted(batchMin, 'row')}, and an update ${rowsMin} different ones.`;
+    return batch < Math.max(batchMin, personsMin, samplesForDistinct(rowsMin) / localSteps) ? [note] : [];
   }
   const used = batchAtSite(batch, parts.train.labels.length, policy, parts.batchMin);
   const unit = parts.batchMin === undefined ? 'rows' : 'persons';

@@ -224,3 +224,14 @@ it('where workers are sampled, a forger counts those of the round', () => {
   for (const worker of honest.slice(1)) liar.notices(overheard(worker, 1, updateOf(worker)));
   expect(tasksIn(liar.notices(patience).say)[0]!.input).toMatchObject({ workers: 3, liars: 1 });
 });
+
+it('where workers are sampled, a forger notes an honest update that it has not waited for', () => {
+  const liar = new SteppedLiar('alie', { honest, liars, config: { training: { selection: { workers: 4 } } } });
+  liar.says(training(1));
+  liar.hears(trained(1, own));
+  expect(liar.notices(overheard('worker-01', 1, lie)).say).toEqual([]);
+  liar.notices(patience);
+  expect(kinds(liar.notices(forged(1)).say)).toEqual(['act']);
+  expect(liar.notices(overheard('worker-02', 1, lie)).say).toMatchObject([{ data: { cause: 'partial knowledge' } }]);
+  expect(liar.notices(overheard('worker-03', 1, lie)).say).toEqual([]);
+});

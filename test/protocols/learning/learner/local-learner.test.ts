@@ -167,7 +167,7 @@ test('only an unfinished training is repeated for free, once, and without those 
 test('no scenario makes an update of fewer rows than the policy allows', () => {
   const pupil = new Pupil({ ...atSite, privacy: undefined, batch: 1 });
   pupil.train();
-  expect(pupil.commands.at(-1)).toMatchObject({ input: { batch: 5, steps: 1 } });
+  expect(pupil.commands.at(-1)).toMatchObject({ input: { batch: 9, steps: 1 } });
   expect([4, 5, 101].map((samples) => learner.checkUpdate(pupil, { samples })?.isFinal)).toEqual([
     true,
     undefined,
@@ -188,8 +188,11 @@ test.each([
   expect(pupil.observed('site-released').flatMap(({ figures }) => Object.keys(figures!).sort())).toEqual(leaving);
 });
 
-test.each(['rowsMin', 'batchMin'])('a site raises the batch until it has enough persons (%s)', (key) => {
+test.each([
+  ['rowsMin', 17],
+  ['batchMin', 9],
+])('a site raises the batch until it has enough persons (%s)', (key, batch) => {
   const pupil = new Pupil({ ...atSite, privacy: undefined, batch: 1, site: { ...atSite.site, [key]: 9 } });
   pupil.train();
-  expect(pupil.commands.at(-1)).toMatchObject({ input: { batch: 9 } });
+  expect(pupil.commands.at(-1)).toMatchObject({ input: { batch } });
 });
