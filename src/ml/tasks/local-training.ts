@@ -39,7 +39,13 @@ import { kernelsRunHere } from '../training/kernel-memory.ts';
 import { momentsOf, type OptimizerOptions } from '../training/optimizer.ts';
 import { divergedWords } from '../training/public-failures.ts';
 import type { TrainerReport } from '../training/trainer-reports.ts';
-import { limitStatistics, samplesOfSteps, type TrainingOptions, type TrainingResult } from '../training/training.ts';
+import {
+  limitStatistics,
+  sampleOrder,
+  samplesOfSteps,
+  type TrainingOptions,
+  type TrainingResult,
+} from '../training/training.ts';
 import { readDataset, readVector } from './task-blobs.ts';
 import type { TrainInput } from './task-inputs.ts';
 import { readVectors, writeVectors } from './vector-blobs.ts';
@@ -108,7 +114,7 @@ export function beginTraining(input: Input, context: TaskContext): BegunTraining
     ...attachedOf(input, context),
   };
   const begun = { weights, options, ...dataOf(input, context) };
-  return input.steps === undefined ? begun : inSteps(begun, input.steps, model);
+  return input.steps === undefined ? begun : inSteps(begun, input.steps, model, input.keepsOrder);
 }
 
 /**
@@ -152,11 +158,28 @@ export function faultOfSteps(data: Dataset, steps: number, batch: number): strin
   return `${steps} steps of ${batch} samples are more than the ${samplesMax} samples that a round can hold: take fewer local steps`;
 }
 
-/** The steps become one epoch over exactly their samples, which every kind of trainer can run. One that reads its own data must choose the samples itself. */
+/** The fields of a training's input for so many steps. Shuffling several passes together would put a row twice into a batch. */
+export function makeStepsInput(steps: number, batch: number, rows: number): Pick<Input, 'steps' | 'keepsOrder'> {
+  const takesRowsTwice = rows > 0 && steps * Math.min(batch, rows) > rows;
+  return takesRowsTwice ? { steps, keepsOrder: true } : { steps };
+}
+
+/** Arranges samples so that the shuffle of an epoch visits them in their present order. */
+function undoShuffle(samples: Uint32Array, options: TrainingOptions): Uint32Array {
+  const arranged = new Uint32Array(samples.length);
+  for (const [visit, place] of sampleOrder(samples.length, options, 0).entries()) arranged[place] = samples[visit]!;
+  return arranged;
+}
+
+/**
+ * The steps become one epoch over exactly their samples, which every kind of trainer can run. A trainer that reads its
+ * own data must choose the samples itself.
+ */
 export function inSteps<Begun extends Pick<BegunTraining, 'data' | 'options'>>(
   begun: Begun,
   steps: number,
   model: Input['model'],
+  keepsOrder: boolean = false,
 ): Begun {
   const { data, options } = begun;
   if (model.name === 'bowl') return { ...begun, options: { ...options, epochs: steps } };
@@ -164,7 +187,8 @@ export function inSteps<Begun extends Pick<BegunTraining, 'data' | 'options'>>(
   const batch = Math.min(options.batch, data.labels.length);
   const fault = faultOfSteps(data, steps, batch);
   if (fault !== undefined) throw new TaskRefused(fault);
-  const samples = samplesOfSteps(data.labels.length, batch, steps, options);
+  const inOrder = samplesOfSteps(data.labels.length, batch, steps, options);
+  const samples = keepsOrder ? undoShuffle(inOrder, options) : inOrder;
   return { ...begun, data: selectSamples(data, samples), options: { ...options, epochs: 1, batch } };
 }
 

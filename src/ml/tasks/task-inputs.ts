@@ -67,6 +67,8 @@ export const TrainInput = Schema.Struct({
    * shard.
    */
   steps: Schema.optionalKey(integer(1, localStepsMax)),
+  /** Takes those batches as they follow each other. Otherwise the samples of all `steps` are shuffled together. */
+  keepsOrder: Schema.optionalKey(Schema.Literal(true)),
   /** Asks for the optimiser's state after the training. It is that of the previous result, or null at first. */
   optimizerState: Schema.optionalKey(Schema.NullOr(Schema.Struct({ moments: Blob, steps: Round }))),
   batch: integer(1, 65_536),

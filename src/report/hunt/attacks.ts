@@ -22,7 +22,10 @@ export function listAttackFacts({ attacks = [] }: Evidence, root: SourceNode): D
   const untried = [...offered].filter((name) => attacks.every((attack) => attack.name !== name));
   const facts = [
     { label: 'attacks', parts: sortByHarm(attacks).map(describeCounts), isList: true },
-    { label: 'not tried', parts: untried.length === 0 ? [] : [untried.join(', ')] },
+    {
+      label: 'not tried',
+      parts: untried.length === 0 ? [] : [`${untried.join(', ')} (too few runs, or not usable here)`],
+    },
   ];
   return facts.filter(({ parts }) => parts.length > 0).map((fact) => ({ ...fact, isShownBesideFailures: true }));
 }

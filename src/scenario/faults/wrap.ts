@@ -97,10 +97,14 @@ export interface WrapContext extends ResolveContext {
 
 const fromPattern = /^round ([1-9]\d{0,8})$/u;
 
-/** How many rounds a scenario has; 1 if none of its sections says so. */
-export function countRounds(sections: ResolvedScenario['sections'], { progress }: Registry): number {
+function listRoundCounts(sections: ResolvedScenario['sections'], { progress }: Registry): number[] {
   const counts = Object.values(sections).map((section) => section[progress?.count ?? 'rounds']);
-  return counts.find((count) => typeof count === 'number') ?? 1;
+  return counts.filter((count) => typeof count === 'number');
+}
+
+/** How many rounds a scenario has; 1 if none of its sections says so. */
+export function countRounds(sections: ResolvedScenario['sections'], registry: Registry): number {
+  return listRoundCounts(sections, registry)[0] ?? 1;
 }
 
 /** All wrappings of a file; no node is wrapped twice. */
@@ -276,6 +280,10 @@ class EntryResolver {
     }
     const round = fromPattern.exec(from)?.[1];
     if (round === undefined) this.#report(['from'], `expected a round such as "round 4", and not "${from}"`);
+    const counts = listRoundCounts(this.#context.sections, this.#context.vocabulary);
+    const rounds = counts.length === 0 ? Infinity : Math.max(...counts);
+    if (Number(round) > rounds)
+      this.#report(['from'], `the training ends after round ${rounds}: name an earlier round`);
     return Number(round ?? 1);
   }
 

@@ -25,6 +25,16 @@ describe('localSteps', () => {
     expect(dataOf(run, 'client-trained').map(({ steps }) => steps)).toEqual(Array(21).fill(5));
   });
 
+  it.each([
+    ['built-in', runBuiltIn],
+    ['own', runFlat],
+  ])('is gradient descent if a batch holds the whole shard, in %s roles', async (_, run) => {
+    const whole = { batch: 10_000, momentum: 0 };
+    const inSteps = weightsOf(await run({ training: { ...whole, localSteps: 3 } }));
+    const inEpochs = weightsOf(await run({ training: { ...whole, localEpochs: 3 } }));
+    expect(distanceOf(inSteps, inEpochs)).toBeLessThan(1e-5);
+  });
+
   it('takes other batches in each round', async () => {
     const run = await runBuiltIn({ training: { ...oneStep, rate: 0, clientMetrics: true } });
     const ofFirst = run.observations.filter(({ kind, node }) => kind === 'client-trained' && node === 'worker-00');

@@ -1,12 +1,13 @@
-/**
- * What each job of `orrery/ml` computes, observes and tells its role. Training, evaluation and the arithmetic of a
- * merge are those of the built-in roles, so the same inputs give the same bits.
- */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { childKey, drawWord, numberedKey, purposes, seedKey } from '../../../kernel/draws.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import type { Combined } from '../../../ml/tasks/combine-task.ts';
+/**
+ * What each job of `orrery/ml` computes, observes and tells its role. Training, evaluation and the arithmetic of a
+ * merge are those of the built-in roles, so the same inputs give the same bits.
+ */
+import { makeStepsInput } from '../../../ml/tasks/local-training.ts';
 import { roundEvaluated, roundFinished } from '../../../protocols/learning/learner/observations.ts';
 import { shortNameOf, type MadeVector, type Term } from '../../../protocols/learning/own-roles/observations.ts';
 import { drawNameOf, type OwnShare } from '../../../protocols/learning/own-roles/section.ts';
@@ -71,6 +72,7 @@ function makeTrainingKind(job: 'train' | 'fit'): JobKind<TrainJob, Trained | { r
       if (training.samples === 0) return planZeros(node);
 
       const steps = settings.localSteps ?? (settings.localEpochs === undefined ? training.localSteps : undefined);
+      const hyperparameters = hyperparametersOf({ ...training, ...settings }, round);
       const input = {
         model: training.model,
         seed: training.seed,
@@ -78,8 +80,8 @@ function makeTrainingKind(job: 'train' | 'fit'): JobKind<TrainJob, Trained | { r
         round,
         weights,
         shard,
-        ...hyperparametersOf({ ...training, ...settings }, round),
-        ...(steps !== undefined && { steps }),
+        ...hyperparameters,
+        ...(steps !== undefined && makeStepsInput(steps, hyperparameters.batch, training.samples)),
         ...(near && { near }),
         ...(job === 'fit' && { addsWeights: true }),
       };

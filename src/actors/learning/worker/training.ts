@@ -1,3 +1,6 @@
+import { present } from '../../../kernel/assert.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 /**
  * Optional steps between training and sending the update: a worker evaluates models on its own data, compresses the
  * update (compressing.ts), and saves its own state.
@@ -5,9 +8,7 @@
  * The state is saved together with the update, before the update is sent. A worker that restarts in that round sends
  * the same update again and does not train, so a round advances its state once.
  */
-import { present } from '../../../kernel/assert.ts';
-import type { ValueMap } from '../../../kernel/codec.ts';
-import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
+import { makeStepsInput } from '../../../ml/tasks/local-training.ts';
 import type { TrainResult } from '../../../ml/tasks/local-training.ts';
 import { warnOfSmallCount } from '../../../protocols/learning/learner/releases.ts';
 import { enrolledWeightOf, rowsMaxOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';
@@ -50,7 +51,7 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
     round,
     ...stepping,
     ...(hasBatches && { batch: batchAtSite(stepping.batch, samples, policyOf(options), batchMin) }),
-    ...(takesSteps && { steps: localSteps, batch: batchOfSteps(options, localSteps) }),
+    ...(takesSteps && planSteps(options, localSteps, options.sites ? samples : held!.samples)),
     ...(workerMomentum ? { workerMomentum } : {}),
     ...(options.withoutData?.includes(presence.self) && { claimedSamples: held!.samples }),
     ...(strategy && { strategy, ...(broadcast && { broadcast }) }),
@@ -60,6 +61,11 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
     // DP-SGD measures nothing of its batches.
     ...(options.sites && options.privacy?.mechanism !== 'dp-sgd' && { isReported: true }),
   };
+}
+
+function planSteps(options: WorkerContext['options'], steps: number, rows: number): ValueMap {
+  const batch = batchOfSteps(options, steps);
+  return { ...makeStepsInput(steps, batch, rows), batch };
 }
 
 /** Whether a training gave more than an update. */

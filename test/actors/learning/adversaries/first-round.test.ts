@@ -1,6 +1,6 @@
 /** `from` under `wrap`: attackers are honest before that round, in the built-in roles and in a user's own. */
 import { expect, test } from 'vitest';
-import { modelOf, runBuiltIn, runFlat } from '../own-roles/runs.ts';
+import { runBuiltIn, runFlat } from '../own-roles/runs.ts';
 
 const ways = [
   { role: 'worker', run: runBuiltIn },
@@ -11,11 +11,12 @@ test.each(ways.flatMap((way) => ['ipm', 'label-flip'].map((as) => ({ ...way, as 
   '$as on a $role acts in each round from its first one on',
   async ({ role, run, as }) => {
     const attackFrom = (round: number) => run({ wrap: { [role]: { who: '0..1', as, from: `round ${round}` } } });
-    const [honest, fromThird, never] = [await run(), await attackFrom(3), await attackFrom(4)];
+    const honest = await run();
+    const fromThird = await attackFrom(3);
     expect(fromThird.faultHits).toEqual({ [`wrap.${role}`]: 2 });
     expect(fromThird.execution.evidence.weakened).toBeUndefined();
     expect(fromThird.measures.loss).toBeGreaterThan(honest.measures.loss);
-    expect([never.verdict, modelOf(never)]).toEqual(['vacuous', modelOf(honest)]);
+    await expect(attackFrom(4)).rejects.toThrow('the training ends after round 3');
   },
 );
 

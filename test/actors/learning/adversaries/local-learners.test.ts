@@ -41,9 +41,11 @@ describe.each(ways)('$section', ({ section, role, others, options }) => {
     expect(again.stdout).toContain(/trace=\w+/u.exec(first.stdout)[0]);
   });
 
-  test('an attack that changes nothing passes, and one that begins after the last round never acts', async () => {
-    expect((await run({ as: 'scaling', factor: 1 })).verdict).toBe('pass');
-    expect((await run({ as: 'scaling', from: 'round 99' })).verdict).toBe('vacuous');
+  test('an attack that changes nothing passes, and a late one acts less often', async () => {
+    const early = await run({ as: 'scaling', factor: 1 });
+    const late = await run({ as: 'scaling', factor: 1, from: 'round 3' });
+    expect([early.verdict, late.verdict]).toEqual(['pass', 'pass']);
+    expect(late.faultHits[`wrap.${role}`]).toBe(early.faultHits[`wrap.${role}`] - 2);
   });
 
   test('attacks that cannot work are refused with the reason', async () => {
