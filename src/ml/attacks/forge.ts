@@ -275,10 +275,11 @@ export function runOwnAttack(title: string, attack: OwnAttack, inputs: AttackInp
     random,
     tryRule(forged) {
       requireHonest();
-      if (rehearse === undefined)
+      if (rehearse === undefined) {
         throw new UserMistake(
           `${where} called tryRule, which a Flower project lacks, because its ServerApp holds the rule`,
         );
+      }
       return rehearse(checkUpdate(forged, own.length, `${where} gave tryRule`));
     },
   };

@@ -282,8 +282,9 @@ class EntryResolver {
     if (round === undefined) this.#report(['from'], `expected a round such as "round 4", and not "${from}"`);
     const counts = listRoundCounts(this.#context.sections, this.#context.vocabulary);
     const rounds = counts.length === 0 ? Infinity : Math.max(...counts);
-    if (Number(round) > rounds)
+    if (Number(round) > rounds) {
       this.#report(['from'], `the training ends after round ${rounds}: name an earlier round`);
+    }
     return Number(round ?? 1);
   }
 

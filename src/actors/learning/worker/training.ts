@@ -8,8 +8,7 @@ import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
  * The state is saved together with the update, before the update is sent. A worker that restarts in that round sends
  * the same update again and does not train, so a round advances its state once.
  */
-import { makeStepsInput } from '../../../ml/tasks/local-training.ts';
-import type { TrainResult } from '../../../ml/tasks/local-training.ts';
+import { makeStepsInput, type TrainResult } from '../../../ml/tasks/local-training.ts';
 import { warnOfSmallCount } from '../../../protocols/learning/learner/releases.ts';
 import { enrolledWeightOf, rowsMaxOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
