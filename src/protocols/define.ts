@@ -259,7 +259,10 @@ export interface SectionDefinition {
   readonly about: string;
   /** Decodes the section and fills in defaults for missing keys. */
   readonly schema: Schema.Codec<unknown, unknown>;
-  /** Adds the defaults that depend on other keys to the decoded section. A run's own file states them. Throws `SectionRefused` if written keys exclude each other. */
+  /**
+   * Adds the defaults that depend on other keys to the decoded section. A run's own file states them. Throws
+   * `SectionRefused` if written keys exclude each other.
+   */
   readonly withDefaults?: (section: ValueMap, input: DefaultsInput) => ValueMap;
   /** Set if the section deals data to the nodes of a role, and can leave out those that `wrap` gives none. */
   readonly dealsData?: {

@@ -28,7 +28,7 @@ import type { ChosenMeasure } from './measures/define.ts';
 import { passedMeasure, studyMeasures } from './measures/registry.ts';
 import { changesOf, inSection, plainChange, sectionWord } from './settings.ts';
 import { columnOf, type StudyFile } from './study-file.ts';
-import type { ChartWords, ContrastWords, MeasureChoiceWords } from './words.ts';
+import type { ChartWords, ContrastWords, MeasureChoiceWords, PublishedWords } from './words.ts';
 
 /** One run that a study asks for. */
 export interface PlannedRun {
@@ -55,6 +55,8 @@ export interface StudyPlan {
   readonly contrasts?: readonly ContrastWords[];
   /** The columns whose variance is divided among the axes. */
   readonly sensitivity?: readonly string[];
+  /** Only the full grid has them. */
+  readonly published?: PublishedWords;
   /** By cell, and by seed within a cell. */
   readonly runs: readonly PlannedRun[];
   /** Role files of the scenario, by absolute path. */
@@ -140,6 +142,7 @@ class Planner {
       charts: words.charts ?? [],
       ...(words.contrasts && { contrasts: words.contrasts }),
       ...(words.sensitivity && { sensitivity: words.sensitivity }),
+      ...(words.published && this.#request.grid === 'full' && { published: words.published }),
       runs: this.#runs,
       roleFiles: this.#roleFiles(this.#runs[0]!.scenario),
       limits: {

@@ -13,7 +13,7 @@ import { decodeSource } from '../../scenario/text/decode-source.ts';
 import { otherKind } from '../../scenario/text/file-kinds.ts';
 import { nodeAt, placeOf, type SourceNode } from '../../scenario/text/source.ts';
 import { candidatesOf, isRatio } from './contrasts.ts';
-import { cellCount, type Axis, type AxisValue, type Label } from './grid.ts';
+import { cellCount, type Axis, type Cell, type AxisValue, type Label } from './grid.ts';
 import { seedsOf } from './seeds.ts';
 import { changesOf } from './settings.ts';
 import {
@@ -68,6 +68,7 @@ export async function readStudy(request: StudyRequest): Promise<StudyRead> {
   const seeds = seedsAsked(words, request, report);
   checkCharts(words, report);
   checkContrasts(words, axes, report);
+  if (request.grid === 'full') checkPublished(words, axes, report);
   checkSize(axes, seeds, report);
   if (problems.length > 0) return { kind: 'refused', problems: inOrderOfPlace(problems) };
   return { kind: 'read', study: { words, root, axes, seeds } };
@@ -98,6 +99,30 @@ function checkColumn(word: string, known: readonly string[], path: KeyPath, repo
   report(path, message, nearestWord(word, known));
 }
 
+/** Checks labels that are given by the name of their axis. */
+function checkLabels(given: Cell['labels'], axes: readonly Axis[], path: KeyPath, report: ReportProblem): void {
+  const names = axes.map(({ name }) => name);
+  for (const [name, label] of Object.entries(given)) {
+    const labels = axes.find((axis) => axis.name === name)?.values.map((value) => String(value.label));
+    if (labels === undefined) {
+      report([...path, name], `"${name}" is not an axis of this study`, nearestWord(name, names));
+    } else if (!labels.includes(String(label))) {
+      report([...path, name], `"${label}" is not in this grid: expected ${labels.join(', ')}`);
+    }
+  }
+}
+
+function checkPublished(words: StudyWords, axes: readonly Axis[], report: ReportProblem): void {
+  if (words.published === undefined) return;
+  checkColumn(words.published.of, columnsIn(words), ['published', 'of'], report);
+  words.published.figures.forEach(({ cell }, index) => {
+    const path = ['published', 'figures', index, 'cell'];
+    checkLabels(cell, axes, path, report);
+    const missing = axes.find(({ name }) => !Object.hasOwn(cell, name));
+    if (missing !== undefined) report(path, `names no single cell: add a label of the axis "${missing.name}"`);
+  });
+}
+
 function checkContrasts(words: StudyWords, axes: readonly Axis[], report: ReportProblem): void {
   const [{ contrasts = [], sensitivity = [] }, measures, columns] = [words, measuresIn(words), columnsIn(words)];
   contrasts.forEach((contrast, index) => {
@@ -115,15 +140,7 @@ function checkContrasts(words: StudyWords, axes: readonly Axis[], report: Report
     if (relative === true && (baseline === undefined || over !== undefined)) {
       report([...path, 'relative'], 'needs a "baseline", and no "over"');
     }
-    for (const [name, label] of Object.entries(baseline ?? {})) {
-      const labels = axes.find((axis) => axis.name === name)?.values.map((value) => String(value.label));
-      const place = [...path, 'baseline', name];
-      if (labels === undefined) {
-        report(place, `"${name}" is not an axis of this study`, nearestWord(name, Object.keys(words.axes)));
-      } else if (!labels.includes(String(label))) {
-        report(place, `"${label}" is not in this grid: expected ${labels.join(', ')}`);
-      }
-    }
+    checkLabels(baseline ?? {}, axes, [...path, 'baseline'], report);
   });
   sensitivity.forEach((word, index) => {
     checkColumn(word, columns, ['sensitivity', index], report);

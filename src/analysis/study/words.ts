@@ -120,6 +120,21 @@ const Chart = Schema.Struct({
   ),
 });
 
+/** Figures from elsewhere, such as a paper, that are shown beside those of the full grid. */
+const Published = Schema.Struct({
+  source: Schema.String.annotate(about('Where the figures are from, and what they are.')),
+  of: Name.annotate(about('The measure or contrast that they correspond to.')),
+  figures: Schema.Array(
+    Schema.Struct({
+      cell: Schema.Record(Schema.String, Label).annotate(about('By axis, the label of the cell.')),
+      value: Schema.Finite,
+    }),
+  ).check(Schema.isMinLength(1)),
+  remarks: optional(
+    Schema.Array(Schema.String).annotate(about('Sentences on the differences, shown below the table.')),
+  ),
+});
+
 /** The same study on fewer values and seeds, for tests and a first look. */
 const Small = Schema.Struct({
   set: optional(Settings),
@@ -144,6 +159,7 @@ const Words = Schema.Struct({
   sensitivity: optional(
     Schema.Array(Name).annotate(about('The measures and contrasts whose variance is divided among the axes.')),
   ),
+  published: optional(Published),
   charts: optional(Schema.Array(Chart)),
   limits: optional(
     Schema.Struct({
@@ -158,6 +174,7 @@ export type StudyWords = typeof Words.Type;
 export type AxisWords = typeof Axis.Type;
 export type ChartWords = typeof Chart.Type;
 export type ContrastWords = typeof Contrast.Type;
+export type PublishedWords = typeof Published.Type;
 export type ClaimWords = typeof Claim.Type;
 export type SeedsWords = typeof Seeds.Type;
 export type MeasureChoiceWords = typeof MeasureWords.Type;

@@ -10,8 +10,8 @@ import type { TrainInput } from './task-inputs.ts';
 import { readVectors, writeVectors } from './vector-blobs.ts';
 
 /**
- * Replaces `update` by m = βm + (1 − β) · update, in place, and gives what the worker keeps of it. m starts at 0. Without
- * `workerMomentum`, it changes nothing and gives undefined.
+ * Replaces `update` by m = βm + (1 − β) · update, in place, and gives what the worker keeps of it. m starts at 0.
+ * Without `workerMomentum`, it changes nothing and gives undefined.
  */
 export function applyMomentum(
   { model, strategy, kept, workerMomentum: beta }: typeof TrainInput.Type,

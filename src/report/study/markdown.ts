@@ -20,6 +20,7 @@ export function studyMarkdown(summary: StudySummary, charts: readonly PageChart[
     `## ${escaped(table.title)}`,
     ...(table.lead === undefined ? [] : [escaped(table.lead)]),
     tableText(table),
+    ...(table.remarks ?? []).map(escaped),
   ]);
   const notes = [...unread.map(unreadText), ...attackNotes, ...failures.map(failureText)];
   const parts = [

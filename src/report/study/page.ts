@@ -33,7 +33,7 @@ export function studyPage(summary: StudySummary, charts: readonly PageChart[], c
   });
 }
 
-function tableNode({ corner, across, rows }: ReaderTable): VNode {
+function tableNode({ corner, across, rows, remarks = [] }: ReaderTable): VNode {
   return html`
     <table>
       <thead><tr><th scope="col">${corner}</th>${across.map((label) => html`<th scope="col">${label}</th>`)}</tr></thead>
@@ -41,6 +41,7 @@ function tableNode({ corner, across, rows }: ReaderTable): VNode {
         ${rows.map(([name, ...cells]) => html`<tr><th scope="row">${name}</th>${cells.map((cell) => html`<td>${cell}</td>`)}</tr>`)}
       </tbody>
     </table>
+    ${remarks.map((remark) => html`<p>${remark}</p>`)}
   ` as VNode;
 }
 

@@ -183,6 +183,8 @@ export interface ReaderTable {
   readonly corner: string;
   readonly across: readonly string[];
   readonly rows: readonly (readonly [down: string, ...cells: string[]])[];
+  /** Sentences below the table. */
+  readonly remarks?: readonly string[];
 }
 
 /**
@@ -190,7 +192,32 @@ export interface ReaderTable {
  * measure.
  */
 export function readerTables(summary: StudySummary): ReaderTable[] {
-  return [...summary.sensitivities.map((one) => indicesTable(summary, one)), ...figureTables(summary)];
+  const indices = summary.sensitivities.map((one) => indicesTable(summary, one));
+  return [...publishedTables(summary), ...indices, ...figureTables(summary)];
+}
+
+/** The study's figures beside the published ones, if it names any. */
+function publishedTables(summary: StudySummary): ReaderTable[] {
+  const { published, axes } = summary.plan;
+  if (published === undefined) return [];
+  const nameCell = (labels: Readonly<Record<string, Label>>): string =>
+    axes.map(({ name }) => labels[name]).join(' · ');
+  const own = new Map(estimatesOf(summary, published.of).map((one) => [nameCell(one.cell.labels), one]));
+  const rows = published.figures.map(({ cell, value }): ReaderTable['rows'][number] => {
+    const ours = own.get(nameCell(cell))!;
+    const { mean } = ours.estimate;
+    return [nameCell(cell), figureText(value), cellText(ours), figureText(mean === null ? null : mean - value)];
+  });
+  return [
+    {
+      title: `${published.of}, beside published figures`,
+      lead: published.source,
+      corner: axes.map(({ title }) => title).join(' · '),
+      across: ['published', 'this study', 'difference'],
+      rows,
+      remarks: published.remarks ?? [],
+    },
+  ];
 }
 
 const indexText = ({ mean, low, high }: Index): string =>

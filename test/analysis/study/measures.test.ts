@@ -80,6 +80,15 @@ describe('measures', () => {
     });
   });
 
+  it('average only the rounds from fromRound on', () => {
+    const from = (fromRound: number) => measured('mean-of', { of: 'accuracy', fromRound });
+    expect([from(2), from(3), from(4)]).toEqual([(0.91 + 0.95) / 2, 0.95, null]);
+    const { name } = [...registry.measures.values()].find(({ roundField }) => roundField === undefined);
+    expect(studyMeasures(registry).get('mean-of')!.refuse!({ of: name, fromRound: 2 }, registry)).toEqual({
+      message: `"${name}" is not reported per round: remove fromRound`,
+    });
+  });
+
   it('add up what the devices of all nodes or of one role have used', () => {
     const used = (joules: number, busySeconds: number): Moment => ({
       atSeconds: 9,

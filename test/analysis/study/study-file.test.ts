@@ -16,6 +16,9 @@ async function messagesOf(changes: object, request: Parameters<typeof plannedStu
 const axis = (values: unknown[], path = 'mischief.ticks') => ({ axes: { ticks: { path, values } } });
 
 const chart = (words: object) => ({ charts: [{ chart: 'study-lines', x: 'ticks', y: 'last-tick', ...words }] });
+const published = (cell: object, of = 'last-tick') => ({
+  published: { source: 'A paper.', of, figures: [{ cell, value: 1 }] },
+});
 const hugeAxes = {
   ticks: { path: 'mischief.ticks', values: many(200) },
   seconds: { path: 'mischief.seconds', values: many(200) },
@@ -33,6 +36,9 @@ const wrongStudies: readonly (readonly [what: string, changes: object, message: 
     axis([1], 'mischief.tick'),
     /^study\.yaml:8:9: mischief\.tick: unknown key "tick"; did you mean "ticks"\?$/u,
   ],
+  ['a published figure of no cell', published({ ticks: 3 }), /"3" is not in this grid: expected 1, 2$/u],
+  ['a published figure of several cells', published({}), /names no single cell: add a label of the axis "ticks"$/u],
+  ['published figures of no measure', published({ ticks: 1 }, 'speed'), /"speed" is not a measure of this study/u],
   [
     'an axis through nothing',
     axis([1], 'name.first'),

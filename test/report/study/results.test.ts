@@ -30,8 +30,8 @@ const study = {
 };
 
 /** A study of twelve runs: the last tick is seed + ticks, one run was lost, one never ticked. */
-async function summary(): Promise<StudySummary> {
-  const plan = await planOf(writeStudy(temporaryFolder(), study));
+async function summary(further: object = {}): Promise<StudySummary> {
+  const plan = await planOf(writeStudy(temporaryFolder(), { ...study, ...further }));
   const entries = plan.runs.map(({ cell, seed, key, id }, index): LedgerEntry => {
     const lastTick = index === 3 ? null : seed + Number(cell.labels['ticks']);
     const isLost = index === 7;
@@ -61,6 +61,15 @@ async function summary(): Promise<StudySummary> {
 const request = async () => ({ summary: await summary(), command: 'npx orrery study study.yaml' });
 
 describe('the files of a study', () => {
+  it('show published figures beside its own, with the remarks', async () => {
+    const figures = [{ cell: { ticks: 1, tone: 'low' }, value: 3.5 }];
+    const published = { source: 'A paper.', of: 'last-tick', figures, remarks: ['Ours ticks <less>.'] };
+    const results = { summary: await summary({ published, charts: [] }), command: '' };
+    const page = (await galleryFiles(results, results.summary)).get('index.md');
+    expect(page).toMatch(/^\| low · 1 \| 3\.500 \| 3 ± 2\.484 \| -0\.500 \|\n\nOurs ticks \\<less\\>\.$/mu);
+    expect((await studyFiles(results)).get('study.html')).toContain('<p>Ours ticks &lt;less');
+  });
+
   it('are a table with a row for each cell and measure, and one for each run', async () => {
     const files = await studyFiles(await request());
     expect([...files.keys()].sort()).toEqual([

@@ -40,12 +40,13 @@ class KindCount implements MeasureWatch {
   }
 }
 
-function meanOf({ kind, field }: Measure): MeasureWatch {
+function meanOf({ kind, field, roundField = '' }: Measure, fromRound: number | undefined): MeasureWatch {
   let [sum, count] = [0, 0];
   return {
     observe(observation) {
       const value = observation.honest && observation.kind === kind ? observation.data[field] : undefined;
-      if (typeof value === 'number') [sum, count] = [sum + value, count + 1];
+      const isTooEarly = fromRound !== undefined && Number(observation.data[roundField]) < fromRound;
+      if (typeof value === 'number' && !isTooEarly) [sum, count] = [sum + value, count + 1];
     },
     end: () => (count === 0 ? null : sum / count),
   };
@@ -78,12 +79,20 @@ export const countMeasures: readonly StudyMeasure[] = [
   },
   {
     name: 'mean-of',
-    about: 'The mean of all values that honest nodes reported for a measure, in its unit: with { of }.',
+    about:
+      'The mean of all values that honest nodes reported for a measure, in its unit: with { of }, or { of, fromRound }.',
     unit: '',
     isShare: false,
     bounds: {},
-    parameters: Schema.Struct({ of: Schema.String }),
-    refuse({ of }, { measures }) {
+    parameters: Schema.Struct({
+      of: Schema.String,
+      fromRound: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))),
+    }),
+    refuse({ of, fromRound }, { measures }) {
+      const measure = measures.get(String(of));
+      if (fromRound !== undefined && measure !== undefined && measure.roundField === undefined) {
+        return { message: `"${String(of)}" is not reported per round: remove fromRound` };
+      }
       const reported = [...measures.values()]
         .filter(({ scorer, ofAdversary }) => (scorer ?? ofAdversary) === undefined)
         .map(({ name }) => name);
@@ -91,7 +100,7 @@ export const countMeasures: readonly StudyMeasure[] = [
       const nearest = nearestWord(String(of), reported);
       return { message: `no role reports a measure "${String(of)}"`, ...(nearest === undefined ? {} : { nearest }) };
     },
-    start: ({ of }, { measures }) => meanOf(measures.get(String(of))!),
+    start: ({ of, fromRound }, { measures }) => meanOf(measures.get(String(of))!, fromRound as number | undefined),
   },
   atTheEnd(
     'rejected',

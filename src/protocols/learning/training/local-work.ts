@@ -22,7 +22,10 @@ export const localWorkWords = {
 type Words = Schema.Struct.Type<typeof localWorkWords> &
   PrivateWords & { readonly dataset: string; readonly batch: number; readonly trainer?: string };
 
-/** Removes the default of `localEpochs` beside `localSteps`, so that a run's own file has only one of them. Throws `SectionRefused`. */
+/**
+ * Removes the default of `localEpochs` beside `localSteps`, so that a run's own file has only one of them. Throws
+ * `SectionRefused`.
+ */
 export function withoutIdleEpochs(section: ValueMap, { isWritten }: DefaultsInput): ValueMap {
   if (section['localSteps'] === undefined) return section;
   if (isWritten(['training', 'localEpochs'])) {
