@@ -128,12 +128,16 @@ async function judgeControl(
     if (options.signal?.aborted === true) return 'not finished in time';
     if (execution.summary.faultHits[deathsId] === 0) return 'not shown, because no attacker was up to be killed';
 
-    const measure = findMeasure(run);
+    const measure = findMissedBound(run) ?? run.registry.progress?.quality ?? '';
     const value = execution.outcome.measures[measure];
     const figure = value === undefined ? [] : [`${measure} ${value.toFixed(3)}`];
     // Without attackers, an expectation about them is vacuous.
     const failures = trialEnd(execution).findings.filter((finding) => finding.class !== 'vacuous');
-    if (failures.some(({ property }) => property === run.property)) {
+    const hasSameFailure = failures.some(({ property }) => property === run.property);
+    if (hasSameFailure && findMissedBound(run) !== undefined && value === undefined) {
+      return `not shown, because the run ended without ${measure}, as it does if too few nodes are left for a quorum`;
+    }
+    if (hasSameFailure) {
       return [...figure, `fails too, so ${conclusion}`].join(', ');
     }
     return [...figure, failures.length === 0 ? 'passes' : `fails in another way (${failures[0]!.class})`].join(', ');
@@ -143,9 +147,8 @@ async function judgeControl(
   }
 }
 
-/** The measure whose bound the run has missed, or else the one that says how good its model is. */
-function findMeasure({ scenario, property, registry }: AttackedRun): string {
+/** The measure whose bound the run has missed; undefined if its failure is of another kind. */
+function findMissedBound({ scenario, property }: AttackedRun): string | undefined {
   const bounds = scenario.expect.filter((line) => 'measure' in line);
-  const missed = bounds.find((bound) => measureWords(bound.measure, bound) === property);
-  return missed?.measure ?? registry.progress?.quality ?? '';
+  return bounds.find((bound) => measureWords(bound.measure, bound) === property)?.measure;
 }

@@ -150,6 +150,14 @@ test('the controls say when the failure needs no forgery, and when the reference
   ]);
 });
 
+test('a control draws no conclusion from a training that cannot begin without the attackers', async () => {
+  const run = await runScenario(
+    join(writeProject(attacked({ aggregate: 'average', quorum: '100%' })), 'attacked.yaml'),
+  );
+  const controls = await runAttackControls({ ...run, property: run.findings[0].property });
+  expect(controls[2]).toMatch(/^with the attackers dead: not shown, because the run ended without accuracy/u);
+});
+
 test('a run names its attack and replays, and a study names the attacks of each cell', async () => {
   const project = writeProject(attacked({ aggregate: 'median' }));
   const run = await orreryHere(['run', 'attacked.yaml', '--seed', '8', '--out', 'run', '--no-report'], {
