@@ -71,7 +71,7 @@ export default defineConfig({
     reporters: [new CountingReporter()],
     coverage: {
       provider: 'v8',
-      include: ['src/kernel/**', 'src/protocols/**', 'src/judge/**'],
+      include: ['src/kernel/**', 'src/authoring/protocols/**', 'src/protocols/**', 'src/judge/**'],
       reporter: ['text-summary'],
       reportOnFailure: true,
       thresholds: { lines: 95 },

@@ -8,13 +8,13 @@
  */
 import * as Schema from 'effect/Schema';
 import type { AnyStateMachine } from 'xstate';
-import { act, roleSetup, type Effects } from '../src/actors/define.ts';
+import { act, roleSetup, type Effects } from '../src/authoring/actors/define.ts';
+import type { SectionDefinition } from '../src/authoring/protocols/define.ts';
+import { withDefault } from '../src/authoring/protocols/schemas/quantities.ts';
 import type { ValueMap } from '../src/kernel/codec.ts';
 import type { Message, Stamp, StartInput } from '../src/kernel/contract.ts';
 import { inIdOrder, type NodeId } from '../src/kernel/ids.ts';
 import { satisfied, type Observation, type Outcome, type Property } from '../src/kernel/properties.ts';
-import type { SectionDefinition } from '../src/protocols/define.ts';
-import { withDefault } from '../src/protocols/quantities.ts';
 
 /** Any event that a role here receives, `restored` first. Fields are read by the kind that the event has. */
 export type Heard = Stamp & {

@@ -7,29 +7,36 @@
  */
 
 // Protocols and roles
-export { protocol, type MessageOf, type Protocol, type ProtocolParts } from './actors/handlers/protocol.ts';
-export { role } from './actors/handlers/role.ts';
-export type { RoleParts } from './actors/handlers/parts.ts';
-export type { RoleNode } from './actors/handlers/node.ts';
-export type { InputOf, NodeOf, ObservationOf, OperationNameOf, ResultOf, Role } from './actors/handlers/role-types.ts';
-export { records, type Records } from './actors/handlers/records.ts';
-export { replica } from './actors/handlers/replica.ts';
+export { protocol, type MessageOf, type Protocol, type ProtocolParts } from './authoring/actors/handlers/protocol.ts';
+export { role } from './authoring/actors/handlers/role.ts';
+export type { RoleParts } from './authoring/actors/handlers/parts.ts';
+export type { RoleNode } from './authoring/actors/handlers/node.ts';
+export type {
+  InputOf,
+  NodeOf,
+  ObservationOf,
+  OperationNameOf,
+  ResultOf,
+  Role,
+} from './authoring/actors/handlers/role-types.ts';
+export { records, type Records } from './authoring/actors/handlers/records.ts';
+export { replica } from './actors/raft/replica-role.ts';
 export type { TaskDefinition } from './kernel/node/tasks.ts';
 
 // Fields of messages, observations and options
-export { Count, Duration, NodeId, Schema, Share, withDefault } from './actors/handlers/fields.ts';
+export { Count, Duration, NodeId, Schema, Share, withDefault } from './authoring/actors/handlers/fields.ts';
 
 // Properties
-export { always, eventually, sometimes } from './actors/handlers/property.ts';
+export { always, eventually, sometimes } from './authoring/actors/handlers/property.ts';
 export { factOf, irrelevant, satisfied, unmet, violated, type Fact, type Property } from './kernel/properties.ts';
 export {
   sequentialModel,
   type SequentialModel,
   type SequentialModelParts,
-} from './actors/handlers/sequential-model.ts';
+} from './authoring/actors/handlers/sequential-model.ts';
 
 // Adversaries and faults
-export { defineAdversary } from './actors/adversaries/define.ts';
+export { defineAdversary } from './authoring/actors/adversaries/define.ts';
 export type { CallGenerator, CallOf, ClientTurn, EndedCallOf } from './faults/calls/call-types.ts';
 export { defineFault } from './faults/define.ts';
 export type { Selection } from './faults/faults.ts';
@@ -37,15 +44,22 @@ export { addFaultKind } from './faults/registry.ts';
 export { selectorWordsOf } from './faults/selector-words.ts';
 
 // Roles with states
-export { chart } from './actors/chart/chart.ts';
-export type { ChartStep, EventOf, StepOf } from './actors/chart/chart-types.ts';
+export { chart } from './authoring/actors/chart/chart.ts';
+export type { ChartStep, EventOf, StepOf } from './authoring/actors/chart/chart-types.ts';
 
 // Charts that xstate itself sets up
-export { defineRole, roleSetup, raise, stampOf, type RoleDefinition, type RoleEvent } from './actors/define.ts';
+export {
+  defineRole,
+  roleSetup,
+  raise,
+  stampOf,
+  type RoleDefinition,
+  type RoleEvent,
+} from './authoring/actors/define.ts';
 export type { Message, StartInput } from './kernel/contract.ts';
 export { saveAll } from './kernel/storage/saves.ts';
 export { choose, uniform } from './kernel/draws.ts';
-export { defineMessage, defineProtocol, type TypedMessage } from './protocols/define.ts';
+export { defineMessage, defineProtocol, type TypedMessage } from './authoring/protocols/define.ts';
 
 // Actions that return commands
 export {
@@ -60,7 +74,7 @@ export {
   vault,
   type Effects,
   type IssuedCommand,
-} from './actors/define.ts';
+} from './authoring/actors/define.ts';
 
 // Raft in a chart
 export { raftParts } from './actors/raft/raft-parts.ts';
@@ -77,7 +91,7 @@ export {
   type SessionCipher,
 } from './crypto/acts.ts';
 export { privateHandle, sessionHandle, type PrivateRef } from './kernel/vault.ts';
-export { PrivateRefSchema as Private } from './protocols/define.ts';
+export { PrivateRefSchema as Private } from './authoring/protocols/define.ts';
 
 // Protocols that the intruder attacks
 export { scenarioKey } from './crypto/scenario-keys.ts';
@@ -94,7 +108,7 @@ export {
   secret,
   securityObservations,
   securityProperties,
-} from './protocols/security.ts';
+} from './authoring/protocols/security.ts';
 
 // Order and bytes
 export { compareNodeIds, inIdOrder } from './kernel/ids.ts';
@@ -108,5 +122,5 @@ export type { OwnRule, OwnRuleContext } from './ml/rules/own-rule.ts';
 export { exp, log } from './kernel/arithmetic.ts';
 
 // Maps, Sets, BigInts and typed arrays in tasks, charts and adversaries
-export { task } from './actors/handlers/task.ts';
+export { task } from './authoring/actors/handlers/task.ts';
 export { fromPlain, toPlain } from './kernel/values/rich-values.ts';

@@ -52,7 +52,7 @@ export { makeRule, type PlainRule, type RuleWords } from './apps/learning/plain-
 export type { OwnAttack, OwnAttackContext } from './ml/attacks/forge.ts';
 export { builtInAttacks, makeAttack, type PlainAttack } from './apps/learning/plain-functions/attacks.ts';
 export { playRound, type PlayedRound } from './apps/learning/plain-functions/play-round.ts';
-export type { AttackedRound, AttackWords } from './actors/adversaries/attacked-round.ts';
+export type { AttackedRound, AttackWords } from './authoring/actors/adversaries/attacked-round.ts';
 
 // Arithmetic that is the same on every engine
 export { exp, log } from './kernel/arithmetic.ts';

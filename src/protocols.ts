@@ -6,7 +6,7 @@
  *
  * @module orrery/protocols
  */
-import { sectionType, typedProtocol } from './actors/handlers/typed-protocol.ts';
+import { sectionType, typedProtocol } from './authoring/actors/handlers/typed-protocol.ts';
 import { asynchronousMessages } from './protocols/asynchronous/messages.ts';
 import { asynchronousRecordFields } from './protocols/asynchronous/observations.ts';
 import type { AsynchronousOptions } from './protocols/asynchronous/options.ts';
@@ -77,7 +77,7 @@ import { swarmMessages } from './protocols/swarm/messages.ts';
 import type { SwarmOptions } from './protocols/swarm/options.ts';
 import { swarmProtocol } from './protocols/swarm/protocol.ts';
 
-export { typedProtocol } from './actors/handlers/typed-protocol.ts';
+export { typedProtocol } from './authoring/actors/handlers/typed-protocol.ts';
 
 /** Rumours spread by push and pull. The role `gossiper` speaks it. */
 export const gossip = typedProtocol(gossipProtocol, {

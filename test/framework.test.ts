@@ -51,7 +51,7 @@ describe('without any system', () => {
       writeFileSync(join(folder, entry), kept.map(([statement]) => statement).join('\n'));
     }
     symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
-    const noSystems = "export const systems: readonly import('./system.ts').SystemDefinition[] = [];";
+    const noSystems = "export const systems: readonly import('../authoring/actors/system.ts').SystemDefinition[] = [];";
     writeFileSync(join(folder, 'src/actors/systems.ts'), noSystems);
     run('tools/reference/write-system-lists.ts');
     writeFileSync(

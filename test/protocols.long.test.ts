@@ -1,4 +1,4 @@
-/** The entry point orrery/protocols. test/actors/handlers/worlds.test.ts has a role that talks with built-in nodes. */
+/** The entry point orrery/protocols. test/authoring/actors/handlers/worlds.test.ts has a role that talks with built-in nodes. */
 import { protocol, role } from 'orrery';
 import * as entry from 'orrery/protocols';
 import { runScenario } from 'orrery/testing';

@@ -40,7 +40,7 @@ function checkAll(check: (source: ParsedSource) => readonly Finding[]): Finding[
 }
 
 test('the rules see the project: its folders, its tests, its launcher', () => {
-  for (const path of ['src/kernel/codec.ts', 'src/actors/define.ts', 'test/tidy.test.ts', 'bin/orrery.mjs']) {
+  for (const path of ['src/kernel/codec.ts', 'src/authoring/actors/define.ts', 'test/tidy.test.ts', 'bin/orrery.mjs']) {
     expect(sources.get(path)?.imports.length, path).toBeGreaterThan(0);
   }
 });
@@ -101,12 +101,7 @@ test('every file of src is reached from the command line, and every file of the 
   const adapters = readText('src/former-paths.txt').match(/src\/former\/\S+\.ts/gu)!;
   const models = ['src/checker.ts', 'src/ml.ts', 'src/protocols.ts', 'src/live.ts', ...adapters];
   // What roles of others import, and lists of what ships.
-  const roles = [
-    'src/index.ts',
-    'src/apps/launch/node-client.ts',
-    'src/actors/registry.ts',
-    'src/actors/adversaries/registry.ts',
-  ];
+  const roles = ['src/index.ts', 'src/apps/launch/node-client.ts', 'src/actors/registry.ts'];
   // What pages of others import, likewise.
   const pages = ['src/browser/simulator.ts', 'src/browser/worker.ts'];
   expectNone(

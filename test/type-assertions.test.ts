@@ -22,7 +22,7 @@ test('the assertions on types hold, and false ones are found', () => {
   const files = [...readSources()]
     .filter(({ path, text }) => path.startsWith('test/') && isCode(path) && typeAssertion.test(text))
     .map(({ path }) => join(repositoryRoot, path));
-  expect(files).toContain(join(repositoryRoot, 'test/actors/handlers/role-types.test.ts'));
+  expect(files).toContain(join(repositoryRoot, 'test/authoring/actors/handlers/role-types.test.ts'));
 
   const folder = temporaryFolder();
   const typeRoots = [join(repositoryRoot, 'node_modules/@types')];

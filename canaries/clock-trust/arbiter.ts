@@ -5,10 +5,10 @@
  * counts its lease by time since it asked. With the bug, it compares the end that it was told with its own wall
  * clock, which may have been set back.
  */
-import { defineRole, record, send } from '../../src/actors/define.ts';
+import { defineRole, record, send } from '../../src/authoring/actors/define.ts';
+import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import { factOf, irrelevant, satisfied, violated } from '../../src/kernel/properties.ts';
-import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { always, chartOf, sometimes, switchOf } from '../stage.ts';
 
 const oneHolder = always(

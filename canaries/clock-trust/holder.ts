@@ -1,5 +1,5 @@
 /** Asks for the lease, uses it as long as it believes that it holds it, asks again. See arbiter.ts. */
-import { defineRole, record, send } from '../../src/actors/define.ts';
+import { defineRole, record, send } from '../../src/authoring/actors/define.ts';
 import { chartOf, isPlanted, nodesOf } from '../stage.ts';
 import { leaseProtocol, leaseUs } from './arbiter.ts';
 

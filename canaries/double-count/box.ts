@@ -3,9 +3,9 @@
  *
  * A box remembers which ballots it has. With the bug, it counts every ballot that arrives.
  */
-import { defineRole, record, send } from '../../src/actors/define.ts';
+import { defineRole, record, send } from '../../src/authoring/actors/define.ts';
+import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
-import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { always, chartOf, isPlanted, sometimes, switchOf } from '../stage.ts';
 
 const countedOnce = always(

@@ -1,5 +1,5 @@
 /** Casts eight ballots, one after another, each until it is taken. See box.ts. */
-import { defineRole, record, send } from '../../src/actors/define.ts';
+import { defineRole, record, send } from '../../src/authoring/actors/define.ts';
 import { chartOf, nodesOf } from '../stage.ts';
 import { ballotProtocol } from './box.ts';
 

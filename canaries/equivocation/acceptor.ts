@@ -4,10 +4,10 @@
  * Acceptors tell each other what they were told, and accept what a majority of them heard. With the bug, each
  * accepts what it was told first.
  */
-import { defineRole, record, send, type IssuedCommand } from '../../src/actors/define.ts';
+import { defineRole, record, send, type IssuedCommand } from '../../src/authoring/actors/define.ts';
+import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
-import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { always, chartOf, isPlanted, nodesOf, sometimes, switchOf } from '../stage.ts';
 
 const agreement = always(

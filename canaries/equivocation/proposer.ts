@@ -1,5 +1,5 @@
 /** Proposes a drawn value a round, six times. See acceptor.ts. */
-import { defineRole, send } from '../../src/actors/define.ts';
+import { defineRole, send } from '../../src/authoring/actors/define.ts';
 import { choose } from '../../src/kernel/draws.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import { chartOf, nodesOf } from '../stage.ts';

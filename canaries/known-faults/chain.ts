@@ -1,10 +1,10 @@
+import { rememberedByText } from '../../src/authoring/protocols/remembered.ts';
 /** The accounts of the hunt, and the first ledger of its validator and its replicas. */
 import type { StartInput } from '../../src/kernel/contract.ts';
 import { digestOf, type Ledger } from '../../src/protocols/chain/ledger/blocks.ts';
 import { genesisOf } from '../../src/protocols/chain/ledger/genesis.ts';
 import { ledgerOptionsOf } from '../../src/protocols/chain/ledger/options.ts';
 import { planOf } from '../../src/protocols/chain/ledger/plan.ts';
-import { rememberedByText } from '../../src/protocols/remembered.ts';
 import { nodesOf } from '../stage.ts';
 import { optionsOf, type Options } from './protocol.ts';
 

@@ -1,5 +1,5 @@
 /** Keeps the privacy budget of one person on its disk, and trains on that person's rows while the budget lasts. */
-import { defineRole, observe, save, type Effects, type IssuedCommand } from '../../src/actors/define.ts';
+import { defineRole, observe, save, type Effects, type IssuedCommand } from '../../src/authoring/actors/define.ts';
 import { primitivesPure } from '../../src/crypto/primitives-pure.ts';
 import { budgetOf, isWithin, withCharge, type Budget } from '../../src/protocols/personal-data/budget.ts';
 import { chartOf } from '../stage.ts';

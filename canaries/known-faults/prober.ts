@@ -1,5 +1,5 @@
 /** Gives random inputs to two parts that the market rests on: the virtual machine, and the count of a quorum. */
-import { defineRole, observe, type IssuedCommand } from '../../src/actors/define.ts';
+import { defineRole, observe, type IssuedCommand } from '../../src/authoring/actors/define.ts';
 import { choose, seedKey } from '../../src/kernel/draws.ts';
 import { assembled } from '../../src/protocols/market/vm/assembler.ts';
 import { scalar } from '../../src/protocols/market/vm/tensors.ts';

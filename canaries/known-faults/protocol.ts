@@ -1,9 +1,9 @@
 /** The hunt for the known faults: its switch, its sizes, and what its roles send and observe. */
 import * as Schema from 'effect/Schema';
+import { between, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
+import { described, withDefault } from '../../src/authoring/protocols/schemas/quantities.ts';
 import type { StartInput } from '../../src/kernel/contract.ts';
 import { BlockSchema } from '../../src/protocols/chain/ledger/blocks.ts';
-import { between, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
-import { described, withDefault } from '../../src/protocols/quantities.ts';
 import { sometimes } from '../stage.ts';
 import { plantNames } from './plants.ts';
 import { huntInvariants, reportWords } from './properties.ts';

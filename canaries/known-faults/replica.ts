@@ -1,5 +1,5 @@
 /** Executes the validator's blocks again, later and by its own clock. */
-import { defineRole, observe } from '../../src/actors/define.ts';
+import { defineRole, observe } from '../../src/authoring/actors/define.ts';
 import type { Block, Ledger } from '../../src/protocols/chain/ledger/blocks.ts';
 import { buildBlock } from '../../src/protocols/chain/ledger/execution.ts';
 import { ledgerProtocol } from '../../src/protocols/chain/ledger/protocol.ts';

@@ -1,5 +1,5 @@
 /** Builds the blocks of the real ledger from the calls of all participants, without consensus or signatures. */
-import { defineRole, observe, send, type Effects, type IssuedCommand } from '../../src/actors/define.ts';
+import { defineRole, observe, send, type Effects, type IssuedCommand } from '../../src/authoring/actors/define.ts';
 import { choose, seedKey } from '../../src/kernel/draws.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import type { Micros } from '../../src/kernel/time.ts';

@@ -1,5 +1,5 @@
 /** Reads the total, thinks for a moment, writes it back one higher; five times. See till.ts. */
-import { defineRole, send, type IssuedCommand } from '../../src/actors/define.ts';
+import { defineRole, send, type IssuedCommand } from '../../src/authoring/actors/define.ts';
 import { chartOf, nodesOf } from '../stage.ts';
 import { tillProtocol } from './till.ts';
 

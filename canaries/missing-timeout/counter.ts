@@ -4,9 +4,9 @@
  * A broken connection loses what was on its way, and only the customer can resend it. With the bug, it
  * has no time-out and never asks again.
  */
-import { defineRole, send } from '../../src/actors/define.ts';
+import { defineRole, send } from '../../src/authoring/actors/define.ts';
+import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import { satisfied, unmet, type Property } from '../../src/kernel/properties.ts';
-import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { chartOf, sometimes, switchOf } from '../stage.ts';
 
 const customers = 2;

@@ -1,5 +1,5 @@
 /** Places twenty orders, each after the one before was served. See counter.ts. */
-import { defineRole, record, send } from '../../src/actors/define.ts';
+import { defineRole, record, send } from '../../src/authoring/actors/define.ts';
 import { chartOf, isPlanted, nodesOf } from '../stage.ts';
 import { counterProtocol } from './counter.ts';
 

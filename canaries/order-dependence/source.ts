@@ -1,5 +1,5 @@
 /** Tells four drawn numbers to every summer. See summer.ts. */
-import { defineRole, send } from '../../src/actors/define.ts';
+import { defineRole, send } from '../../src/authoring/actors/define.ts';
 import { uniform } from '../../src/kernel/draws.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import { chartOf, nodesOf } from '../stage.ts';

@@ -5,10 +5,10 @@
  * A summer adds in the order of ids when it has everything. With the bug, it adds at once.
  */
 import * as Schema from 'effect/Schema';
-import { defineRole, record } from '../../src/actors/define.ts';
+import { defineRole, record } from '../../src/authoring/actors/define.ts';
+import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import { compareText } from '../../src/kernel/ids.ts';
 import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
-import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { always, chartOf, isPlanted, nodesOf, sometimes, switchOf } from '../stage.ts';
 
 const sameSum = always(

@@ -1,5 +1,5 @@
 /** Tells the meter seven drawn amounts. See meter.ts. */
-import { defineRole, send } from '../../src/actors/define.ts';
+import { defineRole, send } from '../../src/authoring/actors/define.ts';
 import { choose } from '../../src/kernel/draws.ts';
 import { chartOf, nodesOf } from '../stage.ts';
 import { meterProtocol } from './meter.ts';

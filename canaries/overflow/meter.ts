@@ -3,9 +3,9 @@
  *
  * A total is a whole number below 2^53. With the bug, `| 0` cuts it to 32 bits.
  */
-import { defineRole, record } from '../../src/actors/define.ts';
+import { defineRole, record } from '../../src/authoring/actors/define.ts';
+import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
-import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { always, chartOf, isPlanted, sometimes, switchOf } from '../stage.ts';
 
 const neverFalls = always(

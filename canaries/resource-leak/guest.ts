@@ -1,5 +1,5 @@
 /** Enters and leaves eight times; a guest that crashes in between does not sign out. See lobby.ts. */
-import { defineRole, send } from '../../src/actors/define.ts';
+import { defineRole, send } from '../../src/authoring/actors/define.ts';
 import { chartOf, nodesOf } from '../stage.ts';
 import { lobbyProtocol } from './lobby.ts';
 

@@ -3,9 +3,9 @@
  *
  * A lobby has one entry a guest. With the bug, it has one a visit, and forgets a visit only when it is told.
  */
-import { defineRole, record } from '../../src/actors/define.ts';
+import { defineRole, record } from '../../src/authoring/actors/define.ts';
+import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
-import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { always, chartOf, isPlanted, nodesOf, sometimes, switchOf } from '../stage.ts';
 
 const bounded = always(

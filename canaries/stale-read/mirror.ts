@@ -4,10 +4,10 @@
  * Each write is acknowledged when its record is saved; a full snapshot is saved every fifth write.
  * A mirror that starts reads snapshot and records. With the bug, it reads only the snapshot.
  */
-import { defineRole, record, save, send } from '../../src/actors/define.ts';
+import { defineRole, record, save, send } from '../../src/authoring/actors/define.ts';
+import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import { factOf, irrelevant, satisfied, violated } from '../../src/kernel/properties.ts';
-import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { always, chartOf, isPlanted, sometimes, switchOf } from '../stage.ts';
 
 const freshReads = always(

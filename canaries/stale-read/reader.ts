@@ -1,5 +1,5 @@
 /** Writes a version, reads it back, twenty times. See mirror.ts. */
-import { defineRole, record, send } from '../../src/actors/define.ts';
+import { defineRole, record, send } from '../../src/authoring/actors/define.ts';
 import { chartOf, nodesOf } from '../stage.ts';
 import { mirrorProtocol } from './mirror.ts';
 

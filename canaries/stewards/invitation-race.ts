@@ -2,7 +2,7 @@
  * A registrar that checks an invitation when an application arrives, and not again when it signs. A second application
  * that arrives while the first is being saved gets through.
  */
-import { decideProposal } from '../../src/protocols/roster/acts.ts';
+import { decideProposal } from '../../src/authoring/protocols/roster/acts.ts';
 import { plant } from './plant.ts';
 
 export default plant('registrar', (step) => {

@@ -1,5 +1,5 @@
 /** Asks twelve questions, one after another. See desk.ts. */
-import { defineRole, record, send } from '../../src/actors/define.ts';
+import { defineRole, record, send } from '../../src/authoring/actors/define.ts';
 import { chartOf, isPlanted, nodesOf } from '../stage.ts';
 import { deskProtocol } from './desk.ts';
 

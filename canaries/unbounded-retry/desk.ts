@@ -4,9 +4,9 @@
  * A caller repeats a question a few times at most and then comes back later. With the bug, each repetition
  * doubles, so that a desk that was away for two seconds comes back to thousands of questions.
  */
-import { defineRole, send } from '../../src/actors/define.ts';
+import { defineRole, send } from '../../src/authoring/actors/define.ts';
+import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
-import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { always, chartOf, sometimes, switchOf } from '../stage.ts';
 
 const timesMax = 40;

@@ -1,5 +1,5 @@
 /** Gives forty deposits, one after another, each until it is kept. See safe.ts. */
-import { defineRole, record, send } from '../../src/actors/define.ts';
+import { defineRole, record, send } from '../../src/authoring/actors/define.ts';
 import { chartOf, nodesOf } from '../stage.ts';
 import { safeProtocol } from './safe.ts';
 

@@ -4,10 +4,10 @@
  * A safe says that it has a deposit when its record is saved. With the bug, it says so at once, and a crash in
  * between loses the deposit.
  */
-import { defineRole, record, save, send } from '../../src/actors/define.ts';
+import { defineRole, record, save, send } from '../../src/authoring/actors/define.ts';
+import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import { factOf, irrelevant, satisfied, violated } from '../../src/kernel/properties.ts';
-import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { always, chartOf, isPlanted, sometimes, switchOf } from '../stage.ts';
 
 const kept = always(

@@ -13,7 +13,7 @@ export interface StateField {
 /** The name under which the active states of a chart are listed. */
 export const chartField = '(chart)';
 
-/** These keys tell the context of a role with handlers (src/actors/handlers/context.ts) from that of a chart. */
+/** These keys tell the context of a role with handlers (src/authoring/actors/handlers/context.ts) from that of a chart. */
 const handlerKeys = ['state', 'known', 'options', 'periods', 'saving', 'finished'];
 
 const partsOf = (value: Json | undefined): Map<string, Json> => new Map(isBranch(value) ? entriesOf(value) : []);

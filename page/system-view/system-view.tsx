@@ -1,6 +1,6 @@
 /**
  * A system's own view of the open run, in place of the diagram. The system describes its pages
- * (src/actors/system-view.ts).
+ * (src/authoring/actors/system-view.ts).
  */
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';

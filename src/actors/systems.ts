@@ -1,3 +1,4 @@
+import type { SystemDefinition } from '../authoring/actors/system.ts';
 /**
  * The registry: the systems that ship. The framework works with any other list, the empty one included.
  *
@@ -15,7 +16,6 @@ import { mesh } from './mesh/system.ts';
 import { mixnet } from './mixnet/system.ts';
 import { peers } from './peers/system.ts';
 import { swarm } from './swarm/system.ts';
-import type { SystemDefinition } from './system.ts';
 import { tunnels } from './tunnels/system.ts';
 
 export const systems: readonly SystemDefinition[] = [

@@ -7,6 +7,7 @@
  * again only from there.
  */
 import { systems } from '../actors/systems.ts';
+import { SectionRefused } from '../authoring/protocols/define.ts';
 import { InlineRunner } from '../compute/inline-runner.ts';
 import { TaskCache } from '../compute/task-cache.ts';
 import { sha256Pure } from '../crypto/digest.ts';
@@ -16,7 +17,6 @@ import { PlacementTally } from '../judge/acceleration.ts';
 import { present } from '../kernel/assert.ts';
 import { BackendUnavailable } from '../kernel/node/tasks.ts';
 import { BlobStore } from '../kernel/storage/blobs.ts';
-import { SectionRefused } from '../protocols/define.ts';
 import { learnBaseline } from '../run/baseline.ts';
 import { execute, type ExecutePorts } from '../run/execute.ts';
 import type { RunRecorder } from '../run/recorder.ts';

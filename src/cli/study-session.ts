@@ -5,7 +5,6 @@
  * It returns the summary; the verb writes the results and the last line.
  */
 import { availableParallelism } from 'node:os';
-import type { SystemDefinition } from '../actors/system.ts';
 import { memoryOfOneJob } from '../analysis/hunt/job-memory.ts';
 import type { LedgerEntry } from '../analysis/results/entry.ts';
 import type { Ledger } from '../analysis/results/ledger.ts';
@@ -14,6 +13,7 @@ import { planStudy, type Planned, type StudyPlan } from '../analysis/study/plan.
 import { readStudy } from '../analysis/study/study-file.ts';
 import { failureText, summarize, type StudySummary } from '../analysis/study/summary.ts';
 import { unreadText } from '../analysis/study/unread.ts';
+import type { SystemDefinition } from '../authoring/actors/system.ts';
 import { counted } from '../kernel/text/plain-words.ts';
 import { dataFoldersOf } from '../scenario/data/data-folders.ts';
 import { problemText } from '../scenario/problems.ts';

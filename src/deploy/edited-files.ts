@@ -8,11 +8,11 @@ import { hash } from 'node:crypto';
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import { isMap, parseDocument } from 'yaml';
+import { foundersOf, isSignedFormat } from '../authoring/protocols/roster/signed-roster.ts';
 import { fromHex, toHex } from '../kernel/encoding/bytes.ts';
 import { isShareFile } from '../live/service/data/share-files.ts';
 import { parseRosterText } from '../live/service/membership/roster-store.ts';
 import { rosterText } from '../live/service/network/roster.ts';
-import { foundersOf, isSignedFormat } from '../protocols/roster/signed-roster.ts';
 
 export type Content = string | Uint8Array;
 

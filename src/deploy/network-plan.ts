@@ -5,7 +5,7 @@
  * A target only defines the host names of nodes; this file derives the roster, the bootstrap addresses and
  * the services from them, so that they always agree. It writes no file.
  */
-import type { RoleDuties } from '../actors/system.ts';
+import type { RoleDuties } from '../authoring/actors/system.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Machine } from '../kernel/network/machines.ts';
 import { addressAt, addressOfPeer, type NodePlace } from '../live/node/node-address.ts';

@@ -1,5 +1,5 @@
 /** Serves a system's view of a running network. The network is read only while a page asks. */
-import type { ViewDefinition, ViewPage } from '../actors/system-view.ts';
+import type { ViewDefinition, ViewPage } from '../authoring/actors/system-view.ts';
 import { closeServer } from '../platform/http/serving.ts';
 import { serveWithToken, type ExplorerServer } from './explorer-server.ts';
 import { pageFiles } from './page-files.ts';

@@ -1,7 +1,7 @@
 /** Opens the folder of a finished run for viewing: its files stay open, and are read as far as requests need them. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { SystemDefinition } from '../actors/system.ts';
+import type { SystemDefinition } from '../authoring/actors/system.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { readStory } from '../report/story/story-file.ts';

@@ -1,7 +1,7 @@
 /** The statechart of a role in the form that the page draws. */
-import { placesOf } from '../actors/chart/places.ts';
-import { shapeOf } from '../actors/chart/structure.ts';
-import type { RoleDefinition } from '../actors/define.ts';
+import { placesOf } from '../authoring/actors/chart/places.ts';
+import { shapeOf } from '../authoring/actors/chart/structure.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
 import type { Chart } from './api.ts';
 
 export function chartOf({ name, about, machine }: RoleDefinition): Chart {

@@ -7,9 +7,9 @@
  */
 import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { SectionRefused } from '../authoring/protocols/define.ts';
 import type { TaskCache } from '../compute/task-cache.ts';
 import { taskMemory } from '../compute/task-runners.ts';
-import { SectionRefused } from '../protocols/define.ts';
 import { writeBranchFile } from '../run/folder/branch-file.ts';
 import { defaultPlace, runFiles } from '../run/folder/place.ts';
 import type { ReportWriter, RunOptions, RunResult } from '../run/result.ts';

@@ -2,7 +2,7 @@
  * The final measures of a run. They are read from its observations, because a run in a page's memory has no
  * measures.csv.
  */
-import { namedValuesIn } from '../protocols/named-measures.ts';
+import { namedValuesIn } from '../authoring/protocols/named-measures.ts';
 import { isMap, numberIn } from '../report/run-tables/reading.ts';
 import type { RunMeasures } from './api.ts';
 import { RequestRefused } from './request-refused.ts';

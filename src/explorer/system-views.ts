@@ -10,7 +10,7 @@ import type {
   ViewReader,
   ViewReplay,
   ViewTable,
-} from '../actors/system-view.ts';
+} from '../authoring/actors/system-view.ts';
 import { isMap } from '../report/run-tables/reading.ts';
 import { storedScenarioOf, type StoredScenario } from '../report/run-tables/stored-scenario.ts';
 import type { Query } from './query.ts';

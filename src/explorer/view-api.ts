@@ -1,6 +1,6 @@
-/** The answer to `GET /runs/:run/views/:system` (api.ts): one page of a system's own view (actors/system-view.ts). */
+/** The answer to `GET /runs/:run/views/:system` (api.ts): one page of a system's own view (authoring/actors/system-view.ts). */
 import * as Schema from 'effect/Schema';
-import { viewTones } from '../actors/system-view.ts';
+import { viewTones } from '../authoring/actors/system-view.ts';
 
 const optional = Schema.optionalKey;
 const Tone = Schema.Literals(viewTones);

@@ -2,7 +2,7 @@
  * A fault that attacks secrets. It exists only in the simulator, from the start of the run, and switches real
  * cryptography on.
  */
-import type { RoleDefinition } from '../actors/define.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
 import type { Primitives } from '../crypto/primitives.ts';
 import type { VaultEntry } from '../crypto/vault.ts';
 import type { Frame } from '../host/frames.ts';

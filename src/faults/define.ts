@@ -3,10 +3,10 @@
  * faults asks the definition: the scenario reader, the fault engine, reports, the shrinker, chaos and live runs.
  */
 import type * as Schema from 'effect/Schema';
+import type { ProtocolDefinition } from '../authoring/protocols/define.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { DnsFault } from '../kernel/user-code/program-chart.ts';
-import type { ProtocolDefinition } from '../protocols/define.ts';
 import type { Attacker, AttackerWorld } from './attacker.ts';
 import type { DeviceFault } from './device-model.ts';
 import type { DrawnKind } from './drawn-kind.ts';

@@ -2,7 +2,7 @@
 import * as ending from '../actors/asynchronous/server-ending.ts';
 import * as serving from '../actors/asynchronous/serving.ts';
 import type { AsynchronousEvent, AsynchronousStep } from '../actors/asynchronous/step.ts';
-import { act, type IssuedCommand, type RoleAction } from '../actors/define.ts';
+import { act, type IssuedCommand, type RoleAction } from '../authoring/actors/define.ts';
 import { Step as SharedStep } from '../kernel/step.ts';
 import type { Micros } from '../kernel/time.ts';
 

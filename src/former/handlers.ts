@@ -1,9 +1,9 @@
 /** The node of `role()`, with the form of a step that earlier programs pass. */
-import type * as current from '../actors/handlers/context.ts';
-import type { RoleNode, RoleTypes } from '../actors/handlers/node-types.ts';
-import * as nodes from '../actors/handlers/node.ts';
-import type { PendingSave } from '../actors/handlers/pending-saves.ts';
-import * as timers from '../actors/handlers/timers.ts';
+import type * as current from '../authoring/actors/handlers/context.ts';
+import type { RoleNode, RoleTypes } from '../authoring/actors/handlers/node-types.ts';
+import * as nodes from '../authoring/actors/handlers/node.ts';
+import type { PendingSave } from '../authoring/actors/handlers/pending-saves.ts';
+import * as timers from '../authoring/actors/handlers/timers.ts';
 import { Step, type StepCommand } from '../kernel/step.ts';
 import { frozen } from '../kernel/values/plain-values.ts';
 

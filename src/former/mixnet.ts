@@ -1,8 +1,8 @@
-/** The functions of the mixnet, with the form of a step that earlier programs pass. */
-import { act, type IssuedCommand, type RoleAction, type RoleDefinition } from '../actors/define.ts';
 import * as member from '../actors/mixnet/member.ts';
 import * as mixes from '../actors/mixnet/mix.ts';
 import type { EventOf, MixnetEvent, MixnetStep } from '../actors/mixnet/step.ts';
+/** The functions of the mixnet, with the form of a step that earlier programs pass. */
+import { act, type IssuedCommand, type RoleAction, type RoleDefinition } from '../authoring/actors/define.ts';
 import type { Stamp } from '../kernel/contract.ts';
 import { Step as SharedStep } from '../kernel/step.ts';
 

@@ -1,5 +1,5 @@
 /** Small functions that Orrery itself no longer calls. */
-import type { IssuedCommand } from '../actors/define.ts';
+import type { IssuedCommand } from '../authoring/actors/define.ts';
 import type { StopEffect } from '../faults/kinds/kill.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { SeenBallot } from '../protocols/chain/simplex/judging.ts';

@@ -4,8 +4,8 @@
  * The callers that step a node (a world's host, a fold of its journal) use an `Actor` and need not
  * know which of the two it is.
  */
-import type { Wrapping } from '../actors/adversaries/define.ts';
-import type { RoleDefinition } from '../actors/define.ts';
+import type { Wrapping } from '../authoring/actors/adversaries/define.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
 import { present } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Input, StartInput } from '../kernel/contract.ts';

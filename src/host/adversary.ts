@@ -5,8 +5,8 @@
  * of an adversary folds offline like any other. The second copy has timers, tasks and records of
  * its own under a prefix, and its own dice; both have one identity on the wire, and one vault.
  */
-import { ownPrefix, type Given, type Turn, type Wrapping } from '../actors/adversaries/define.ts';
-import type { IssuedCommand, RoleDefinition } from '../actors/define.ts';
+import { ownPrefix, type Given, type Turn, type Wrapping } from '../authoring/actors/adversaries/define.ts';
+import type { IssuedCommand, RoleDefinition } from '../authoring/actors/define.ts';
 import { assert } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Input, InputEvent, StartInput } from '../kernel/contract.ts';

@@ -1,3 +1,4 @@
+import { rememberedByText } from '../authoring/protocols/remembered.ts';
 /**
  * Per receiver and message kind, the occurrence counts and draw keys of one sender's incarnation. Implements both
  * editions.
@@ -8,7 +9,6 @@ import { childKey, numberedKey, type DrawKey } from '../kernel/draws.ts';
 import { isEnabled, type Edition } from '../kernel/editions.ts';
 import { hashOfText } from '../kernel/hashing/short-hash.ts';
 import { isStrangerId, parseNodeId, type NodeId } from '../kernel/ids.ts';
-import { rememberedByText } from '../protocols/remembered.ts';
 import type { DeclaredKey } from './frames.ts';
 import { KeyCounts, type SavedCounts } from './occurrences.ts';
 

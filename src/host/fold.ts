@@ -3,8 +3,8 @@
  *
  * This is what "runs identically" means, and it is how a journal is checked away from its world.
  */
-import type { Wrapping } from '../actors/adversaries/define.ts';
-import type { RoleDefinition } from '../actors/define.ts';
+import type { Wrapping } from '../authoring/actors/adversaries/define.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
 import { assert } from '../kernel/assert.ts';
 import { encode, type Value, type ValueMap } from '../kernel/codec.ts';
 import type { Input } from '../kernel/contract.ts';

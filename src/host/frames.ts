@@ -5,7 +5,9 @@
  * Contents, times and sizes are not part of it, so that a run in which one frame is dropped keeps
  * the draws of every other frame that both runs have.
  */
-import type { RoleDefinition } from '../actors/define.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
+import { declaredKey, type MessageDefinition, type ProtocolDefinition } from '../authoring/protocols/define.ts';
+import type { FrameStatement, SignedFrame } from '../authoring/protocols/signed-frames.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import { decode, type Value, type ValueMap } from '../kernel/codec.ts';
 import type { InputEvent, Message } from '../kernel/contract.ts';
@@ -16,8 +18,6 @@ import { limits } from '../kernel/limits.ts';
 import { forEachBlobRef, namesBlobs } from '../kernel/storage/blobs.ts';
 import { addLate, makerOf } from '../kernel/values/late-fields.ts';
 import { digitsOf } from '../kernel/values/rich-values.ts';
-import { declaredKey, type MessageDefinition, type ProtocolDefinition } from '../protocols/define.ts';
-import type { FrameStatement, SignedFrame } from '../protocols/signed-frames.ts';
 import type { Plain } from './sealing.ts';
 
 export interface Frame {
@@ -34,7 +34,7 @@ export interface Frame {
   readonly message: Message;
   /** Canonical bytes of the message. */
   readonly bytes: Uint8Array;
-  /** Of a signed kind: the sender's Ed25519 signature, 128 hexadecimal digits (protocols/signed-frames). */
+  /** Of a signed kind: the sender's Ed25519 signature, 128 hexadecimal digits (authoring/protocols/signed-frames). */
   readonly signature?: string;
   /** Message, blobs, envelope, and a signature if there is one. */
   readonly sizeBytes: number;
@@ -44,7 +44,7 @@ export interface Frame {
   readonly bulkBytes?: number;
   /** Set if values in the message look like references to blobs, and are the sender's data. */
   readonly isData?: boolean;
-  /** Whether it passes frames of its protocol that wait for their blobs (protocols/define). */
+  /** Whether it passes frames of its protocol that wait for their blobs (authoring/protocols/define). */
   readonly urgent: boolean;
   /** Sequence number of the input whose step sent it, for causes. */
   readonly cause: number;

@@ -3,12 +3,12 @@
  *
  * A run gives one small plain value (`IntentSeen`); a `IntentTally` adds up the values of many runs, in any
  * order and in any parts, and answers with a table. Adversaries' copies are not seen: only nodes that run
- * a watched role are (actors/chart/watched.ts). How often a step took something within one run is not
+ * a watched role are (authoring/actors/chart/watched.ts). How often a step took something within one run is not
  * counted, only in how many runs.
  */
-import type { ChartPlaces } from '../actors/chart/places.ts';
-import { watchedRole, type ChartMarks, type WatchedRole } from '../actors/chart/watched.ts';
-import type { RoleDefinition } from '../actors/define.ts';
+import type { ChartPlaces } from '../authoring/actors/chart/places.ts';
+import { watchedRole, type ChartMarks, type WatchedRole } from '../authoring/actors/chart/watched.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
 import { fromHex, toHex } from '../kernel/encoding/bytes.ts';
 import { titleOf } from '../kernel/user-code/modules.ts';
 

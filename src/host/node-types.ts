@@ -1,6 +1,6 @@
 /** What a hosted node is made from, and the forms in which it holds messages. */
-import type { Wrapping } from '../actors/adversaries/define.ts';
-import type { RoleDefinition } from '../actors/define.ts';
+import type { Wrapping } from '../authoring/actors/adversaries/define.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { InputEvent, Message } from '../kernel/contract.ts';
 import type { Edition } from '../kernel/editions.ts';

@@ -5,8 +5,9 @@
  * chart once and passes the commands on in order. State is snapshot, timers and occurrence counts;
  * records live in the world's store, and an incarnation lasts from a start to the next crash.
  */
-import type { Wrapping } from '../actors/adversaries/define.ts';
-import type { RoleDefinition } from '../actors/define.ts';
+import type { Wrapping } from '../authoring/actors/adversaries/define.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
+import { bytesToSign } from '../authoring/protocols/signed-frames.ts';
 import { ActRefused } from '../crypto/acts.ts';
 import { signatureBytes } from '../crypto/identity.ts';
 import { usesVault } from '../crypto/vault.ts';
@@ -21,7 +22,6 @@ import { limits } from '../kernel/limits.ts';
 import { hasExitedIn } from '../kernel/user-code/program-chart.ts';
 import { copyOfUnfrozen, handlerCharts, withOwnData, withOwnParts } from '../kernel/values/plain-values.ts';
 import { sealedKind, sessionHandle, type SealedMessage, type VaultCommand, type VaultEvent } from '../kernel/vault.ts';
-import { bytesToSign } from '../protocols/signed-frames.ts';
 import {
   actorOf,
   chartsOf,

@@ -1,15 +1,15 @@
 /** Judges the input of an operation before an actor sees it, in the same way for every way in. */
 import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
-import type { OperationDefinition, OperationDefinitions } from '../actors/define.ts';
+import type { OperationDefinition, OperationDefinitions } from '../authoring/actors/define.ts';
+import { acceptanceOf } from '../authoring/protocols/schemas/acceptance.ts';
+import { formatMisfits, fromJsonForm, jsonFormRemedy } from '../authoring/protocols/schemas/json-form.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { utf8Length } from '../kernel/encoding/encoded-size.ts';
 import { limits } from '../kernel/limits.ts';
 import { abridged, grouped, printable } from '../kernel/text/plain-words.ts';
 import { isObject, valueWords } from '../kernel/user-code/user-calls.ts';
 import { isMap, isRecord, isSet, isTypedArray, toPlain } from '../kernel/values/rich-values.ts';
-import { acceptanceOf } from '../protocols/acceptance.ts';
-import { formatMisfits, fromJsonForm, jsonFormRemedy } from '../protocols/json-form.ts';
 
 /** Why an operation is declined before its actor sees it. */
 export type InputRefusal = {

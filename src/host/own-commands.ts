@@ -1,8 +1,8 @@
 /** The commands of a user's role: copies of their data, and messages about what is wrong in them. */
 import * as Schema from 'effect/Schema';
 import * as SchemaAST from 'effect/SchemaAST';
-import type { RoleDefinition } from '../actors/define.ts';
-import { wrongFields } from '../actors/handlers/mistakes.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
+import { wrongFields } from '../authoring/actors/handlers/mistakes.ts';
 import type { Message, SaveCommand } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { changesOf, savesConstants } from '../kernel/storage/saves.ts';

@@ -5,7 +5,7 @@
  * tripwire detects them, and all of them make runs differ. This check finds them at the first step
  * that they touch, for twice the price; `--twice` and `run --pure` switch it on.
  */
-import type { RoleDefinition } from '../actors/define.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import { encode, type Value, type ValueMap } from '../kernel/codec.ts';
 import { equalBytes } from '../kernel/encoding/bytes.ts';

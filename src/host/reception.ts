@@ -1,5 +1,6 @@
 /** Checks and opens the frames that reach a hosted node, before its actor sees them. */
-import type { RoleDefinition } from '../actors/define.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
+import { bytesToSign, isSignatureText } from '../authoring/protocols/signed-frames.ts';
 import { ActRefused } from '../crypto/acts.ts';
 import { tagBytes } from '../crypto/primitives.ts';
 import type { ValueMap } from '../kernel/codec.ts';
@@ -8,7 +9,6 @@ import { fromHex } from '../kernel/encoding/bytes.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { forEachBlobRef, namesBlobs } from '../kernel/storage/blobs.ts';
 import type { SealedMessage } from '../kernel/vault.ts';
-import { bytesToSign, isSignatureText } from '../protocols/signed-frames.ts';
 import { isAsSigned, openedEvent, Vocabulary, type BlobBounds, type Frame, type ReceivedFrame } from './frames.ts';
 import type { Opened } from './node-types.ts';
 import type { HostPorts } from './ports.ts';

@@ -1,5 +1,5 @@
 /** Makes the event by which an actor learns who belongs to its network. All worlds use it. */
-import type { RoleDefinition } from '../actors/define.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
 import type { RosterChanged, RosterState } from '../kernel/contract.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
 import { parseNodeId, type NodeId } from '../kernel/ids.ts';

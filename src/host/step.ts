@@ -6,9 +6,9 @@
  * context have agreed on.
  */
 import type { AnyStateMachine } from 'xstate';
-import type { ChartMarks, WatchedRole } from '../actors/chart/watched.ts';
-import type { RoleDefinition } from '../actors/define.ts';
-import type { ChartAgreement, ChartStates } from '../actors/role-definition.ts';
+import type { ChartMarks, WatchedRole } from '../authoring/actors/chart/watched.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
+import type { ChartAgreement, ChartStates } from '../authoring/actors/role-definition.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Input, StartInput } from '../kernel/contract.ts';

@@ -124,7 +124,7 @@ export const limits = {
   orderStepsPerCall: 2_000,
   /** Letters of all states that a user's sequential model computes for one key, written as text. */
   modelStateLettersMax: 200_000_000,
-  /** Virtual time of one run, in microseconds: 10 days, so that a timer that is off never fires (actors/delays). */
+  /** Virtual time of one run, in microseconds: 10 days, so that a timer that is off never fires (authoring/actors/delays). */
   virtualTimeUsMax: 10 * 24 * 3600 * 1_000_000,
   /** Faults of one scenario, after chaos has drawn its own. */
   faultsMax: 10_000,

@@ -2,7 +2,7 @@
  * One step of an actor under way: the input's stamp, the next state, and the commands so far.
  *
  * Handlers of roles and of protocols take a step, and act only through it. Nothing happens during a call: the host
- * carries out the commands in their order once the step is over. actors/step-actions puts handlers into a chart.
+ * carries out the commands in their order once the step is over. authoring/actors/step-actions puts handlers into a chart.
  */
 import { present } from './assert.ts';
 import type { Value, ValueMap } from './codec.ts';
@@ -98,7 +98,7 @@ export abstract class BaseStep<
     this.commands.push({ type: 'decline', id, reason });
   }
 
-  /** Starts a timer, or starts it again. Its event has `id` as its type: see `timerId` of actors/alarms. */
+  /** Starts a timer, or starts it again. Its event has `id` as its type: see `timerId` of authoring/actors/alarms. */
   arm(id: string, delayUs: Micros): void {
     this.commands.push({ type: 'arm', id, delayUs, event: id });
   }

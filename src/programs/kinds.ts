@@ -1,5 +1,5 @@
 /** The kinds of observations that a program may print. It declares none, so its text has to show them. */
-import type { PrintedKinds } from '../actors/role-definition.ts';
+import type { PrintedKinds } from '../authoring/actors/role-definition.ts';
 import { mayMean } from '../kernel/text/misspelt.ts';
 import { isImage, type Program } from './program.ts';
 import { isReservedKind } from './protocol.ts';

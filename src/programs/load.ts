@@ -1,7 +1,7 @@
 /** The way into this folder: from the file of a program to its role. */
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
-import type { RoleDefinition } from '../actors/define.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
 import { encode, type ValueMap } from '../kernel/codec.ts';
 import type { Property } from '../kernel/properties.ts';
 import { warnOnce } from '../kernel/user-code/user-calls.ts';

@@ -1,5 +1,5 @@
+import type { HttpWords } from '../authoring/protocols/http-calls.ts';
 import type { Micros } from '../kernel/time.ts';
-import type { HttpWords } from '../protocols/http-calls.ts';
 import type { Machine } from './machine/machine.ts';
 
 type Text = string | number | boolean;

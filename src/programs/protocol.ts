@@ -1,11 +1,11 @@
 /** What the machines of programs send each other, and what they observe by themselves. */
 import * as Schema from 'effect/Schema';
+import { CountSchema, defineMessage, defineProtocol, type MessageIn } from '../authoring/protocols/define.ts';
 import { factOf, satisfied, violated, type Property } from '../kernel/properties.ts';
 import type { StepCommand } from '../kernel/step.ts';
 import { interruptedKind } from '../kernel/storage/saves.ts';
 import { lookUpKind } from '../kernel/user-code/program-chart.ts';
 import { blockedKind, limitedKind, logKind, noCrashName } from '../kernel/user-code/program-lines.ts';
-import { CountSchema, defineMessage, defineProtocol, type MessageIn } from '../protocols/define.ts';
 
 /** Both ends of a connection know it by one name, and by whether a segment is for the end that connected. */
 const connection = { connection: Schema.String, toClient: Schema.Boolean };

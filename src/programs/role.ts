@@ -1,7 +1,7 @@
 /** A program as a role: a chart with one state, which hands each input to the program's process. */
-import { timerId } from '../actors/alarms.ts';
-import { act, defineRole, roleSetup, type IssuedCommand, type RoleDefinition } from '../actors/define.ts';
-import { byStanding } from '../actors/handlers/property.ts';
+import { timerId } from '../authoring/actors/alarms.ts';
+import { act, defineRole, roleSetup, type IssuedCommand, type RoleDefinition } from '../authoring/actors/define.ts';
+import { byStanding } from '../authoring/actors/handlers/property.ts';
 import type { InputEvent, Stamp, StartInput } from '../kernel/contract.ts';
 import type { Edition } from '../kernel/editions.ts';
 import type { Property } from '../kernel/properties.ts';

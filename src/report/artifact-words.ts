@@ -3,7 +3,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
-import type { ArtifactWords } from '../protocols/define.ts';
+import type { ArtifactWords } from '../authoring/protocols/define.ts';
 import { runFiles } from '../run/folder/place.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { PageSection } from './page.ts';

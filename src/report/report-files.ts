@@ -5,7 +5,7 @@
  * throw `FolderRefused`.
  */
 import { join } from 'node:path';
-import type { SystemDefinition } from '../actors/system.ts';
+import type { SystemDefinition } from '../authoring/actors/system.ts';
 import { alignedLines, type Table } from '../kernel/text/table.ts';
 import { maskKnown } from '../platform/masking.ts';
 import { writeOwnFiles, writeResults, type OnKept, type OwnFile } from '../platform/own-files.ts';

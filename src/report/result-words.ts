@@ -3,7 +3,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
-import type { ResultWords } from '../protocols/result.ts';
+import type { ResultWords } from '../authoring/protocols/results/result.ts';
 import { runFiles } from '../run/folder/place.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { listingOf } from './run-words.ts';

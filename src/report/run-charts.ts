@@ -1,3 +1,4 @@
+import type { ResultWords } from '../authoring/protocols/results/result.ts';
 /**
  * Defines the charts of a run's report, with their titles and captions.
  *
@@ -8,7 +9,6 @@ import { limitOf } from '../judge/end-bounds.ts';
 import { comparisonWords, measureWords, type MeasureBound } from '../judge/measures.ts';
 import { capitalized } from '../kernel/text/plain-words.ts';
 import { tableOf, type Table } from '../kernel/text/table.ts';
-import type { ResultWords } from '../protocols/result.ts';
 import { hasData, readChart, withClock, withTimeAxis, type Clock } from './chart.ts';
 import { slugOf, type PageChart } from './figure.ts';
 import { fieldWords } from './node-metrics-words.ts';

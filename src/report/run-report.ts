@@ -7,15 +7,15 @@
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
 import { sketchStory, type FailureStory } from '../analysis/results/story.ts';
+import type { ArtifactWords } from '../authoring/protocols/define.ts';
+import type { ResultWords } from '../authoring/protocols/results/result.ts';
+import type { StatisticsSection } from '../authoring/protocols/results/statistics.ts';
 import { TraceRefused } from '../judge/trace-format.ts';
 import { capitalized, counted } from '../kernel/text/plain-words.ts';
 import { toSecondsText } from '../kernel/time.ts';
 import { addMasker, maskKnown, mayHoldCredentials } from '../platform/masking.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
-import type { ArtifactWords } from '../protocols/define.ts';
-import type { ResultWords } from '../protocols/result.ts';
-import type { StatisticsSection } from '../protocols/statistics.ts';
 import { tabulateOperations } from '../run/call-outcomes.ts';
 import { openRunFolder, type OpenOptions, type OpenRun } from '../run/folder/open.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';

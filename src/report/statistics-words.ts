@@ -3,7 +3,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
-import type { StatisticsSection } from '../protocols/statistics.ts';
+import type { StatisticsSection } from '../authoring/protocols/results/statistics.ts';
 import { runFiles } from '../run/folder/place.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { readChart } from './chart.ts';

@@ -1,7 +1,7 @@
+import type { ResultWords } from '../authoring/protocols/results/result.ts';
 /** The data of the charts that open a training's report: the faults on its learning curve, and each site's share. */
 import { abridged, counted } from '../kernel/text/plain-words.ts';
 import { tableOf, type Table } from '../kernel/text/table.ts';
-import type { ResultWords } from '../protocols/result.ts';
 import type { PageChart } from './figure.ts';
 import { findRecoveryUs, type FaultTime } from './run-tables/fault-times.ts';
 import { seconds } from './run-tables/reading.ts';

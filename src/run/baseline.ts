@@ -5,7 +5,7 @@
  * A bound such as `>= baseline - 0.03` needs the run of its own seed. A system's *learner* needs one run for a whole
  * hunt (analysis/hunt/baseline.ts).
  */
-import type { BaselineLearner, Settings } from '../actors/baseline-learner.ts';
+import type { BaselineLearner, Settings } from '../authoring/actors/baseline-learner.ts';
 import type { Finding } from '../judge/verdict.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Registry } from '../scenario/registry.ts';

@@ -1,5 +1,7 @@
 /** Counts the calls of a run in any world, and judges what the scenario expects of them. */
-import type { RoleDefinition } from '../actors/role-definition.ts';
+import type { RoleDefinition } from '../authoring/actors/role-definition.ts';
+import { isClientError, isRateLimited } from '../authoring/protocols/http-callers.ts';
+import { unroutedWords } from '../authoring/protocols/http-calls.ts';
 import {
   calledKind,
   clientOf,
@@ -22,8 +24,6 @@ import { factOf, observing, type Observation } from '../kernel/properties.ts';
 import { abridged, printable } from '../kernel/text/plain-words.ts';
 import { microsPerMs, type Micros } from '../kernel/time.ts';
 import type { WorldData } from '../kernel/verdicts/world-kinds.ts';
-import { isClientError, isRateLimited } from '../protocols/http-callers.ts';
-import { unroutedWords } from '../protocols/http-calls.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
 export type CallCounts = WorldData['world-operations-counted'];

@@ -1,6 +1,7 @@
 /** Concludes a run in any world: writes its verdict and moves its folder into place. */
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import type { RunArtifact } from '../authoring/protocols/define.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
 import { abridged, counted, printable } from '../kernel/text/plain-words.ts';
 import { collectCredentials, maskFinding, maskText } from '../platform/masking.ts';
@@ -9,7 +10,6 @@ import { sha256Node } from '../platform/sha256.ts';
 import { answersFolder } from '../platform/subprocesses/kept-answers.ts';
 import { shellWord } from '../platform/user-shell.ts';
 import { version } from '../platform/version.ts';
-import type { RunArtifact } from '../protocols/define.ts';
 import { runId } from '../scenario/identity.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';

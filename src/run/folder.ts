@@ -7,6 +7,8 @@
  */
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import type { StoredCheckpoint } from '../authoring/protocols/results/checkpoints.ts';
+import type { RunStatistics } from '../authoring/protocols/results/statistics.ts';
 import type { MeasureSource } from '../judge/measures.ts';
 import type { ChainName } from '../judge/trace-format.ts';
 import type { TraceHashes, TraceSegment } from '../judge/trace.ts';
@@ -15,8 +17,6 @@ import type { Observation } from '../kernel/properties.ts';
 import { BatchFile } from '../platform/batch-file.ts';
 import { maskFinding } from '../platform/masking.ts';
 import { orRefuse } from '../platform/refused.ts';
-import type { StoredCheckpoint } from '../protocols/checkpoints.ts';
-import type { RunStatistics } from '../protocols/statistics.ts';
 import { writeCheckpointFiles } from './folder/checkpoint-files.ts';
 import { EventWriter } from './folder/event-writer.ts';
 import { JournalWriter } from './folder/journal.ts';

@@ -1,3 +1,4 @@
+import type { CheckpointWatch } from '../authoring/protocols/results/checkpoints.ts';
 /**
  * Judges a run in progress: trace, properties, causes and outcome, fed by one watcher.
  *
@@ -25,7 +26,6 @@ import { blockedKind, limitedKind } from '../kernel/user-code/program-lines.ts';
 import { isStateKind } from '../kernel/verdicts/node-states.ts';
 import { weakenedKind } from '../kernel/verdicts/notes.ts';
 import type { SupervisedRole } from '../programs/restarts/restarter.ts';
-import type { CheckpointWatch } from '../protocols/checkpoints.ts';
 import { listAttacksOnLearning, nameAttack } from '../scenario/faults/attack-ladder.ts';
 import type { Prepared } from '../scenario/prepare.ts';
 import { programNodesOf } from '../scenario/programs/program-roles.ts';

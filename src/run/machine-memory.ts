@@ -1,5 +1,5 @@
 /** Refuses a simulation that cannot fit into the machine's memory, before the system has to kill it. */
-import { SectionRefused } from '../protocols/define.ts';
+import { SectionRefused } from '../authoring/protocols/define.ts';
 import type { Prepared } from '../scenario/prepare.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';

@@ -1,14 +1,6 @@
 /** Tracks the outcome of a run: rounds, measures, and the final model. */
-import type { AdversaryMeasure, AttackedResult } from '../actors/adversaries/define.ts';
-import type { ProgressDefinition } from '../actors/system.ts';
-import type { ValueMap } from '../kernel/codec.ts';
-import { compareNodeIds, type NodeId } from '../kernel/ids.ts';
-import { limits } from '../kernel/limits.ts';
-import { factOf, type Fact, type Observation, type Scorer } from '../kernel/properties.ts';
-import type { BlobRef, BlobStore } from '../kernel/storage/blobs.ts';
-import { UserMistake, warnOnce } from '../kernel/user-code/user-calls.ts';
-import { numberOf } from '../kernel/values/rich-values.ts';
-import type { CheckpointWatch } from '../protocols/checkpoints.ts';
+import type { AdversaryMeasure, AttackedResult } from '../authoring/actors/adversaries/define.ts';
+import type { ProgressDefinition } from '../authoring/actors/system.ts';
 import type {
   ArtifactDefinition,
   Measure,
@@ -16,10 +8,23 @@ import type {
   RunArtifact,
   RunOutcome,
   RunWithModel,
-} from '../protocols/define.ts';
-import { namedValuesIn } from '../protocols/named-measures.ts';
-import type { DeliveredResult, OrderedWork, OrderedWorkWatch, ResultWatch } from '../protocols/result.ts';
-import type { RunStatistics, StatisticsDefinition } from '../protocols/statistics.ts';
+} from '../authoring/protocols/define.ts';
+import { namedValuesIn } from '../authoring/protocols/named-measures.ts';
+import type { CheckpointWatch } from '../authoring/protocols/results/checkpoints.ts';
+import type {
+  DeliveredResult,
+  OrderedWork,
+  OrderedWorkWatch,
+  ResultWatch,
+} from '../authoring/protocols/results/result.ts';
+import type { RunStatistics, StatisticsDefinition } from '../authoring/protocols/results/statistics.ts';
+import type { ValueMap } from '../kernel/codec.ts';
+import { compareNodeIds, type NodeId } from '../kernel/ids.ts';
+import { limits } from '../kernel/limits.ts';
+import { factOf, type Fact, type Observation, type Scorer } from '../kernel/properties.ts';
+import type { BlobRef, BlobStore } from '../kernel/storage/blobs.ts';
+import { UserMistake, warnOnce } from '../kernel/user-code/user-calls.ts';
+import { numberOf } from '../kernel/values/rich-values.ts';
 import type { JobWatch } from '../scenario/invitations/stewardship.ts';
 import { propertyOfPhrase } from '../scenario/properties/expectations.ts';
 import { findAdversary, vocabularyOf, type Registry } from '../scenario/registry.ts';

@@ -1,3 +1,4 @@
+import type { StoredCheckpoint } from '../authoring/protocols/results/checkpoints.ts';
 /**
  * The interface through which a run hands over its trace, observations and files while it goes on.
  *
@@ -11,7 +12,6 @@ import type { Dice } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
-import type { StoredCheckpoint } from '../protocols/checkpoints.ts';
 import type { Counters, Witness } from '../simulator/watching/recorder.ts';
 import type { VerdictFile } from './folder/verdict-file.ts';
 

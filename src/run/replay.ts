@@ -6,7 +6,7 @@
  * its sequence number, and nothing is written into the folder.
  */
 import { join, relative } from 'node:path';
-import type { SystemDefinition } from '../actors/system.ts';
+import type { SystemDefinition } from '../authoring/actors/system.ts';
 import { firstDifference } from '../judge/first-difference.ts';
 import { lacksOnlyNotes } from '../judge/notes.ts';
 import { verdictOf, inOrderOfWeight, type Finding } from '../judge/verdict.ts';

@@ -6,8 +6,9 @@ import type {
   ObservedBaseline,
   ObservedRun,
   Settings,
-} from '../actors/baseline-learner.ts';
-import type { HostedOperation } from '../actors/role-definition.ts';
+} from '../authoring/actors/baseline-learner.ts';
+import type { HostedOperation } from '../authoring/actors/role-definition.ts';
+import { isClientError, isLoginFailure, isRateLimited, readStatus } from '../authoring/protocols/http-callers.ts';
 import { withErrorAsDecline } from '../faults/calls/expected-ends.ts';
 import { calledKind, endedKind, isFinalCall, operationsOf, type CallEnd, type CallPlan } from '../faults/calls/plan.ts';
 import { isEnabled } from '../kernel/editions.ts';
@@ -17,7 +18,6 @@ import { microsPerMs, microsPerSecond, type Micros } from '../kernel/time.ts';
 import { limitedKind } from '../kernel/user-code/program-lines.ts';
 import { isRecord } from '../kernel/values/rich-values.ts';
 import type { WorldData } from '../kernel/verdicts/world-kinds.ts';
-import { isClientError, isLoginFailure, isRateLimited, readStatus } from '../protocols/http-callers.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { virtualTimeDefaultUs } from '../scenario/run-limits.ts';

@@ -1,6 +1,6 @@
 /** The scenario of a run that was recorded, ready to be run or folded again. */
 import { join } from 'node:path';
-import type { SystemDefinition } from '../actors/system.ts';
+import type { SystemDefinition } from '../authoring/actors/system.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { readDataFiles } from '../scenario/data/data-files.ts';
 import { loadScenario } from '../scenario/load.ts';

@@ -1,3 +1,4 @@
+import { bytesToSign } from '../authoring/protocols/signed-frames.ts';
 /**
  * Decodes inputs from a trace (simulator/watching/recorder): a stamp, followed by an event or, for a message, its
  * sender and content.
@@ -16,7 +17,6 @@ import type { Input, InputEvent, Message } from '../kernel/contract.ts';
 import type { Dice } from '../kernel/draws.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { bytesToSign } from '../protocols/signed-frames.ts';
 
 export class TracedInputs {
   readonly #identities: SimulatedIdentities;

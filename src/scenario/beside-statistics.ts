@@ -1,5 +1,5 @@
 /** Lets the scenario of a training run as its statistics, which measure no model and have fewer rounds. */
-import type { StatisticsDefinition } from '../protocols/statistics.ts';
+import type { StatisticsDefinition } from '../authoring/protocols/results/statistics.ts';
 import { resolveFaults } from './faults/faults.ts';
 import type { ResolveContext } from './resolve-context.ts';
 import type { Expectation, ResolvedScenario } from './resolved.ts';

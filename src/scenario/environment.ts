@@ -5,9 +5,6 @@
  * a given environment. A key that is left out has the value of its profile or default below.
  */
 import * as Schema from 'effect/Schema';
-import { checkDrift, checkSpan, networkSpanUsMax } from '../faults/bounds.ts';
-import type { Latency, NetworkEnvironment, Environment } from '../faults/environment.ts';
-import { limits } from '../kernel/limits.ts';
 import {
   BitsPerSecond,
   DurationUs,
@@ -16,7 +13,10 @@ import {
   Share,
   SizeBytes,
   described,
-} from '../protocols/quantities.ts';
+} from '../authoring/protocols/schemas/quantities.ts';
+import { checkDrift, checkSpan, networkSpanUsMax } from '../faults/bounds.ts';
+import type { Latency, NetworkEnvironment, Environment } from '../faults/environment.ts';
+import { limits } from '../kernel/limits.ts';
 import type { KeyPath } from './problems.ts';
 
 const optional = Schema.optionalKey;

@@ -93,6 +93,8 @@ export function moduleBehind({ forwarder, module, aliases }: FormerPath): string
 
 /** Private folders and modules that have moved. The package never exported them, but a checkout has them by path. */
 const privateMoves: ReadonlyMap<string, string> = new Map([
+  // The files of the framework have left this folder and `protocols`. A system's module is still found at its old place.
+  ['actors', 'authoring/actors'],
   ['capture', 'apps/tunnels/capture'],
   ['cli/capture', 'apps/tunnels/cli/capture'],
   ['cli/chain', 'apps/chain/cli'],
@@ -130,6 +132,7 @@ const privateMoves: ReadonlyMap<string, string> = new Map([
   ['peer', 'apps/peers'],
   ['platform/programs', 'platform/subprocesses'],
   ['platform/webgpu', 'apps/learning/webgpu/node-gpu'],
+  ['protocols', 'authoring/protocols'],
   // The import path of this name leads to an adapter instead.
   ['protocols/round-commit/messages', 'protocols/learning/round-commit/messages'],
   ['release', 'platform/release'],
@@ -148,6 +151,7 @@ const privateMoves: ReadonlyMap<string, string> = new Map([
 
 /** Folders whose modules once stood directly in them, and are now in subfolders under the same file names. */
 export const dividedFolders: readonly string[] = [
+  'authoring/protocols',
   'cli/verbs',
   'kernel',
   'live/service',

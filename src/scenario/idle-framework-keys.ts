@@ -1,5 +1,11 @@
 /** Rules for the keys of every scenario that have no effect beside certain other values. */
-import { idleIf, notWith, onlyBeside, type IdleKeys, type Settings } from '../protocols/idle-keys.ts';
+import {
+  idleIf,
+  notWith,
+  onlyBeside,
+  type IdleKeys,
+  type Settings,
+} from '../authoring/protocols/sections/idle-keys.ts';
 import { chaosKindsDefault } from './chaos/words.ts';
 import { hasFixedLinks } from './machines/radio.ts';
 import { youngerKey, type Registry } from './registry.ts';

@@ -1,8 +1,8 @@
 /**
  * Lists the settings of a scenario that a live world cannot apply, so that it is refused instead of run without them.
  */
-import type { AdversaryDefinition } from '../actors/adversaries/define.ts';
-import { radioUseOf, type RoleDefinition } from '../actors/define.ts';
+import type { AdversaryDefinition } from '../authoring/actors/adversaries/define.ts';
+import { radioUseOf, type RoleDefinition } from '../authoring/actors/define.ts';
 import type { FaultEffect } from '../faults/faults.ts';
 import { faultWords } from '../faults/naming.ts';
 import { faultKindOf } from '../faults/registry.ts';

@@ -6,8 +6,8 @@
  */
 import { readFile, stat } from 'node:fs/promises';
 import { dirname, relative, resolve, sep } from 'node:path';
-import type { RoleDefinition } from '../actors/define.ts';
-import type { SystemDefinition } from '../actors/system.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
+import type { SystemDefinition } from '../authoring/actors/system.ts';
 import { present } from '../kernel/assert.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { firstEdition } from '../kernel/editions.ts';

@@ -1,3 +1,4 @@
+import type { Misbehaviour } from '../authoring/protocols/define.ts';
 /**
  * Names the nodes that a scenario makes misbehave: those under `wrap`, and those that a key of a system makes dishonest.
  *
@@ -5,7 +6,6 @@
  * and so is the owner of each one.
  */
 import { makeNodeId, type NodeId } from '../kernel/ids.ts';
-import type { Misbehaviour } from '../protocols/define.ts';
 import type { Loaded } from './load.ts';
 
 type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;

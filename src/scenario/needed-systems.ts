@@ -1,5 +1,5 @@
 /** Loads the roles and adversaries of the systems that a scenario needs. The other systems stay outlines. */
-import type { SystemDefinition } from '../actors/system.ts';
+import type { SystemDefinition } from '../authoring/actors/system.ts';
 import type { openInvited } from './invitations/stewards.ts';
 import { youngerKey } from './registry.ts';
 import { nodeAt, plainValue, type SourceNode } from './text/source.ts';

@@ -4,8 +4,9 @@
  * Pure. A node is configured with the sections of the protocols that it speaks and of its role, with
  * the addresses and public keys of the roles that it knows, and with how many nodes each role has.
  */
-import { delayAdversary, type Wrapping } from '../actors/adversaries/define.ts';
-import type { RoleDefinition } from '../actors/define.ts';
+import { delayAdversary, type Wrapping } from '../authoring/actors/adversaries/define.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
+import { SectionRefused, withoutModules } from '../authoring/protocols/define.ts';
 import { allNewcomersOf } from '../faults/members.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import { present } from '../kernel/assert.ts';
@@ -17,7 +18,6 @@ import { blobsAttachedTo } from '../kernel/storage/attached-blobs.ts';
 import type { BlobStore, Sha256 } from '../kernel/storage/blobs.ts';
 import type { OwnModule } from '../kernel/user-code/modules.ts';
 import { addLate } from '../kernel/values/late-fields.ts';
-import { SectionRefused, withoutModules } from '../protocols/define.ts';
 import type { SimWorldOptions } from '../simulator/world-options.ts';
 import type { JobWatch } from './invitations/stewardship.ts';
 import { fitTimeouts, type CarrierNote } from './machines/carrier-timeouts.ts';

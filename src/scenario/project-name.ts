@@ -1,7 +1,7 @@
 /** The scenario of a project without a project file is `FOLDER/SECTION.project`. No such file exists. */
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import type { ProjectKind } from '../actors/system.ts';
+import type { ProjectKind } from '../authoring/actors/system.ts';
 import { systemsOnDemand } from './systems-on-demand.ts';
 
 /** That name for one kind of project. */

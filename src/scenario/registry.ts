@@ -6,11 +6,17 @@
  * scenario uses is that scenario's vocabulary. Nothing is registered by import: the caller passes
  * the roles.
  */
-import type { AdversaryDefinition, AttackFile } from '../actors/adversaries/define.ts';
-import { adversariesOf } from '../actors/adversaries/general.ts';
-import type { RoleDefinition } from '../actors/define.ts';
-import type { PrintedKinds } from '../actors/role-definition.ts';
-import type { ProgressDefinition, SystemDefinition } from '../actors/system.ts';
+import type { AdversaryDefinition, AttackFile } from '../authoring/actors/adversaries/define.ts';
+import { adversariesOf } from '../authoring/actors/adversaries/general.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
+import type { PrintedKinds } from '../authoring/actors/role-definition.ts';
+import type { ProgressDefinition, SystemDefinition } from '../authoring/actors/system.ts';
+import type {
+  Measure,
+  MessageDefinition,
+  ProtocolDefinition,
+  SectionDefinition,
+} from '../authoring/protocols/define.ts';
 import { callMeasures } from '../faults/calls/measures.ts';
 import { honestService } from '../faults/kinds/flood.ts';
 import { taskNameOf } from '../host/task-runner.ts';
@@ -19,7 +25,6 @@ import { firstEdition } from '../kernel/editions.ts';
 import type { TaskDefinition } from '../kernel/node/tasks.ts';
 import type { Property } from '../kernel/properties.ts';
 import { isModulePath, type OwnModule } from '../kernel/user-code/modules.ts';
-import type { Measure, MessageDefinition, ProtocolDefinition, SectionDefinition } from '../protocols/define.ts';
 import type { Stewardship } from './invitations/stewardship.ts';
 import type { ResolvedScenario, Wrap } from './resolved.ts';
 import { besideOwn, builtInName } from './roles/beside-own.ts';

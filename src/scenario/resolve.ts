@@ -1,3 +1,5 @@
+import { SectionRefused } from '../authoring/protocols/define.ts';
+import type { DefaultsInput } from '../authoring/protocols/sections/section-defaults.ts';
 /**
  * From the text of a scenario file to a ResolvedScenario, or to everything that is wrong with it.
  *
@@ -14,8 +16,6 @@ import { firstEdition, type Edition } from '../kernel/editions.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { Micros } from '../kernel/time.ts';
-import { SectionRefused } from '../protocols/define.ts';
-import type { DefaultsInput } from '../protocols/section-defaults.ts';
 import { expectedOfStatistics, resolveWrittenFaults } from './beside-statistics.ts';
 import { checkTogether } from './bounds.ts';
 import { hasCalls, resolveCalls, resolveInvite } from './calls/calls.ts';

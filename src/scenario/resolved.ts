@@ -3,7 +3,8 @@
  *
  * Everything that decides a run is here; the trace header carries its canonical bytes.
  */
-import type { OptionValues } from '../actors/adversaries/options.ts';
+import type { OptionValues } from '../authoring/actors/adversaries/options.ts';
+import type { SiteRules } from '../authoring/protocols/sections/sites.ts';
 import type { CallPlan } from '../faults/calls/plan.ts';
 import type { Environment } from '../faults/environment.ts';
 import type { Fault, Reseed } from '../faults/faults.ts';
@@ -14,7 +15,6 @@ import type { NodeId } from '../kernel/ids.ts';
 import type { CarryRule, Machine } from '../kernel/network/machines.ts';
 import type { PropertyKind } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
-import type { SiteRules } from '../protocols/sites.ts';
 import type { LinearizableWords } from './properties/linearizable.ts';
 
 export type Comparison = '>=' | '>' | '<=' | '<' | '==' | '!=';

@@ -6,8 +6,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { SiteRules } from '../authoring/protocols/sections/sites.ts';
 import { unnamedVersion } from '../kernel/verdicts/unnamed-version.ts';
-import type { SiteRules } from '../protocols/sites.ts';
 import { youngerKey, type Registry } from './registry.ts';
 import type { Change } from './text/overrides.ts';
 import { nodeAt, type SourceNode } from './text/source.ts';

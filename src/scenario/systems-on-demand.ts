@@ -12,7 +12,7 @@ import { asynchronousOutline } from '../actors/asynchronous/outline.ts';
 import { swarmOutline } from '../actors/swarm/outline.ts';
 import { inferenceOutline } from '../actors/inference/outline.ts';
 import { flowerOutline } from '../actors/flower/outline.ts';
-import type { OpenProvenance } from '../protocols/provenance.ts';
+import type { OpenProvenance } from '../authoring/protocols/results/provenance.ts';
 import type { UnloadedSystem } from './needed-systems.ts';
 
 export const systemsOnDemand: readonly UnloadedSystem[] = [

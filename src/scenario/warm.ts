@@ -6,9 +6,9 @@
  * (run/warm-starts).
  */
 import * as Schema from 'effect/Schema';
+import { DurationUs, Share } from '../authoring/protocols/schemas/quantities.ts';
 import { childKey, drawUniform, purposes, seedKey } from '../kernel/draws.ts';
 import type { Micros } from '../kernel/time.ts';
-import { DurationUs, Share } from '../protocols/quantities.ts';
 import type { ReportProblem } from './problems.ts';
 import type { WarmStart } from './resolved.ts';
 

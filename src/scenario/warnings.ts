@@ -1,8 +1,8 @@
+import { stepsOf, valueAt, type IdleKeys, type Settings } from '../authoring/protocols/sections/idle-keys.ts';
 /** Warnings about a valid scenario: keys that have no effect in it, and the advice of its sections. */
 import { allNewcomersOf } from '../faults/members.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import { printable } from '../kernel/text/plain-words.ts';
-import { stepsOf, valueAt, type IdleKeys, type Settings } from '../protocols/idle-keys.ts';
 import { idleFrameworkKeys } from './idle-framework-keys.ts';
 import type { CarrierNote } from './machines/carrier-timeouts.ts';
 import { inOrderOfPlace, problemText, type KeyPath, type Problem } from './problems.ts';

@@ -6,10 +6,10 @@
  * it, so that there is one list of keys and no second one to keep in step.
  */
 import * as Schema from 'effect/Schema';
+import { DurationUs, DurationUsOrOff, Share, described } from '../authoring/protocols/schemas/quantities.ts';
 import { assert } from '../kernel/assert.ts';
 import { editions, firstEdition, newestEdition } from '../kernel/editions.ts';
 import { limits } from '../kernel/limits.ts';
-import { DurationUs, DurationUsOrOff, Share, described } from '../protocols/quantities.ts';
 import { callKeys } from './calls/call-words.ts';
 import { chaosWords, type ChaosWords } from './chaos/words.ts';
 import { environmentWords } from './environment.ts';

@@ -1,5 +1,5 @@
 /** What a simulated world is made of. */
-import type { RoleDefinition } from '../actors/define.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
 import type { Primitives } from '../crypto/primitives.ts';
 import type { Environment } from '../faults/environment.ts';
 import type { FaultEngine } from '../faults/fault-engine.ts';

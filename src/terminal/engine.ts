@@ -4,7 +4,7 @@
  *
  * Only verbs that need it load it, so that `--help` stays fast. Tests pass an engine of their own.
  */
-import type { SystemDefinition } from '../actors/system.ts';
+import type { SystemDefinition } from '../authoring/actors/system.ts';
 import type { ReportWriter, RunOptions, RunResult } from '../run/result.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';

@@ -2,7 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import type { OperationDefinitions } from '../actors/define.ts';
+import type { OperationDefinitions } from '../authoring/actors/define.ts';
 import { answerBytesMax, ControlClient } from '../live/client/control-client.ts';
 import { NoAnswer, NodeApiError, Refused } from '../live/client/errors.ts';
 import { membersPath } from '../live/node/control/answers.ts';

@@ -6,7 +6,8 @@
  * moves it; saves and tasks wait until the test answers them. The inputs can be printed as lines to paste
  * (input-script.ts). The vault answers at once, and its answers count as part of the input that asked.
  */
-import type { RoleDefinition } from '../actors/define.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
+import { bytesToSign } from '../authoring/protocols/signed-frames.ts';
 import { scenarioSignatures } from '../crypto/scenario-keys.ts';
 import { SimulatedIdentities } from '../crypto/simulated-identities.ts';
 import { usesVault, Vault, type VaultEntry } from '../crypto/vault.ts';
@@ -33,7 +34,6 @@ import { ed25519Node } from '../platform/ed25519.ts';
 import { primitivesNode } from '../platform/primitives.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { installNodeTripwires } from '../platform/tripwires.ts';
-import { bytesToSign } from '../protocols/signed-frames.ts';
 import { AskedPorts } from './asked-ports.ts';
 import { configurationFor, type Surroundings } from './configuration.ts';
 import { InputScript } from './input-script.ts';

@@ -5,13 +5,13 @@
  * gets the same configuration here. Data files are not read: a section that needs one is refused.
  */
 import * as Schema from 'effect/Schema';
-import type { RoleDefinition } from '../actors/define.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
+import { withoutModules } from '../authoring/protocols/define.ts';
 import { assert } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import { makeNodeId, type NodeId } from '../kernel/ids.ts';
 import type { BlobStore } from '../kernel/storage/blobs.ts';
 import { gunzipData } from '../platform/gunzip.ts';
-import { withoutModules } from '../protocols/define.ts';
 import { configurationOf, keysOf } from '../scenario/prepare.ts';
 
 export interface Surroundings {

@@ -7,8 +7,8 @@
  */
 import type * as SchemaAST from 'effect/SchemaAST';
 import type * as FastCheck from 'fast-check';
+import { constraintsOf, integerRange, isBytes } from '../authoring/protocols/schemas/value-constraints.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
-import { constraintsOf, integerRange, isBytes } from '../protocols/value-constraints.ts';
 import { fc } from './fast-check.ts';
 import { arbitraryOfPart } from './schema-arbitrary.ts';
 

@@ -8,12 +8,12 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import type { RoleDefinition } from '../actors/define.ts';
 import { builtinRoles } from '../actors/registry.ts';
 import { shrinkScenario, type Shrunk } from '../analysis/shrink/shrink.ts';
 import { storyOf, withStory } from '../analysis/shrink/story.ts';
 import { tell } from '../analysis/shrink/tell.ts';
 import { ShrinkingCut } from '../analysis/shrink/trials.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
 import { counted } from '../kernel/text/plain-words.ts';
 import { sha256Node } from '../platform/sha256.ts';

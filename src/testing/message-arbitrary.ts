@@ -5,9 +5,9 @@
  * refuses it before it reaches an actor. The test decides who sends them, and when.
  */
 import type * as FastCheck from 'fast-check';
+import type { MessageDefinition, ProtocolDefinition } from '../authoring/protocols/define.ts';
 import { assert } from '../kernel/assert.ts';
 import type { Message } from '../kernel/contract.ts';
-import type { MessageDefinition, ProtocolDefinition } from '../protocols/define.ts';
 import { fc } from './fast-check.ts';
 import { nearMissesOf } from './hostile-values.ts';
 import { valuesOf } from './schema-arbitrary.ts';

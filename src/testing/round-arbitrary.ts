@@ -1,6 +1,6 @@
 /** Drawn rounds of aggregation under attack, for property tests of a rule. */
 import type * as FastCheck from 'fast-check';
-import type { AttackedRound } from '../actors/adversaries/attacked-round.ts';
+import type { AttackedRound } from '../authoring/actors/adversaries/attacked-round.ts';
 import { fc } from './fast-check.ts';
 
 /** The sizes of the rounds that `attackedRoundsOf` draws, and their attacks. */

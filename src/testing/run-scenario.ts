@@ -6,7 +6,8 @@
  * result is that of `orrery run`.
  */
 import { join } from 'node:path';
-import type { RoleDefinition } from '../actors/define.ts';
+import type { RoleDefinition } from '../authoring/actors/define.ts';
+import { SectionRefused } from '../authoring/protocols/define.ts';
 import type { FailureShape } from '../judge/failure-shape.ts';
 import type { Finding, VerdictClass } from '../judge/verdict.ts';
 import { assert } from '../kernel/assert.ts';
@@ -14,7 +15,6 @@ import type { Observation } from '../kernel/properties.ts';
 import { warnOnce } from '../kernel/user-code/user-calls.ts';
 import { richAs } from '../kernel/values/rich-values.ts';
 import { installNodeTripwires } from '../platform/tripwires.ts';
-import { SectionRefused } from '../protocols/define.ts';
 import type { OperationCounts } from '../run/call-outcomes.ts';
 import type { Execution } from '../run/execute.ts';
 import { trialEnd, TrialRunner } from '../run/trial.ts';

@@ -11,10 +11,10 @@ import * as Effect from 'effect/Effect';
 import * as Schema from 'effect/Schema';
 import type * as SchemaAST from 'effect/SchemaAST';
 import type * as FastCheck from 'fast-check';
+import { collectionOf } from '../authoring/protocols/schemas/rich-schemas.ts';
+import { constraintsOf, integerRange, isBytes, lengthRange } from '../authoring/protocols/schemas/value-constraints.ts';
 import { assert, InvariantViolation } from '../kernel/assert.ts';
 import type { TypedArrayClass } from '../kernel/values/rich-values.ts';
-import { collectionOf } from '../protocols/rich-schemas.ts';
-import { constraintsOf, integerRange, isBytes, lengthRange } from '../protocols/value-constraints.ts';
 import { fc } from './fast-check.ts';
 
 type Anything = FastCheck.Arbitrary<unknown>;

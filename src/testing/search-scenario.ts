@@ -3,9 +3,9 @@ import { neverMet, searchClass, unconfirmedWords } from '../analysis/hunt/guided
 import { explainUnjudged, type Evidence } from '../analysis/results/evidence.ts';
 import type { Find, SearchTally } from '../analysis/search/types.ts';
 import { tell } from '../analysis/shrink/tell.ts';
+import { SectionRefused } from '../authoring/protocols/define.ts';
 import { counted } from '../kernel/text/plain-words.ts';
 import { warnOnce } from '../kernel/user-code/user-calls.ts';
-import { SectionRefused } from '../protocols/define.ts';
 import { problemText } from '../scenario/problems.ts';
 import { keepDefaults, keepFailure } from './kept-failure.ts';
 import {

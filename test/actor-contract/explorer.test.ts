@@ -6,7 +6,7 @@
 import { describe, expect, it } from 'vitest';
 import type { AnyStateMachine } from 'xstate';
 import { ringMember } from '../../examples/ring/ring.ts';
-import { defineRole } from '../../src/actors/define.ts';
+import { defineRole } from '../../src/authoring/actors/define.ts';
 import type { Snapshot } from '../../src/host/stepper/stepper.ts';
 import { explore } from '../support/checker/explorer.ts';
 import { ringNodes } from './ring.ts';

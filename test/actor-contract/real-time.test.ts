@@ -12,7 +12,7 @@ import {
   send,
   type RoleDefinition,
   type RoleEvent,
-} from '../../src/actors/define.ts';
+} from '../../src/authoring/actors/define.ts';
 import { encodeCommands, foldIncarnation, type FoldedStep, type Incarnation } from '../../src/host/fold.ts';
 import type { NodeSpecification } from '../../src/host/node.ts';
 import type { Value } from '../../src/kernel/codec.ts';

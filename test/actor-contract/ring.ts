@@ -1,6 +1,6 @@
 /** The nodes of a small ring, as a scenario would resolve them. */
 import { ringMember, ringStarter } from '../../examples/ring/ring.ts';
-import type { RoleDefinition } from '../../src/actors/define.ts';
+import type { RoleDefinition } from '../../src/authoring/actors/define.ts';
 import type { NodeSpecification } from '../../src/host/node.ts';
 import { makeNodeId } from '../../src/kernel/ids.ts';
 import type { Micros } from '../../src/kernel/time.ts';

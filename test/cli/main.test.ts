@@ -2,8 +2,8 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { SectionRefused } from '../../src/authoring/protocols/define.ts';
 import { FolderRefused } from '../../src/platform/refused.ts';
-import { SectionRefused } from '../../src/protocols/define.ts';
 import { baseText } from '../scenario/reading.ts';
 import { orrery, RecordingEngine } from './console.ts';
 

@@ -55,7 +55,7 @@ export const guards: Readonly<Record<string, Pins | NamedTest>> = {
   tunnelsWaitForLines: pinnedBy('slow-tunnel'),
 
   riskedViolationsCrash: { file: 'testing/dropped-violations.test.ts', title: 'is a crash from edition 6 on' },
-  chartObservationsAreChecked: { file: 'actors/chart/chart.test.ts', title: 'is a crash from edition 6 on' },
+  chartObservationsAreChecked: { file: 'authoring/actors/chart/chart.test.ts', title: 'is a crash from edition 6 on' },
 };
 
 /** The behaviours that a scenario of the folder pins. */

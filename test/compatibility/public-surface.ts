@@ -6,7 +6,7 @@ import { globSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { Command } from 'commander';
 import * as Schema from 'effect/Schema';
-import { builtinAdversaries } from '../../src/actors/adversaries/registry.ts';
+import { builtinAdversaries } from '../../src/actors/registry.ts';
 import { systems } from '../../src/actors/systems.ts';
 import { studyMeasures } from '../../src/analysis/study/measures/registry.ts';
 import { studySchema } from '../../src/analysis/study/words.ts';

@@ -3,7 +3,7 @@
  */
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { act, compute as computeCommand, roleSetup, type RoleEvent } from '../../src/actors/define.ts';
+import { act, compute as computeCommand, roleSetup, type RoleEvent } from '../../src/authoring/actors/define.ts';
 import { cachedRunners, computeThreads, runnersOfOneNode } from '../../src/compute/task-runners.ts';
 import type { FromThread } from '../../src/compute/thread-messages.ts';
 import type { Value } from '../../src/kernel/codec.ts';

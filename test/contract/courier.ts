@@ -9,7 +9,7 @@ import {
   send,
   type RoleDefinition,
   type RoleEvent,
-} from '../../src/actors/define.ts';
+} from '../../src/authoring/actors/define.ts';
 import type { Value } from '../../src/kernel/codec.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import type { BlobRef } from '../../src/kernel/storage/blobs.ts';

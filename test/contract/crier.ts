@@ -1,5 +1,5 @@
 /** Calls its numbers. The story is in cries.ts. */
-import { act, defineRole, roleSetup, send, type RoleEvent } from '../../src/actors/define.ts';
+import { act, defineRole, roleSetup, send, type RoleEvent } from '../../src/authoring/actors/define.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import { cries, criesProtocol, type Cried } from './cries.ts';
 

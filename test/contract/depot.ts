@@ -1,5 +1,5 @@
 /** Counts what couriers bring. The story is in parcels.ts. */
-import { act, defineRole, record, roleSetup, send, type RoleEvent } from '../../src/actors/define.ts';
+import { act, defineRole, record, roleSetup, send, type RoleEvent } from '../../src/authoring/actors/define.ts';
 import { parcelsProtocol, type ClosingAsked, type ParcelHanded } from './parcels.ts';
 
 type Context = { readonly count: number; readonly parcels: readonly number[]; readonly closed: boolean };

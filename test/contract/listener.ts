@@ -1,5 +1,5 @@
 /** Writes down what it hears. The story is in cries.ts. */
-import { act, defineRole, record, roleSetup, type RoleEvent } from '../../src/actors/define.ts';
+import { act, defineRole, record, roleSetup, type RoleEvent } from '../../src/authoring/actors/define.ts';
 import { criesProtocol, type Cried } from './cries.ts';
 
 const hear = act<object, RoleEvent<Cried>>(({ event }) =>

@@ -1,5 +1,5 @@
 /** Talks to itself. The story is in mutters.ts. */
-import { act, defineRole, record, roleSetup, send, type RoleEvent } from '../../src/actors/define.ts';
+import { act, defineRole, record, roleSetup, send, type RoleEvent } from '../../src/authoring/actors/define.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import { firstWords, muttersProtocol, secondWords, type Muttered } from './mutters.ts';
 

@@ -1,3 +1,4 @@
+import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 /**
  * What a mailbox takes, and what becomes of the rest. A mutterer tells itself more in two steps than may wait for it:
  * most at once, and some more when it hears the first word. Peers hardly fill the mailbox of a live node: it reads on
@@ -5,7 +6,6 @@
  */
 import { limits } from '../../src/kernel/limits.ts';
 import { irrelevant, satisfied, unmet, type Property } from '../../src/kernel/properties.ts';
-import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 
 export type Muttered = { kind: 'Muttered'; number: number };
 

@@ -7,6 +7,8 @@
  * what this story promises.
  */
 import * as Schema from 'effect/Schema';
+import { BlobRefSchema, CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
+import { withDefault } from '../../src/authoring/protocols/schemas/quantities.ts';
 import type { TaskDefinition } from '../../src/kernel/node/tasks.ts';
 import {
   factOf,
@@ -19,8 +21,6 @@ import {
   type Property,
 } from '../../src/kernel/properties.ts';
 import type { BlobRef } from '../../src/kernel/storage/blobs.ts';
-import { BlobRefSchema, CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
-import { withDefault } from '../../src/protocols/quantities.ts';
 
 export type ParcelHanded = { kind: 'ParcelHanded'; number: number; life: number; cargo: BlobRef };
 export type DepotClosed = { kind: 'DepotClosed'; attempt: number };

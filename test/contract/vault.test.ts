@@ -1,6 +1,6 @@
 /** What every vault promises to acts, in the simulator, on a live node and in the checker. */
 import { describe, expect, test } from 'vitest';
-import { vault as command } from '../../src/actors/define.ts';
+import { vault as command } from '../../src/authoring/actors/define.ts';
 import {
   ActRefused,
   defineAct,

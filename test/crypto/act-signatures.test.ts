@@ -1,7 +1,7 @@
 /** A live node signs frames and what its acts sign with one key. */
 import { expect, it } from 'vitest';
+import { bytesToSign } from '../../src/authoring/protocols/signed-frames.ts';
 import { signaturesOf } from '../../src/live/node/host/node-vault.ts';
-import { bytesToSign } from '../../src/protocols/signed-frames.ts';
 import { signerOf } from '../support/values/signatures.ts';
 
 const signer = signerOf(1);

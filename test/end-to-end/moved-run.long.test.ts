@@ -64,7 +64,7 @@ export const promise = {
 
 /** Writes the project, with Orrery installed as it would be. */
 function writeProject(folder: string): void {
-  const modules = { 'actors/define': 'actors/define.ts', 'kernel/properties': 'kernel/properties.ts' };
+  const modules = { 'actors/define': 'authoring/actors/define.ts', 'kernel/properties': 'kernel/properties.ts' };
   const installed = Object.entries(modules).map(([name, path]) => [
     `node_modules/orrery/${name}.js`,
     `export * from '${source(path)}';`,

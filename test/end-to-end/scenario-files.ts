@@ -35,7 +35,7 @@ export function writeCountingRole(folder: string, number: string, before = '', e
   writeFileSync(
     join(folder, 'counting.ts'),
     `
-import { act, defineRole, record, roleSetup } from '${source('actors/define.ts')}';
+import { act, defineRole, record, roleSetup } from '${source('authoring/actors/define.ts')}';
 import { satisfied } from '${source('kernel/properties.ts')}';
 
 ${before}

@@ -107,7 +107,7 @@ describe('the explorer', () => {
 
 /** A role whose third input is too much for it. */
 const fragile = `
-import { act, defineRole, roleSetup } from '${join(process.cwd(), 'src/actors/define.ts')}';
+import { act, defineRole, roleSetup } from '${join(process.cwd(), 'src/authoring/actors/define.ts')}';
 const count = act(({ context, event }) => {
   if (context.inputs === 2) throw new RangeError('too much');
   return { context: { inputs: context.inputs + 1 } };

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { SeenObservation } from '../../src/actors/system.ts';
+import type { SeenObservation } from '../../src/authoring/actors/system.ts';
 import type { EventDetail, RunSummary } from '../../src/explorer/api.ts';
 import { ShownPage, type ShownCell } from '../../src/explorer/view-api.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';

@@ -1,7 +1,7 @@
 /** Programs that were written before the types of messages came from their schemas still pass the type check. */
 import { expect, it } from 'vitest';
+import { CountSchema } from '../../src/authoring/protocols/define.ts';
 import { defineMessage } from '../../src/former/messages.ts';
-import { CountSchema } from '../../src/protocols/define.ts';
 import type { ChatText } from '../../src/protocols/peers/chat/messages.ts';
 import { formerPaths } from '../../src/scenario/former-paths.ts';
 

@@ -4,7 +4,7 @@
  */
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { compute, record, reject, save, send, type IssuedCommand } from '../../src/actors/define.ts';
+import { compute, record, reject, save, send, type IssuedCommand } from '../../src/authoring/actors/define.ts';
 import { actorOf } from '../../src/host/actor.ts';
 import { encodeCommands, Fold } from '../../src/host/fold.ts';
 import type { StepCommand } from '../../src/host/stepper/stepper.ts';

@@ -1,11 +1,11 @@
 import { fc } from '@fast-check/vitest';
 import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
+import { declaredKey, defineMessage } from '../../src/authoring/protocols/define.ts';
 import { Destinations, linksMax } from '../../src/host/destinations.ts';
 import { MessageType } from '../../src/host/frames.ts';
 import { KeyCounts } from '../../src/host/occurrences.ts';
 import { childKey, drawUniform, numberedKey, purposes, seedKey } from '../../src/kernel/draws.ts';
-import { declaredKey, defineMessage } from '../../src/protocols/define.ts';
 
 const wordOf = (...key: string[]) =>
   new MessageType(defineMessage('Hello', { round: Schema.Unknown, by: Schema.Unknown }, key), null as never);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { record } from '../../src/actors/define.ts';
+import { record } from '../../src/authoring/actors/define.ts';
 import { encodeCommands, Fold, foldIncarnation } from '../../src/host/fold.ts';
 import { decode, encode } from '../../src/kernel/codec.ts';
 import { inputOf, reactingRole } from '../support/actors/planted-role.ts';

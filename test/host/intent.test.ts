@@ -1,14 +1,14 @@
 /** Coverage of intent: a watched role steps as the role does, and what it took adds up in any order. */
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { watchedRole } from '../../src/actors/chart/watched.ts';
-import type { RoleDefinition } from '../../src/actors/define.ts';
+import { watchedRole } from '../../src/authoring/actors/chart/watched.ts';
+import type { RoleDefinition } from '../../src/authoring/actors/define.ts';
 import { IntentTally, IntentWatch, type IntentSeen } from '../../src/host/intent.ts';
 import { persistSnapshot, prepareMachine, startStep, step } from '../../src/host/step.ts';
 import type { Snapshot } from '../../src/host/stepper/stepper.ts';
 import type { InputEvent } from '../../src/kernel/contract.ts';
 import { numberedKey, drawDice, seedKey, withBuggify } from '../../src/kernel/draws.ts';
-import { lamp } from '../actors/chart/charts.ts';
+import { lamp } from '../authoring/actors/chart/charts.ts';
 
 const events: readonly InputEvent[] = [
   { type: 'press' },

@@ -10,7 +10,8 @@ import {
   send,
   type IssuedCommand,
   type RoleEvent,
-} from '../../src/actors/define.ts';
+} from '../../src/authoring/actors/define.ts';
+import { BlobRefSchema, CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import { envelopeBytes, type Frame } from '../../src/host/frames.ts';
 import { HostedNode } from '../../src/host/node.ts';
 import type { HostPorts } from '../../src/host/ports.ts';
@@ -20,7 +21,6 @@ import { seedKey } from '../../src/kernel/draws.ts';
 import { limits } from '../../src/kernel/limits.ts';
 import { BlobStore } from '../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { BlobRefSchema, CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { inputOf, roleOf, stamp } from '../support/actors/planted-role.ts';
 import { signerOf } from '../support/values/signatures.ts';
 

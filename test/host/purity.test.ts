@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { record } from '../../src/actors/define.ts';
+import { record } from '../../src/authoring/actors/define.ts';
 import { actorOf, type ActorStep } from '../../src/host/actor.ts';
 import { stepTwice } from '../../src/host/purity.ts';
 import { InvariantViolation } from '../../src/kernel/assert.ts';

@@ -1,14 +1,14 @@
 /** Signed frames at both ends: what a host makes of a signed kind, and what it lets in. */
 import { describe, expect, it } from 'vitest';
-import { send, type IssuedCommand } from '../../src/actors/define.ts';
+import { send, type IssuedCommand } from '../../src/authoring/actors/define.ts';
+import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
+import { isSignedBy, type SignedFrame } from '../../src/authoring/protocols/signed-frames.ts';
 import { envelopeBytes, decodeMessage, messageEvent, type Frame, type ReceivedFrame } from '../../src/host/frames.ts';
 import { HostedNode } from '../../src/host/node.ts';
 import type { HostPorts } from '../../src/host/ports.ts';
 import { encode } from '../../src/kernel/codec.ts';
 import { seedKey } from '../../src/kernel/draws.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
-import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
-import { isSignedBy, type SignedFrame } from '../../src/protocols/signed-frames.ts';
 import { inputOf, reactingRole, stamp } from '../support/actors/planted-role.ts';
 import { publicKeysOf, signedFrame, signerOf, testSeed } from '../support/values/signatures.ts';
 

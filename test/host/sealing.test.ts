@@ -1,7 +1,7 @@
 /** Sealed messages and operations at the host, through the actor harness. */
 import { protocol, role, Schema } from 'orrery';
 import { expect, test } from 'vitest';
-import { defineRole } from '../../src/actors/define.ts';
+import { defineRole } from '../../src/authoring/actors/define.ts';
 import type { Message } from '../../src/kernel/contract.ts';
 import type { SealedMessage } from '../../src/kernel/vault.ts';
 import { actorHarness } from '../../src/testing/actor-harness.ts';

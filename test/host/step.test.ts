@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { log, sendTo, setup, spawnChild, fromCallback, type AnyStateMachine } from 'xstate';
-import { act, raise, record, roleSetup, send, type RoleEvent } from '../../src/actors/define.ts';
+import { act, raise, record, roleSetup, send, type RoleEvent } from '../../src/authoring/actors/define.ts';
 import { persistSnapshot, reviveSnapshot, startStep, step } from '../../src/host/step.ts';
 import { InvariantViolation } from '../../src/kernel/assert.ts';
 import { encode } from '../../src/kernel/codec.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { answer, compute, decline, observe, reject, save, send, vault } from '../../src/actors/define.ts';
+import { answer, compute, decline, observe, reject, save, send, vault } from '../../src/authoring/actors/define.ts';
 import { CopyingStep, Step } from '../../src/kernel/step.ts';
 
 it('collects the commands that charts issue, in the order of the calls', () => {

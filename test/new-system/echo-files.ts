@@ -1,7 +1,7 @@
 /** A whole system, by the paths of its files: a protocol with a section, a role, a verb, and what tests demand. */
 export const echoFiles: Readonly<Record<string, string>> = {
   'src/actors/echo/echoer.ts': `/** Each node calls the others again and again, and answers their calls. */
-import { described, withDefault } from '../../protocols/quantities.ts';
+import { described, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import { Count } from '../handlers/fields.ts';
 import { protocol } from '../handlers/protocol.ts';
 import { role } from '../handlers/role.ts';

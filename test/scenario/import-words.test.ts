@@ -11,7 +11,7 @@ import { expect, it } from 'vitest';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
-const define = `import { act, defineRole, roleSetup } from '${join(repositoryRoot, 'src/actors/define.ts')}';\n`;
+const define = `import { act, defineRole, roleSetup } from '${join(repositoryRoot, 'src/authoring/actors/define.ts')}';\n`;
 const parts = "about: '', protocols: [], knows: [], tasks: []";
 const chart = (target: string): string =>
   `roleSetup().createMachine({ id: 'mine', initial: 'a', states: { a: { on: { restored: '${target}' } }, b: {} } })`;

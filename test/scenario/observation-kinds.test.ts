@@ -36,7 +36,7 @@ async function end({
   writeFileSync(
     join(folder, 'keeper.ts'),
     `
-import { act, defineRole, record, roleSetup } from ${source('actors/define.ts')};
+import { act, defineRole, record, roleSetup } from ${source('authoring/actors/define.ts')};
 import { satisfied, violated } from ${source('kernel/properties.ts')};
 ${before}
 const promise = {
@@ -163,7 +163,7 @@ it('says which invariant nothing here can put to the test', async () => {
   writeFileSync(
     join(folder, 'keeper.ts'),
     `
-import { defineRole, roleSetup } from ${source('actors/define.ts')};
+import { defineRole, roleSetup } from ${source('authoring/actors/define.ts')};
 const promise = { name: 'one answer', kind: 'always', watches: ['answer-given'], start: () => null, observe: () => ({ applies: false }) };
 const shown = { name: 'it ended', kind: 'sometimes', watches: ['world-run-ended'], start: () => null, observe: () => ({ applies: false }) };
 export default defineRole({

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { defineRole } from '../../src/actors/define.ts';
-import { defineProtocol } from '../../src/protocols/define.ts';
+import { defineRole } from '../../src/authoring/actors/define.ts';
+import { defineProtocol } from '../../src/authoring/protocols/define.ts';
 import { createRegistry, RegistryClash, vocabularyOf } from '../../src/scenario/registry.ts';
 import { systemsOf } from '../support/actors/systems-of.ts';
 import { registry, roles, training } from './roles.ts';

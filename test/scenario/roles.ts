@@ -3,10 +3,10 @@
  * datagram protocol to tell transports apart. They run nowhere.
  */
 import * as Schema from 'effect/Schema';
-import { defineRole, roleSetup, type RoleDefinition } from '../../src/actors/define.ts';
+import { defineRole, roleSetup, type RoleDefinition } from '../../src/authoring/actors/define.ts';
+import { defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
+import { DurationUs, Share, withDefault } from '../../src/authoring/protocols/schemas/quantities.ts';
 import { irrelevant, type Property, type PropertyKind } from '../../src/kernel/properties.ts';
-import { defineMessage, defineProtocol } from '../../src/protocols/define.ts';
-import { DurationUs, Share, withDefault } from '../../src/protocols/quantities.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import { systemsOf } from '../support/actors/systems-of.ts';
 

@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
+import type { SectionDefinition } from '../../src/authoring/protocols/define.ts';
 import { BlobStore, type BlobRef } from '../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import type { SectionDefinition } from '../../src/protocols/define.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import { SectionCache } from '../../src/scenario/section-cache.ts';
 import { resolved } from './reading.ts';

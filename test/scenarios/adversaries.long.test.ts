@@ -3,7 +3,7 @@
  * adversary of the house against a rule that holds and one that does not.
  */
 import { describe, expect, test } from 'vitest';
-import { builtinAdversaries } from '../../src/actors/adversaries/registry.ts';
+import { builtinAdversaries } from '../../src/actors/registry.ts';
 import { sweep } from '../support/sampled.ts';
 import { breakingScenarioFiles, seedsFrom, verdictOf } from '../support/simulations/shipped-scenarios.ts';
 

@@ -6,7 +6,7 @@
  */
 import { join } from 'node:path';
 import { describe, expect, it, test } from 'vitest';
-import { builtinAdversaries } from '../../src/actors/adversaries/registry.ts';
+import { builtinAdversaries } from '../../src/actors/registry.ts';
 import { systems } from '../../src/actors/systems.ts';
 import { InlineRunner } from '../../src/compute/inline-runner.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';

@@ -1,7 +1,7 @@
 /** Bounds: past each of them a run ends with a name for it, or counts what it refused. */
 import { describe, expect, test } from 'vitest';
 import { setup } from 'xstate';
-import { act, defineRole, roleSetup, type RoleDefinition } from '../../src/actors/define.ts';
+import { act, defineRole, roleSetup, type RoleDefinition } from '../../src/authoring/actors/define.ts';
 import { TimerTable } from '../../src/host/timers.ts';
 import { InvariantViolation } from '../../src/kernel/assert.ts';
 import { limits } from '../../src/kernel/limits.ts';

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { counter, counterClient, counterProtocol } from '../../examples/counter/counter.ts';
+import { worker } from '../../src/actors/learning/worker.ts';
 import {
   act,
   compute,
@@ -9,8 +10,7 @@ import {
   send,
   type IssuedCommand,
   type RoleEvent,
-} from '../../src/actors/define.ts';
-import { worker } from '../../src/actors/learning/worker.ts';
+} from '../../src/authoring/actors/define.ts';
 import { choose } from '../../src/kernel/draws.ts';
 import { actorHarness } from '../../src/testing/actor-harness.ts';
 import { literalText } from '../../src/testing/input-script.ts';

@@ -1,7 +1,7 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
 import { counter, hastyCounter } from '../../examples/counter/counter.ts';
-import type { RoleDefinition } from '../../src/actors/define.ts';
+import type { RoleDefinition } from '../../src/authoring/actors/define.ts';
 import { actorHarness, type ActorHarness } from '../../src/testing/actor-harness.ts';
 import { modelTest, type ModelStep } from '../../src/testing/model-test.ts';
 

@@ -3,8 +3,14 @@ import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
 import { ringMember } from '../../examples/ring/ring.ts';
 import { builtinRoles } from '../../src/actors/registry.ts';
+import {
+  CountSchema,
+  defineMessage,
+  defineProtocol,
+  DigestSchema,
+  NodeIdSchema,
+} from '../../src/authoring/protocols/define.ts';
 import { decode, encode, type Value } from '../../src/kernel/codec.ts';
-import { CountSchema, defineMessage, defineProtocol, DigestSchema, NodeIdSchema } from '../../src/protocols/define.ts';
 import { nearMissesOf } from '../../src/testing/hostile-values.ts';
 import { hostileMessagesOf, messagesOf } from '../../src/testing/message-arbitrary.ts';
 import { valuesOf } from '../../src/testing/schema-arbitrary.ts';

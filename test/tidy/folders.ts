@@ -6,7 +6,8 @@
  */
 
 /** What decides and computes: no clock, no chance of its own, no machine. */
-const pure = ['src/kernel', 'src/crypto', 'src/protocols', 'src/actors'];
+const authoring = ['src/authoring/protocols', 'src/authoring/actors'];
+const pure = ['src/kernel', 'src/crypto', ...authoring, 'src/protocols', 'src/actors'];
 const hosts = [...pure, 'src/host', 'src/faults'];
 const upToScenario = [
   ...hosts,
@@ -29,9 +30,11 @@ const everySource = [...upToTerminal, 'src/ml', 'src/browser', 'src/testing', 's
 export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/kernel', []],
   ['src/crypto', ['src/kernel']],
+  ['src/authoring/protocols', ['src/kernel', 'src/crypto']],
+  ['src/authoring/actors', ['src/kernel', 'src/crypto', 'src/authoring/protocols']],
   ['src/ml', ['src/kernel']],
-  ['src/protocols', ['src/kernel', 'src/crypto', 'src/ml']],
-  ['src/actors', ['src/kernel', 'src/crypto', 'src/ml', 'src/protocols']],
+  ['src/protocols', ['src/kernel', 'src/crypto', 'src/authoring/protocols', 'src/ml']],
+  ['src/actors', ['src/kernel', 'src/crypto', ...authoring, 'src/ml', 'src/protocols']],
   ['src/host', pure],
   ['src/faults', [...pure, 'src/host']],
   ['src/platform', hosts],
@@ -91,11 +94,8 @@ export const registryFiles: readonly string[] = [
 /** The parts of src that the framework does without, and reaches only through `registryFiles`. */
 const outsideFramework: readonly RegExp[] = [
   /^src\/(?:ml|apps|former)\//u,
-  // The systems, and what several of them share. The loose files of these two folders are the framework's.
-  /^src\/protocols\/(?!roster\/)[^/]+\//u,
-  /^src\/actors\/(?!(?:adversaries|chart|handlers|roster)\/)[^/]+\//u,
-  // `replica()` makes a role of Raft.
-  /^src\/actors\/handlers\/replica\.ts$/u,
+  // The systems, and what several of them share. Beside their folders stands only the registry.
+  /^src\/(?:protocols|actors)\/[^/]+\//u,
   // The entry points of the package that offer parts of ml or of a system.
   /^src\/[^/]+\.ts$/u,
 ];
@@ -140,7 +140,7 @@ const whereDataComesIn = everySource.filter((folder) => !['src/kernel', 'src/cry
 export const libraryRules: readonly LibraryRule[] = [
   {
     pattern: /^xstate(?:$|\/)/u,
-    allowedIn: ['src/actors/', 'src/host/step.ts', 'src/host/stepper/'],
+    allowedIn: ['src/authoring/actors/', 'src/actors/', 'src/host/step.ts', 'src/host/stepper/'],
     instead: 'write the chart in src/actors, or go through src/host/step.ts, the only way to a chart',
   },
   {

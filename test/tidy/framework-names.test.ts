@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
-import { securityProperties, securityRecords } from '../../src/protocols/security.ts';
+import { securityProperties, securityRecords } from '../../src/authoring/protocols/security.ts';
 import { isFramework, registryFiles } from './folders.ts';
 import { repositoryRoot as root } from './sources.ts';
 

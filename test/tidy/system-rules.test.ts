@@ -9,10 +9,10 @@ const importing = (...paths: string[]): string => paths.map((path) => `import '$
 /** `top` stands on `shop`, and `shop` on `chain`, to whose ledger it adds a module. */
 const sound = {
   'src/actors/systems.ts': importing('./chain/system', './shop/system', './top/system'),
-  'src/actors/chain/system.ts': importing('../raft/a', '../raft/b', '../handlers/replica'),
+  'src/actors/chain/system.ts': importing('../raft/a', '../raft/b'),
   'src/actors/shop/system.ts': importing('../chain/a', '../../protocols/chain/a'),
   'src/actors/top/system.ts': importing('../shop/a', '../shop/b'),
-  'src/actors/chart/a.ts': '',
+  'src/authoring/actors/chart/a.ts': '',
   'src/protocols/chain/a.ts': importing('../ledger-modules/modules'),
   'src/protocols/ledger-modules/modules.ts': importing('../shop/ledger-module'),
   'src/apps/launch/a.ts': importing('../top/a'),
@@ -36,6 +36,7 @@ test.each([
   ['src/apps/shop/b.ts', importing('../loose'), /above the systems/u],
   ['src/actors/shop/b.ts', importing('../systems'), /above the systems/u],
   ['src/protocols/shop/b.ts', importing('../ledger-modules/modules'), /a list that is written for chain/u],
+  ['src/protocols/loose.ts', '', /this folder lists only systems/u],
   ['src/protocols/stray/a.ts', '', /the folder stray is neither a system nor shared/u],
   ['src/actors/stray/a.ts', '', /the folder stray/u],
   ['src/apps/stray/cli/a.ts', '', /the folder stray/u],

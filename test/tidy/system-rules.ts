@@ -29,7 +29,7 @@ interface Edge {
 }
 
 function folderNameOf(path: string): string | undefined {
-  return isFramework(path) ? undefined : /^src\/(?:protocols|actors(?!\/handlers\/)|apps)\/([^/]+)\//u.exec(path)?.[1];
+  return isFramework(path) ? undefined : /^src\/(?:protocols|actors|apps)\/([^/]+)\//u.exec(path)?.[1];
 }
 
 export function systemsIn(sources: Sources): Set<string> {
@@ -55,11 +55,20 @@ export function checkSystems(sources: Sources): Finding[] {
   const systems = systemsIn(sources);
   const edges = edgesIn(sources);
   return [
+    ...findLooseFiles(sources),
     ...findStrayFolders(sources, systems),
     ...findUnregistered(sources, systems),
     ...edges.flatMap((edge) => checkLevel(edge, systems)),
     ...findCycles(edges),
   ];
+}
+
+function findLooseFiles(sources: Sources): Finding[] {
+  const isLoose = (file: string): boolean => /^src\/(?:protocols|actors)\/[^/]+$/u.test(file);
+  const instead = 'move it to its system, or to src/authoring if it belongs to the framework';
+  return [...sources.keys()]
+    .filter((file) => isLoose(file) && file !== registryFile && file !== 'src/actors/registry.ts')
+    .map((file) => ({ file, line: 1, what: 'this folder lists only systems', instead }));
 }
 
 function findStrayFolders(sources: Sources, systems: ReadonlySet<string>): Finding[] {

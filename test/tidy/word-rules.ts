@@ -8,7 +8,7 @@ import { isUnder } from './import-rules.ts';
 import type { NamedFact, ParsedSource } from './syntax.ts';
 
 /** Folders to which all rules of determinism apply. */
-const pureFolders = ['src/kernel', 'src/crypto', 'src/ml', 'src/protocols', 'src/actors', 'src/judge'];
+const pureFolders = ['src/kernel', 'src/crypto', 'src/authoring', 'src/ml', 'src/protocols', 'src/actors', 'src/judge'];
 
 /** Folders that execute a run: the same words are banned, but a port may answer later. */
 const runtimeFolders = ['src/host', 'src/faults', 'src/simulator'];
@@ -56,11 +56,12 @@ const arithmeticInstead = 'use src/kernel/arithmetic.ts (exp, log, pow, sin, cos
 export function checkWords(source: ParsedSource): Finding[] {
   const { path } = source;
   const isPure = pureFolders.some((folder) => isUnder(path, folder));
+  const hasCharts = isUnder(path, 'src/actors') || isUnder(path, 'src/authoring/actors');
   const isRuntime = runtimeFolders.some((folder) => isUnder(path, folder)) && !runtimeExceptions.has(path);
   return [
     ...(isPure || isRuntime ? [...checkNames(source), ...checkMath(source)] : []),
     ...(isPure && path !== mayWait ? checkWaiting(source) : []),
-    ...(isUnder(path, 'src/actors') && path !== 'src/actors/define.ts' ? checkCharts(source) : []),
+    ...(hasCharts && path !== 'src/authoring/actors/define.ts' ? checkCharts(source) : []),
   ];
 }
 
@@ -132,7 +133,7 @@ function checkCharts({ path, imports, members, keys, names }: ParsedSource): Fin
   ];
   const banned = uses.filter(({ name }) => bannedInCharts.has(name));
   const found = new Map(banned.map((use) => [`${use.name} ${use.line}`, use]));
-  const instead = 'use act, raise and send of src/actors/define.ts; slow work is a `compute`';
+  const instead = 'use act, raise and send of src/authoring/actors/define.ts; slow work is a `compute`';
   const what = (name: string) => `xstate's ${name} in a chart`;
   return [...found.values()].map(({ name, line }) => ({ file: path, line, what: what(name), instead }));
 }

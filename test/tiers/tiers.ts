@@ -54,6 +54,7 @@ const proofs = [
 const covering = [
   'test/judge/',
   'test/kernel/',
+  'test/authoring/protocols/',
   'test/protocols/',
   // The acts of a chain are tested through the roles that call them.
   'test/actors/chain/validator.test.ts',

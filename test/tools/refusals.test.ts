@@ -19,7 +19,7 @@ const otherWords = new Set(
 function findCodes(path: string, source: string): string[] {
   const text = source.replaceAll(/^\s*\/?\*.*/gmu, '');
   const capture = (pattern: RegExp): string[] => Array.from(text.matchAll(pattern), ([, found]) => found!);
-  const hasRules = /^src\/(?:actors|protocols|host)\//u.test(path);
+  const hasRules = /^src\/(?:authoring|actors|protocols|host)\//u.test(path);
   return [
     ...capture(refusingCall),
     ...capture(refusalType).flatMap((union) => union.match(/(?<=')[\w-]+(?=')/gu) ?? []),

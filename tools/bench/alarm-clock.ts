@@ -4,7 +4,7 @@
  * Every step leaves its state and enters it again, which cancels two timers and arms three. It sends
  * nothing, so a run of it is the price of timers alone.
  */
-import { act, defineRole, record, roleSetup, type RoleEvent } from '../../src/actors/define.ts';
+import { act, defineRole, record, roleSetup, type RoleEvent } from '../../src/authoring/actors/define.ts';
 import { uniform } from '../../src/kernel/draws.ts';
 import { satisfied, type Property } from '../../src/kernel/properties.ts';
 

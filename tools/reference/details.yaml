@@ -40,12 +40,12 @@ Raft:
 The model of the committee:
   - src/apps/learning/models/round-commit.ts
 Invariants of invited networks:
-  - src/protocols/roster/invariants.ts
-  - src/protocols/roster/invariants.ts neverRollsBack? oneKeyPerInvitation? nothingForRemoved? catchesUp?
+  - src/authoring/protocols/roster/invariants.ts
+  - src/authoring/protocols/roster/invariants.ts neverRollsBack? oneKeyPerInvitation? nothingForRemoved? catchesUp?
   - src/protocols/learning/queue/invariants.ts runsOnce? spentOnce? trainsOnlyIfApproved?
 Adversaries:
-  - src/actors/adversaries/define.ts
-  - src/actors/adversaries/define.ts Tap AdversaryDefinition
+  - src/authoring/actors/adversaries/define.ts
+  - src/authoring/actors/adversaries/define.ts Tap AdversaryDefinition
 Drawn faults:
   - src/faults/drawn-kind.ts DrawnKind
 Buggify points:
@@ -60,14 +60,14 @@ Intervals:
   - src/analysis/study/statistics.ts
   - src/analysis/study/paired.ts estimateOfRatio? estimateOfBest?
 Security expectations:
-  - src/protocols/security.ts
-  - src/protocols/security.ts agreement initiatorAgreement responderAgreement
-  - src/protocols/security.ts secret? noManInTheMiddle? honestPeersAgree? intruderFinishes?
+  - src/authoring/protocols/security.ts
+  - src/authoring/protocols/security.ts agreement initiatorAgreement responderAgreement
+  - src/authoring/protocols/security.ts secret? noManInTheMiddle? honestPeersAgree? intruderFinishes?
 Recipes of an intruder:
   - src/crypto/recipes.ts
   - src/crypto/recipes.ts functions
 Thieves:
-  - src/protocols/thief.ts Loot Period Attempt Thief
+  - src/authoring/protocols/thief.ts Loot Period Attempt Thief
 Routes of the explorer:
   - src/explorer/api.ts
 Trends of a soak:

@@ -5,7 +5,7 @@
  * lists are complete on every page.
  */
 import { readFileSync } from 'node:fs';
-import type { SystemDefinition } from '../../src/actors/system.ts';
+import type { SystemDefinition } from '../../src/authoring/actors/system.ts';
 import { present } from '../../src/kernel/assert.ts';
 import { createRegistry, type Registry } from '../../src/scenario/registry.ts';
 import { scenarioSchema } from '../../src/scenario/words.ts';

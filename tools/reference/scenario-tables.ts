@@ -1,7 +1,7 @@
 /** The tables of the scenario reference, from the schema and the registry. */
 import * as Schema from 'effect/Schema';
-import type { AdversaryDefinition } from '../../src/actors/adversaries/define.ts';
-import { optionSchemas, type OptionName } from '../../src/actors/adversaries/options.ts';
+import type { AdversaryDefinition } from '../../src/authoring/actors/adversaries/define.ts';
+import { optionSchemas, type OptionName } from '../../src/authoring/actors/adversaries/options.ts';
 import { faultKinds } from '../../src/faults/registry.ts';
 import { builtInInvariants } from '../../src/judge/built-in-invariants.ts';
 import { dimensions, percentageForm } from '../../src/kernel/text/units.ts';

@@ -15,7 +15,7 @@
 import { existsSync, globSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import type { SystemDefinition } from '../../src/actors/system.ts';
+import type { SystemDefinition } from '../../src/authoring/actors/system.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 export const notice =
@@ -79,7 +79,7 @@ async function onDemandSource(systems: readonly SystemDefinition[]): Promise<str
   const provenanceRows = await Promise.all(systems.map(provenanceRowsOf));
   return `/** The systems before any role is loaded. needed-systems.ts loads those that a scenario names. */
 ${notice}
-${linesOf(imports)}import type { OpenProvenance } from '../protocols/provenance.ts';
+${linesOf(imports)}import type { OpenProvenance } from '../authoring/protocols/results/provenance.ts';
 import type { UnloadedSystem } from './needed-systems.ts';
 
 export const systemsOnDemand: readonly UnloadedSystem[] = [

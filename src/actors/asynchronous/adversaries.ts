@@ -1,5 +1,13 @@
 /** Workers that send a parameter server what it has to refuse, or what only a robust rule withstands. */
 import * as Schema from 'effect/Schema';
+import {
+  changedResult,
+  defineAdversary,
+  ownPrefix,
+  type AdversaryCommand,
+  type AdversaryDefinition,
+} from '../../authoring/actors/adversaries/define.ts';
+import { compute, send, type IssuedCommand } from '../../authoring/actors/define.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -10,14 +18,6 @@ import { defineLearningTask } from '../../ml/tasks/task-definition.ts';
 import { Blob } from '../../ml/tasks/task-inputs.ts';
 import type { ResultSubmitted } from '../../protocols/asynchronous/messages.ts';
 import { asynchronousOptionsOf } from '../../protocols/asynchronous/options.ts';
-import {
-  changedResult,
-  defineAdversary,
-  ownPrefix,
-  type AdversaryCommand,
-  type AdversaryDefinition,
-} from '../adversaries/define.ts';
-import { compute, send, type IssuedCommand } from '../define.ts';
 
 const alone = { roles: ['async-worker'], tap: 'own', overhears: [], copies: 1, reads: {} } as const;
 const hit = (what: string): AdversaryCommand => ({ type: 'act', what });

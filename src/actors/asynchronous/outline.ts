@@ -1,6 +1,6 @@
+import type { SystemOutline } from '../../authoring/actors/system.ts';
 /** What the framework knows of the system `asynchronous` without loading its roles. */
 import { learnerProgress } from '../learning/learner-progress.ts';
-import type { SystemOutline } from '../system.ts';
 import { asynchronousReport } from './report.ts';
 
 export const asynchronousOutline: SystemOutline = {

@@ -1,6 +1,6 @@
+import type { OpenProvenance } from '../../authoring/protocols/results/provenance.ts';
 /** How a deployed node of each role is compared with its records. Only live nodes load this file. */
 import { openLearner } from '../../protocols/learning/training/restart.ts';
-import type { OpenProvenance } from '../../protocols/provenance.ts';
 
 export const provenance: Readonly<Record<string, OpenProvenance>> = {
   'parameter-server': openLearner,

@@ -1,3 +1,4 @@
+import type { Spending } from '../../authoring/protocols/results/artifacts.ts';
 /**
  * What a parameter server adds in a training with sites, noise or consents. It polls the sites, and so learns which are
  * alive, which train no more, and what they have measured. It sends them the models to evaluate, and the last one.
@@ -6,7 +7,6 @@ import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { Spending } from '../../protocols/artifacts.ts';
 import type { AsynchronousOptions } from '../../protocols/asynchronous/options.ts';
 import { endingIn, endingKey, type Ending } from '../../protocols/asynchronous/records.ts';
 import {

@@ -1,17 +1,17 @@
+import { repeatingWhile } from '../../authoring/actors/alarms.ts';
+import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
+import { periodMs } from '../../authoring/actors/delays.ts';
+import { stepActions } from '../../authoring/actors/step-actions.ts';
+import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
 /**
  * The parameter server. It takes updates one by one: it checks one, and saves it in the buffer or saves the model that
  * the full buffer makes. Only then does the sender get its verdict. Evaluation runs beside that.
  */
 import { deviceFailed } from '../../kernel/node/tasks.ts';
 import { Step } from '../../kernel/step.ts';
-import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { asynchronousProtocol } from '../../protocols/asynchronous/protocol.ts';
 import { applyBufferTask, checkUpdateTask, readTallyTask } from '../../protocols/asynchronous/tasks.ts';
-import { repeatingWhile } from '../alarms.ts';
-import { defineRole, roleSetup } from '../define.ts';
-import { periodMs } from '../delays.ts';
 import { learnerTasks } from '../learning/learner-role.ts';
-import { stepActions } from '../step-actions.ts';
 import * as ending from './server-ending.ts';
 import * as sites from './server-sites.ts';
 import * as serving from './serving.ts';

@@ -1,3 +1,4 @@
+import { without } from '../../authoring/actors/handlers/node.ts';
 /** What a parameter server knows, and what it does at each event. Its chart is in server.ts. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
@@ -40,7 +41,6 @@ import { countRound, firstLineage, type Lineage } from '../../protocols/learning
 import { hasFullResult } from '../../protocols/learning/training/site-metrics.ts';
 import { faultOfCount } from '../../protocols/learning/training/site-options.ts';
 import { mergeFields } from '../../protocols/learning/training/strategy.ts';
-import { without } from '../handlers/node.ts';
 import * as sites from './server-sites.ts';
 import type { EventOf, AsynchronousStep } from './step.ts';
 

@@ -1,9 +1,9 @@
+import type { RoleEvent } from '../../authoring/actors/define.ts';
 /** The events and the step of server and worker. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Step } from '../../kernel/step.ts';
 import type { AsynchronousMessage } from '../../protocols/asynchronous/messages.ts';
 import type { AsynchronousData } from '../../protocols/asynchronous/observations.ts';
-import type { RoleEvent } from '../define.ts';
 
 export type AsynchronousEvent = RoleEvent<AsynchronousMessage>;
 export type EventOf<Type extends AsynchronousEvent['type']> = Extract<AsynchronousEvent, { type: Type }>;

@@ -1,6 +1,6 @@
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 /** Learning without rounds: FedBuff, and a parameter server that applies each update as it comes. */
 import { privacyGauges } from '../learning/privacy-gauges.ts';
-import type { SystemDefinition } from '../system.ts';
 import { asynchronousAdversaries } from './adversaries.ts';
 import { asynchronousOutline } from './outline.ts';
 import { parameterServer } from './server.ts';

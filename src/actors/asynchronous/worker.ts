@@ -1,3 +1,6 @@
+import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
+import { retryDelayMs } from '../../authoring/actors/delays.ts';
+import { stepActions } from '../../authoring/actors/step-actions.ts';
 /**
  * A worker without rounds: it trains on the model that it is given, sends the change, and waits for the verdict on it.
  * It saves each result before it sends it, so that after a restart it can still learn which residual of error feedback
@@ -30,10 +33,7 @@ import { taskFailed } from '../../protocols/learning/learner/observations.ts';
 import { localLearnerProtocol } from '../../protocols/learning/learner/protocol.ts';
 import { endsRevocation } from '../../protocols/learning/learner/row-access.ts';
 import { spendingOf } from '../../protocols/learning/private-training/spending.ts';
-import { defineRole, roleSetup } from '../define.ts';
-import { retryDelayMs } from '../delays.ts';
 import { learnerRole, learnerTasks } from '../learning/learner-role.ts';
-import { stepActions } from '../step-actions.ts';
 import { spoilUpdateTask } from './adversaries.ts';
 import type { EventOf, AsynchronousEvent, AsynchronousStep } from './step.ts';
 import * as site from './worker-site.ts';

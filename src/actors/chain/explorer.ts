@@ -1,5 +1,5 @@
 /** The chain's tab in the explorer. */
-import type { ViewDefinition, ViewPage } from '../system-view.ts';
+import type { ViewDefinition, ViewPage } from '../../authoring/actors/system-view.ts';
 import { chainOf, type Chain } from './explorer/cells.ts';
 import { blocksPage, epochPage, oneViewPage, validatorsPage } from './explorer/consensus-pages.ts';
 import { History } from './explorer/history.ts';

@@ -1,5 +1,5 @@
 /** What the framework knows of the system `chain` without loading its roles. */
-import type { SystemOutline } from '../system.ts';
+import type { SystemOutline } from '../../authoring/actors/system.ts';
 
 export const chainOutline: SystemOutline = {
   name: 'chain',

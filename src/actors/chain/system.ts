@@ -1,5 +1,5 @@
 /** The chain: validators agree on a ledger under attack, and light clients verify what it says. */
-import type { SystemDefinition } from '../system.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { conflicter, forker, impersonator, nullifier, outdated } from './adversaries/false-votes.ts';
 import { forger } from './adversaries/forger.ts';
 import { equivocator, validatorTwins } from './adversaries/two-copies.ts';

@@ -5,6 +5,18 @@
  * (validator/context). A handler only notes what has arrived; `advance` then does all that has become possible.
  */
 import type { AnyStateMachine } from 'xstate';
+import {
+  act,
+  decline,
+  defineRole,
+  reject,
+  roleSetup,
+  vault,
+  type IssuedCommand,
+  type RoleAction,
+  type RoleDefinition,
+} from '../../authoring/actors/define.ts';
+import { stepActions } from '../../authoring/actors/step-actions.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { HostEvent, Stamp, StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -22,18 +34,6 @@ import { simplexOptionsOf } from '../../protocols/chain/simplex/options.ts';
 import { simplexProtocol } from '../../protocols/chain/simplex/protocol.ts';
 import { validatorActs } from '../../protocols/chain/validator-acts.ts';
 import { openLog, voteLogActs, type OpenedLog } from '../../protocols/chain/vote-log.ts';
-import {
-  act,
-  decline,
-  defineRole,
-  reject,
-  roleSetup,
-  vault,
-  type IssuedCommand,
-  type RoleAction,
-  type RoleDefinition,
-} from '../define.ts';
-import { stepActions } from '../step-actions.ts';
 import { announce, archiveContinuations, beginSaves, saveEnded } from './validator/archive.ts';
 import type { ByNode, ValidatorContext } from './validator/context.ts';
 import { advanceTip, halt } from './validator/finality.ts';

@@ -1,3 +1,13 @@
+import {
+  changedResult,
+  defineAdversary,
+  ownPrefix,
+  type AdversaryCommand,
+  type AdversaryDefinition,
+  type FileAdversaryMaker,
+  type Turn,
+} from '../../authoring/actors/adversaries/define.ts';
+import { compute, observe, type IssuedCommand } from '../../authoring/actors/define.ts';
 /** The Byzantine workers of learning, in the forms in which they wrap a SuperNode. They leave evaluations honest. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
@@ -10,16 +20,6 @@ import { forgeReplyTask, type ForgeResult } from '../../protocols/flower/forge-t
 import type { FlowerMessage, Instruction } from '../../protocols/flower/messages.ts';
 import { flowerOptionsOf } from '../../protocols/flower/options.ts';
 import type { ClientInput, ClientResult } from '../../protocols/flower/tasks.ts';
-import {
-  changedResult,
-  defineAdversary,
-  ownPrefix,
-  type AdversaryCommand,
-  type AdversaryDefinition,
-  type FileAdversaryMaker,
-  type Turn,
-} from '../adversaries/define.ts';
-import { compute, observe, type IssuedCommand } from '../define.ts';
 import { attackByFile } from '../learning/adversaries/attack-file.ts';
 import { forgeryKinds } from '../learning/adversaries/forgery-kinds.ts';
 import { readAttackName, type Forgery } from '../learning/adversaries/forging.ts';

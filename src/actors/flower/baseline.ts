@@ -1,3 +1,10 @@
+import type {
+  Adjustment,
+  BaselineLearner,
+  Lesson,
+  ObservedBaseline,
+  ObservedRun,
+} from '../../authoring/actors/baseline-learner.ts';
 /** What a hunt of a Flower project learns from its run without faults. */
 import { observing } from '../../kernel/properties.ts';
 import { counted } from '../../kernel/text/plain-words.ts';
@@ -7,7 +14,6 @@ import { flowerInvariants } from '../../protocols/flower/invariants.ts';
 import type { FlowerData } from '../../protocols/flower/observations.ts';
 import { flowerOptionsOf, type FlowerOptions } from '../../protocols/flower/options.ts';
 import type { Baseline } from '../../protocols/flower/rules.ts';
-import type { Adjustment, BaselineLearner, Lesson, ObservedBaseline, ObservedRun } from '../baseline-learner.ts';
 
 const { isKind } = observing<FlowerData>();
 

@@ -1,8 +1,8 @@
+import type { Narrated, SeenObservation } from '../../authoring/actors/system.ts';
 /** The lines of `why` for a Flower run: the app's messages, the nodes that come and go, and its exceptions. */
 import type { ObservationOf } from '../../kernel/properties.ts';
 import { counted } from '../../kernel/text/plain-words.ts';
 import type { FlowerData } from '../../protocols/flower/observations.ts';
-import type { Narrated, SeenObservation } from '../system.ts';
 
 /** The names of `flwr.common.constant.ErrorCode`, by value. */
 const errorNames = [

@@ -1,5 +1,5 @@
 /** What the framework knows of the system `flower` without loading its roles. */
-import type { SystemOutline } from '../system.ts';
+import type { SystemOutline } from '../../authoring/actors/system.ts';
 import { readSiteUpdates } from './report.ts';
 
 export const flowerOutline: SystemOutline = {

@@ -1,9 +1,9 @@
+import type { ReportReader } from '../../authoring/actors/system.ts';
 /** What a report shows of a Flower project: how many updates the server has received from each client. */
 import { inIdOrder } from '../../kernel/ids.ts';
 import type { ObservationOf } from '../../kernel/properties.ts';
 import { tableOf } from '../../kernel/text/table.ts';
 import type { FlowerData } from '../../protocols/flower/observations.ts';
-import type { ReportReader } from '../system.ts';
 
 /** Counts the replies to `train` that carry no error. */
 export function readSiteUpdates(): ReportReader {

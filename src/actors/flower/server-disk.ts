@@ -1,7 +1,7 @@
+import { timerId } from '../../authoring/actors/alarms.ts';
 /** The files of a server that may be killed. Python reports each state that they pass through, and each is saved. */
 import type { Micros } from '../../kernel/time.ts';
 import type { ServerFile } from '../../protocols/flower/tasks.ts';
-import { timerId } from '../alarms.ts';
 import type { LinkStep } from './link-context.ts';
 import type { EventOf } from './step.ts';
 

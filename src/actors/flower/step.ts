@@ -1,10 +1,10 @@
+import type { RoleEvent } from '../../authoring/actors/define.ts';
 /** What both roles share: their events, their step, and how they report on Python. */
 import type { Step } from '../../kernel/step.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import type { FlowerMessage } from '../../protocols/flower/messages.ts';
 import type { FlowerData } from '../../protocols/flower/observations.ts';
 import type { PythonException, PythonFailure } from '../../protocols/flower/tasks.ts';
-import type { RoleEvent } from '../define.ts';
 
 export type FlowerEvent = RoleEvent<FlowerMessage>;
 export type EventOf<Type extends FlowerEvent['type']> = Extract<FlowerEvent, { type: Type }>;

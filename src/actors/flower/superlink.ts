@@ -1,3 +1,6 @@
+import { isBeforeAlarm, timerId } from '../../authoring/actors/alarms.ts';
+import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
+import { stepActions } from '../../authoring/actors/step-actions.ts';
 /** The SuperLink with its ServerApp. fleet.ts serves the SuperNodes, grid.ts the app, and this file keeps the time. */
 import { assert } from '../../kernel/assert.ts';
 import type { Stamp } from '../../kernel/contract.ts';
@@ -8,9 +11,6 @@ import { expiryOf } from '../../protocols/flower/link-state.ts';
 import { flowerOptionsOf } from '../../protocols/flower/options.ts';
 import { flowerProtocol } from '../../protocols/flower/protocol.ts';
 import { serverTask } from '../../protocols/flower/tasks.ts';
-import { isBeforeAlarm, timerId } from '../alarms.ts';
-import { defineRole, roleSetup } from '../define.ts';
-import { stepActions } from '../step-actions.ts';
 import { deliverMessage, expireNodes, storeReply, takeClose, takeHeartbeat, takeLeave } from './fleet.ts';
 import {
   abortServer,

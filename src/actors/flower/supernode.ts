@@ -1,3 +1,6 @@
+import { timerId } from '../../authoring/actors/alarms.ts';
+import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
+import { stepActions } from '../../authoring/actors/step-actions.ts';
 /**
  * The SuperNode: it sends heartbeats, pulls one message at a time, and pushes the reply of its ClientApp.
  *
@@ -27,9 +30,6 @@ import {
   type PythonFailure,
   type ScriptLife,
 } from '../../protocols/flower/tasks.ts';
-import { timerId } from '../alarms.ts';
-import { defineRole, roleSetup } from '../define.ts';
-import { stepActions } from '../step-actions.ts';
 import { attackSupernodeByFile, supernodeAdversaries } from './adversaries.ts';
 import {
   describeException,

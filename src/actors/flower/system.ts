@@ -1,8 +1,8 @@
+import type { ProjectDefaults, SystemDefinition } from '../../authoring/actors/system.ts';
 /** Flower: a project's ServerApp and ClientApp run in Python, and these roles carry their messages. */
 import { projectChaos, projectDefaults } from '../../protocols/flower/defaults.ts';
 import { planGuess } from '../../protocols/flower/guess.ts';
 import { assumeNodeCount, readProjectFile, readUserNodeCount } from '../../protocols/flower/project-file.ts';
-import type { ProjectDefaults, SystemDefinition } from '../system.ts';
 import { flowerLearner } from './baseline.ts';
 import { narrate } from './narration.ts';
 import { flowerOutline } from './outline.ts';

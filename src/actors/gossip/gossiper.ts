@@ -1,3 +1,6 @@
+import { defineRole, roleSetup, type RoleEvent } from '../../authoring/actors/define.ts';
+import { perhapsSooner, periodMs } from '../../authoring/actors/delays.ts';
+import { stepActions, type EventOf } from '../../authoring/actors/step-actions.ts';
 /**
  * The gossiper: it tells its neighbours what it hears, and asks them what it has missed.
  *
@@ -17,9 +20,6 @@ import { drawNeighbours } from '../../protocols/gossip/neighbours.ts';
 import { gossipOptionsOf, type GossipOptions } from '../../protocols/gossip/options.ts';
 import { gossipProtocol } from '../../protocols/gossip/protocol.ts';
 import { countsOf, heardOf, lacksSome, missingThere, withHeard, type Heard } from '../../protocols/gossip/rules.ts';
-import { defineRole, roleSetup, type RoleEvent } from '../define.ts';
-import { perhapsSooner, periodMs } from '../delays.ts';
-import { stepActions, type EventOf } from '../step-actions.ts';
 
 interface GossiperContext {
   readonly self: NodeId;

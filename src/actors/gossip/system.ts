@@ -1,5 +1,5 @@
 /** Gossip: nodes pass rumours on until all living nodes have heard them. */
-import type { SystemDefinition } from '../system.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { gossiper } from './gossiper.ts';
 import { gossipOutline } from './outline.ts';
 

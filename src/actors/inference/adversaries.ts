@@ -1,3 +1,4 @@
+import { defineAdversary, type AdversaryDefinition } from '../../authoring/actors/adversaries/define.ts';
 /** Servers that compute honestly, and then send something else. */
 import { choose, type Dice } from '../../kernel/draws.ts';
 import { concatBytes } from '../../kernel/encoding/bytes.ts';
@@ -5,7 +6,6 @@ import { parseNodeId } from '../../kernel/ids.ts';
 import type { LayerStepDone, Payload } from '../../protocols/inference/messages.ts';
 import { inferenceOptionsOf } from '../../protocols/inference/options.ts';
 import { payloadOf } from '../../protocols/inference/payloads.ts';
-import { defineAdversary, type AdversaryDefinition } from '../adversaries/define.ts';
 
 /** `mark` differs from node to node, so that two of them do not collude by chance. */
 type Memory = { readonly mark: number; readonly width: number; readonly vocabulary: number };

@@ -1,13 +1,13 @@
+import { alarm } from '../../authoring/actors/alarms.ts';
+import { roleSetup, type RoleEvent } from '../../authoring/actors/define.ts';
+import { joinParts, type AnyPart, type Part } from '../../authoring/actors/parts.ts';
+import { stepActions } from '../../authoring/actors/step-actions.ts';
 /** The chart of both roles of inference: a list of parts that share one state and one alarm. */
 import type { Message, StartInput } from '../../kernel/contract.ts';
 import { Step } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { InferenceMessage } from '../../protocols/inference/messages.ts';
 import type { InferenceObservations } from '../../protocols/inference/observations.ts';
-import { alarm } from '../alarms.ts';
-import { roleSetup, type RoleEvent } from '../define.ts';
-import { joinParts, type AnyPart, type Part } from '../parts.ts';
-import { stepActions } from '../step-actions.ts';
 
 export type InferenceStep<State extends object> = Step<State, InferenceMessage, InferenceObservations>;
 export type InferencePart<State extends object, Received extends Message = never> = Part<

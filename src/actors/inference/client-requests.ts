@@ -1,3 +1,4 @@
+import type { EventOf } from '../../authoring/actors/step-actions.ts';
 /** The life of a request: it waits for its turn, runs, releases verified tokens, and ends. */
 import { Step } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -7,7 +8,6 @@ import { isComplete, type Ending } from '../../protocols/inference/observations.
 import { whyNoRoute } from '../../protocols/inference/placement/routes.ts';
 import type { PlannedRequest } from '../../protocols/inference/requests.ts';
 import { draftOf, startTranscript, verifiedTokens, type Stage } from '../../protocols/inference/transcript.ts';
-import type { EventOf } from '../step-actions.ts';
 import type { InferencePart } from './chart.ts';
 import { closeSeat, placesOf, routeOf, staff } from './client-seats.ts';
 import { nextName, type Client, type ClientStep, type Request } from './client-state.ts';

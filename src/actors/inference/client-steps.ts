@@ -1,3 +1,4 @@
+import type { EventOf } from '../../authoring/actors/step-actions.ts';
 /** How a client sends steps, takes their results, and deals with servers that are late. */
 import type { NodeId } from '../../kernel/ids.ts';
 import { backOff, type Micros } from '../../kernel/time.ts';
@@ -16,7 +17,6 @@ import {
   type Conviction,
   type Row,
 } from '../../protocols/inference/transcript.ts';
-import type { EventOf } from '../step-actions.ts';
 import type { InferencePart } from './chart.ts';
 import {
   convict,

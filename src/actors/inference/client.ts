@@ -1,3 +1,4 @@
+import { defineRole } from '../../authoring/actors/define.ts';
 /** The client of a language model whose layers lie on many servers. It holds no weights. */
 import type { StartInput } from '../../kernel/contract.ts';
 import { inferenceTasks } from '../../ml/transformer/tasks.ts';
@@ -7,7 +8,6 @@ import { placementProtocol } from '../../protocols/inference/placement/protocol.
 import { inferenceProtocol } from '../../protocols/inference/protocol.ts';
 import { clientReceiptOperations } from '../../protocols/inference/receipts/operations.ts';
 import { draftOf } from '../../protocols/inference/transcript.ts';
-import { defineRole } from '../define.ts';
 import { machineOf } from './chart.ts';
 import { clientOperations } from './client-operations.ts';
 import { clientRequests } from './client-requests.ts';

@@ -1,5 +1,5 @@
 /** What the framework knows of the system `inference` without loading its roles. */
-import type { SystemOutline } from '../system.ts';
+import type { SystemOutline } from '../../authoring/actors/system.ts';
 import { inferenceReport } from './shown/report.ts';
 
 export const inferenceOutline: SystemOutline = {

@@ -1,8 +1,8 @@
+import { defineAdversary } from '../../authoring/actors/adversaries/define.ts';
 /** A server that promises memory that it lacks. */
 import { layerCount } from '../../ml/transformer/shape.ts';
 import { inferenceOptionsOf } from '../../protocols/inference/options.ts';
 import type { Offer } from '../../protocols/inference/placement/messages.ts';
-import { defineAdversary } from '../adversaries/define.ts';
 
 export const falseMemory = defineAdversary<number>({
   name: 'false-memory',

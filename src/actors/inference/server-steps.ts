@@ -1,3 +1,4 @@
+import type { EventOf } from '../../authoring/actors/step-actions.ts';
 /**
  * How a server computes steps. Those that arrive during one batch form the next, so requests join and leave between
  * tokens (continuous batching: G.-I. Yu et al., "Orca", OSDI 2022).
@@ -16,7 +17,6 @@ import {
 } from '../../protocols/inference/messages.ts';
 import { positionsIn, stepTokensOf } from '../../protocols/inference/payloads.ts';
 import { servedSpan } from '../../protocols/inference/placement/placement.ts';
-import type { EventOf } from '../step-actions.ts';
 import type { InferencePart } from './chart.ts';
 import { admitsClient, chargeStep } from './receipts/server.ts';
 import type { Job, Server, ServerStep, Session } from './server-state.ts';

@@ -1,3 +1,4 @@
+import { defineRole } from '../../authoring/actors/define.ts';
 /** A server of some layers of a language model. */
 import type { StartInput } from '../../kernel/contract.ts';
 import { inferenceTasks } from '../../ml/transformer/tasks.ts';
@@ -5,7 +6,6 @@ import { inferenceOptionsOf } from '../../protocols/inference/options.ts';
 import { placementProtocol } from '../../protocols/inference/placement/protocol.ts';
 import { inferenceProtocol } from '../../protocols/inference/protocol.ts';
 import { serverReceiptOperations } from '../../protocols/inference/receipts/operations.ts';
-import { defineRole } from '../define.ts';
 import { machineOf } from './chart.ts';
 import { serverPlacement, startServerPlacement, whyServerUnfit } from './placement.ts';
 import { serverReceiptActs, serverReceipts, startServerReceipts } from './receipts/server.ts';

@@ -1,5 +1,5 @@
 /** One language model on many machines. */
-import type { SystemDefinition } from '../system.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { inferenceAdversaries } from './adversaries.ts';
 import { inferenceClient } from './client.ts';
 import { inferenceOutline } from './outline.ts';

@@ -1,3 +1,4 @@
+import { defineRole } from '../../authoring/actors/define.ts';
 /** The aggregator: a member of the committee that commits one model per round. */
 import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';
 import { leaderActs } from '../../protocols/learning/private-training/leader-acts.ts';
@@ -7,7 +8,6 @@ import { trainingOptionsOf } from '../../protocols/learning/training/options.ts'
 import { trainingProtocol } from '../../protocols/learning/training/protocol.ts';
 import { workSharingProtocol } from '../../protocols/learning/work-sharing/protocol.ts';
 import { raftRecovery } from '../../protocols/raft/recovery.ts';
-import { defineRole } from '../define.ts';
 import { seatPoints } from '../raft/seat.ts';
 import { aggregatorAgreements, aggregatorChart } from './aggregator/chart.ts';
 import type { AggregatorContext } from './aggregator/context.ts';

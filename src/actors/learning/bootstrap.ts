@@ -1,3 +1,16 @@
+import {
+  act,
+  defineRole,
+  record,
+  reject,
+  roleSetup,
+  send,
+  type Effects,
+  type IssuedCommand,
+  type RoleEvent,
+} from '../../authoring/actors/define.ts';
+import { perhapsSooner, periodMs } from '../../authoring/actors/delays.ts';
+import { rememberedByText } from '../../authoring/protocols/remembered.ts';
 /**
  * The bootstrap: all nodes know its address, and it tells them the addresses of others.
  *
@@ -24,19 +37,6 @@ import {
   type KnownPeer,
 } from '../../protocols/learning/membership/rules.ts';
 import { viewDigest } from '../../protocols/learning/membership/view-digest.ts';
-import { rememberedByText } from '../../protocols/remembered.ts';
-import {
-  act,
-  defineRole,
-  record,
-  reject,
-  roleSetup,
-  send,
-  type Effects,
-  type IssuedCommand,
-  type RoleEvent,
-} from '../define.ts';
-import { perhapsSooner, periodMs } from '../delays.ts';
 import { findRow, putRow, rowsIn, sizeOf, treeFilter, type RosterTree } from './roster-tree.ts';
 import { rosterOf } from './roster.ts';
 

@@ -6,11 +6,14 @@
  * often and by however many it is asked for.
  */
 import * as Schema from 'effect/Schema';
+import { act, defineRole, raise, record, roleSetup, send, type RoleEvent } from '../../authoring/actors/define.ts';
+import { perhapsSooner, periodMs, retryDelayMs } from '../../authoring/actors/delays.ts';
+import type { SectionDefinition } from '../../authoring/protocols/define.ts';
+import { CountOrOff, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import { present } from '../../kernel/assert.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { asItWas } from '../../kernel/storage/recovery.ts';
-import type { SectionDefinition } from '../../protocols/define.ts';
 import type { MembershipMessage } from '../../protocols/learning/membership/messages.ts';
 import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';
 import { onlyWithinRounds } from '../../protocols/learning/training/idle-keys.ts';
@@ -19,9 +22,6 @@ import { trainingOptionsOf, type TrainingOptions } from '../../protocols/learnin
 import { trainingProtocol } from '../../protocols/learning/training/protocol.ts';
 import { redirectsAtOnceMax, rendezvousAvoiding } from '../../protocols/learning/training/rules.ts';
 import { modelReceived } from '../../protocols/learning/training/site-delivery.ts';
-import { CountOrOff, withDefault } from '../../protocols/quantities.ts';
-import { act, defineRole, raise, record, roleSetup, send, type RoleEvent } from '../define.ts';
-import { perhapsSooner, periodMs, retryDelayMs } from '../delays.ts';
 import {
   askForPeers,
   firstPresence,

@@ -1,8 +1,8 @@
+import type { ReportDefinition, ReportReader, SeenObservation } from '../../authoring/actors/system.ts';
 /**
  * What the report of a compressed training says of it: the bytes of its updates, and the accuracy that they reached.
  */
 import { tableOf } from '../../kernel/text/table.ts';
-import type { ReportDefinition, ReportReader, SeenObservation } from '../system.ts';
 
 const rounded = (value: number, places: 10 | 10_000): number => Math.round(value * places) / places;
 

@@ -1,3 +1,4 @@
+import { act, record, reject, send, type IssuedCommand } from '../../authoring/actors/define.ts';
 /**
  * How workers' devices reach the selection of a round, under `selection.devices`.
  *
@@ -6,7 +7,6 @@
  */
 import { parseNodeId } from '../../kernel/ids.ts';
 import { fitReport, reportAfter } from '../../protocols/device-policy/rules.ts';
-import { act, record, reject, send, type IssuedCommand } from '../define.ts';
 import type { AggregatorContext, AggregatorEvent } from './aggregator/context.ts';
 import { findRow, putRow, sizeOf } from './roster-tree.ts';
 import { rosterOf } from './roster.ts';

@@ -1,7 +1,7 @@
+import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
 /** The tasks that every role with a model offers. A compute thread loads this file without the roles. */
 import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import { learningTasks } from '../../ml/tasks/tasks.ts';
-import { acceptanceOf } from '../../protocols/acceptance.ts';
 
 /** Training, merging and evaluation. Their inputs are checked by closures, as messages are. */
 export const frequentTasks: readonly TaskDefinition[] = learningTasks.map((task) => task.checkedBy(acceptanceOf));

@@ -1,7 +1,7 @@
+import { act, roleSetup, type RoleDefinition, type RoleEvent } from '../../authoring/actors/define.ts';
 /** A node with enrolled persons between two trainings. */
 import { beginRevocation, finishRevocation } from '../../protocols/learning/learner/row-access.ts';
 import { revocationOperations, revokeSubject } from '../../protocols/personal-data/revocation.ts';
-import { act, roleSetup, type RoleDefinition, type RoleEvent } from '../define.ts';
 
 type Context = Record<string, never>;
 

@@ -1,5 +1,5 @@
 /** How the systems that train in local steps (protocols/learning/learner) count their rounds. */
-import type { ProgressDefinition } from '../system.ts';
+import type { ProgressDefinition } from '../../authoring/actors/system.ts';
 
 export const learnerProgress: ProgressDefinition = {
   opened: 'round-opened',

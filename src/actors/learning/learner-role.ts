@@ -1,3 +1,4 @@
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
 /** What the roles and systems that train in local steps (protocols/learning/learner) have in common. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { TaskDefinition } from '../../kernel/node/tasks.ts';
@@ -13,7 +14,6 @@ import {
   sealShard,
 } from '../../protocols/learning/private-training/worker-acts.ts';
 import { revocationOperations, revokeSubject } from '../../protocols/personal-data/revocation.ts';
-import type { RoleDefinition } from '../define.ts';
 import { attackLearnerByFile, makeLearnerAttacks } from './adversaries/local-learners.ts';
 import { sumTask } from './sum-task.ts';
 import { workerTasks } from './tasks.ts';

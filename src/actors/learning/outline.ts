@@ -1,6 +1,6 @@
+import type { AttackLadder, ReferenceRule, SystemOutline } from '../../authoring/actors/system.ts';
 /** What the framework knows of the system `learning` without loading its roles. */
 import type { ValueMap } from '../../kernel/codec.ts';
-import type { AttackLadder, ReferenceRule, SystemOutline } from '../system.ts';
 import { withWeakenedAttacks } from './adversaries/weakened.ts';
 import { withCompression } from './compression-report.ts';
 import { roundReport } from './round-report.ts';

@@ -1,3 +1,5 @@
+import { act, record, send, stampOf, type IssuedCommand } from '../../authoring/actors/define.ts';
+import { perhapsSooner, periodMs, retryDelayMs } from '../../authoring/actors/delays.ts';
 /**
  * How every role but the bootstraps announces itself (a chart region) and looks up peers.
  *
@@ -9,8 +11,6 @@ import type { StartInput } from '../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { MembershipMessage } from '../../protocols/learning/membership/messages.ts';
 import { membershipOptionsOf, type MembershipOptions } from '../../protocols/learning/membership/options.ts';
-import { act, record, send, stampOf, type IssuedCommand } from '../define.ts';
-import { perhapsSooner, periodMs, retryDelayMs } from '../delays.ts';
 
 /** Raised by a role that leaves gracefully, for all regions of its chart. */
 export type Leaving = { readonly type: 'Leaving' };

@@ -1,10 +1,10 @@
+import type { GaugeDefinition, NodeAtRest } from '../../authoring/actors/system.ts';
 /** The privacy budget among the metrics of a live worker. They name no person. */
 import { hostSettingsOf } from '../../protocols/learning/learner/site.ts';
 import type { PrivateOptions } from '../../protocols/learning/private-training/options.ts';
 import { siteAccountHandle, type SiteAccount } from '../../protocols/learning/private-training/site-budget.ts';
 import { findWayOfRole } from '../../protocols/learning/training/site-options.ts';
 import { epsilonOf, type Budget } from '../../protocols/personal-data/budget.ts';
-import type { GaugeDefinition, NodeAtRest } from '../system.ts';
 
 const optionsOf = ({ role, config }: NodeAtRest): PrivateOptions =>
   (config[findWayOfRole(role)?.key ?? ''] ?? {}) as PrivateOptions;

@@ -1,3 +1,4 @@
+import type { ReportDefinition, ReportReader, SeenObservation, TimelineSpan } from '../../authoring/actors/system.ts';
 /**
  * What a report shows of rounds: when each was open, who took part, and how long it took from its last update until all
  * nodes had its model.
@@ -8,7 +9,6 @@
 import type { ValueMap } from '../../kernel/codec.ts';
 import { tableOf, type Cell, type Table } from '../../kernel/text/table.ts';
 import { microsPerMs, microsPerSecond, type Micros } from '../../kernel/time.ts';
-import type { ReportDefinition, ReportReader, SeenObservation, TimelineSpan } from '../system.ts';
 
 /** What was observed of one round, which may be unfinished. */
 interface Round {

@@ -1,8 +1,8 @@
+import type { ReportDefinition, ReportReader, SeenObservation } from '../../authoring/actors/system.ts';
 /** What the report of a training of sites says of each: its own figures, and what went wrong with it. */
 import { compareNodeIds } from '../../kernel/ids.ts';
 import { tableOf, type Cell, type Table } from '../../kernel/text/table.ts';
 import { isKind, type SiteEvaluated } from '../../protocols/learning/training/site-delivery.ts';
-import type { ReportDefinition, ReportReader, SeenObservation } from '../system.ts';
 
 const warningKinds: ReadonlySet<string> = new Set([
   'figures-refused',

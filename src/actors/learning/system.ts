@@ -2,7 +2,7 @@
  * Federated learning: workers train, a committee of aggregators agrees on one model in each round, clients follow the
  * training.
  */
-import type { SystemDefinition } from '../system.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { backdoor } from './adversaries/backdoor.ts';
 import { curious } from './adversaries/curious.ts';
 import { equivocation } from './adversaries/equivocation.ts';

@@ -1,7 +1,7 @@
+import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
 /** The tasks of learning as roles offer them: their inputs are checked by closures, as messages are. */
 import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import { leakageTask } from '../../ml/tasks/leakage-task.ts';
-import { acceptanceOf } from '../../protocols/acceptance.ts';
 import {
   addMaskedTask,
   mergeTotalsTask,

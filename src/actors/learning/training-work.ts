@@ -1,9 +1,9 @@
+import type { WorkDefinition, WorkState, WorkView } from '../../authoring/actors/system.ts';
 /** A training as work of a live network: the role that requests it, and its progress as one node sees it. */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { PooledEvaluation } from '../../protocols/learning/training/site-figures.ts';
-import type { WorkDefinition, WorkState, WorkView } from '../system.ts';
 
 /** The field that holds the round number, by kind of observation or sent message. */
 const roundKeys: Readonly<Record<string, string>> = {

@@ -1,3 +1,4 @@
+import { defineRole, raise } from '../../authoring/actors/define.ts';
 /**
  * The worker: it takes a share of the data, trains on it, and submits what it learned.
  *
@@ -15,7 +16,6 @@ import { workerActs } from '../../protocols/learning/private-training/worker-act
 import { trainingOptionsOf } from '../../protocols/learning/training/options.ts';
 import { trainingProtocol } from '../../protocols/learning/training/protocol.ts';
 import { revocationOperations, revokeSubject } from '../../protocols/personal-data/revocation.ts';
-import { defineRole, raise } from '../define.ts';
 import { attackWorkerByFile } from './adversaries/attack-file.ts';
 import { presencePoints, presenceRegion } from './presence.ts';
 import { workerTasks } from './tasks.ts';

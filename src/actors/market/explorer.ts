@@ -1,9 +1,9 @@
+import type { ViewDefinition, ViewReader, ViewTable } from '../../authoring/actors/system-view.ts';
+import { numberIn } from '../../authoring/actors/view-fields.ts';
 /** The market's tab in the explorer. */
 import type { Value } from '../../kernel/codec.ts';
 import { chainOf, momentCell, valueText, type Chain } from '../chain/explorer/cells.ts';
 import { History } from '../chain/explorer/history.ts';
-import type { ViewDefinition, ViewReader, ViewTable } from '../system-view.ts';
-import { numberIn } from '../view-fields.ts';
 import { overviewOfRun } from './explorer/from-events.ts';
 import { marketMenu, marketPageAt } from './explorer/pages.ts';
 

@@ -1,3 +1,5 @@
+import { act, defineRole, reject, roleSetup, type Effects, type RoleEvent } from '../../authoring/actors/define.ts';
+import { sometimes } from '../../authoring/protocols/sometimes.ts';
 /**
  * The marketplace: one node that runs the real ledger and all participants of a market, with a block each second. It
  * has no consensus, network or signatures, so a study can afford thousands of runs.
@@ -6,8 +8,6 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { ledgerProtocol } from '../../protocols/chain/ledger/protocol.ts';
 import { economyProtocol } from '../../protocols/market/economy/economy.ts';
 import { marketProtocol } from '../../protocols/market/protocol.ts';
-import { sometimes } from '../../protocols/sometimes.ts';
-import { act, defineRole, reject, roleSetup, type Effects, type RoleEvent } from '../define.ts';
 import { advance, openMarket, type Advanced } from './marketplace/blocks.ts';
 import type { Market } from './marketplace/floor.ts';
 import { marketplaceSection } from './marketplace/options.ts';

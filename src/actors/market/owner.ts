@@ -1,3 +1,4 @@
+import { defineRole } from '../../authoring/actors/define.ts';
 /** The role `owner`: it offers its persons' rows as data products, and trains requesters' models on them privately. */
 import type { Value } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
@@ -34,7 +35,6 @@ import { definePart, serving, type Own } from '../chain/client/part.ts';
 import { read } from '../chain/client/reader.ts';
 import type { Step } from '../chain/client/step.ts';
 import { accountOf, mayOrder, pendingOf, placeAction, withdrawLate } from '../chain/client/wallet.ts';
-import { defineRole } from '../define.ts';
 import { approve } from './owner/approvals.ts';
 import { giveShape, takeCommonModel } from './owner/joint.ts';
 import { advanceLease, handleTaskEnd, takeLease } from './owner/leases.ts';

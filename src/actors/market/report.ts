@@ -1,3 +1,4 @@
+import type { ReportDefinition, ReportReader } from '../../authoring/actors/system.ts';
 /** What the report of a run shows of a market: the profit accounts, and what became of jobs and leases. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import { compareText } from '../../kernel/ids.ts';
@@ -12,7 +13,6 @@ import {
   type Profits,
 } from '../../protocols/market/economy/profits.ts';
 import { sides } from '../../protocols/market/economy/sides.ts';
-import type { ReportDefinition, ReportReader } from '../system.ts';
 import { OpenJobs, openJobKinds } from './open-jobs.ts';
 
 const readKinds: ReadonlySet<string> = new Set([...bookedKinds, 'job-drafted']);

@@ -1,3 +1,4 @@
+import { defineRole } from '../../authoring/actors/define.ts';
 /**
  * The role `requester`: a sponsor of the market. It posts jobs on its own data, serves them, and reviews each result.
  */
@@ -23,7 +24,6 @@ import { nodesOf } from '../chain/client/job.ts';
 import type { Own } from '../chain/client/part.ts';
 import { read } from '../chain/client/reader.ts';
 import type { Step } from '../chain/client/step.ts';
-import { defineRole } from '../define.ts';
 import { leasing } from './leasing/part.ts';
 import { bundleLabel } from './party/exchange.ts';
 import { dropFolder, eraOf, putItem, stateLabel } from './party/folders.ts';

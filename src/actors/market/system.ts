@@ -1,5 +1,5 @@
 /** The market: strangers train for money on the chain, and cheating does not pay. */
-import type { SystemDefinition } from '../system.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { marketAdversaries } from './adversaries.ts';
 import { auditor } from './auditor.ts';
 import { marketTab } from './explorer.ts';

@@ -1,9 +1,9 @@
+import { defineAdversary, ownPrefix, type AdversaryCommand } from '../../authoring/actors/adversaries/define.ts';
+import { send } from '../../authoring/actors/define.ts';
 /** Phones that attack the mesh. Each also runs an honest phone. */
 import { choose, expand, type Dice } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { decodePacket, encodePacket, packetOf, packetTypes, ttlMax } from '../../protocols/mesh/packet.ts';
-import { defineAdversary, ownPrefix, type AdversaryCommand } from '../adversaries/define.ts';
-import { send } from '../define.ts';
 
 const ofPhones = { roles: ['phone'], tap: 'own', overhears: [], copies: 1, reads: {} } as const;
 const frameTo = (to: NodeId, bytes: Uint8Array): AdversaryCommand => send(to, { kind: 'MeshFrame', bytes });

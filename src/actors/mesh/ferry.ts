@@ -1,3 +1,4 @@
+import { timerId } from '../../authoring/actors/alarms.ts';
 /**
  * The phone as the carrier `mesh`. A piece has no receipt and no courier, and never reaches the disk: the carriage
  * repeats what is lost.
@@ -20,7 +21,6 @@ import {
   type Packet,
 } from '../../protocols/mesh/packet.ts';
 import { addressOf, openPiece, sealPiece } from '../../protocols/mesh/pieces.ts';
-import { timerId } from '../alarms.ts';
 import { requestCards } from './cards.ts';
 import {
   admits,

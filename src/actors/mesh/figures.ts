@@ -1,9 +1,9 @@
+import type { CarrierDefinition } from '../../authoring/actors/carrier.ts';
 /** What the mesh promises as a carrier. */
 import { frameBytesMax, piecePace } from '../../protocols/mesh/bounds.ts';
 import type { MeshOptions } from '../../protocols/mesh/options.ts';
 import { checkMeshReach } from '../../protocols/mesh/piece-reach.ts';
 import { pieceBytesMax } from '../../protocols/mesh/pieces.ts';
-import type { CarrierDefinition } from '../carrier.ts';
 
 /** A full frame with its envelope and the head of its message. */
 const bitsOfPiece = 8 * (frameBytesMax + 96);

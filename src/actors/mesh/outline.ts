@@ -1,5 +1,5 @@
 /** What the framework knows of the system `mesh` without loading its roles. */
-import type { SystemOutline } from '../system.ts';
+import type { SystemOutline } from '../../authoring/actors/system.ts';
 import { meshReport } from './report.ts';
 
 export const meshOutline: SystemOutline = {

@@ -1,3 +1,5 @@
+import { timerId } from '../../authoring/actors/alarms.ts';
+import type { ReceiveInput } from '../../authoring/protocols/own-messages.ts';
 /** The operations `send` and `receive` of a phone's owner. */
 import { forgetEntries } from '../../crypto/acts.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
@@ -6,8 +8,6 @@ import type { PrivateRef } from '../../kernel/vault.ts';
 import type { Written } from '../../protocols/mesh/acts.ts';
 import { bounds, postsPerSenderMax } from '../../protocols/mesh/bounds.ts';
 import { listInbox, writeOwn, type Listed } from '../../protocols/mesh/inbox.ts';
-import type { ReceiveInput } from '../../protocols/own-messages.ts';
-import { timerId } from '../alarms.ts';
 import { askEveryUs, askForCards } from './cards.ts';
 import { askVault, ownId, type Answer, type ErrandOf, type PhoneStep, type Reader, type Writer } from './step.ts';
 

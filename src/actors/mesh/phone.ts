@@ -1,3 +1,8 @@
+import { delayUntilMs, repeatingWhile } from '../../authoring/actors/alarms.ts';
+import { carryReceive, carrySend } from '../../authoring/actors/carrier.ts';
+import { defineRole, roleSetup, type RoleEvent } from '../../authoring/actors/define.ts';
+import { stepActions, type EventOf } from '../../authoring/actors/step-actions.ts';
+import { ownMessageOperations } from '../../authoring/protocols/own-messages.ts';
 /** The phone: it sends its owner's messages, and relays, carries and syncs those of others. */
 import type { StartInput } from '../../kernel/contract.ts';
 import { uniform } from '../../kernel/draws.ts';
@@ -11,11 +16,6 @@ import { meshOptionsOf, phonesOf } from '../../protocols/mesh/options.ts';
 import type { Packet } from '../../protocols/mesh/packet.ts';
 import { meshProtocol, type MeshFrame } from '../../protocols/mesh/protocol.ts';
 import { jitterUs, nothingShown, restoreShown } from '../../protocols/mesh/rules.ts';
-import { ownMessageOperations } from '../../protocols/own-messages.ts';
-import { delayUntilMs, repeatingWhile } from '../alarms.ts';
-import { carryReceive, carrySend } from '../carrier.ts';
-import { defineRole, roleSetup, type RoleEvent } from '../define.ts';
-import { stepActions, type EventOf } from '../step-actions.ts';
 import { makeKeys, takeBegun, takeCard, takeKeysSaved } from './cards.ts';
 import { retry } from './couriers.ts';
 import { awaitPieces, pace, paceAgain, paceTimer, sendPiece, takeOpened, takeSealed } from './ferry.ts';

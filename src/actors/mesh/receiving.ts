@@ -1,3 +1,4 @@
+import { rememberedByIdentity } from '../../authoring/protocols/remembered.ts';
 /**
  * What a phone does with a frame. A signed packet enters no store, and is not passed on, before the vault has verified
  * it.
@@ -11,7 +12,6 @@ import { assemble, framesOf } from '../../protocols/mesh/fragments.ts';
 import { keepMessage } from '../../protocols/mesh/inbox.ts';
 import { decodePacket, packetId, packetTypes, ttlMax, type Packet } from '../../protocols/mesh/packet.ts';
 import { ageRefusal, dayOf, findSeen, lastShownRecord, withShown } from '../../protocols/mesh/rules.ts';
-import { rememberedByIdentity } from '../../protocols/remembered.ts';
 import { receiveCard, relayCardRequest, retrySavingKeys } from './cards.ts';
 import { carry, handOver, receiptPacket, store, takeReceipt } from './couriers.ts';
 import { receivePiece } from './ferry.ts';

@@ -1,7 +1,7 @@
+import type { ReportDefinition, ReportReader } from '../../authoring/actors/system.ts';
 /** What the report of a run shows of the mesh. */
 import { tableOf } from '../../kernel/text/table.ts';
 import { crossingUs, emptyHistory, fatesOf, note, type Fate } from '../../protocols/mesh/reach.ts';
-import type { ReportDefinition, ReportReader } from '../system.ts';
 
 const groups: Readonly<Record<string, readonly Fate['reach'][]>> = {
   'within the TTL': ['path'],

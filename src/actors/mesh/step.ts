@@ -1,3 +1,4 @@
+import type { EventOf } from '../../authoring/actors/step-actions.ts';
 /** The state of a phone, and one step of it. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -13,7 +14,6 @@ import type { MeshOptions } from '../../protocols/mesh/options.ts';
 import type { Packet, PeerId } from '../../protocols/mesh/packet.ts';
 import type { MeshFrame } from '../../protocols/mesh/protocol.ts';
 import type { Seen, Shown } from '../../protocols/mesh/rules.ts';
-import type { EventOf } from '../step-actions.ts';
 
 export type Neighbour = {
   readonly node: NodeId;

@@ -1,3 +1,10 @@
+import {
+  defineAdversary,
+  type AdversaryCommand,
+  type AdversaryDefinition,
+} from '../../authoring/actors/adversaries/define.ts';
+import { observe, send, type IssuedCommand } from '../../authoring/actors/define.ts';
+import { without } from '../../authoring/actors/handlers/node.ts';
 /**
  * Adversaries of a mixnet: one that watches all links, mixes that tell it what they know, and nodes that abuse packets.
  */
@@ -5,9 +12,6 @@ import { choose, type Dice } from '../../kernel/draws.ts';
 import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { inPieces, type MixPacket, type Pieces } from '../../protocols/mixnet/messages.ts';
-import { defineAdversary, type AdversaryCommand, type AdversaryDefinition } from '../adversaries/define.ts';
-import { observe, send, type IssuedCommand } from '../define.ts';
-import { without } from '../handlers/node.ts';
 import { drawBytes, memberOf } from './member.ts';
 
 const alone = { tap: 'own', overhears: [], copies: 1, reads: {} } as const;

@@ -1,3 +1,5 @@
+import type { CarrierDefinition } from '../../authoring/actors/carrier.ts';
+import { SectionRefused } from '../../authoring/protocols/define.ts';
 /**
  * A mix client as the carrier `mixnet`. A piece is a packet without a reply block, and takes the place of drop cover.
  * The carriage repairs losses and discards copies, so the client remembers no piece.
@@ -6,11 +8,9 @@ import { forgetEntries } from '../../crypto/acts.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
-import { SectionRefused } from '../../protocols/define.ts';
 import type { MixnetOptions } from '../../protocols/mixnet/options.ts';
 import { arrivedHandle, geometryFor, type Letter } from '../../protocols/mixnet/packet-acts.ts';
 import { keepPiece, wrapPrivate } from '../../protocols/mixnet/private-acts.ts';
-import type { CarrierDefinition } from '../carrier.ts';
 import { askAsClient, type Cargo, type ClientStep, type LetterOpened } from './client-state.ts';
 import { noText, routeTo } from './member.ts';
 import type { EventOf } from './step.ts';

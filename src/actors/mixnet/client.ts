@@ -1,3 +1,10 @@
+import { repeating } from '../../authoring/actors/alarms.ts';
+import { carryReceive, carrySend, isCarrying } from '../../authoring/actors/carrier.ts';
+import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
+import { periodMs } from '../../authoring/actors/delays.ts';
+import { without } from '../../authoring/actors/handlers/node.ts';
+import { stepActions } from '../../authoring/actors/step-actions.ts';
+import { ownMessageOperations } from '../../authoring/protocols/own-messages.ts';
 /**
  * A client of a mixnet. It sends at the times of a Poisson process: a queued message or reply if there is one,
  * else a piece of its passengers, else drop cover to a random client. Loops are a second process. So its link looks the
@@ -25,13 +32,6 @@ import {
 import { privateActs, type Joined, type Listed } from '../../protocols/mixnet/private-acts.ts';
 import { mixnetProtocol } from '../../protocols/mixnet/protocol.ts';
 import { appendTag, emptyLog, keepKeys } from '../../protocols/mixnet/tag-log.ts';
-import { ownMessageOperations } from '../../protocols/own-messages.ts';
-import { repeating } from '../alarms.ts';
-import { carryReceive, carrySend, isCarrying } from '../carrier.ts';
-import { defineRole, roleSetup } from '../define.ts';
-import { periodMs } from '../delays.ts';
-import { without } from '../handlers/node.ts';
-import { stepActions } from '../step-actions.ts';
 import { awaitPieces, mixnetCarrier, offerPiece, pieceKept, sendPiece, sendUnpaced, takePiece } from './carrying.ts';
 import { birthsOf, type Client, type ClientStep, type ClientTicket, type LetterOpened } from './client-state.ts';
 import { endWaits, beginReceive, inboxRead, partJoined, partNamed, takePart, waitTimer } from './inbox.ts';

@@ -1,3 +1,7 @@
+import { repeating } from '../../authoring/actors/alarms.ts';
+import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
+import { periodMs } from '../../authoring/actors/delays.ts';
+import { stepActions } from '../../authoring/actors/step-actions.ts';
 /**
  * The directory of a mixnet: counts epochs, collects the signed keys of mixes and clients, and publishes those of the
  * current epoch. Its timer is the only clock of the epochs, so the clocks of other nodes need not agree. It saves only
@@ -11,10 +15,6 @@ import { verifyKeys } from '../../protocols/mixnet/key-acts.ts';
 import { revisionOf, type Announcement, type MixKeysPublished } from '../../protocols/mixnet/messages.ts';
 import type { MixnetOptions } from '../../protocols/mixnet/options.ts';
 import { mixnetProtocol } from '../../protocols/mixnet/protocol.ts';
-import { repeating } from '../alarms.ts';
-import { defineRole, roleSetup } from '../define.ts';
-import { periodMs } from '../delays.ts';
-import { stepActions } from '../step-actions.ts';
 import { memberOf } from './member.ts';
 import type { EventOf, MixnetEvent, MixnetStep } from './step.ts';
 

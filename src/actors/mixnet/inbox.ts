@@ -1,3 +1,5 @@
+import { timerId } from '../../authoring/actors/alarms.ts';
+import type { ReceiveInput } from '../../authoring/protocols/own-messages.ts';
 /**
  * The messages that arrive for the owner of a mix client, and the operation `receive`. The inbox itself is in the
  * vault. A message is acknowledged once it is on disk, and stays there until the owner confirms it.
@@ -7,8 +9,6 @@ import { arrivedHandle } from '../../protocols/mixnet/packet-acts.ts';
 import { receiptOf } from '../../protocols/mixnet/parts.ts';
 import { joinPart, nameMessage, readInbox, type Joined, type Listed } from '../../protocols/mixnet/private-acts.ts';
 import { appendTag } from '../../protocols/mixnet/tag-log.ts';
-import type { ReceiveInput } from '../../protocols/own-messages.ts';
-import { timerId } from '../alarms.ts';
 import { askAsClient, type ClientStep, type LetterOpened, type Reader, type TicketFor } from './client-state.ts';
 import { enqueue } from './outbox.ts';
 import type { EventOf } from './step.ts';

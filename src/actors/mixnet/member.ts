@@ -1,3 +1,5 @@
+import { periodMs } from '../../authoring/actors/delays.ts';
+import { without } from '../../authoring/actors/handlers/node.ts';
 /**
  * What mixes and clients share: keys that follow the directory's epochs, the keys of others, and loops that find dead
  * mixes.
@@ -21,8 +23,6 @@ import {
 } from '../../protocols/mixnet/packet-acts.ts';
 import { drawRoute, layersOf, type Layers, type Route } from '../../protocols/mixnet/routes.ts';
 import type { Geometry } from '../../protocols/mixnet/sphinx/geometry.ts';
-import { periodMs } from '../delays.ts';
-import { without } from '../handlers/node.ts';
 import type { EventOf, MixnetStep } from './step.ts';
 
 export interface Member {

@@ -1,3 +1,7 @@
+import { repeating } from '../../authoring/actors/alarms.ts';
+import { defineRole, roleSetup, type RoleDefinition } from '../../authoring/actors/define.ts';
+import { periodMs } from '../../authoring/actors/delays.ts';
+import { stepActions } from '../../authoring/actors/step-actions.ts';
 /**
  * A mix: takes one layer off each packet, holds it for the delay that its sender chose, and passes it on.
  *
@@ -13,10 +17,6 @@ import { unwrapPacket, wrapLetter, type Opened, type Outgoing } from '../../prot
 import { mixnetProtocol } from '../../protocols/mixnet/protocol.ts';
 import { longestDelay } from '../../protocols/mixnet/routes.ts';
 import { appendTag, emptyLog, keepKeys, restoreLog, takePages, type TagLog } from '../../protocols/mixnet/tag-log.ts';
-import { repeating } from '../alarms.ts';
-import { defineRole, roleSetup, type RoleDefinition } from '../define.ts';
-import { periodMs } from '../delays.ts';
-import { stepActions } from '../step-actions.ts';
 import {
   countRefusal,
   gapMs,

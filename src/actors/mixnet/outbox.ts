@@ -1,8 +1,8 @@
+import { without } from '../../authoring/actors/handlers/node.ts';
 /** The letters of a client that need a reply, and the queue in which they and replies wait for their turn. */
 import type { VaultCall } from '../../kernel/vault.ts';
 import { forgetReplies, wrapAnswer, wrapLetter, type Wrapping } from '../../protocols/mixnet/packet-acts.ts';
 import { wrapPrivate } from '../../protocols/mixnet/private-acts.ts';
-import { without } from '../handlers/node.ts';
 import type { Client, ClientStep, Queued, Unanswered } from './client-state.ts';
 import { ask, noText, routeTo, startProbe } from './member.ts';
 

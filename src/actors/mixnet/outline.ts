@@ -1,5 +1,5 @@
 /** What the framework knows of the system `mixnet` without loading its roles. */
-import type { SystemOutline } from '../system.ts';
+import type { SystemOutline } from '../../authoring/actors/system.ts';
 
 export const mixnetOutline: SystemOutline = {
   name: 'mixnet',

@@ -1,11 +1,11 @@
+import { without } from '../../authoring/actors/handlers/node.ts';
+import { outcomeUnknown } from '../../authoring/actors/handlers/operations.ts';
+import { tooLong } from '../../authoring/protocols/own-messages.ts';
 /** The operation `send` of a mix client. Each part of the message is a letter of the outbox. */
 import type { NodeId } from '../../kernel/ids.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
 import { messageBytesMax, partCount, saysWhole, withIndex } from '../../protocols/mixnet/parts.ts';
 import { measureText } from '../../protocols/mixnet/private-acts.ts';
-import { tooLong } from '../../protocols/own-messages.ts';
-import { without } from '../handlers/node.ts';
-import { outcomeUnknown } from '../handlers/operations.ts';
 import { askAsClient, type Client, type ClientStep, type TicketFor } from './client-state.ts';
 import { drawId } from './member.ts';
 import { close, enqueue } from './outbox.ts';

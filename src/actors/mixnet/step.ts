@@ -1,3 +1,4 @@
+import type { RoleEvent } from '../../authoring/actors/define.ts';
 /**
  * The events and the step of mixes, clients and the directory.
  *
@@ -10,7 +11,6 @@
 import type { Step } from '../../kernel/step.ts';
 import type { MixnetMessage } from '../../protocols/mixnet/messages.ts';
 import type { MixnetData } from '../../protocols/mixnet/observations.ts';
-import type { RoleEvent } from '../define.ts';
 
 export type MixnetEvent = RoleEvent<MixnetMessage>;
 export type EventOf<Type extends MixnetEvent['type']> = Extract<MixnetEvent, { type: Type }>;

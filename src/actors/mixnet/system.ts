@@ -1,10 +1,10 @@
+import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 /**
  * A mixnet: clients exchange messages through layers of mixes, which hide from an observer of all links who writes to
  * whom.
  */
 import { mixnetProtocol } from '../../protocols/mixnet/protocol.ts';
-import { defineRole, roleSetup } from '../define.ts';
-import type { SystemDefinition } from '../system.ts';
 import { mixnetAdversaries } from './adversaries.ts';
 import { mixClient } from './client.ts';
 import { mixDirectory } from './directory.ts';

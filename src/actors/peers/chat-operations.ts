@@ -1,9 +1,9 @@
 /** What the owner of a node can ask of chat. */
 import * as Schema from 'effect/Schema';
-import { CountSchema } from '../../protocols/define.ts';
+import { CountSchema } from '../../authoring/protocols/define.ts';
+import { described } from '../../authoring/protocols/schemas/quantities.ts';
 import { ChatIdSchema, departures, membersMax, textBytesMax } from '../../protocols/peers/chat/messages.ts';
 import { chatModes } from '../../protocols/peers/sessions/contacts.ts';
-import { described } from '../../protocols/quantities.ts';
 import type { OperationDefinition } from './part.ts';
 
 const chat = described(ChatIdSchema, 'The id of the chat.');

@@ -1,8 +1,8 @@
 /** The operations of a peer as a scenario, or the control API of `orrery node`, calls them. */
 import * as Schema from 'effect/Schema';
+import type { HostedOperation } from '../../authoring/actors/role-definition.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { errorCodes } from '../../protocols/peers/requests/messages.ts';
-import type { HostedOperation } from '../role-definition.ts';
 import type { OperationDefinition } from './part.ts';
 
 /** A request to another peer may have arrived although no reply came. */

@@ -1,5 +1,5 @@
 /** What the framework knows of the system `peers` without loading its roles. */
-import type { SystemOutline } from '../system.ts';
+import type { SystemOutline } from '../../authoring/actors/system.ts';
 import { sessionReport } from './session-report.ts';
 
 export const peersOutline: SystemOutline = {

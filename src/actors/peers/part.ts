@@ -3,6 +3,7 @@
  * arrived sealed in a session with an accepted peer. It takes no part in handshakes.
  */
 import type * as Schema from 'effect/Schema';
+import type { ProtocolDefinition } from '../../authoring/protocols/define.ts';
 import type { ActDefinition } from '../../crypto/acts.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { HostEvent, Message, StartInput } from '../../kernel/contract.ts';
@@ -11,7 +12,6 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { VaultCall } from '../../kernel/vault.ts';
-import type { ProtocolDefinition } from '../../protocols/define.ts';
 import type { Contact, Encryption, PeerName } from '../../protocols/peers/sessions/contacts.ts';
 
 export type { PeerName };

@@ -5,13 +5,16 @@
  */
 import * as Schema from 'effect/Schema';
 import type { AnyStateMachine } from 'xstate';
+import { defineRole, roleSetup, type RoleDefinition } from '../../authoring/actors/define.ts';
+import { stepActions, type EventOf } from '../../authoring/actors/step-actions.ts';
+import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
+import { ownKey } from '../../authoring/protocols/security.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { HostEvent, Stamp, StartInput } from '../../kernel/contract.ts';
 import { toHex } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { RecoveryRule } from '../../kernel/storage/recovery.ts';
-import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { checkAddress, proveAddress } from '../../protocols/peers/discovery/acts.ts';
 import { discoveryProtocol } from '../../protocols/peers/discovery/protocol.ts';
 import { handshakeActs, sessionCiphers } from '../../protocols/peers/handshake/acts.ts';
@@ -20,9 +23,6 @@ import type { HandshakeStep } from '../../protocols/peers/handshake/steps.ts';
 import { closeCodes, handshakeKinds } from '../../protocols/peers/sessions/messages.ts';
 import { sessionOptionsOf } from '../../protocols/peers/sessions/options.ts';
 import { sessionsProtocol } from '../../protocols/peers/sessions/protocol.ts';
-import { ownKey } from '../../protocols/security.ts';
-import { defineRole, roleSetup, type RoleDefinition } from '../define.ts';
-import { stepActions, type EventOf } from '../step-actions.ts';
 import {
   discoveryHandlers,
   discoveryName,

@@ -1,3 +1,12 @@
+import {
+  defineAdversary,
+  ownPrefix,
+  type AdversaryCommand,
+  type AdversaryDefinition,
+  type Overheard,
+  type Turn,
+} from '../../authoring/actors/adversaries/define.ts';
+import { send, vault } from '../../authoring/actors/define.ts';
 /** Byzantine peers that attack the handshakes of the others. */
 import { forgetEntries } from '../../crypto/acts.ts';
 import type { Value } from '../../kernel/codec.ts';
@@ -14,15 +23,6 @@ import {
   type HandshakeMessage,
 } from '../../protocols/peers/sessions/messages.ts';
 import { sessionOptionsOf } from '../../protocols/peers/sessions/options.ts';
-import {
-  defineAdversary,
-  ownPrefix,
-  type AdversaryCommand,
-  type AdversaryDefinition,
-  type Overheard,
-  type Turn,
-} from '../adversaries/define.ts';
-import { send, vault } from '../define.ts';
 
 type Caller = {
   readonly handshake: keyof typeof handshakeKinds;

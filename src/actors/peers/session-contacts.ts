@@ -1,10 +1,10 @@
 /** A peer's contacts and settings, and their records on the disk. */
 import * as Schema from 'effect/Schema';
+import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { fromHex } from '../../kernel/encoding/bytes.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { addressRanges } from '../../kernel/network/address-ranges.ts';
-import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { idOf } from '../../protocols/peers/handshake/identity.ts';
 import {
   AddressSchema,

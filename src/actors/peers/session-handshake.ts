@@ -3,6 +3,7 @@
  * handshake that it is set to, and nothing is negotiated, so there is nothing to downgrade.
  */
 import * as Schema from 'effect/Schema';
+import { claimAgreement, claimSecret, offerAgreement } from '../../authoring/protocols/security.ts';
 import type { Message } from '../../kernel/contract.ts';
 import { fromHex, toHex } from '../../kernel/encoding/bytes.ts';
 import { sessionHandle } from '../../kernel/vault.ts';
@@ -24,7 +25,6 @@ import {
   type HandshakeMessage,
   type HandshakeRefused,
 } from '../../protocols/peers/sessions/messages.ts';
-import { claimAgreement, claimSecret, offerAgreement } from '../../protocols/security.ts';
 import { searchFor, takeNextRoute } from './discovery-search.ts';
 import { contactNamed } from './session-contacts.ts';
 import { blameAddress, isListed, isTrusted, refusalOfCaller } from './session-guard.ts';
@@ -185,7 +185,7 @@ function beginAnswer(step: Step, link: string, id: string): Session {
 }
 
 /**
- * Tells the properties of protocols/security what this node believes. An initiator believes in the key that it dialled.
+ * Tells the properties of authoring/protocols/security what this node believes. An initiator believes in the key that it dialled.
  */
 function observeBeliefs(
   step: Step,

@@ -3,6 +3,7 @@
  * disk.
  */
 import * as Schema from 'effect/Schema';
+import { described } from '../../authoring/protocols/schemas/quantities.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { fromHex } from '../../kernel/encoding/bytes.ts';
 import { rangeOf, type AddressRange } from '../../kernel/network/address-ranges.ts';
@@ -22,7 +23,6 @@ import {
   type Route,
 } from '../../protocols/peers/sessions/contacts.ts';
 import { closeCodes } from '../../protocols/peers/sessions/messages.ts';
-import { described } from '../../protocols/quantities.ts';
 import { endSearch, maySearch } from './discovery-search.ts';
 import type { OperationDefinition } from './part.ts';
 import {

@@ -1,9 +1,9 @@
+import type { ReportDefinition, ReportReader } from '../../authoring/actors/system.ts';
 /** What the report of a run shows of sessions. */
 import { inIdOrder } from '../../kernel/ids.ts';
 import { observing } from '../../kernel/properties.ts';
 import { tableOf } from '../../kernel/text/table.ts';
 import type { SessionData } from '../../protocols/peers/sessions/observations.ts';
-import type { ReportDefinition, ReportReader } from '../system.ts';
 
 const { isKind } = observing<SessionData>();
 

@@ -1,3 +1,5 @@
+import { isBeforeAlarm, timerId } from '../../authoring/actors/alarms.ts';
+import type { IssuedCommand } from '../../authoring/actors/define.ts';
 /**
  * The context of the role `peer`, and one step of it under way. Tables are lists, because strangers choose some of
  * their keys.
@@ -10,8 +12,6 @@ import type { Micros } from '../../kernel/time.ts';
 import type { Contact, Encryption, PeerName, Route } from '../../protocols/peers/sessions/contacts.ts';
 import type { SessionOptions } from '../../protocols/peers/sessions/options.ts';
 import type { Expiring } from '../../protocols/peers/sessions/rules.ts';
-import { isBeforeAlarm, timerId } from '../alarms.ts';
-import type { IssuedCommand } from '../define.ts';
 import type { Outcome } from './part.ts';
 
 /**

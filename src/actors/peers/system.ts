@@ -1,5 +1,5 @@
 /** Peers: strangers that prove their keys to each other, and then chat and work in private. */
-import type { SystemDefinition } from '../system.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { peersOutline } from './outline.ts';
 import { peer } from './peer.ts';
 import { proxy } from './proxy.ts';

@@ -1,3 +1,6 @@
+import { roleSetup, stampOf, type IssuedCommand, type RoleEvent } from '../../authoring/actors/define.ts';
+import { retryDelayMs } from '../../authoring/actors/delays.ts';
+import { stepActions, type EventOf } from '../../authoring/actors/step-actions.ts';
 /**
  * A role that replicates a state machine across all its nodes.
  *
@@ -15,9 +18,6 @@ import type { Outcome, RaftOptions } from '../../protocols/raft/member.ts';
 import type { RaftMessage } from '../../protocols/raft/messages.ts';
 import { committedAfter } from '../../protocols/raft/rules.ts';
 import type { AppliedState, Replicated, ReplicaState } from '../../protocols/raft/state-machine.ts';
-import { roleSetup, stampOf, type IssuedCommand, type RoleEvent } from '../define.ts';
-import { retryDelayMs } from '../delays.ts';
-import { stepActions, type EventOf } from '../step-actions.ts';
 import { diskRegion, seatDelays, seatGuards, seatRegion } from './seat.ts';
 
 export interface Replica<Command extends Value, State extends Value, Asked extends Message> {

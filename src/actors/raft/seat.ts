@@ -1,3 +1,5 @@
+import { stampOf } from '../../authoring/actors/define.ts';
+import { perhapsSooner, periodMs } from '../../authoring/actors/delays.ts';
 /**
  * How a role takes part in Raft: two regions of its chart, with their delays and guards.
  *
@@ -9,8 +11,6 @@
 import { uniform } from '../../kernel/draws.ts';
 import type { RaftOptions, RaftState } from '../../protocols/raft/member.ts';
 import { ownsKey } from '../../protocols/raft/storage.ts';
-import { stampOf } from '../define.ts';
-import { perhapsSooner, periodMs } from '../delays.ts';
 
 /** Messages that may restart the election timer. */
 const messagesThatRestart = ['PreVoteAnswered', 'VoteRequested', 'EntriesAppended', 'CheckpointSent'] as const;

@@ -1,3 +1,5 @@
+import { defineAdversary, ownPrefix, type Turn } from '../../authoring/actors/adversaries/define.ts';
+import { compute, send } from '../../authoring/actors/define.ts';
 /** Holders of shared checkpoints that train honestly, and deceive the peers that fetch. */
 import { choose } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -8,8 +10,6 @@ import type {
   Offer,
 } from '../../protocols/swarm/shared-checkpoints/messages.ts';
 import { cutTask, type Cut, type CutInput } from '../../protocols/swarm/shared-checkpoints/tasks.ts';
-import { defineAdversary, ownPrefix, type Turn } from '../adversaries/define.ts';
-import { compute, send } from '../define.ts';
 
 type Memory = {
   readonly self: NodeId;

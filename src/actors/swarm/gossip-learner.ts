@@ -1,10 +1,14 @@
+import { repeating } from '../../authoring/actors/alarms.ts';
+import { act, defineRole, roleSetup, type RoleEvent } from '../../authoring/actors/define.ts';
+import { periodMs } from '../../authoring/actors/delays.ts';
+import { stepActions } from '../../authoring/actors/step-actions.ts';
+import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
 /**
  * The role `gossip-learner`. Its rounds are in protocols/swarm/gossip-averaging/learner; the chart adds the timers.
  */
 import { deviceFailed } from '../../kernel/node/tasks.ts';
 import { Step } from '../../kernel/step.ts';
 import { asItWas } from '../../kernel/storage/recovery.ts';
-import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { localLearnerProtocol } from '../../protocols/learning/learner/protocol.ts';
 import { gossipDifferenceTask } from '../../protocols/swarm/gossip-averaging/differences.ts';
 import {
@@ -37,11 +41,7 @@ import {
 import * as site from '../../protocols/swarm/gossip-averaging/site-rounds.ts';
 import { adopt, startSite, type SiteStep } from '../../protocols/swarm/gossip-averaging/site-state.ts';
 import { takeStatus } from '../../protocols/swarm/gossip-averaging/site-statuses.ts';
-import { repeating } from '../alarms.ts';
-import { act, defineRole, roleSetup, type RoleEvent } from '../define.ts';
-import { periodMs } from '../delays.ts';
 import { learnerRole, learnerTasks } from '../learning/learner-role.ts';
-import { stepActions } from '../step-actions.ts';
 
 type Event = RoleEvent<GossipAveragingMessage | SiteStatusSent | ScoringMessage>;
 type EventOf<Type extends Event['type']> = Extract<Event, { type: Type }>;

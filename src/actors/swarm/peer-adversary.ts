@@ -1,9 +1,9 @@
+import { defineAdversary } from '../../authoring/actors/adversaries/define.ts';
+import { send } from '../../authoring/actors/define.ts';
 /** A peer that tries to get round the robust rule by handing the others a whole state. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { GroupRefused, MatchmakingMessage } from '../../protocols/swarm/matchmaking/messages.ts';
-import { defineAdversary } from '../adversaries/define.ts';
-import { send } from '../define.ts';
 
 /** `refused` has the step of the last group that it kept from each peer. */
 type Memory = { readonly factor: number; readonly refused: Readonly<Record<NodeId, number>> };

@@ -1,3 +1,6 @@
+import { alarm } from '../../authoring/actors/alarms.ts';
+import { act, defineRole, roleSetup } from '../../authoring/actors/define.ts';
+import { periodMs } from '../../authoring/actors/delays.ts';
 /** The peer of a swarm. Its chart follows the phase that the functions in peer/ decide, and keeps the timers. */
 import type { StartInput } from '../../kernel/contract.ts';
 import { asItWas } from '../../kernel/storage/recovery.ts';
@@ -19,9 +22,6 @@ import { sharedCheckpointsProtocol } from '../../protocols/swarm/shared-checkpoi
 import { thirdOf } from '../../protocols/swarm/shared-checkpoints/rules.ts';
 import { cutTask, joinTask } from '../../protocols/swarm/shared-checkpoints/tasks.ts';
 import { stateBytes, stateTasks } from '../../protocols/swarm/state.ts';
-import { alarm } from '../alarms.ts';
-import { act, defineRole, roleSetup } from '../define.ts';
-import { periodMs } from '../delays.ts';
 import { learnerRole, learnerTasks } from '../learning/learner-role.ts';
 import { checkpointTicks } from './checkpoints.ts';
 import { beat, dueAt, finishTurn, handle, handledEvents, wake, type PeerEvent } from './peer/events.ts';

@@ -1,6 +1,6 @@
+import type { ReportDefinition, ReportReader } from '../../authoring/actors/system.ts';
 /** What the report of a swarm adds: the work of each peer, and what held peers up. */
 import { tableOf } from '../../kernel/text/table.ts';
-import type { ReportDefinition, ReportReader } from '../system.ts';
 
 /** Observations that say in `words` what went wrong. */
 const troubleNames: ReadonlyMap<string, string> = new Map([

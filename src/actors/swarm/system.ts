@@ -1,6 +1,6 @@
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 /** Learning without a server: peers average what they have learned, in groups or by gossip. */
 import { privacyGauges } from '../learning/privacy-gauges.ts';
-import type { SystemDefinition } from '../system.ts';
 import { allReduceAdversaries } from './adversaries/all-reduce.ts';
 import { falseShares } from './checkpoints-adversary.ts';
 import { negatedModel } from './gossip-adversary.ts';

@@ -1,9 +1,9 @@
+import { defineAdversary, type AdversaryDefinition } from '../../authoring/actors/adversaries/define.ts';
+import { send } from '../../authoring/actors/define.ts';
 /** Routes that are hostile to the tunnels that they carry. */
 import type { Message } from '../../kernel/contract.ts';
 import { choose, expand, type Dice } from '../../kernel/draws.ts';
 import { ticketBytes } from '../../protocols/tunnels/htx/tickets.ts';
-import { defineAdversary, type AdversaryDefinition } from '../adversaries/define.ts';
-import { send } from '../define.ts';
 
 const onRoute = { roles: ['gateway'], tap: 'own', overhears: [], copies: 1, reads: {} } as const;
 

@@ -1,3 +1,10 @@
+import {
+  carryReceive,
+  carrySend,
+  type CarrierDefinition,
+  type CarrierFigures,
+  type CarrierNetwork,
+} from '../../authoring/actors/carrier.ts';
 /**
  * The ends as the carrier `tunnels`. A carried piece is data of the session that names the end which it is for. It
  * belongs to no flow and needs no credit: where a queue is full, the piece is dropped and counted, so one slow client
@@ -18,13 +25,6 @@ import {
 } from '../../protocols/tunnels/tunnel/options.ts';
 import { mimicFiguresOf, mimicPieceBytes, mimics } from '../../protocols/tunnels/tunnel/paces.ts';
 import { nodeLettersMax, type Parcel } from '../../protocols/tunnels/tunnel/records.ts';
-import {
-  carryReceive,
-  carrySend,
-  type CarrierDefinition,
-  type CarrierFigures,
-  type CarrierNetwork,
-} from '../carrier.ts';
 import type { OperationEvent } from './operations.ts';
 import type { Step } from './step.ts';
 

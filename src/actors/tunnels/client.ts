@@ -1,11 +1,11 @@
+import { isCarrying } from '../../authoring/actors/carrier.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
+import { role } from '../../authoring/actors/handlers/role.ts';
 /** The role `tunnel-client`: the transport manager, as an actor. */
 import { asItWas } from '../../kernel/storage/recovery.ts';
 import { isRecord } from '../../kernel/values/rich-values.ts';
 import { beginCarrying, scenarioKeys, tunnelActs } from '../../protocols/tunnels/tunnel/acts.ts';
 import { ownBatteryOf } from '../../protocols/tunnels/tunnel/options.ts';
-import { isCarrying } from '../carrier.ts';
-import type { RoleDefinition } from '../define.ts';
-import { role } from '../handlers/role.ts';
 import { tunnelCarrier } from './cargo.ts';
 import { clientAtStart, Manager, startOf, type ClientState } from './manager.ts';
 import { hostedOperations } from './operations.ts';

@@ -1,3 +1,5 @@
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
+import { role } from '../../authoring/actors/handlers/role.ts';
 /**
  * The role `gateway`: a simulated route. It joins each link of a client to one of its own to the server, and forwards
  * blindly. As the stand-in of a shaped route, it keeps to that route's pace.
@@ -9,8 +11,6 @@ import { dropped, emptyQueue, front, pushed, type ByteQueue } from '../../protoc
 import { bytesOf, chunksOf } from '../../protocols/tunnels/tunnel/messages.ts';
 import type { TunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
 import { pacesOf, type Pace } from '../../protocols/tunnels/tunnel/paces.ts';
-import type { RoleDefinition } from '../define.ts';
-import { role } from '../handlers/role.ts';
 import { tunnelProtocol } from './protocol.ts';
 import { linkNumber } from './step.ts';
 

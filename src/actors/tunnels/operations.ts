@@ -1,11 +1,11 @@
 /** The operations on flows, which both ends have. The owner names a flow by the key of its session and its number. */
 import * as Schema from 'effect/Schema';
+import type { HostedOperation } from '../../authoring/actors/role-definition.ts';
+import { PrivateRefSchema } from '../../authoring/protocols/define.ts';
+import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
-import { acceptanceOf } from '../../protocols/acceptance.ts';
-import { PrivateRefSchema } from '../../protocols/define.ts';
 import { tunnelInputs } from '../../protocols/tunnels/tunnel/operations.ts';
-import type { HostedOperation } from '../role-definition.ts';
 import type { Step } from './step.ts';
 
 export type OperationName = keyof typeof tunnelInputs;

@@ -1,3 +1,4 @@
+import { protocol } from '../../authoring/actors/handlers/protocol.ts';
 /** The protocol `tunnels`, put together from protocols/tunnels/tunnel for roles that are written as handlers. */
 import { tunnelInvariants, tunnelPhrases } from '../../protocols/tunnels/tunnel/invariants.ts';
 import { routeMessages } from '../../protocols/tunnels/tunnel/messages.ts';
@@ -11,7 +12,6 @@ import {
 } from '../../protocols/tunnels/tunnel/options.ts';
 import { placedOptions, withRouteDefaults } from '../../protocols/tunnels/tunnel/placing.ts';
 import { castGateways } from '../../protocols/tunnels/tunnel/stand-ins.ts';
-import { protocol } from '../handlers/protocol.ts';
 
 const bare = protocol('tunnels', {
   about: 'A session between a client and a server that moves between routes.',

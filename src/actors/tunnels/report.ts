@@ -1,10 +1,10 @@
+import type { ReportDefinition, ReportReader } from '../../authoring/actors/system.ts';
 /** What the report of a run shows of tunnels: which route carried each session when, and what that cost. */
 import { compareText } from '../../kernel/ids.ts';
 import { observing } from '../../kernel/properties.ts';
 import { tableOf } from '../../kernel/text/table.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import type { TunnelData, TunnelObserved } from '../../protocols/tunnels/tunnel/observations.ts';
-import type { ReportDefinition, ReportReader } from '../system.ts';
 
 const { isKind } = observing<TunnelData>();
 

@@ -1,3 +1,6 @@
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
+import { without } from '../../authoring/actors/handlers/node.ts';
+import { role } from '../../authoring/actors/handlers/role.ts';
 /**
  * The role `tunnel-server`. It admits links by their tickets, and keeps one session for each client key, so no client
  * can name another's. It sends on the link that the client tells it to use.
@@ -22,9 +25,6 @@ import { clientsMax, hasPlace } from '../../protocols/tunnels/tunnel/carrying.ts
 import type { ServerStatus } from '../../protocols/tunnels/tunnel/operations.ts';
 import { longestOpeningUs } from '../../protocols/tunnels/tunnel/options.ts';
 import type { Parcel, TunnelRecord } from '../../protocols/tunnels/tunnel/records.ts';
-import type { RoleDefinition } from '../define.ts';
-import { without } from '../handlers/node.ts';
-import { role } from '../handlers/role.ts';
 import { dropParcel, operateCargo, tunnelCarrier } from './cargo.ts';
 import { flowName, hostedOperations, operateFlow, refusalOf, type InputOf, type OperationEvent } from './operations.ts';
 import { tunnelProtocol } from './protocol.ts';

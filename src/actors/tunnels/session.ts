@@ -1,3 +1,4 @@
+import { without } from '../../authoring/actors/handlers/node.ts';
 /** A session at either end: its numbered pieces, and the flows that they carry. It knows nothing of links. */
 import { privateHandle } from '../../kernel/vault.ts';
 import { keepContent, type Content } from '../../protocols/tunnels/tunnel/acts.ts';
@@ -11,7 +12,6 @@ import {
   type Outbox,
 } from '../../protocols/tunnels/tunnel/delivery.ts';
 import type { DataPiece, Parcel, Piece } from '../../protocols/tunnels/tunnel/records.ts';
-import { without } from '../handlers/node.ts';
 import { unload } from './cargo.ts';
 import type { Step } from './step.ts';
 

@@ -1,3 +1,4 @@
+import { without, type RoleNode } from '../../authoring/actors/handlers/node.ts';
 /**
  * One step of either end. It collects what the step sends and erases, and hands that to the vault when the step is
  * over.
@@ -25,7 +26,6 @@ import type { routeMessages } from '../../protocols/tunnels/tunnel/messages.ts';
 import type { tunnelObservations } from '../../protocols/tunnels/tunnel/observations.ts';
 import { isRealRoute, type TunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
 import type { Parcel, TunnelRecord } from '../../protocols/tunnels/tunnel/records.ts';
-import { without, type RoleNode } from '../handlers/node.ts';
 import { changeCargo, newCargo, settleCargo, type CargoState, type PieceTicket } from './cargo.ts';
 import { Session, type SessionState } from './session.ts';
 import { Workload, type WorkloadState } from './workload.ts';

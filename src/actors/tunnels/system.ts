@@ -1,5 +1,5 @@
 /** Tunnels: sessions that survive the routes that carry them. */
-import type { SystemDefinition } from '../system.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { routeAdversaries } from './adversaries.ts';
 import { tunnelClient } from './client.ts';
 import { gateway } from './gateway.ts';

@@ -1,3 +1,4 @@
+import { without } from '../../authoring/actors/handlers/node.ts';
 /**
  * The owner of a simulated end. It writes numbered messages to each flow and reads what arrives, by the calls that
  * serve a live owner. The server ends a flow only after the client has, so a client that reads the end knows that both
@@ -7,7 +8,6 @@ import type { Value } from '../../kernel/codec.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
 import { digestContents, digestOf } from '../../protocols/tunnels/tunnel/acts.ts';
 import { weightOf } from '../../protocols/tunnels/tunnel/delivery.ts';
-import { without } from '../handlers/node.ts';
 import { flowName } from './operations.ts';
 import type { Session } from './session.ts';
 import type { Step, Ticket } from './step.ts';

@@ -4,11 +4,11 @@
  * The baseline shows what the training reaches undisturbed. If the run with dead attackers fails too, the loss of their
  * data is enough to explain the failure. If the reference rule fails too, the attack is too strong for more than one rule.
  */
-import type { ReferenceRule } from '../../actors/system.ts';
+import type { ReferenceRule } from '../../authoring/actors/system.ts';
+import { SectionRefused } from '../../authoring/protocols/define.ts';
 import type { Fault } from '../../faults/faults.ts';
 import { measureWords } from '../../judge/measures.ts';
 import { RunAborted } from '../../kernel/verdicts/aborts.ts';
-import { SectionRefused } from '../../protocols/define.ts';
 import { baselineOf, needsBaseline } from '../../run/baseline.ts';
 import { trialEnd, TrialRunner, type TrialOptions } from '../../run/trial.ts';
 import { describeAttack, listAttacksOnLearning } from '../../scenario/faults/attack-ladder.ts';

@@ -1,3 +1,4 @@
+import { SectionRefused } from '../../authoring/protocols/define.ts';
 /**
  * Finds the faults that a failure needs, by running its scenario without each one.
  *
@@ -8,7 +9,6 @@ import { faultWords } from '../../faults/naming.ts';
 import { failsTheSameWay, type FailureShape } from '../../judge/failure-shape.ts';
 import type { Finding } from '../../judge/verdict.ts';
 import { inIdOrder, makeNodeId } from '../../kernel/ids.ts';
-import { SectionRefused } from '../../protocols/define.ts';
 import { trialEnd, type TrialEnd, type TrialOptions, type TrialRunner } from '../../run/trial.ts';
 import { wrapWords } from '../../run/verdict-of.ts';
 import { withoutAttackers, type ResolvedScenario } from '../../scenario/resolved.ts';

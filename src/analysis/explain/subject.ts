@@ -6,7 +6,7 @@
  */
 import { stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import type { SystemDefinition } from '../../actors/system.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { openRunFolder } from '../../run/folder/open.ts';

@@ -3,11 +3,11 @@
  *
  * What is learned becomes overrides, so every process, queue and printed command has it, and none makes this run again.
  */
-import type { BaselineLearner, ObservedBaseline } from '../../actors/baseline-learner.ts';
+import type { BaselineLearner, ObservedBaseline } from '../../authoring/actors/baseline-learner.ts';
+import { SectionRefused } from '../../authoring/protocols/define.ts';
 import { startBackends } from '../../compute/backends.ts';
 import { createAbort, RunAborted } from '../../kernel/verdicts/aborts.ts';
 import { maskText } from '../../platform/masking.ts';
-import { SectionRefused } from '../../protocols/define.ts';
 import { baselineOf, LearnerWatch, listOverrides } from '../../run/baseline.ts';
 import type { Execution } from '../../run/execute.ts';
 import type { RunProgress } from '../../run/result.ts';

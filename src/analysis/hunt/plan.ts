@@ -5,7 +5,7 @@
  * baseline runs are made here.
  */
 import { dirname, resolve } from 'node:path';
-import type { ProjectKind, SystemDefinition } from '../../actors/system.ts';
+import type { ProjectKind, SystemDefinition } from '../../authoring/actors/system.ts';
 import type { Finding } from '../../judge/verdict.ts';
 import { assert } from '../../kernel/assert.ts';
 import { encode, type ValueMap } from '../../kernel/codec.ts';

@@ -1,6 +1,6 @@
 /** The roles that the scenarios of a hunt use: the built-in ones and those of their own files. */
-import type { RoleDefinition } from '../../actors/define.ts';
-import type { SystemDefinition } from '../../actors/system.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { titleOf } from '../../kernel/user-code/modules.ts';
 import { loadSystems, roleNamesIn } from '../../scenario/needed-systems.ts';
 import { openScenario } from '../../scenario/resolve.ts';

@@ -7,7 +7,7 @@
  * would end as vacuous. The remaining mutants survive; each indicates a gap in the properties. The outcome does not
  * depend on the number of processes, because a mutant has only one run in progress at a time.
  */
-import type { RoleDefinition } from '../../actors/define.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { IntentTally, type RoleTally } from '../../host/intent.ts';
 import { titleOf } from '../../kernel/user-code/modules.ts';
 import { isFailedRun } from '../hunt/tally.ts';

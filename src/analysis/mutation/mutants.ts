@@ -5,9 +5,9 @@
  * They follow from the chart alone, so a user's own role has them as well. A chart does not show which kinds of records
  * a role saves; a watched run does (host/intent.ts).
  */
-import { alteredRole, type ChartChange } from '../../actors/chart/altered.ts';
-import { placesOf } from '../../actors/chart/places.ts';
-import type { RoleDefinition } from '../../actors/define.ts';
+import { alteredRole, type ChartChange } from '../../authoring/actors/chart/altered.ts';
+import { placesOf } from '../../authoring/actors/chart/places.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { titleOf } from '../../kernel/user-code/modules.ts';
 
 /** Which role is altered, and how. */

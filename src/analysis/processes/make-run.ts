@@ -1,3 +1,4 @@
+import { SectionRefused } from '../../authoring/protocols/define.ts';
 /**
  * Executes one run of a study or hunt in this process: no folder, no threads, figures instead of files.
  *
@@ -7,7 +8,6 @@
 import { IntentWatch } from '../../host/intent.ts';
 import { shapeText } from '../../judge/failure-shape.ts';
 import { present } from '../../kernel/assert.ts';
-import { SectionRefused } from '../../protocols/define.ts';
 import type { Execution } from '../../run/execute.ts';
 import type { RunWatch } from '../../run/recorder.ts';
 import { trialEnd, TrialRunner } from '../../run/trial.ts';

@@ -5,7 +5,7 @@
  * errors are excluded.
  */
 import { dirname, resolve } from 'node:path';
-import type { RoleDefinition } from '../../actors/define.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { assert } from '../../kernel/assert.ts';
 import { isModulePath } from '../../kernel/user-code/modules.ts';
 import { sha256Node } from '../../platform/sha256.ts';

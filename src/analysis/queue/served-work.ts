@@ -7,7 +7,7 @@
  */
 import { realpathSync } from 'node:fs';
 import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
-import type { SystemDefinition } from '../../actors/system.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { toHex } from '../../kernel/encoding/bytes.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { isProgramPath } from '../../scenario/programs/program-roles.ts';

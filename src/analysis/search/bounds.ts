@@ -1,3 +1,4 @@
+import { rememberedByText } from '../../authoring/protocols/remembered.ts';
 /**
  * Which faults a search may inject: what `chaos` permits, or what the search assumes for a scenario without it.
  *
@@ -9,7 +10,6 @@ import type { ChaosField } from '../../faults/drawn-kind.ts';
 import { present } from '../../kernel/assert.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { microsPerMs, type Micros } from '../../kernel/time.ts';
-import { rememberedByText } from '../../protocols/remembered.ts';
 import { chaosFieldOf } from '../../scenario/chaos/draw.ts';
 import type { ChaosPlan } from '../../scenario/chaos/read.ts';
 import { problemText } from '../../scenario/problems.ts';

@@ -1,7 +1,7 @@
+import { rememberedByText } from '../../authoring/protocols/remembered.ts';
 /** The random choices of a search, and the hash of its situations. */
 import { drawUniform, numberedKey, purposes, seedKey, type DrawKey } from '../../kernel/draws.ts';
 import { hashOfText } from '../../kernel/hashing/short-hash.ts';
-import { rememberedByText } from '../../protocols/remembered.ts';
 
 /** Folds a number into a hash of 32 bits, with the finalizer of MurmurHash3. */
 export function mix(hash: number, value: number): number {

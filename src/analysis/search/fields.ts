@@ -1,9 +1,9 @@
+import { rememberedByIdentity, rememberedByText } from '../../authoring/protocols/remembered.ts';
 /** Reads the state of a node as a list of counts, words and collections, without knowing what they mean. */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { isList, itemsFrom } from '../../kernel/collections/sparse-tree.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { isRecord } from '../../kernel/values/rich-values.ts';
-import { rememberedByIdentity, rememberedByText } from '../../protocols/remembered.ts';
 import { hashOfName, mix } from './choices.ts';
 
 /** What one field of one node holds. */

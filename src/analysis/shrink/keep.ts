@@ -6,7 +6,7 @@
  */
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { SystemDefinition } from '../../actors/system.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { failsTheSameWay } from '../../judge/failure-shape.ts';
 import { toHex } from '../../kernel/encoding/bytes.ts';
 import { programFileName } from '../../kernel/user-code/programs.ts';

@@ -1,3 +1,4 @@
+import { SectionRefused } from '../../authoring/protocols/define.ts';
 /**
  * Tests whether a changed scenario still fails in the same way.
  *
@@ -14,7 +15,6 @@ import type { Micros } from '../../kernel/time.ts';
 import { programFileName } from '../../kernel/user-code/programs.ts';
 import { UserMistake } from '../../kernel/user-code/user-calls.ts';
 import { sha256Node } from '../../platform/sha256.ts';
-import { SectionRefused } from '../../protocols/define.ts';
 import type { Execution } from '../../run/execute.ts';
 import { trialEnd, TrialRunner } from '../../run/trial.ts';
 import { dataFileNames } from '../../scenario/data/data-files.ts';

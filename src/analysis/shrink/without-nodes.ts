@@ -5,7 +5,8 @@
  * References to a removed node are removed, and so are parts that were about removed nodes alone. Running the remaining
  * scenario and writing it as a file show whether it is still valid.
  */
-import type { OptionValues } from '../../actors/adversaries/options.ts';
+import type { OptionValues } from '../../authoring/actors/adversaries/options.ts';
+import { findMeasure } from '../../authoring/protocols/named-measures.ts';
 import {
   finalCallId,
   generatorsOf,
@@ -17,7 +18,6 @@ import type { Selection } from '../../faults/faults.ts';
 import { aroundCarrierPhrase } from '../../judge/around-carrier.ts';
 import { compareNodeIds, makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { readTitle } from '../../kernel/user-code/modules.ts';
-import { findMeasure } from '../../protocols/named-measures.ts';
 import { kindOfPhrase } from '../../scenario/properties/expectations.ts';
 import { modelFilesOf } from '../../scenario/properties/linearizable.ts';
 import { vocabularyOf, type Registry } from '../../scenario/registry.ts';

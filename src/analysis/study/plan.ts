@@ -6,7 +6,7 @@
  * Nothing is run here.
  */
 import { dirname, isAbsolute, join, resolve } from 'node:path';
-import type { SystemDefinition } from '../../actors/system.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { toHex } from '../../kernel/encoding/bytes.ts';
 import { sha256Node } from '../../platform/sha256.ts';

@@ -6,7 +6,7 @@
  * is resolved with it.
  */
 import * as Schema from 'effect/Schema';
-import { DurationUs, SizeBytes } from '../../protocols/quantities.ts';
+import { DurationUs, SizeBytes } from '../../authoring/protocols/schemas/quantities.ts';
 import { ScenarioName } from '../../scenario/name.ts';
 import type { LooseSchema } from '../../scenario/words.ts';
 

@@ -1,3 +1,4 @@
+import { declaredKey, type MessageDefinition } from '../../authoring/protocols/define.ts';
 /**
  * The identity of the frame that an event delivered, by which a fault can name it.
  *
@@ -10,7 +11,6 @@ import { asReceived } from '../../host/sealing.ts';
 import { present } from '../../kernel/assert.ts';
 import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { declaredKey, type MessageDefinition } from '../../protocols/define.ts';
 import type { EventReader, StoredEvent } from '../../run/folder/event-reader.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { TraceRecords } from './trace-records.ts';

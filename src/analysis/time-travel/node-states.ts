@@ -200,7 +200,7 @@ export function shownState(state: ActorState): Value {
   return 'copies' in state ? { copies: charts, memory: state.memory } : charts[0]!;
 }
 
-/** Active states, named as in actors/chart/places, outermost first; for an adversary, those of all its copies. */
+/** Active states, named as in authoring/actors/chart/places, outermost first; for an adversary, those of all its copies. */
 export function activeStates(state: ActorState): string[] {
   const names = chartsOf(state).flatMap((chart) => namesIn((chart as unknown as ShownChart).value, ''));
   return [...new Set(names)];

@@ -6,7 +6,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
-import type { SystemDefinition } from '../../actors/system.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { isLoopback } from '../../live/node/control/loopback.ts';
 import type { Peer } from '../../live/node/transport/transport.ts';

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
+import { SectionRefused } from '../../authoring/protocols/define.ts';
 import { toHex } from '../../kernel/encoding/bytes.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import { counted } from '../../kernel/text/plain-words.ts';
@@ -9,7 +10,6 @@ import { describeBackup } from '../../live/node/storage/backup.ts';
 import { readSmallFile } from '../../platform/release/folder-files.ts';
 import { ownPackageFolder, verifyRelease } from '../../platform/release/verify.ts';
 import { shellWord } from '../../platform/user-shell.ts';
-import { SectionRefused } from '../../protocols/define.ts';
 import { timeWords } from '../../run/soak/soak-verdict.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';

@@ -4,7 +4,7 @@
 import { statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import * as Schema from 'effect/Schema';
-import type { SystemDefinition } from '../../actors/system.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { printableJson } from '../../kernel/text/plain-words.ts';
 import { trainingWays } from '../../protocols/learning/training/site-options.ts';
 import { loadScenario, readText } from '../../scenario/load.ts';

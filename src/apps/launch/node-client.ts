@@ -4,6 +4,8 @@
  * @module orrery/client
  */
 import * as Schema from 'effect/Schema';
+import { ownMessageOperations } from '../../authoring/protocols/own-messages.ts';
+import { rosterOperations } from '../../authoring/protocols/roster/operations.ts';
 import {
   answerBytesMax,
   ControlClient,
@@ -19,9 +21,7 @@ import { leaseOperations } from '../../protocols/market/data-leases/operations.t
 import { memberOperations, walletOperations } from '../../protocols/market/exchange/party-operations.ts';
 import { ownerOperations } from '../../protocols/market/home/operations.ts';
 import { requesterOperations } from '../../protocols/market/posting/operations.ts';
-import { ownMessageOperations } from '../../protocols/own-messages.ts';
 import { revocationOperations } from '../../protocols/personal-data/revocation.ts';
-import { rosterOperations } from '../../protocols/roster/operations.ts';
 import { fetchTraining, waitForTraining } from '../learning/trainings/client.ts';
 
 export type { ListedTraining } from '../../protocols/learning/training-operations.ts';

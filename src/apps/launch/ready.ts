@@ -1,3 +1,4 @@
+import { SectionRefused } from '../../authoring/protocols/define.ts';
 /**
  * `orrery ready`: the checklist before a launch. It says go only if every check has passed, or was waived with a
  * reason.
@@ -5,7 +6,6 @@
 import { printable, printableJson } from '../../kernel/text/plain-words.ts';
 import { dimensions, readQuantity } from '../../kernel/text/units.ts';
 import { FolderRefused } from '../../platform/refused.ts';
-import { SectionRefused } from '../../protocols/define.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../terminal/surroundings.ts';

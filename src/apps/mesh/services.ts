@@ -1,5 +1,5 @@
 /** Live phones use a radio in place of libp2p. */
-import { radioUseOf } from '../../actors/define.ts';
+import { radioUseOf } from '../../authoring/actors/define.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import type { LiveServices } from '../../live/service/live-services.ts';
 

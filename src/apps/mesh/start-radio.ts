@@ -1,5 +1,5 @@
 /** The transport of a live phone: its frames cross a radio, to the neighbours that the scenario names. */
-import { radioUseOf } from '../../actors/define.ts';
+import { radioUseOf } from '../../authoring/actors/define.ts';
 import type { Frame } from '../../host/frames.ts';
 import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';

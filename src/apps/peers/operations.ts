@@ -4,8 +4,8 @@ import * as AST from 'effect/SchemaAST';
 import { chatReceive } from '../../actors/peers/chat-operations.ts';
 import type { OperationDefinition } from '../../actors/peers/part.ts';
 import { operations as ofRole } from '../../actors/peers/peer.ts';
-import { CountSchema } from '../../protocols/define.ts';
-import { described } from '../../protocols/quantities.ts';
+import { CountSchema } from '../../authoring/protocols/define.ts';
+import { described } from '../../authoring/protocols/schemas/quantities.ts';
 
 const shortText = Schema.String.check(Schema.isMaxLength(2_048));
 const textOrNull = Schema.NullOr(Schema.String);

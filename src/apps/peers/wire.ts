@@ -1,5 +1,5 @@
 /** What a live peer puts on its sockets. */
-import type { RoleDefinition } from '../../actors/define.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import type { WebSocketOptions } from '../../live/node/websocket/options.ts';
 import { WebSocketTransport } from '../../live/node/websocket/transport.ts';
 import { discoveryProtocol } from '../../protocols/peers/discovery/protocol.ts';

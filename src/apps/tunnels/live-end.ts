@@ -3,7 +3,7 @@
  * on disk.
  */
 import { randomBytes } from 'node:crypto';
-import type { RoleDefinition } from '../../actors/define.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { LiveNode } from '../../live/node/host/live-node.ts';

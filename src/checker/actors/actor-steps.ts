@@ -5,7 +5,7 @@
  * does by a clock would then be tried for one reading alone: its stamp throws when it is read. The model of a scenario
  * gives `Readings` instead.
  */
-import type { RoleDefinition } from '../../actors/define.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { prepareMachine, startStep, stepStamped } from '../../host/step.ts';
 import type { Snapshot, StepCommand } from '../../host/stepper/stepper.ts';
 import { InvariantViolation } from '../../kernel/assert.ts';

@@ -4,8 +4,8 @@
  * The calls of a path are `c1`, `c2` and so on, and each has a client of its own. A node's state lists those that it
  * has not ended. A client that gives up needs no action: its call would stay open, as one does that is never answered.
  */
-import { outcomeUnknown } from '../../actors/handlers/operations.ts';
-import type { RoleDefinition } from '../../actors/role-definition.ts';
+import { outcomeUnknown } from '../../authoring/actors/handlers/operations.ts';
+import type { RoleDefinition } from '../../authoring/actors/role-definition.ts';
 import { operationOf } from '../../faults/calls/plan.ts';
 import { judgeInput } from '../../host/operation-input.ts';
 import type { ValueMap } from '../../kernel/codec.ts';

@@ -5,7 +5,7 @@
  * A frame has no identity here beyond sender, incarnation, receiver and message: two equal ones are one
  * frame twice. The names that scenarios give to single frames are made from a path (scenario.ts).
  */
-import type { RoleDefinition } from '../../actors/define.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { messageEvent, Vocabulary } from '../../host/frames.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { Value } from '../../kernel/codec.ts';

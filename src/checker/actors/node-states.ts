@@ -5,7 +5,7 @@
  * concern no other node (arm, cancel, save, compute) are carried out here. node-steps.ts takes what
  * the node sends and observes out of the commands.
  */
-import type { RoleDefinition } from '../../actors/define.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { persistSnapshot, reviveSnapshot } from '../../host/step.ts';
 import type { Snapshot, StepCommand } from '../../host/stepper/stepper.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -127,7 +127,7 @@ export function afterCommands(state: NodeState, snapshot: number, commands: read
   const tasks = [...state.tasks];
   for (const command of commands) {
     if (command.type === 'arm' || command.type === 'cancel') timers.delete(command.id);
-    // A timer that is off is armed beyond the end of every run (actors/delays).
+    // A timer that is off is armed beyond the end of every run (authoring/actors/delays).
     if (command.type === 'arm' && command.delayUs <= limits.virtualTimeUsMax) timers.set(command.id, command.event);
     if (command.type === 'save') {
       const { type: _, ...save } = admittedSave(command);

@@ -3,7 +3,7 @@
  *
  * A chart is stepped once for each snapshot and event, independent of the timers and the disk.
  */
-import { reject } from '../../actors/define.ts';
+import { reject } from '../../authoring/actors/define.ts';
 import type { SymbolicPrimitives } from '../../crypto/symbolic/primitives.ts';
 import { usesVault } from '../../crypto/vault.ts';
 import type { InputEvent } from '../../kernel/contract.ts';

@@ -4,7 +4,7 @@
  * A renaming is applied to each part once: to a node's state, a frame, what a property remembers. A
  * renamed state is looked up part by part, so that trying all renamings of a state costs a few lookups.
  */
-import { entriesOf, withItem, type Lookup } from '../../actors/handlers/lookup.ts';
+import { entriesOf, withItem, type Lookup } from '../../authoring/actors/handlers/lookup.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';

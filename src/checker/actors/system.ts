@@ -5,7 +5,8 @@
  * has to be told beyond them is where chance and computation come from, since it tries every outcome.
  */
 import * as Schema from 'effect/Schema';
-import type { RoleDefinition } from '../../actors/define.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
+import type { FrameStatement } from '../../authoring/protocols/signed-frames.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
@@ -13,7 +14,6 @@ import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Property, PropertyKind } from '../../kernel/properties.ts';
 import { editDistance } from '../../kernel/text/misspelt.ts';
 import { warnOnce } from '../../kernel/user-code/user-calls.ts';
-import type { FrameStatement } from '../../protocols/signed-frames.ts';
 import type { ModelChoice } from '../history/choose-model.ts';
 import type { UniformValues } from './choices.ts';
 

@@ -1,6 +1,6 @@
 /** The model that a scenario or a checked system asks for, held against the operations of its roles. */
-import type { SequentialModel } from '../../actors/handlers/sequential-model.ts';
-import type { RoleDefinition } from '../../actors/role-definition.ts';
+import type { SequentialModel } from '../../authoring/actors/handlers/sequential-model.ts';
+import type { RoleDefinition } from '../../authoring/actors/role-definition.ts';
 import { isObject, valueWords } from '../../kernel/user-code/user-calls.ts';
 import { ModelRefused, type HistoryModel } from './calls.ts';
 import { ownModel } from './own-model.ts';

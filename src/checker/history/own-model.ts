@@ -1,5 +1,5 @@
 /** Runs a user's sequential model. Each of its functions gets copies, so it may change what it is given. */
-import type { SequentialModel } from '../../actors/handlers/sequential-model.ts';
+import type { SequentialModel } from '../../authoring/actors/handlers/sequential-model.ts';
 import { limits } from '../../kernel/limits.ts';
 import { aValue, callUser, isObject, UserMistake, valueWords } from '../../kernel/user-code/user-calls.ts';
 import { fromPlain, isRecord } from '../../kernel/values/rich-values.ts';

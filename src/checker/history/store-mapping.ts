@@ -1,6 +1,6 @@
 /** Finds the operations and fields of a register or a key-value store among those of a role. */
 import type { AST } from 'effect/SchemaAST';
-import type { OperationDefinition } from '../../actors/role-definition.ts';
+import type { OperationDefinition } from '../../authoring/actors/role-definition.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { ModelRefused } from './calls.ts';
 

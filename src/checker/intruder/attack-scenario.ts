@@ -1,7 +1,7 @@
+import { intruderFinishes } from '../../authoring/protocols/security.ts';
 /** An attack as a scenario: one fault `intrude`, whose steps hold recipes over the frames that came before. */
 import type { Recipe } from '../../crypto/recipes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { intruderFinishes } from '../../protocols/security.ts';
 import type { NodeStep } from '../actors/node-steps.ts';
 import { CheckRefused } from '../actors/refused.ts';
 import { countsOf, editionKeyOf, inline, refuseUnrepeatable, rolesOf, textOf } from '../actors/scenario.ts';

@@ -1,3 +1,4 @@
+import type { Atom } from '../../authoring/protocols/security.ts';
 /**
  * What the intruder has at one moment: the frames that it has heard, what it computes from them, and what it can put
  * into a field.
@@ -10,7 +11,6 @@ import { piecesOf, type Term, type Terms } from '../../crypto/symbolic/terms.ts'
 import { encode, type Value } from '../../kernel/codec.ts';
 import { toHex } from '../../kernel/encoding/bytes.ts';
 import { compareText } from '../../kernel/ids.ts';
-import type { Atom } from '../../protocols/security.ts';
 import type { CheckedFrame } from '../actors/network.ts';
 import { CheckRefused } from '../actors/refused.ts';
 import { product, type Slot } from './shapes.ts';

@@ -4,12 +4,12 @@
  */
 import * as Schema from 'effect/Schema';
 import * as SchemaAST from 'effect/SchemaAST';
-import type { RoleDefinition } from '../../actors/define.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
+import { defineMessage } from '../../authoring/protocols/define.ts';
+import { meaningOf, type FieldMeaning } from '../../authoring/protocols/security.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import { sealedKind } from '../../kernel/vault.ts';
-import { defineMessage } from '../../protocols/define.ts';
-import { meaningOf, type FieldMeaning } from '../../protocols/security.ts';
 import { CheckRefused } from '../actors/refused.ts';
 
 /** A field that has no fields itself. */

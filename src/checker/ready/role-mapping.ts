@@ -1,6 +1,6 @@
 /** Maps the declared operations of roles and programs to a data type, and checks their schemas before the run. */
 import type { AST } from 'effect/SchemaAST';
-import type { OperationDefinition, RoleDefinition } from '../../actors/role-definition.ts';
+import type { OperationDefinition, RoleDefinition } from '../../authoring/actors/role-definition.ts';
 import { operationsOf } from '../../faults/calls/plan.ts';
 import { ModelRefused } from '../history/calls.ts';
 import { fieldsIn, membersOf, type Offered } from '../history/store-mapping.ts';

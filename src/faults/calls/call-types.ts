@@ -1,6 +1,6 @@
 /** The types with which users write generators of calls, and read the calls of a run. */
-import type { RoleDefinition } from '../../actors/define.ts';
-import type { InputOf, OperationNameOf, ResultOf } from '../../actors/handlers/role-types.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
+import type { InputOf, OperationNameOf, ResultOf } from '../../authoring/actors/handlers/role-types.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 

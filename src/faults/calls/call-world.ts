@@ -1,5 +1,5 @@
 /** What the driver of calls is given. */
-import type { OperationDefinitions, RoleDefinition } from '../../actors/define.ts';
+import type { OperationDefinitions, RoleDefinition } from '../../authoring/actors/define.ts';
 import type { Operation } from '../../host/operations.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { DrawKey } from '../../kernel/draws.ts';

@@ -1,7 +1,3 @@
-/** The callers of services as users: each has a session with each role, and the ids that earlier answers gave it. */
-import type { ValueMap } from '../../kernel/codec.ts';
-import { isEnabled } from '../../kernel/editions.ts';
-import type { NodeId } from '../../kernel/ids.ts';
 import {
   keptIdsMax,
   sessionField,
@@ -10,7 +6,11 @@ import {
   type Ids,
   type KeptValue,
   type Session,
-} from '../../protocols/http-callers.ts';
+} from '../../authoring/protocols/http-callers.ts';
+/** The callers of services as users: each has a session with each role, and the ids that earlier answers gave it. */
+import type { ValueMap } from '../../kernel/codec.ts';
+import { isEnabled } from '../../kernel/editions.ts';
+import type { NodeId } from '../../kernel/ids.ts';
 import type { CallWorld } from './call-world.ts';
 import { pickOf } from './drawn-values.ts';
 import { callerOf, operationOf, operationsOf, type NextCall } from './plan.ts';

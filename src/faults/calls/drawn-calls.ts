@@ -3,15 +3,15 @@
  * and a compare-and-set mostly expects the value that was written last.
  */
 import type * as SchemaAST from 'effect/SchemaAST';
-import type { OperationDefinition, OperationDefinitions, RoleDefinition } from '../../actors/define.ts';
-import type { HostedOperation } from '../../actors/role-definition.ts';
+import type { OperationDefinition, OperationDefinitions, RoleDefinition } from '../../authoring/actors/define.ts';
+import type { HostedOperation } from '../../authoring/actors/role-definition.ts';
+import { SectionRefused } from '../../authoring/protocols/define.ts';
+import { rememberedByIdentity } from '../../authoring/protocols/remembered.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { drawUniform, purposes, seedKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { UserMistake } from '../../kernel/user-code/user-calls.ts';
 import { toPlain } from '../../kernel/values/rich-values.ts';
-import { SectionRefused } from '../../protocols/define.ts';
-import { rememberedByIdentity } from '../../protocols/remembered.ts';
 import { drawValue, fits, NotDrawn, pickOf, type Drawing } from './drawn-values.ts';
 import { operationOf, operationsOf, type CallEnd, type FieldChoice, type Workload } from './plan.ts';
 import { admitted, readValue } from './written-values.ts';

@@ -1,9 +1,9 @@
 /** Makes a value of a schema that stands for a number: different numbers give different values, where bounds allow. */
 import * as Schema from 'effect/Schema';
 import type * as SchemaAST from 'effect/SchemaAST';
+import { collectionOf, type Collection } from '../../authoring/protocols/schemas/rich-schemas.ts';
+import { constraintsOf, integerRange } from '../../authoring/protocols/schemas/value-constraints.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { collectionOf, type Collection } from '../../protocols/rich-schemas.ts';
-import { constraintsOf, integerRange } from '../../protocols/value-constraints.ts';
 import { repeated } from './written-values.ts';
 
 type AST = SchemaAST.AST;

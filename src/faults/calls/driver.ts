@@ -3,13 +3,13 @@
  *
  * A call of a workload and the same call written out are scheduled under the same names, so they give the same run.
  */
-import type { HostedOperation } from '../../actors/role-definition.ts';
+import type { HostedOperation } from '../../authoring/actors/role-definition.ts';
+import type { CallerReport } from '../../authoring/protocols/http-callers.ts';
 import { shownInput, type OperationOutcome } from '../../host/operations.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { CallerReport } from '../../protocols/http-callers.ts';
 import { isObserver } from '../selector-words.ts';
 import { TriggerMatches, type MatchCounts } from '../trigger-matches.ts';
 import type { CallOptions, CallWorld } from './call-world.ts';

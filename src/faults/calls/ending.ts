@@ -1,3 +1,4 @@
+import { isRateLimited, readStatus } from '../../authoring/protocols/http-callers.ts';
 /**
  * Takes a run with `finally` through its last phases, in any world: heal, settle, verify, probe.
  *
@@ -6,7 +7,6 @@
  */
 import type { NodeId } from '../../kernel/ids.ts';
 import { microsPerMs, microsPerSecond, backOff, type Micros } from '../../kernel/time.ts';
-import { isRateLimited, readStatus } from '../../protocols/http-callers.ts';
 import type { CallOptions, CallWorld } from './call-world.ts';
 import type { Callers } from './callers.ts';
 import type { Clients } from './clients.ts';

@@ -1,8 +1,8 @@
 /** Compares the end of a call with its `expect`. */
-import type { OperationDefinition } from '../../actors/define.ts';
+import type { OperationDefinition } from '../../authoring/actors/define.ts';
+import { fromJsonForm } from '../../authoring/protocols/schemas/json-form.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { fromPlain, isRecord, isTypedArray } from '../../kernel/values/rich-values.ts';
-import { fromJsonForm } from '../../protocols/json-form.ts';
 import type { CallEnd, ExpectedEnd } from './plan.ts';
 import { expanded } from './written-values.ts';
 

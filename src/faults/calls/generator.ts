@@ -1,3 +1,4 @@
+import { SectionRefused, withoutModules } from '../../authoring/protocols/define.ts';
 /** Asks a user's generator for the calls of a workload. It is guarded like a step, and works on copies. */
 import { guarded, installTripwires } from '../../host/tripwires.ts';
 import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
@@ -7,7 +8,6 @@ import type { Micros } from '../../kernel/time.ts';
 import { callUser, isObject, UserMistake, valueWords, type Expected } from '../../kernel/user-code/user-calls.ts';
 import { copyOf, unencodableIn } from '../../kernel/values/plain-values.ts';
 import { fromPlain, isRecord, toPlain } from '../../kernel/values/rich-values.ts';
-import { SectionRefused, withoutModules } from '../../protocols/define.ts';
 import type { CallOptions, CallWorld } from './call-world.ts';
 import { pickOf } from './drawn-values.ts';
 import { operationOf, operationsOf } from './plan.ts';

@@ -1,5 +1,5 @@
 /** The measures of a run's calls, which every scenario has whose roles have operations. */
-import type { Measure } from '../../protocols/define.ts';
+import type { Measure } from '../../authoring/protocols/define.ts';
 
 const counted = { kind: 'world-operations-counted', bounds: { min: 0 }, isFinal: true };
 

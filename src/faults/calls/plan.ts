@@ -1,6 +1,6 @@
 /** The calls of a scenario as data: those that it writes out, and the workloads that draw more. */
-import { isCarrying } from '../../actors/carrier.ts';
-import type { HostedOperation, OperationDefinitions, RoleDefinition } from '../../actors/role-definition.ts';
+import { isCarrying } from '../../authoring/actors/carrier.ts';
+import type { HostedOperation, OperationDefinitions, RoleDefinition } from '../../authoring/actors/role-definition.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';

@@ -1,3 +1,4 @@
+import { isClientError, isLoginFailure, readStatus } from '../../authoring/protocols/http-callers.ts';
 /**
  * Chooses the probes of `recovers`: a call of each operation that the scenario uses, at each living node that it calls,
  * and for each key that a workload draws. A final read that a node has declined, but answered earlier, is probed too.
@@ -10,7 +11,6 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { WorldData } from '../../kernel/verdicts/world-kinds.ts';
-import { isClientError, isLoginFailure, readStatus } from '../../protocols/http-callers.ts';
 import type { Selection } from '../faults.ts';
 import { isObserver } from '../selector-words.ts';
 import type { CallWorld } from './call-world.ts';

@@ -1,16 +1,16 @@
 /**
- * The values of calls as a scenario writes them: in their JSON form (protocols/json-form), with `{ $bytes: HEX }` for
+ * The values of calls as a scenario writes them: in their JSON form (authoring/protocols/schemas/json-form), with `{ $bytes: HEX }` for
  * bytes and `{ $repeat: PATTERN, size: 1 MiB }` for a long text or long bytes.
  */
 import type * as SchemaAST from 'effect/SchemaAST';
-import type { OperationDefinition } from '../../actors/define.ts';
+import type { OperationDefinition } from '../../authoring/actors/define.ts';
+import { fromJsonForm, toJsonForm } from '../../authoring/protocols/schemas/json-form.ts';
 import { judgeInput } from '../../host/operation-input.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { fromHex, toHex } from '../../kernel/encoding/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
 import { dimensions, readQuantity, writeQuantity } from '../../kernel/text/units.ts';
 import { fromPlain, isRecord, toPlain } from '../../kernel/values/rich-values.ts';
-import { fromJsonForm, toJsonForm } from '../../protocols/json-form.ts';
 
 type Path = readonly (string | number)[];
 

@@ -1,7 +1,7 @@
 /** Nodes whose clocks jump, or run at another rate. */
 import * as Schema from 'effect/Schema';
+import { Ppm, ShiftUs, described } from '../../authoring/protocols/schemas/quantities.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { Ppm, ShiftUs, described } from '../../protocols/quantities.ts';
 import { checkDrift } from '../bounds.ts';
 import { defineFault, partsOf, type Amount } from '../define.ts';
 import type { ClockFault, Selection } from '../faults.ts';

@@ -1,8 +1,8 @@
 /** Nodes whose tasks fail, like a processor that falls off its bus. */
 import * as Schema from 'effect/Schema';
+import { Share, described } from '../../authoring/protocols/schemas/quantities.ts';
 import { isEnabled } from '../../kernel/editions.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { Share, described } from '../../protocols/quantities.ts';
 import { defineFault } from '../define.ts';
 import type { ComputeFault, Selection } from '../faults.ts';
 import { selectorWordsOf } from '../selector-words.ts';

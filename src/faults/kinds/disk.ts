@@ -1,7 +1,7 @@
 /** Nodes whose disks are slow or full, stall, or damage and lose records. */
 import * as Schema from 'effect/Schema';
+import { Share, described } from '../../authoring/protocols/schemas/quantities.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { Share, described } from '../../protocols/quantities.ts';
 import { Factor } from '../bounds.ts';
 import { defineFault, partsOf } from '../define.ts';
 import type { ChaosField, DrawnStrike } from '../drawn-kind.ts';

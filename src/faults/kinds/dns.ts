@@ -1,9 +1,9 @@
 /** Programs whose name look-ups fail or are slow. */
 import * as Schema from 'effect/Schema';
+import { DurationUs, described } from '../../authoring/protocols/schemas/quantities.ts';
 import { dimensions, writeQuantity } from '../../kernel/text/units.ts';
 import { microsPerMs, microsPerSecond, type Micros } from '../../kernel/time.ts';
 import type { DnsFault } from '../../kernel/user-code/program-chart.ts';
-import { DurationUs, described } from '../../protocols/quantities.ts';
 import { checkSpan, networkSpanUsMax } from '../bounds.ts';
 import { defineFault, partsOf, type BasicEffect } from '../define.ts';
 import type { Selection } from '../faults.ts';

@@ -2,9 +2,9 @@
  * Hostile load on a node. The simulator charges it to the node's link, mailbox and processor (simulator/faults/floods).
  */
 import * as Schema from 'effect/Schema';
+import type { Measure } from '../../authoring/protocols/define.ts';
+import { described } from '../../authoring/protocols/schemas/quantities.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { Measure } from '../../protocols/define.ts';
-import { described } from '../../protocols/quantities.ts';
 import { defineFault } from '../define.ts';
 import type { Selection } from '../faults.ts';
 import { selectorWordsOf } from '../selector-words.ts';

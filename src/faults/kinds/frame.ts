@@ -1,8 +1,8 @@
 /** What happens to a single frame, which is known by its identity. */
 import * as Schema from 'effect/Schema';
+import { DurationUs, described } from '../../authoring/protocols/schemas/quantities.ts';
 import { readFrameIdentity } from '../../host/frames.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { DurationUs, described } from '../../protocols/quantities.ts';
 import { checkSpan, networkSpanUsMax } from '../bounds.ts';
 import { defineFault, type FaultReader } from '../define.ts';
 import type { NamedFrameVerdict } from '../faults.ts';

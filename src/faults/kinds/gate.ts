@@ -1,7 +1,7 @@
 /** Frames one way that wait until the gate opens, while the connection stays up. */
 import * as Schema from 'effect/Schema';
+import { described } from '../../authoring/protocols/schemas/quantities.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { described } from '../../protocols/quantities.ts';
 import { defineFault } from '../define.ts';
 import { farSideOf } from '../drawn-kind.ts';
 import type { Selection } from '../faults.ts';

@@ -3,10 +3,10 @@
  * this form.
  */
 import * as Schema from 'effect/Schema';
+import { described } from '../../authoring/protocols/schemas/quantities.ts';
 import { RecipeFailed, checkRecipe, parseRecipe } from '../../crypto/recipes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { sealedKind } from '../../kernel/vault.ts';
-import { described } from '../../protocols/quantities.ts';
 import { defineFault, type FaultReader } from '../define.ts';
 import { ScriptedIntruder, type IntruderStep } from '../scripted-intruder.ts';
 

@@ -1,9 +1,9 @@
 /** Links that lose, delay, hold, break, spoil, double or reorder frames, or carry less. */
 import * as Schema from 'effect/Schema';
+import { BitsPerSecond, DurationUs, Share, described } from '../../authoring/protocols/schemas/quantities.ts';
 import { isEnabled } from '../../kernel/editions.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { BitsPerSecond, DurationUs, Share, described } from '../../protocols/quantities.ts';
 import { checkSpan, networkSpanUsMax } from '../bounds.ts';
 import { defineFault, partsOf, type FaultReader, type FieldsOf } from '../define.ts';
 import type { ChaosField, DrawnStrike } from '../drawn-kind.ts';

@@ -1,9 +1,9 @@
 /** Nodes that join late, leave gracefully, or restart into another version of their role. */
 import * as Schema from 'effect/Schema';
+import { DurationUs, described } from '../../authoring/protocols/schemas/quantities.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { isModulePath } from '../../kernel/user-code/modules.ts';
-import { DurationUs, described } from '../../protocols/quantities.ts';
 import { checkSpan } from '../bounds.ts';
 import { defineFault, type BasicEffect, type FaultReader } from '../define.ts';
 import type { Selection } from '../faults.ts';

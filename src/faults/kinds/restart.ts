@@ -1,6 +1,6 @@
 /** Nodes that stop and start again at once. As a duration, the same key says when killed nodes come back. */
 import * as Schema from 'effect/Schema';
-import { DurationUs } from '../../protocols/quantities.ts';
+import { DurationUs } from '../../authoring/protocols/schemas/quantities.ts';
 import { defineFault } from '../define.ts';
 import type { Selection } from '../faults.ts';
 import { selectorWordsOf } from '../selector-words.ts';

@@ -1,8 +1,8 @@
 /** Nodes that are backed up, lose their disks some time later, and start again from the backup. */
 import * as Schema from 'effect/Schema';
+import { DurationUs, described } from '../../authoring/protocols/schemas/quantities.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { DurationUs, described } from '../../protocols/quantities.ts';
 import { checkSpan } from '../bounds.ts';
 import { defineFault } from '../define.ts';
 import type { RestoreFault, Selection } from '../faults.ts';

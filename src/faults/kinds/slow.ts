@@ -1,7 +1,7 @@
 /** Nodes whose processor is slower. */
 import * as Schema from 'effect/Schema';
+import { described } from '../../authoring/protocols/schemas/quantities.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { described } from '../../protocols/quantities.ts';
 import { Factor } from '../bounds.ts';
 import { defineFault } from '../define.ts';
 import type { Selection } from '../faults.ts';

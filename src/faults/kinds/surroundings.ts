@@ -1,7 +1,7 @@
 /** Devices that are plugged in or unplugged, put into the heat, or moved to a metered link. */
 import * as Schema from 'effect/Schema';
+import { described } from '../../authoring/protocols/schemas/quantities.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { described } from '../../protocols/quantities.ts';
 import { defineFault, partsOf } from '../define.ts';
 import { Celsius, type DeviceFault } from '../device-model.ts';
 import type { Selection } from '../faults.ts';

@@ -11,7 +11,7 @@
  * Loss is repaired from end to end. So a carrier only has to move pieces, and a server that forwards them may drop
  * some.
  */
-import type { CarrierFigures } from '../../actors/carrier.ts';
+import type { CarrierFigures } from '../../authoring/actors/carrier.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';

@@ -1,5 +1,5 @@
 /** What a carriage holds for one passenger and one peer, as plain data, and what follows from it. */
-import type { CarrierFigures } from '../../actors/carrier.ts';
+import type { CarrierFigures } from '../../authoring/actors/carrier.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';

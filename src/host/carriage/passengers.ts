@@ -1,6 +1,6 @@
 /** What all worlds do alike for passengers and their carriers. */
-import { carrySend } from '../../actors/carrier.ts';
-import type { RoleDefinition } from '../../actors/define.ts';
+import { carrySend } from '../../authoring/actors/carrier.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { usesVault } from '../../crypto/vault.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeSpecification } from '../node-types.ts';

@@ -2,7 +2,7 @@
  * Brings the pieces of one link across a carrier that loses, repeats and reorders: selective repeat, with the time-out
  * of RFC 6298 and the loss detection of RFC 8985 (RACK). All state is plain data, changed in place.
  */
-import type { CarrierFigures } from '../../actors/carrier.ts';
+import type { CarrierFigures } from '../../authoring/actors/carrier.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { adjustWindow, hasPacedRoom, type Pacing } from './pacing.ts';
 import { windowPiecesMax, type Piece, type Segment } from './pieces.ts';

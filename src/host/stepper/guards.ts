@@ -1,6 +1,6 @@
 /** Guards of a chart as functions of a step's progress; what they refer to is looked up once. */
 import type { AnyStateMachine } from 'xstate';
-import type { GuardMarks } from '../../actors/chart/watched.ts';
+import type { GuardMarks } from '../../authoring/actors/chart/watched.ts';
 import { checkedAnswer } from '../../kernel/user-code/user-calls.ts';
 import { NotCompiled } from './not-compiled.ts';
 import { snapshotOf, type Given, type Progress } from './progress.ts';

@@ -6,7 +6,7 @@
  * to the reference stepper, which says so when the chart comes to it.
  */
 import type { AnyStateMachine } from 'xstate';
-import { actType, checkEffects, type ActFunction } from '../../actors/define.ts';
+import { actType, checkEffects, type ActFunction } from '../../authoring/actors/define.ts';
 import { interned } from '../../kernel/collections/name-table.ts';
 import { fromMs } from '../../kernel/time.ts';
 import { checkedAnswer, valueWords, warnOnce } from '../../kernel/user-code/user-calls.ts';

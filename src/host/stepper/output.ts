@@ -5,8 +5,8 @@
  * xstate's actions become commands: those of `act` and `emit` as they stand, a delayed raise arms a
  * timer, cancel cancels it. An undelayed raise has already happened inside the step.
  */
-import type { ChartWatch } from '../../actors/chart/watched.ts';
-import { actType, type IssuedCommand } from '../../actors/define.ts';
+import type { ChartWatch } from '../../authoring/actors/chart/watched.ts';
+import { actType, type IssuedCommand } from '../../authoring/actors/define.ts';
 import { assert, InvariantViolation } from '../../kernel/assert.ts';
 import { limits } from '../../kernel/limits.ts';
 import { fromMs } from '../../kernel/time.ts';

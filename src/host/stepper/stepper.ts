@@ -6,7 +6,7 @@
  * has left, and no trace, checkpoint or journal shows which of them was at work.
  */
 import type { AnyMachineSnapshot } from 'xstate';
-import type { AdversaryCommand } from '../../actors/adversaries/define.ts';
+import type { AdversaryCommand } from '../../authoring/actors/adversaries/define.ts';
 import type { InputEvent, Stamp, StartInput } from '../../kernel/contract.ts';
 
 export type Snapshot = AnyMachineSnapshot;

@@ -3,7 +3,7 @@
  *
  * A number without its unit is not a quantity. Reading and writing are exact inverses: what
  * `writeQuantity` writes, `readQuantity` reads back to the same number. Nothing here knows YAML or
- * schemas; protocols/quantities builds those on top.
+ * schemas; authoring/protocols/schemas/quantities builds those on top.
  */
 import { assert } from '../assert.ts';
 

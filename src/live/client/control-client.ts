@@ -6,12 +6,12 @@ import https from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
-import type { OperationDefinition, OperationDefinitions } from '../../actors/define.ts';
+import type { OperationDefinition, OperationDefinitions } from '../../authoring/actors/define.ts';
+import { fromJsonForm, toJsonForm } from '../../authoring/protocols/schemas/json-form.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { limits } from '../../kernel/limits.ts';
 import { refusalStatuses, type RefusalCode } from '../../kernel/network/admission.ts';
 import { jsonToValue, valueToJson } from '../../platform/json-value.ts';
-import { fromJsonForm, toJsonForm } from '../../protocols/json-form.ts';
 import {
   healthSchema,
   operationsPath,

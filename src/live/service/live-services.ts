@@ -1,11 +1,11 @@
 /** What a system adds to its services (scenario/services.ts) for live nodes. Each function loads its code on demand. */
-import type { RoleDefinition } from '../../actors/define.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
+import type { Route } from '../../authoring/protocols/roster/route.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { OperationOutcome } from '../../host/operations.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { BlobStore } from '../../kernel/storage/blobs.ts';
-import type { Route } from '../../protocols/roster/route.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { SystemServices } from '../../scenario/services.ts';
 import { systemServices } from '../../scenario/system-services.ts';

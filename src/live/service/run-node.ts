@@ -1,7 +1,7 @@
 /** Takes a live node from its settings to its end, for `orrery node` and for programs. */
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import type { RoleDefinition } from '../../actors/define.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { problemText, type Problem } from '../../scenario/problems.ts';
 import { systemsOnDemand as systems } from '../../scenario/systems-on-demand.ts';

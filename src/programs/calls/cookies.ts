@@ -2,7 +2,7 @@
  * A caller's cookies for one service. All its nodes count as one site behind TLS, so `Domain` and `Secure` are ignored.
  * A cookie stays until the service removes it: a caller has no clock.
  */
-import type { Cookie } from '../../protocols/http-callers.ts';
+import type { Cookie } from '../../authoring/protocols/http-callers.ts';
 
 const cookiesMax = 180;
 /** Simulated clocks start on 1 January 2030, and may jump back into this year. */

@@ -1,6 +1,6 @@
 /** Takes the values under `keep` and `share` from an answer. */
 import { unescape } from 'node:querystring';
-import { keptIdsMax, type Cookie, type KeptValue } from '../../protocols/http-callers.ts';
+import { keptIdsMax, type Cookie, type KeptValue } from '../../authoring/protocols/http-callers.ts';
 import type { Answer } from './answer-reader.ts';
 import { jsonIn } from './operations.ts';
 

@@ -1,9 +1,6 @@
 /** The operations of a program: their inputs, their requests, and the outcomes of their answers. */
 import * as Schema from 'effect/Schema';
-import type { HostedOperation } from '../../actors/role-definition.ts';
-import { InvariantViolation } from '../../kernel/assert.ts';
-import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { abridged } from '../../kernel/text/plain-words.ts';
+import type { HostedOperation } from '../../authoring/actors/role-definition.ts';
 import {
   fieldPattern,
   fieldsOf,
@@ -14,7 +11,10 @@ import {
   unroutedWords,
   type HttpOperation,
   type HttpWords,
-} from '../../protocols/http-calls.ts';
+} from '../../authoring/protocols/http-calls.ts';
+import { InvariantViolation } from '../../kernel/assert.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { abridged } from '../../kernel/text/plain-words.ts';
 import { unfitIn } from '../machine/printer.ts';
 import type { Answer } from './answer-reader.ts';
 

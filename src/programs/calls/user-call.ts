@@ -1,9 +1,3 @@
-/**
- * One call of a caller with a session. It signs up and logs in first where that is needed, as an app's client does.
- * Since that is part of the call, any calls can be written out, reordered or removed, and the rest stay logged in.
- */
-import type { ValueMap } from '../../kernel/codec.ts';
-import { abridged } from '../../kernel/text/plain-words.ts';
 import {
   describeLoginFailure,
   lackingWords,
@@ -11,7 +5,7 @@ import {
   type CallerReport,
   type Ids,
   type Session,
-} from '../../protocols/http-callers.ts';
+} from '../../authoring/protocols/http-callers.ts';
 import {
   fieldsOf,
   keptBy,
@@ -20,7 +14,13 @@ import {
   type HttpOperation,
   type HttpWords,
   type LoginPart,
-} from '../../protocols/http-calls.ts';
+} from '../../authoring/protocols/http-calls.ts';
+/**
+ * One call of a caller with a session. It signs up and logs in first where that is needed, as an app's client does.
+ * Since that is part of the call, any calls can be written out, reordered or removed, and the rest stay logged in.
+ */
+import type { ValueMap } from '../../kernel/codec.ts';
+import { abridged } from '../../kernel/text/plain-words.ts';
 import { Masker } from '../wire/masker.ts';
 import type { Answer } from './answer-reader.ts';
 import { setCookie, writeCookies } from './cookies.ts';

@@ -1,6 +1,6 @@
+import { sometimes } from '../../authoring/protocols/sometimes.ts';
 /** What holds in every training without rounds, and what its scenarios may ask for. */
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../kernel/properties.ts';
-import { sometimes } from '../sometimes.ts';
 import type { AsynchronousData } from './observations.ts';
 
 const { property } = observing<AsynchronousData>();

@@ -5,9 +5,16 @@
  * whether a model or an update before it was lost. No blob is sent again because a slow link is still carrying it.
  */
 import * as Schema from 'effect/Schema';
+import {
+  BlobRefSchema,
+  CountSchema,
+  DigestSchema,
+  defineMessage,
+  type MessageIn,
+  type Writable,
+} from '../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { updateBytes } from '../../ml/tasks/compressed-updates.ts';
-import { BlobRefSchema, CountSchema, DigestSchema, defineMessage, type MessageIn, type Writable } from '../define.ts';
 import { LeftOutSchema } from '../learning/learner/attendance.ts';
 import { lengthOf } from '../learning/learner/options.ts';
 import { SiteReportSchema } from '../learning/training/site-figures.ts';

@@ -3,15 +3,21 @@
  * `training`.
  */
 import * as Schema from 'effect/Schema';
+import {
+  between,
+  SectionRefused,
+  type PrepareInput,
+  type SectionDefinition,
+} from '../../authoring/protocols/define.ts';
+import { described, DurationUs, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
+import type { TimedTransfer, TransferInput } from '../../authoring/protocols/sections/carried-timeouts.ts';
+import { idleIf, notWith } from '../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { counted } from '../../kernel/text/plain-words.ts';
 import { leastUpdates, refusalOf, type AggregationRule } from '../../ml/rules/aggregation-rule.ts';
 import { definitionOf } from '../../ml/strategies/strategy.ts';
 import type { UpdateForm } from '../../ml/tasks/compressed-updates.ts';
-import type { TimedTransfer, TransferInput } from '../carried-timeouts.ts';
-import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../define.ts';
-import { idleIf, notWith } from '../idle-keys.ts';
 import { sparsityAdvice } from '../learning/compression-options.ts';
 import { attendanceWords, idleAttendanceKeys } from '../learning/learner/attendance.ts';
 import {
@@ -38,7 +44,6 @@ import {
   type StrategyOptions,
 } from '../learning/training/strategy.ts';
 import { toEachPeer } from '../learning/training/timeouts.ts';
-import { described, DurationUs, withDefault } from '../quantities.ts';
 
 /** Each update of a buffer has a record on the server's disk. */
 export const bufferMax = 1_000;

@@ -1,5 +1,5 @@
 /** Learning without rounds: workers train at their own pace, and one server applies their updates in buffers. */
-import { defineProtocol } from '../define.ts';
+import { defineProtocol } from '../../authoring/protocols/define.ts';
 import { deliveryRecords, localLearnerOutcome } from '../learning/learner/delivery.ts';
 import { learnerMeasures, learnerRecords } from '../learning/learner/observations.ts';
 import type { WeighUpdates } from '../learning/result/observed-rounds.ts';

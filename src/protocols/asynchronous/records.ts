@@ -5,9 +5,9 @@
  * next model empties the buffer at once, because an entry counts only beside the model that it names.
  */
 import * as Schema from 'effect/Schema';
+import { BlobRefSchema, CountSchema, NodeIdSchema } from '../../authoring/protocols/define.ts';
+import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { acceptanceOf } from '../acceptance.ts';
-import { BlobRefSchema, CountSchema, NodeIdSchema } from '../define.ts';
 import { spendingFields, spendingOf } from '../learning/private-training/spending.ts';
 import { LineageSchema } from '../learning/training/contributions.ts';
 import { PooledEvaluationSchema } from '../learning/training/site-figures.ts';

@@ -1,5 +1,6 @@
 /** The tasks of a parameter server: it checks each update as it arrives, and makes the next model of a full buffer. */
 import * as Schema from 'effect/Schema';
+import { listOf } from '../../authoring/protocols/define.ts';
 import { compareNodeIds, parseNodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
@@ -20,7 +21,6 @@ import { applyMean, applyRule } from '../../ml/tasks/merging-tasks.ts';
 import { workOfRule } from '../../ml/tasks/rule-merging.ts';
 import { defineLearningTask } from '../../ml/tasks/task-definition.ts';
 import { Blob, integer, MergeInput, Round } from '../../ml/tasks/task-inputs.ts';
-import { listOf } from '../define.ts';
 import { bufferMax } from './options.ts';
 import { Submission, type SavedModel } from './records.ts';
 import { stalenessWeight, type Refusal } from './rules.ts';

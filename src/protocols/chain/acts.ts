@@ -5,6 +5,7 @@
  * which only an adversary sets: its second copy then has entries of its own.
  */
 import type * as Schema from 'effect/Schema';
+import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
 import { ActRefused, defineAct, type ActContext, type NodeSignatures } from '../../crypto/acts.ts';
 import type { Primitives } from '../../crypto/primitives.ts';
 import { scenarioKey } from '../../crypto/scenario-keys.ts';
@@ -13,7 +14,6 @@ import { toHex } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import type { Handle } from '../../kernel/vault.ts';
-import { acceptanceOf } from '../acceptance.ts';
 import { followHead, HeadSchema, type Head } from './heads.ts';
 import { digestOf, type Executed, type Header, type LedgerEvent } from './ledger/blocks.ts';
 import { unbondingBlocksOf } from './ledger/execution.ts';

@@ -6,7 +6,7 @@
  * unbonding period.
  */
 import * as Schema from 'effect/Schema';
-import { CountSchema, DigestSchema } from '../define.ts';
+import { CountSchema, DigestSchema } from '../../authoring/protocols/define.ts';
 import { headerDigest, HeaderSchema, setDigest } from './ledger/blocks.ts';
 import { isValidCertificate, type VoteScheme } from './simplex/signatures.ts';
 import { CertificateSchema, ValidatorSetSchema, type Digest, type ValidatorSet } from './simplex/votes.ts';

@@ -1,3 +1,4 @@
+import { sometimes } from '../../authoring/protocols/sometimes.ts';
 /**
  * Properties of storing and syncing. Those of consensus are in protocols/chain/simplex, and those of money in
  * protocols/chain/ledger.
@@ -12,7 +13,6 @@ import {
   type Fact,
   type Property,
 } from '../../kernel/properties.ts';
-import { sometimes } from '../sometimes.ts';
 import type { ChainData } from './observations.ts';
 import { chainRecoveryPhrases } from './recovery.ts';
 

@@ -2,7 +2,6 @@
  * Messages around consensus: validators catch up with each other, take transactions, and prove things to light clients.
  */
 import * as Schema from 'effect/Schema';
-import { limits } from '../../kernel/limits.ts';
 import {
   AnyValueSchema,
   BlobRefSchema,
@@ -11,7 +10,8 @@ import {
   DigestSchema,
   listOf,
   type MessageIn,
-} from '../define.ts';
+} from '../../authoring/protocols/define.ts';
+import { limits } from '../../kernel/limits.ts';
 import { CheckpointSchema, handoversMax, HeadSchema } from './heads.ts';
 import { HeaderSchema } from './ledger/blocks.ts';
 import { keyLengthMax, stateBytesMax, StateProofSchema } from './ledger/state-tree.ts';

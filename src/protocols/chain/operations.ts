@@ -1,7 +1,7 @@
 /** What the owner of a live validator can ask of it: the input and the result of each operation. */
 import * as Schema from 'effect/Schema';
+import { CountSchema, DigestSchema, NodeIdSchema } from '../../authoring/protocols/define.ts';
 import type { Value } from '../../kernel/codec.ts';
-import { CountSchema, DigestSchema, NodeIdSchema } from '../define.ts';
 import { AnyBlockSchema, FrozenBlockSchema } from './frozen-blocks.ts';
 import { CheckpointSchema, HeadSchema } from './heads.ts';
 import { HeaderSchema } from './ledger/blocks.ts';

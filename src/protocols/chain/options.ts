@@ -1,10 +1,10 @@
 /** What a scenario may set under `chain`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
+import { between, NodeIdSchema, SectionRefused, type SectionDefinition } from '../../authoring/protocols/define.ts';
+import { described, DurationUs, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { between, NodeIdSchema, SectionRefused, type SectionDefinition } from '../define.ts';
-import { described, DurationUs, withDefault } from '../quantities.ts';
 import { batchBlocksMax } from './messages.ts';
 
 export type ChainOptions = {

@@ -1,5 +1,5 @@
 /** The protocol around consensus: catching up, the gossip of transactions, and proofs for light clients. */
-import { defineProtocol } from '../define.ts';
+import { defineProtocol } from '../../authoring/protocols/define.ts';
 import { chainInvariants, chainPhrases } from './invariants.ts';
 import { chainMessages } from './messages.ts';
 import { chainSection } from './options.ts';

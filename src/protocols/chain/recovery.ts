@@ -1,10 +1,10 @@
+import { recoveryProperties } from '../../authoring/protocols/recovery-properties.ts';
 /**
  * A validator that is restored from a backup has an old log of votes, so it starts suspended
  * (actors/chain/validator/greeting).
  */
 import type { Property } from '../../kernel/properties.ts';
 import { withoutPrefixes, type RecoveryRule } from '../../kernel/storage/recovery.ts';
-import { recoveryProperties } from '../recovery-properties.ts';
 import { handleOf } from './acts.ts';
 import type { Signer } from './vote-log.ts';
 

@@ -1,11 +1,11 @@
 /** Scenario options for training data and their partition among workers (docs/learning/data.md). */
 import * as Schema from 'effect/Schema';
+import { SectionRefused } from '../../authoring/protocols/define.ts';
+import { withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import { classesMax, sampleSideMax } from '../../ml/data/dataset.ts';
 import { datasets } from '../../ml/data/datasets.ts';
 import { ownFormats, ownName, type OwnFormat, type OwnOptions } from '../../ml/data/own-options.ts';
 import { alphaBounds } from '../../ml/data/partitions.ts';
-import { SectionRefused } from '../define.ts';
-import { withDefault } from '../quantities.ts';
 
 const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 const about = (text: string) => ({ description: text });

@@ -1,6 +1,13 @@
 /** What a scenario or a node's configuration may set about the use of batteries, hot devices and metered links. */
 import * as Schema from 'effect/Schema';
-import { described, Off, Share, SizeBytes, switchable, withDefault } from '../quantities.ts';
+import {
+  described,
+  Off,
+  Share,
+  SizeBytes,
+  switchable,
+  withDefault,
+} from '../../authoring/protocols/schemas/quantities.ts';
 
 const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 /** The product of two stays below the cost of a device that declines (rules.ts). */

@@ -1,7 +1,7 @@
+import type { ProjectGuess } from '../../authoring/protocols/sections/project-guess.ts';
 /** Lets Python guess what a scenario leaves open about a project of scripts: their commands, and the number of clients. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import { counted } from '../../kernel/text/plain-words.ts';
-import type { ProjectGuess } from '../project-guess.ts';
 import { flowerProgram } from './program.ts';
 import { listCommands, type Commands } from './scripts.ts';
 

@@ -1,6 +1,6 @@
 /** What the SuperLink and the SuperNodes observe. */
 import * as Schema from 'effect/Schema';
-import { BlobRefSchema, CountSchema, NodeIdSchema, type DataByKind } from '../define.ts';
+import { BlobRefSchema, CountSchema, NodeIdSchema, type DataByKind } from '../../authoring/protocols/define.ts';
 import { Baseline } from './rules.ts';
 
 const Text = Schema.String;

@@ -1,8 +1,13 @@
 /** What a scenario may set under `flower`. Durations decode to microseconds, and `off` to null. */
 import * as Schema from 'effect/Schema';
+import {
+  AnyValueSchema,
+  CountSchema,
+  SectionRefused,
+  type SectionDefinition,
+} from '../../authoring/protocols/define.ts';
+import { described, DurationUs, DurationUsOrOff, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { AnyValueSchema, CountSchema, SectionRefused, type SectionDefinition } from '../define.ts';
-import { described, DurationUs, DurationUsOrOff, withDefault } from '../quantities.ts';
 import { flowerProgram } from './program.ts';
 import { Baseline, fitBaseline, RuleSwitches } from './rules.ts';
 import { prepareScripts } from './scripts.ts';

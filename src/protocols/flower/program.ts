@@ -1,7 +1,7 @@
+import type { ProgramDefinition } from '../../authoring/protocols/define.ts';
 /** The Python process that runs a project's apps: sdk/python/orrery_trainer/flower_app. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { ProgramDefinition } from '../define.ts';
 import { checkScripts, listCommands, type Commands } from './scripts.ts';
 
 type ProgramOptions = Commands & { readonly project: string; readonly config: ValueMap; readonly timeout: Micros };

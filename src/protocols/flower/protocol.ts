@@ -1,5 +1,5 @@
 /** Flower's Fleet API: SuperNodes pull the ServerApp's messages from the SuperLink, and push their replies. */
-import { defineProtocol } from '../define.ts';
+import { defineProtocol } from '../../authoring/protocols/define.ts';
 import { flowerInvariants } from './invariants.ts';
 import { flowerMessages } from './messages.ts';
 import { flowerRecordFields, flowerRecords } from './observations.ts';

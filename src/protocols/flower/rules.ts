@@ -5,8 +5,8 @@
  * Only `resume` spans the lives of a server, and is in resume.ts.
  */
 import * as Schema from 'effect/Schema';
-import { CountSchema } from '../define.ts';
-import { described } from '../quantities.ts';
+import { CountSchema } from '../../authoring/protocols/define.ts';
+import { described } from '../../authoring/protocols/schemas/quantities.ts';
 
 /** The property of each rule. */
 export const ruleNames = {

@@ -1,7 +1,7 @@
+import { SectionRefused } from '../../authoring/protocols/define.ts';
 /** The options of a project that starts Flower from scripts. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import { makeNodeId } from '../../kernel/ids.ts';
-import { SectionRefused } from '../define.ts';
 import { makeFlowerId } from './link-state.ts';
 
 /** The keys of the section `flower` that name scripts. */

@@ -6,7 +6,13 @@
  * at once.
  */
 import * as Schema from 'effect/Schema';
-import { CountSchema, defineMessage, NodeIdSchema, type MessageIn, type Writable } from '../define.ts';
+import {
+  CountSchema,
+  defineMessage,
+  NodeIdSchema,
+  type MessageIn,
+  type Writable,
+} from '../../authoring/protocols/define.ts';
 
 /** The maximum number of tellers, chosen so that the counts of all fit into one datagram. */
 export const tellersMax = 16;

@@ -1,10 +1,10 @@
 /** What a scenario may set under `gossip`. Durations decode to microseconds, sizes to bytes, `off` to null. */
 import * as Schema from 'effect/Schema';
+import type { SectionDefinition } from '../../authoring/protocols/define.ts';
+import { CountOrOff, DurationUsOrOff, SizeBytes, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
+import { notWith } from '../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { SectionDefinition } from '../define.ts';
-import { notWith } from '../idle-keys.ts';
-import { CountOrOff, DurationUsOrOff, SizeBytes, withDefault } from '../quantities.ts';
 import { tellersMax, textBytesMax } from './messages.ts';
 
 /** `config.gossip` of every gossiper. */

@@ -1,7 +1,7 @@
 /**
  * The gossip protocol: a node pushes rumours to a few neighbours, and nodes compare counts to find those they missed.
  */
-import { defineProtocol } from '../define.ts';
+import { defineProtocol } from '../../authoring/protocols/define.ts';
 import { everybodyHears, heardByComparing, heardFromAnother, heardOnceInOrder } from './invariants.ts';
 import { gossipMessages } from './messages.ts';
 import { gossipSection } from './options.ts';

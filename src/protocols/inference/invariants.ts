@@ -1,3 +1,4 @@
+import { sometimes } from '../../authoring/protocols/sometimes.ts';
 /**
  * The properties of inference. The expected tokens come from a loop over the whole model in one process, which shares
  * only the kernels with the servers: no task, cache key, chunk or batch.
@@ -15,7 +16,6 @@ import {
   type Property,
 } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { sometimes } from '../sometimes.ts';
 import { isComplete, type Dismissal, type InferenceObservations } from './observations.ts';
 
 const { property } = observing<InferenceObservations>();

@@ -1,9 +1,9 @@
 /** What receipts add to the ledger's transactions and events. */
 import * as Schema from 'effect/Schema';
+import { CountSchema, DigestSchema, NodeIdSchema } from '../../authoring/protocols/define.ts';
 import { AmountSchema } from '../chain/ledger/amounts.ts';
 import type { ModuleDeclaration, ModuleTypes } from '../chain/ledger/module.ts';
 import { SignatureSchema } from '../chain/simplex/votes.ts';
-import { CountSchema, DigestSchema, NodeIdSchema } from '../define.ts';
 import { receiptBytes, ReceiptSchema } from './receipts/receipt.ts';
 
 const SettleReceiptSchema = Schema.Struct({

@@ -1,6 +1,6 @@
+import { sometimes } from '../../authoring/protocols/sometimes.ts';
 /** The settlement of receipts as a module of the ledger. */
 import type { LedgerModule } from '../chain/ledger/module.ts';
-import { sometimes } from '../sometimes.ts';
 import { declaration, type Types } from './ledger-declaration.ts';
 import { settleReceipt } from './receipts/settlement.ts';
 

@@ -1,7 +1,14 @@
 /** What a client and a server of layers tell each other. A session is one request's use of one span on one server. */
 import * as Schema from 'effect/Schema';
+import {
+  between,
+  CountSchema,
+  defineMessage,
+  DigestSchema,
+  listOf,
+  type MessageIn,
+} from '../../authoring/protocols/define.ts';
 import { limits } from '../../kernel/limits.ts';
-import { between, CountSchema, defineMessage, DigestSchema, listOf, type MessageIn } from '../define.ts';
 
 /** The activations of a step travel inside its frame, because a blob would cost a live node another round trip. */
 export const stepBytesMax = 60 * 1024;

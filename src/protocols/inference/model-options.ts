@@ -1,5 +1,12 @@
 /** The keys of the section `inference` that say which model is served, and which nodes start with its weights. */
 import * as Schema from 'effect/Schema';
+import {
+  CountSchema,
+  SectionRefused,
+  type PrepareInput,
+  type SectionDefinition,
+} from '../../authoring/protocols/define.ts';
+import { described, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
@@ -9,8 +16,6 @@ import { readManifestFile } from '../../ml/transformer/manifest-file.ts';
 import { weightBlobs, type Manifest } from '../../ml/transformer/manifest.ts';
 import { modelFileName } from '../../ml/transformer/model-names.ts';
 import { precisions } from '../../ml/transformer/shape.ts';
-import { CountSchema, SectionRefused, type PrepareInput, type SectionDefinition } from '../define.ts';
-import { described, withDefault } from '../quantities.ts';
 
 const serverRole = 'layer-server';
 const Name = Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(1_000));

@@ -1,6 +1,6 @@
+import type { Measure } from '../../authoring/protocols/define.ts';
 /** What clients and servers observe. Nothing here holds a token or text of a request that a node's owner made. */
 import type { NodeId } from '../../kernel/ids.ts';
-import type { Measure } from '../define.ts';
 import type { RefusalReason } from './messages.ts';
 
 /** A request is complete at an `end` token or at its `length`. The last three are failures. */

@@ -1,10 +1,10 @@
 /** What a scenario may set under `inference`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
+import { between, SectionRefused, type SectionDefinition } from '../../authoring/protocols/define.ts';
+import { described, DurationUs, Off, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
+import { notWith, onlyOfNodes } from '../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { between, SectionRefused, type SectionDefinition } from '../define.ts';
 import { devicePolicyWords } from '../device-policy/options.ts';
-import { notWith, onlyOfNodes } from '../idle-keys.ts';
-import { described, DurationUs, Off, withDefault } from '../quantities.ts';
 import { stepTokensMax } from './messages.ts';
 import { modelHooks, modelWords, prepareModel, type PreparedModel } from './model-options.ts';
 import { stepTokensOf } from './payloads.ts';

@@ -2,7 +2,7 @@
  * The protocol of inference: clients generate tokens on servers that each hold some layers.
  * docs/systems/inference/README.md describes it.
  */
-import { defineProtocol } from '../define.ts';
+import { defineProtocol } from '../../authoring/protocols/define.ts';
 import { inferenceInvariants, inferencePhrases } from './invariants.ts';
 import { inferenceMessages } from './messages.ts';
 import { inferenceMeasures, inferenceRecords } from './observations.ts';

@@ -1,5 +1,7 @@
 /** The requests of a scenario: their tokens, and the tokens that one machine with the whole model gives for them. */
 import * as Schema from 'effect/Schema';
+import { between, SectionRefused, type PrepareInput } from '../../authoring/protocols/define.ts';
+import { described, DurationUs, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import { decode } from '../../kernel/codec.ts';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { blobsAttachedTo } from '../../kernel/storage/attached-blobs.ts';
@@ -11,8 +13,6 @@ import { TokenizerBlob } from '../../ml/transformer/manifest-file.ts';
 import type { Manifest } from '../../ml/transformer/manifest.ts';
 import type { Sampling } from '../../ml/transformer/sampling.ts';
 import { Transformer } from '../../ml/transformer/transformer.ts';
-import { between, SectionRefused, type PrepareInput } from '../define.ts';
-import { described, DurationUs, withDefault } from '../quantities.ts';
 import { samplingFields } from './messages.ts';
 import type { PreparedModel } from './model-options.ts';
 

@@ -1,8 +1,8 @@
 /** The key `compression`, which the section of every way of training has. The methods are in src/ml/compression. */
 import * as Schema from 'effect/Schema';
+import { SectionRefused } from '../../authoring/protocols/define.ts';
+import { Share } from '../../authoring/protocols/schemas/quantities.ts';
 import { QsgdLevels, type Compression } from '../../ml/compression/compression.ts';
-import { SectionRefused } from '../define.ts';
-import { Share } from '../quantities.ts';
 
 const Name = Schema.Literals(['off', 'top-k', 'qsgd', 'sign', 'int8', 'ternary']);
 

@@ -1,10 +1,10 @@
 /** What an account may ask of the market. A call travels in the ledger's action `market`. */
 import * as Schema from 'effect/Schema';
+import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../authoring/protocols/define.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Unsigned } from '../../kernel/numbers/integers.ts';
 import { AmountSchema } from '../chain/ledger/amounts.ts';
 import type { Digest } from '../chain/simplex/votes.ts';
-import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../define.ts';
 import { Consent } from '../personal-data/consent.ts';
 import { Name } from '../personal-data/documents.ts';
 import { gasMax, samplesMax } from './parameters.ts';

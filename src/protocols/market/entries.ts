@@ -1,3 +1,4 @@
+import { prefixing } from '../../authoring/protocols/remembered.ts';
 /**
  * The market's keys in the ledger's state, and the types of their values. A deadline is the last block that takes a
  * move.
@@ -8,7 +9,6 @@ import { digestOf } from '../chain/ledger/blocks.ts';
 import type { Key } from '../chain/ledger/entries.ts';
 import type { Digest } from '../chain/simplex/votes.ts';
 import type { Consent } from '../personal-data/consent.ts';
-import { prefixing } from '../remembered.ts';
 import type { Mark } from './audits/unaudited.ts';
 import type { MarketParameters } from './parameters.ts';
 import type { Span, Terms } from './work-proof/terms.ts';

@@ -1,7 +1,11 @@
 /** What blocks report of the market. Like the ledger's other events, each is observed with its `height` and `index`. */
 import * as Schema from 'effect/Schema';
+import {
+  CountSchema as Count,
+  DigestSchema as Digest,
+  NodeIdSchema as Node,
+} from '../../authoring/protocols/define.ts';
 import { AmountSchema as Amount } from '../chain/ledger/amounts.ts';
-import { CountSchema as Count, DigestSchema as Digest, NodeIdSchema as Node } from '../define.ts';
 import { marketParameterNames, type MarketParameterName } from './parameters.ts';
 
 const { Array: List, Literals, NullOr, String: Text } = Schema;

@@ -1,10 +1,10 @@
 /** The market as a module of the ledger. It does nothing on a chain without `ledger.market`. */
 import * as Schema from 'effect/Schema';
+import { SectionRefused, type PrepareInput } from '../../authoring/protocols/define.ts';
+import { described, switchable } from '../../authoring/protocols/schemas/quantities.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { Unsigned } from '../../kernel/numbers/integers.ts';
 import type { LedgerModule, ModuleOptions } from '../chain/ledger/module.ts';
-import { SectionRefused, type PrepareInput } from '../define.ts';
-import { described, switchable } from '../quantities.ts';
 import { isDataCall } from './data-leases/calls.ts';
 import type { DataLease } from './data-leases/entries.ts';
 import { callDataLeases, endDataLeasesBlock } from './data-leases/rules.ts';

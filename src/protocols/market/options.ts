@@ -1,8 +1,8 @@
 /** What a scenario may set under `ledger.market`. */
 import * as Schema from 'effect/Schema';
 import * as Getter from 'effect/SchemaGetter';
-import { between, SectionRefused } from '../define.ts';
-import { described, withDefault } from '../quantities.ts';
+import { between, SectionRefused } from '../../authoring/protocols/define.ts';
+import { described, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import { deterrenceRefusal } from './economy/deterrence.ts';
 import { shirkingRefusal } from './economy/shirking.ts';
 import {

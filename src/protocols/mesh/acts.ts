@@ -1,3 +1,4 @@
+import { textBytesMax } from '../../authoring/protocols/own-messages.ts';
 /**
  * How a phone writes and reads messages with its keys (keys.ts).
  *
@@ -12,7 +13,6 @@ import { readMessage, startHandshake, writeMessage, type Suite } from '../../cry
 import type { Primitives } from '../../crypto/primitives.ts';
 import { concatBytes, fromHex, toHex } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { textBytesMax } from '../own-messages.ts';
 import {
   begin,
   beginWithCards,

@@ -1,8 +1,8 @@
+import { textBytesMax, tooLong } from '../../authoring/protocols/own-messages.ts';
 /** The acts on the texts of a phone's owner, which its actor never sees. The inbox is on the vault's disk. */
 import { ActRefused, defineAct, type ActContext } from '../../crypto/acts.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { privateHandle, type Handle, type PrivateRef } from '../../kernel/vault.ts';
-import { textBytesMax, tooLong } from '../own-messages.ts';
 import { openPacket, ownersText, write, type Written } from './acts.ts';
 import type { Packet } from './packet.ts';
 

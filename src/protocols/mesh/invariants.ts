@@ -1,3 +1,4 @@
+import { sometimes } from '../../authoring/protocols/sometimes.ts';
 /** Properties of the mesh. */
 import type { NodeId } from '../../kernel/ids.ts';
 import {
@@ -12,7 +13,6 @@ import {
   type Property,
 } from '../../kernel/properties.ts';
 import { toSecondsText } from '../../kernel/time.ts';
-import { sometimes } from '../sometimes.ts';
 import { bounds } from './bounds.ts';
 import type { MeshData } from './observations.ts';
 import { emptyHistory, fatesOf, historyKinds, note, type Fate, type History } from './reach.ts';

@@ -1,6 +1,6 @@
+import type { Measure } from '../../authoring/protocols/define.ts';
 /** The shares of messages that arrived, for bounds and studies. */
 import type { Scorer } from '../../kernel/properties.ts';
-import type { Measure } from '../define.ts';
 import { emptyHistory, fatesOf, historyKinds, note, type Fate } from './reach.ts';
 
 const shares: Readonly<Record<string, { readonly about: string; readonly counts: (fate: Fate) => boolean }>> = {

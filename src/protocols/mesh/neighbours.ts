@@ -1,7 +1,7 @@
 /** The option `neighbours`: fixed links between phones. */
 import * as Schema from 'effect/Schema';
+import { listOf, NodeIdSchema, SectionRefused } from '../../authoring/protocols/define.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { listOf, NodeIdSchema, SectionRefused } from '../define.ts';
 
 /** Live phones send each neighbour a beacon, and sync with it. */
 export const neighboursMax = 64;

@@ -1,11 +1,19 @@
 /** What a scenario may set under `mesh`. Durations decode to microseconds, sizes to bytes, `off` to null. */
 import * as Schema from 'effect/Schema';
+import { between, SectionRefused, type SectionDefinition } from '../../authoring/protocols/define.ts';
+import { textBytesMax } from '../../authoring/protocols/own-messages.ts';
+import {
+  described,
+  DurationUs,
+  DurationUsOrOff,
+  Off,
+  Share,
+  SizeBytes,
+  withDefault,
+} from '../../authoring/protocols/schemas/quantities.ts';
+import { idleIf, notWith } from '../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
-import { between, SectionRefused, type SectionDefinition } from '../define.ts';
-import { idleIf, notWith } from '../idle-keys.ts';
-import { textBytesMax } from '../own-messages.ts';
-import { described, DurationUs, DurationUsOrOff, Off, Share, SizeBytes, withDefault } from '../quantities.ts';
 import { checkNeighbours, neighboursIn, NeighbourWords } from './neighbours.ts';
 import { ttlMax } from './packet.ts';
 

@@ -1,5 +1,6 @@
+import { rememberedByText } from '../../authoring/protocols/remembered.ts';
 /**
- * The pieces that the mesh carries for other nodes (actors/carrier.ts). Each is one frame, whose sender and recipient
+ * The pieces that the mesh carries for other nodes (authoring/actors/carrier.ts). Each is one frame, whose sender and recipient
  * are hashes of the phones' names, so a relay needs no keys.
  *
  *     payload   nonce 12 | content, sealed with the key that the two phones share
@@ -9,7 +10,6 @@ import { encode } from '../../kernel/codec.ts';
 import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { privateHandle, type PrivateRef } from '../../kernel/vault.ts';
-import { rememberedByText } from '../remembered.ts';
 import { frameBytesMax } from './bounds.ts';
 import { keySharedWith } from './keys.ts';
 import { peerIdBytes, shortDigest, type PeerId } from './packet.ts';

@@ -3,7 +3,7 @@
  * missed.
  */
 import * as Schema from 'effect/Schema';
-import { defineMessage, defineProtocol, type Writable } from '../define.ts';
+import { defineMessage, defineProtocol, type Writable } from '../../authoring/protocols/define.ts';
 import { frameBytesMax } from './bounds.ts';
 import { allArrive, meshInvariants, meshPhrases } from './invariants.ts';
 import { meshMeasures } from './measures.ts';

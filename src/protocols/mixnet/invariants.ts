@@ -1,3 +1,4 @@
+import { sometimes } from '../../authoring/protocols/sometimes.ts';
 /** Properties of a mixnet. A client keeps its messages in memory, so a restart ends what it has promised. */
 import type { NodeId } from '../../kernel/ids.ts';
 import {
@@ -12,7 +13,6 @@ import {
   type Outcome,
   type Property,
 } from '../../kernel/properties.ts';
-import { sometimes } from '../sometimes.ts';
 import type { MixnetData } from './observations.ts';
 
 const { property } = observing<MixnetData>();

@@ -1,7 +1,14 @@
 /** The messages of a mixnet. Messages, replies, loops and drop cover all travel as `MixPacket`, with one size. */
 import * as Schema from 'effect/Schema';
+import {
+  between,
+  CountSchema,
+  defineMessage,
+  listOf,
+  NodeIdSchema,
+  type MessageIn,
+} from '../../authoring/protocols/define.ts';
 import { limits } from '../../kernel/limits.ts';
-import { between, CountSchema, defineMessage, listOf, NodeIdSchema, type MessageIn } from '../define.ts';
 
 /** The keys of so many mixes and clients fit into one message. */
 export const membersMax = 256;

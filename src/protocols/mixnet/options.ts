@@ -3,9 +3,20 @@
  * null.
  */
 import * as Schema from 'effect/Schema';
-import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../define.ts';
-import { notWith } from '../idle-keys.ts';
-import { described, DurationUs, DurationUsOrOff, SizeBytes, withDefault } from '../quantities.ts';
+import {
+  between,
+  SectionRefused,
+  type PrepareInput,
+  type SectionDefinition,
+} from '../../authoring/protocols/define.ts';
+import {
+  described,
+  DurationUs,
+  DurationUsOrOff,
+  SizeBytes,
+  withDefault,
+} from '../../authoring/protocols/schemas/quantities.ts';
+import { notWith } from '../../authoring/protocols/sections/idle-keys.ts';
 import { membersMax } from './messages.ts';
 import { tagsPerKeyMax } from './tag-log.ts';
 

@@ -1,5 +1,5 @@
 /** The mixnet protocol: Loopix (Piotrowska et al., USENIX Security 2017) without providers, over Sphinx packets. */
-import { defineProtocol } from '../define.ts';
+import { defineProtocol } from '../../authoring/protocols/define.ts';
 import { mixnetMeasures } from './anonymity/measures.ts';
 import { mixnetInvariants, mixnetPhrases } from './invariants.ts';
 import { mixnetMessages } from './messages.ts';

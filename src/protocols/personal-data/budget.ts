@@ -1,12 +1,12 @@
 /** The privacy budget of one person in one data product. A charge stays once anything of its round is released. */
 import * as Schema from 'effect/Schema';
+import { rememberedByText } from '../../authoring/protocols/remembered.ts';
+import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
 import type { Primitives } from '../../crypto/primitives.ts';
 import { encode } from '../../kernel/codec.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { composedEpsilon } from '../../ml/privacy/accountant.ts';
 import { accountingRanges } from '../../ml/privacy/mechanism.ts';
-import { acceptanceOf } from '../acceptance.ts';
-import { rememberedByText } from '../remembered.ts';
 
 const within = ([minimum, maximum]: readonly [number, number]): Schema.Finite =>
   Schema.Finite.check(Schema.isBetween({ minimum, maximum }));

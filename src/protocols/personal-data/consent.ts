@@ -1,9 +1,9 @@
 /** A consent manifest: one person allows one use of their rows in one data product, for a time. Version 1 is frozen. */
 import * as Schema from 'effect/Schema';
-import { acceptanceOf } from '../acceptance.ts';
-import { DigestSchema } from '../define.ts';
-import { described } from '../quantities.ts';
-import { rememberedByIdentity } from '../remembered.ts';
+import { DigestSchema } from '../../authoring/protocols/define.ts';
+import { rememberedByIdentity } from '../../authoring/protocols/remembered.ts';
+import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
+import { described } from '../../authoring/protocols/schemas/quantities.ts';
 import { hasOwnHash, Name, Timestamp, withHash } from './documents.ts';
 
 export const consentSchemaId = 'urn:orrery:schema:consent:1';

@@ -1,11 +1,11 @@
 /** The operation by which a person's revocation or erasure reaches a running node. */
 import * as Schema from 'effect/Schema';
+import { described } from '../../authoring/protocols/schemas/quantities.ts';
 import { ActRefused, defineAct, type ActContext, type ActDefinition } from '../../crypto/acts.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { isPrivateRef, type VaultCall } from '../../kernel/vault.ts';
-import { described } from '../quantities.ts';
 import { isConsent, type AnyConsent } from './consent.ts';
 import { Name, timestampOf } from './documents.ts';
 import { hasWrongSignature, withdraws } from './signatures.ts';

@@ -1,7 +1,5 @@
 /** Raft's messages, with the fields that its user adds (contents.ts). */
 import * as Schema from 'effect/Schema';
-import type { ValueMap } from '../../kernel/codec.ts';
-import { limits } from '../../kernel/limits.ts';
 import {
   CountSchema,
   defineMessage,
@@ -10,7 +8,9 @@ import {
   type LargestBlob,
   type MessageIn,
   type Writable,
-} from '../define.ts';
+} from '../../authoring/protocols/define.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
+import { limits } from '../../kernel/limits.ts';
 import type { Checkpoint, Entry } from './member.ts';
 
 /** The maximum number of entries per frame. */

@@ -3,7 +3,7 @@
  * microseconds.
  */
 import * as Schema from 'effect/Schema';
-import { DurationUs, withDefault } from '../quantities.ts';
+import { DurationUs, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 
 const about = (text: string) => ({ description: text });
 

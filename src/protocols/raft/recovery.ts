@@ -1,8 +1,8 @@
+import { recoveryProperties } from '../../authoring/protocols/recovery-properties.ts';
 /** A member that is restored from a backup has lost promises, so it starts as a `returning` one (returning.ts). */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Property } from '../../kernel/properties.ts';
 import { withoutPrefixes, type RecoveryRule } from '../../kernel/storage/recovery.ts';
-import { recoveryProperties } from '../recovery-properties.ts';
 import { isVoteKey } from './disk-records.ts';
 import { majorityOf } from './rules.ts';
 

@@ -3,7 +3,7 @@
  *
  * Pure functions that only read a member's state.
  */
-import { rememberedByIdentity } from '../remembered.ts';
+import { rememberedByIdentity } from '../../authoring/protocols/remembered.ts';
 import type { Follower, HeldEntry, LogPosition, RaftState } from './member.ts';
 
 /** More than half of `count` members. */

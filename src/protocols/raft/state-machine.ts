@@ -8,13 +8,13 @@
  * round-commit does.
  */
 import * as Schema from 'effect/Schema';
+import type { MessageDefinition } from '../../authoring/protocols/define.ts';
 import { assert } from '../../kernel/assert.ts';
 import { decode, encode, type Value } from '../../kernel/codec.ts';
 import { concatBytes, toHex } from '../../kernel/encoding/bytes.ts';
 import { encodedSize } from '../../kernel/encoding/encoded-size.ts';
 import { murmur128 } from '../../kernel/hashing/murmur.ts';
 import { limits } from '../../kernel/limits.ts';
-import type { MessageDefinition } from '../define.ts';
 import type { LogContents } from './contents.ts';
 import type { Checkpoint, HeldEntry, RaftState } from './member.ts';
 import { raftMessages } from './messages.ts';

@@ -1,3 +1,4 @@
+import { sometimes } from '../../authoring/protocols/sometimes.ts';
 /**
  * The agreement of a swarm. It is no consensus: a partition, or a crash during an all-reduce, can give one round
  * several states. But a group starts from one state, equal means give equal states, and each peer only moves up in one
@@ -14,7 +15,6 @@ import {
   type Fact,
   type Property,
 } from '../../kernel/properties.ts';
-import { sometimes } from '../sometimes.ts';
 import type { SwarmData } from './observations.ts';
 import { compareRanks, type Rank } from './rules.ts';
 

@@ -8,7 +8,7 @@ import {
   DigestSchema,
   type MessageIn,
   type Writable,
-} from '../define.ts';
+} from '../../authoring/protocols/define.ts';
 import { ModelReportSchema } from '../learning/learner/pooling.ts';
 import { spendingFields } from '../learning/private-training/spending.ts';
 import { WordsSchema } from '../learning/training/messages.ts';

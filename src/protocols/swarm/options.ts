@@ -1,5 +1,13 @@
 /** What a scenario may set under `swarm`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
+import { between, SectionRefused } from '../../authoring/protocols/define.ts';
+import { BitsPerSecond, described, DurationUs, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
+import type {
+  CarriedTimeout,
+  TimedTransfer,
+  TransferInput,
+} from '../../authoring/protocols/sections/carried-timeouts.ts';
+import { idleIf, onlyWith } from '../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { counted, grouped } from '../../kernel/text/plain-words.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
@@ -8,9 +16,6 @@ import { isNeverSent, isStatistic, untrainedTensorsOf } from '../../ml/models/te
 import { scalesUpdates } from '../../ml/rules/untrained-tensors.ts';
 import { localStepsMax } from '../../ml/tasks/task-inputs.ts';
 import { momentsOf } from '../../ml/training/optimizer.ts';
-import type { CarriedTimeout, TimedTransfer, TransferInput } from '../carried-timeouts.ts';
-import { between, SectionRefused } from '../define.ts';
-import { idleIf, onlyWith } from '../idle-keys.ts';
 import { sparsityAdvice } from '../learning/compression-options.ts';
 import { idleAwaitSites } from '../learning/learner/attendance.ts';
 import {
@@ -25,7 +30,6 @@ import { adviseOnSlowSteps, tableSteps, type SiteDefaultsInput } from '../learni
 import { idleRuleKeys } from '../learning/training/idle-keys.ts';
 import { hasFullResult } from '../learning/training/site-metrics.ts';
 import { toEachPeer } from '../learning/training/timeouts.ts';
-import { BitsPerSecond, described, DurationUs, withDefault } from '../quantities.ts';
 import { allReduceSettingsOf, allReduceWords, type AllReduceSettings } from './all-reduce/options.ts';
 import { bytesOfSpan } from './all-reduce/plan.ts';
 import { groupSizeMax } from './matchmaking/messages.ts';

@@ -1,5 +1,5 @@
 /** The protocol of a swarm: peers train one model without a server. docs/systems/swarm/README.md describes it. */
-import { defineProtocol } from '../define.ts';
+import { defineProtocol } from '../../authoring/protocols/define.ts';
 import { deliveryRecords, localLearnerOutcome } from '../learning/learner/delivery.ts';
 import { learnerMeasures, learnerRecords } from '../learning/learner/observations.ts';
 import { everySiteServed } from '../learning/training/site-delivery.ts';

@@ -10,6 +10,7 @@
  * Under `result: full` the header ends with two float64 for each peer in id order: its rounds, and its summed shares.
  */
 import * as Schema from 'effect/Schema';
+import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
 import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/node/tasks.ts';
@@ -21,7 +22,6 @@ import { defineLearningTask } from '../../ml/tasks/task-definition.ts';
 import { Blob, integer } from '../../ml/tasks/task-inputs.ts';
 import { optimizerNames } from '../../ml/training/optimizer.ts';
 import { takeSharedStep, type SharedState } from '../../ml/training/shared-step.ts';
-import { acceptanceOf } from '../acceptance.ts';
 import { joinSpending, spendingFields } from '../learning/private-training/spending.ts';
 import {
   countRound,

@@ -6,8 +6,8 @@
  * written last, because their ends are known only at the end of a run.
  */
 import { inputWords, observationWords, timerWords } from '../../analysis/explain/step-words.ts';
+import type { Measure } from '../../authoring/protocols/define.ts';
 import type { Output } from '../../platform/output.ts';
-import type { Measure } from '../../protocols/define.ts';
 import { FaultTimes } from '../run-tables/fault-times.ts';
 import { numberIn } from '../run-tables/reading.ts';
 import { eventTypes, PerfettoTracks } from './perfetto-tracks.ts';

@@ -1,8 +1,8 @@
 /** The data about a run that export formats need besides its events. */
-import type { SeenObservation } from '../../actors/system.ts';
+import type { SeenObservation } from '../../authoring/actors/system.ts';
+import type { Measure } from '../../authoring/protocols/define.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { Measure } from '../../protocols/define.ts';
 import type { VerdictFile } from '../../run/folder/verdict-file.ts';
 import type { NodeMetrics } from '../run-tables/node-metrics.ts';
 import type { StoredScenario } from '../run-tables/stored-scenario.ts';

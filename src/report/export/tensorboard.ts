@@ -4,11 +4,11 @@
  *
  * The step of a value is its round; a measure without rounds counts its values.
  */
-import type { SeenObservation } from '../../actors/system.ts';
+import type { SeenObservation } from '../../authoring/actors/system.ts';
+import type { Measure } from '../../authoring/protocols/define.ts';
+import { namedValuesIn } from '../../authoring/protocols/named-measures.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { literal, Output } from '../../platform/output.ts';
-import type { Measure } from '../../protocols/define.ts';
-import { namedValuesIn } from '../../protocols/named-measures.ts';
 import { binsOf, roundIn } from '../run-tables/node-metrics.ts';
 import { numberIn, seconds } from '../run-tables/reading.ts';
 import { ProtobufWriter } from './protobuf.ts';

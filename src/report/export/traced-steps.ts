@@ -1,3 +1,4 @@
+import type { MessageDefinition } from '../../authoring/protocols/define.ts';
 /**
  * Reads a stored run as a sequence of steps: the input of a node, its cause, and the commands of the step.
  *
@@ -11,7 +12,6 @@ import type { InputEvent } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Output } from '../../platform/output.ts';
-import type { MessageDefinition } from '../../protocols/define.ts';
 import { FrameLedger, type FollowedFrame, type FrameListener } from '../run-tables/frame-ledger.ts';
 import { isMap } from '../run-tables/reading.ts';
 import { StepCauses, type Cause, type StepMark } from './step-causes.ts';

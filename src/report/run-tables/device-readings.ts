@@ -1,5 +1,5 @@
 /** The charge and the temperature of simulated devices by time. */
-import type { SeenObservation } from '../../actors/system.ts';
+import type { SeenObservation } from '../../authoring/actors/system.ts';
 import { printable } from '../../kernel/text/plain-words.ts';
 import { tableOf, type Table } from '../../kernel/text/table.ts';
 import type { Micros } from '../../kernel/time.ts';

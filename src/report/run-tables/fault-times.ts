@@ -6,7 +6,7 @@
  * (faults/fault-engine). Adversaries are listed like faults, under the id of the entry that made them
  * adversaries.
  */
-import type { SeenObservation } from '../../actors/system.ts';
+import type { SeenObservation } from '../../authoring/actors/system.ts';
 import type { BasicEffect } from '../../faults/define.ts';
 import { isOverAtOnce, selectionsOf, withSelections } from '../../faults/effects.ts';
 import type { Fault } from '../../faults/faults.ts';

@@ -1,3 +1,4 @@
+import type { MessageDefinition } from '../../authoring/protocols/define.ts';
 /**
  * Follows every frame of a run from its sending to its end, from the trace alone.
  *
@@ -14,7 +15,6 @@ import type { TraceRecord } from '../../judge/trace-reader.ts';
 import { decode, encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import { forEachBlobRef, namesBlobs } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { MessageDefinition } from '../../protocols/define.ts';
 import { carriedBlobsMax } from '../../simulator/network/connections.ts';
 import { FramesByContent, type Entry, type SentMessage } from './frames-by-content.ts';
 import { isMap, type RunReader } from './reading.ts';

@@ -1,3 +1,4 @@
+import type { MessageDefinition } from '../../authoring/protocols/define.ts';
 /**
  * Finds a frame in transit for a record that does not name its sending: all records of trace format 2, and
  * those of live runs.
@@ -9,7 +10,6 @@
 import { KeyCounts } from '../../host/occurrences.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
-import type { MessageDefinition } from '../../protocols/define.ts';
 
 export interface SentMessage {
   readonly from: string;

@@ -1,10 +1,10 @@
 /** Tables of measures: the recorded values of every number for which scenarios can set bounds. */
-import type { SeenObservation } from '../../actors/system.ts';
+import type { SeenObservation } from '../../authoring/actors/system.ts';
+import type { Measure } from '../../authoring/protocols/define.ts';
+import { namedMeasuresMax, namedValuesIn } from '../../authoring/protocols/named-measures.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Scorer } from '../../kernel/properties.ts';
 import { tableOf, type Cell, type Table } from '../../kernel/text/table.ts';
-import type { Measure } from '../../protocols/define.ts';
-import { namedMeasuresMax, namedValuesIn } from '../../protocols/named-measures.ts';
 import { numberIn, seconds, type RunReader } from './reading.ts';
 
 /** A measure with its recorded values. */

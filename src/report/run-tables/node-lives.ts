@@ -4,7 +4,7 @@
  * Lives begin with the start in the trace and end with an observation of the world. The largest side of a
  * partition counts as the network, and the other nodes as separated from it.
  */
-import type { LeadershipDefinition, SeenObservation } from '../../actors/system.ts';
+import type { LeadershipDefinition, SeenObservation } from '../../authoring/actors/system.ts';
 import type { Selection } from '../../faults/faults.ts';
 import { faultKindNamed, faultKindOf } from '../../faults/registry.ts';
 import type { TraceRecord } from '../../judge/trace-reader.ts';

@@ -1,7 +1,7 @@
 /**
  * Tables of the numbers that each node records in each round. Those for charts do not grow with the number of nodes.
  */
-import type { NodeMetricsDefinition, SeenObservation, SystemDefinition } from '../../actors/system.ts';
+import type { NodeMetricsDefinition, SeenObservation, SystemDefinition } from '../../authoring/actors/system.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { inIdOrder } from '../../kernel/ids.ts';
 import { tableOf, type Table } from '../../kernel/text/table.ts';

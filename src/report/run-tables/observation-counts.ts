@@ -1,5 +1,5 @@
 /** Tables of observations by kind, for any roles. */
-import type { SeenObservation } from '../../actors/system.ts';
+import type { SeenObservation } from '../../authoring/actors/system.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { tableOf, type Table } from '../../kernel/text/table.ts';
 import type { Micros } from '../../kernel/time.ts';

@@ -1,5 +1,5 @@
 /** The last lines that each program has logged. */
-import type { SeenObservation } from '../../actors/system.ts';
+import type { SeenObservation } from '../../authoring/actors/system.ts';
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import { abridged } from '../../kernel/text/plain-words.ts';
 import type { Micros } from '../../kernel/time.ts';

@@ -5,7 +5,7 @@
  * here; tables have seconds or milliseconds, as the names of their columns say. The trace of a long run is
  * read up to a limit, which the report mentions.
  */
-import type { SeenObservation } from '../../actors/system.ts';
+import type { SeenObservation } from '../../authoring/actors/system.ts';
 import type { TraceReader, TraceRecord } from '../../judge/trace-reader.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { microsPerMs, microsPerSecond, type Micros } from '../../kernel/time.ts';

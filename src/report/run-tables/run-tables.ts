@@ -1,5 +1,5 @@
 /** Makes all tables of a run while reading its folder once; a table without data has no rows. */
-import type { ReportChart, ReportFacts } from '../../actors/system.ts';
+import type { ReportChart, ReportFacts } from '../../authoring/actors/system.ts';
 import type { TraceReader } from '../../judge/trace-reader.ts';
 import { present } from '../../kernel/assert.ts';
 import { tableOf, type Table } from '../../kernel/text/table.ts';

@@ -4,7 +4,7 @@
  * A row of the table is a span (begin_s and end_s) or a moment (moment_s). Lanes are in the order of `order`;
  * only marks with enough room have a label.
  */
-import type { TimelineSpan } from '../../actors/system.ts';
+import type { TimelineSpan } from '../../authoring/actors/system.ts';
 import { findingTitle } from '../../judge/verdict.ts';
 import { counted, truncated } from '../../kernel/text/plain-words.ts';
 import { tableOf, type Cell, type Table } from '../../kernel/text/table.ts';

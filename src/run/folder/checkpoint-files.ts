@@ -4,11 +4,15 @@
  */
 import { mkdirSync, readdirSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
+import {
+  checkpointFile,
+  checkpointsFolder,
+  type StoredCheckpoint,
+} from '../../authoring/protocols/results/checkpoints.ts';
 import { BatchFile } from '../../platform/batch-file.ts';
 import { addVersion } from '../../platform/model-version.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { replaceFile, replaceThrough } from '../../platform/whole-file.ts';
-import { checkpointFile, checkpointsFolder, type StoredCheckpoint } from '../../protocols/checkpoints.ts';
 import { runFiles } from './place.ts';
 
 /**

@@ -6,13 +6,13 @@
  * away and only one line is ever held. The columns of named measures come last, and are added when the run ends.
  */
 import { readFileSync } from 'node:fs';
+import { namedMeasuresMax, namedValuesIn } from '../../authoring/protocols/named-measures.ts';
 import type { MeasureSource } from '../../judge/measures.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import { formatCsvRow } from '../../kernel/text/csv.ts';
 import { numberOf } from '../../kernel/values/rich-values.ts';
 import { BatchFile } from '../../platform/batch-file.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
-import { namedMeasuresMax, namedValuesIn } from '../../protocols/named-measures.ts';
 import type { PartOfFile } from './progress-file.ts';
 
 interface Row {

@@ -18,12 +18,12 @@ import {
   type Stats,
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { checkpointFile, checkpointsFolder } from '../../authoring/protocols/results/checkpoints.ts';
 import { livingOwner, lockFileName, writeLock } from '../../live/node/storage/lock.ts';
 import { stripKeptSuffix } from '../../platform/own-files.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { answersFolder } from '../../platform/subprocesses/kept-answers.ts';
 import { isDraft } from '../../platform/whole-file.ts';
-import { checkpointFile, checkpointsFolder } from '../../protocols/checkpoints.ts';
 import { programsFolder } from '../../scenario/programs/stored-programs.ts';
 import { rolesFolder } from '../../scenario/roles/stored-roles.ts';
 import { againFrom, finishKilled } from './killed.ts';

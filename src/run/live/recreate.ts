@@ -5,7 +5,7 @@
  * deaths are, each as a fault at its recorded time. Other faults of the scenario strike the re-created run too, and a
  * fault that was removed from it kills no node.
  */
-import type { SystemDefinition } from '../../actors/system.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { usesVault } from '../../crypto/vault.ts';
 import { hasRetries } from '../../faults/calls/plan.ts';
 import type { Fault } from '../../faults/faults.ts';

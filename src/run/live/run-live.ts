@@ -7,6 +7,7 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
+import { SectionRefused } from '../../authoring/protocols/define.ts';
 import { createAccelerator } from '../../compute/backends.ts';
 import { ProgramRunner } from '../../compute/program-runner.ts';
 import { cachedRunners, computeThreads } from '../../compute/task-runners.ts';
@@ -32,7 +33,6 @@ import { gunzipData } from '../../platform/gunzip.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { stopIdlePrograms } from '../../platform/subprocesses/program-pool.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
-import { SectionRefused } from '../../protocols/define.ts';
 import { codeId } from '../../scenario/identity.ts';
 import { liveRefusals } from '../../scenario/live-refusals.ts';
 import { prepareSections } from '../../scenario/prepare.ts';

@@ -1,5 +1,5 @@
 /** Judges a soak from its folder alone, whether it is finished, interrupted or still running. */
-import type { SystemDefinition } from '../../actors/system.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import type { Finding } from '../../judge/verdict.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { timelineLines } from '../../kernel/verdicts/call-timeline.ts';

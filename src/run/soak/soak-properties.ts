@@ -5,7 +5,7 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { SystemDefinition } from '../../actors/system.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { endedKind } from '../../faults/calls/plan.ts';
 import { Evaluation } from '../../judge/evaluate.ts';
 import { TraceWriter } from '../../judge/trace.ts';

@@ -1,11 +1,11 @@
 /** The words of `operate`, `workload` and `finally`. calls.ts decides what they mean for the nodes of a scenario. */
 import * as Schema from 'effect/Schema';
+import { described, DurationUs, SizeBytes } from '../../authoring/protocols/schemas/quantities.ts';
 import type { CallPlan, EndingPlan, Workload, WrittenCall } from '../../faults/calls/plan.ts';
 import type { SelectorSchemas } from '../../faults/define.ts';
 import { selectorWordsOf } from '../../faults/selector-words.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { limits } from '../../kernel/limits.ts';
-import { described, DurationUs, SizeBytes } from '../../protocols/quantities.ts';
 import { At } from '../faults/fault-words.ts';
 import { triggerWordsOf } from '../faults/triggers.ts';
 import { youngerKey, type Registry } from '../registry.ts';

@@ -1,6 +1,7 @@
 /** `operate` and `workload`, resolved: nodes that have the operations, and inputs that their schemas accept. */
 import * as Schema from 'effect/Schema';
-import type { OperationDefinition, OperationDefinitions } from '../../actors/define.ts';
+import type { OperationDefinition, OperationDefinitions } from '../../authoring/actors/define.ts';
+import { formatMisfits, fromJsonForm, jsonFormRemedy } from '../../authoring/protocols/schemas/json-form.ts';
 import { checkSpan } from '../../faults/bounds.ts';
 import {
   clientOf,
@@ -28,7 +29,6 @@ import { limits } from '../../kernel/limits.ts';
 import { dimensions, writeQuantity } from '../../kernel/text/units.ts';
 import { microsPerMs, microsPerSecond, type Micros } from '../../kernel/time.ts';
 import { isModulePath } from '../../kernel/user-code/modules.ts';
-import { formatMisfits, fromJsonForm, jsonFormRemedy } from '../../protocols/json-form.ts';
 import { midCallId } from '../chaos/mid-call.ts';
 import { resolveSelector } from '../faults/selectors.ts';
 import { resolveTrigger } from '../faults/triggers.ts';

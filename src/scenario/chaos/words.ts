@@ -8,10 +8,10 @@ import * as Exit from 'effect/Exit';
 import * as Schema from 'effect/Schema';
 import * as Getter from 'effect/SchemaGetter';
 import * as Issue from 'effect/SchemaIssue';
+import { DurationUs, Ppm, Share, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import type { DrawnKind, Strength } from '../../faults/drawn-kind.ts';
 import { faultKinds, isYoungerKind, type AnyFaultKind, type FaultEffect } from '../../faults/registry.ts';
 import { dimensions, quantityPattern, readQuantity, writeQuantity } from '../../kernel/text/units.ts';
-import { DurationUs, Ppm, Share, withDefault } from '../../protocols/quantities.ts';
 
 /** A kind of fault that chaos draws, with the fault that it is. */
 export type ChaosKind = DrawnKind<FaultEffect> & { readonly of: AnyFaultKind };

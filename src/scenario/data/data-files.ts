@@ -13,10 +13,10 @@
 import { constants } from 'node:fs';
 import { open, readFile, type FileHandle } from 'node:fs/promises';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { checkpointFile } from '../../authoring/protocols/results/checkpoints.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
-import { checkpointFile } from '../../protocols/checkpoints.ts';
 import { decodeRecording, recordingName } from '../../simulator/playback/recording.ts';
 import type { KeyPath, Problem } from '../problems.ts';
 import type { Registry } from '../registry.ts';

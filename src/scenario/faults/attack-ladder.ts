@@ -5,8 +5,8 @@
  * second, and so on. Seeds beyond the ladder draw an attack, its strength, its attackers and its first round. The result
  * is one ordinary entry of `wrap`, so a stored run names its attack and needs no ladder.
  */
-import type { OptionValues } from '../../actors/adversaries/options.ts';
-import type { AttackLadder, Placement, Rung, Strength } from '../../actors/system.ts';
+import type { OptionValues } from '../../authoring/actors/adversaries/options.ts';
+import type { AttackLadder, Placement, Rung, Strength } from '../../authoring/actors/system.ts';
 import { pow } from '../../kernel/arithmetic.ts';
 import { childKey, drawUniform, purposes, type DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';

@@ -5,11 +5,11 @@
  * what they mean for the nodes of a scenario, is decided in faults.ts. `at` and `id` go with exactly one effect.
  */
 import * as Schema from 'effect/Schema';
+import { DurationUs, described } from '../../authoring/protocols/schemas/quantities.ts';
 import type { SelectorSchemas } from '../../faults/define.ts';
 import { faultKinds } from '../../faults/registry.ts';
 import { dimensions } from '../../kernel/text/units.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { DurationUs, described } from '../../protocols/quantities.ts';
 
 const optional = Schema.optionalKey;
 const momentForm = 'a moment such as 12s, round 5 or round 5 + 200ms';

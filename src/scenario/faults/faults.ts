@@ -1,3 +1,4 @@
+import type { ProtocolDefinition } from '../../authoring/protocols/define.ts';
 /**
  * Faults in words, resolved: one effect each, a moment, and nodes that exist.
  *
@@ -15,7 +16,6 @@ import { faultKindOf, faultKinds, isMemberKind, type AnyFaultKind } from '../../
 import { isObserver, type SelectorWords } from '../../faults/selector-words.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import type { ProtocolDefinition } from '../../protocols/define.ts';
 import type { KeyPath } from '../problems.ts';
 import { reportUnknown, waysOf, type ResolveContext } from '../resolve-context.ts';
 import type { FaultWords } from './fault-words.ts';

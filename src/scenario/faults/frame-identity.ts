@@ -1,3 +1,4 @@
+import type { ProtocolDefinition } from '../../authoring/protocols/define.ts';
 /**
  * The identity of a single frame as faults name it, checked against the scenario's nodes and messages.
  *
@@ -7,7 +8,6 @@
  */
 import { readFrameIdentity } from '../../host/frames.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
-import type { ProtocolDefinition } from '../../protocols/define.ts';
 import type { KeyPath } from '../problems.ts';
 import { allNodes, reportUnknown, type ResolveContext } from '../resolve-context.ts';
 

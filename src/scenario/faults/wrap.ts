@@ -6,9 +6,9 @@
  * name the property that this breaks. For `as: any`, or a list, the seed chooses the attack (attack-ladder.ts).
  */
 import * as Schema from 'effect/Schema';
-import type { AdversaryDefinition } from '../../actors/adversaries/define.ts';
-import { optionSchemas, type OptionName, type OptionValues } from '../../actors/adversaries/options.ts';
-import type { Rung } from '../../actors/system.ts';
+import type { AdversaryDefinition } from '../../authoring/actors/adversaries/define.ts';
+import { optionSchemas, type OptionName, type OptionValues } from '../../authoring/actors/adversaries/options.ts';
+import type { Rung } from '../../authoring/actors/system.ts';
 import { present } from '../../kernel/assert.ts';
 import { childKey } from '../../kernel/draws.ts';
 import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';

@@ -1,14 +1,14 @@
+import { SectionRefused } from '../../authoring/protocols/define.ts';
+import { stewardOf } from '../../authoring/protocols/roster/messages.ts';
+import { upstreamOf } from '../../authoring/protocols/roster/placing.ts';
+import { roleOf } from '../../authoring/protocols/roster/signed-roster.ts';
+import type { StewardConfig } from '../../authoring/protocols/roster/supervision.ts';
 /** Gives each node of a simulated network with invitations its steward, on its machine and over its carrier. */
 import { lateInviteesOf } from '../../faults/members.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { Ways, type Placing } from '../../kernel/network/machines.ts';
-import { SectionRefused } from '../../protocols/define.ts';
-import { stewardOf } from '../../protocols/roster/messages.ts';
-import { upstreamOf } from '../../protocols/roster/placing.ts';
-import { roleOf } from '../../protocols/roster/signed-roster.ts';
-import type { StewardConfig } from '../../protocols/roster/supervision.ts';
 import type { InvitedNetwork } from '../../simulator/supervisor/invited-network.ts';
 import { Supervisor } from '../../simulator/supervisor/supervisor.ts';
 import { sharesProtocol } from '../machines/carry.ts';

@@ -1,10 +1,10 @@
 /** What a scenario with `invite` must fulfil, in a run and in a deployment. */
-import { radioUseOf } from '../../actors/define.ts';
+import { radioUseOf } from '../../authoring/actors/define.ts';
+import { stewardOf } from '../../authoring/protocols/roster/messages.ts';
+import { roleOf, workingRoleOf } from '../../authoring/protocols/roster/signed-roster.ts';
 import { expectsAnswer } from '../../faults/calls/plan.ts';
 import { changesRoster, lateInviteesOf, rivalsOf } from '../../faults/members.ts';
 import { inIdOrder, makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { stewardOf } from '../../protocols/roster/messages.ts';
-import { roleOf, workingRoleOf } from '../../protocols/roster/signed-roster.ts';
 import type { FirstRoster } from '../../simulator/supervisor/invited-network.ts';
 import { listObjectionsToInviting } from '../machines/joining-refusals.ts';
 import { castStandIns } from '../machines/placed-sections.ts';

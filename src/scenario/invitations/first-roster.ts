@@ -1,11 +1,11 @@
 /** Who signs, founds and is invited to a network with invitations. `orrery run` and `orrery deploy` decide it alike. */
-import type { RoleDefinition } from '../../actors/define.ts';
-import type { Founding, RoleDuties } from '../../actors/system.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
+import type { Founding, RoleDuties } from '../../authoring/actors/system.ts';
+import { membersMax, roleOf, type RoleTerms } from '../../authoring/protocols/roster/signed-roster.ts';
 import { lateInviteesOf } from '../../faults/members.ts';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { Ways } from '../../kernel/network/machines.ts';
 import { printable } from '../../kernel/text/plain-words.ts';
-import { membersMax, roleOf, type RoleTerms } from '../../protocols/roster/signed-roster.ts';
 import type { FirstRoster, InvitedSite } from '../../simulator/supervisor/invited-network.ts';
 import { carriedTermsOf, findPlacingProblem } from '../machines/invited-machines.ts';
 import type { Registry } from '../registry.ts';

@@ -1,11 +1,11 @@
 /** Adds the roles of the stewards to the registry of a scenario with `invite`. */
 import * as Schema from 'effect/Schema';
-import type { OperationDefinitions, RoleDefinition } from '../../actors/define.ts';
-import { defineSteward, type StewardExtension } from '../../actors/roster/steward.ts';
+import type { OperationDefinitions, RoleDefinition } from '../../authoring/actors/define.ts';
+import { defineSteward, type StewardExtension } from '../../authoring/actors/roster/steward.ts';
+import { registrarSteward, stewardOf } from '../../authoring/protocols/roster/messages.ts';
+import { joiningOperations, rosterOperations } from '../../authoring/protocols/roster/operations.ts';
+import { Id, roleOf } from '../../authoring/protocols/roster/signed-roster.ts';
 import { makeNodeId } from '../../kernel/ids.ts';
-import { registrarSteward, stewardOf } from '../../protocols/roster/messages.ts';
-import { joiningOperations, rosterOperations } from '../../protocols/roster/operations.ts';
-import { Id, roleOf } from '../../protocols/roster/signed-roster.ts';
 import { withRoles, youngerKey, type Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import { systemServices } from '../system-services.ts';

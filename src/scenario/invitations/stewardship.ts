@@ -1,7 +1,7 @@
 /**
  * The hooks that a scenario with `invite` adds to its registry, as `registry.stewardship`.
  *
- * A *steward* is the actor beside a node that keeps the roster (protocols/roster/supervision.ts). A system may also give
+ * A *steward* is the actor beside a node that keeps the roster (authoring/protocols/roster/supervision.ts). A system may also give
  * the stewards a queue of *jobs*, each with a scenario of its own. Learning does: its jobs are trainings.
  *
  * stewards.ts builds the hooks, and the framework calls them in this order:
@@ -14,8 +14,8 @@
  *
  * Keep this file to types, so that a scenario without `invite` loads no code of this folder.
  */
-import type { OperationDefinitions } from '../../actors/define.ts';
-import type { StewardExtension } from '../../actors/roster/steward.ts';
+import type { OperationDefinitions } from '../../authoring/actors/define.ts';
+import type { StewardExtension } from '../../authoring/actors/roster/steward.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Observation, Property } from '../../kernel/properties.ts';

@@ -1,8 +1,16 @@
 /**
- * Fits the time-outs that sections declare (protocols/carried-timeouts.ts) to the lines and carriers of a scenario. It
+ * Fits the time-outs that sections declare (authoring/protocols/sections/carried-timeouts.ts) to the lines and carriers of a scenario. It
  * works on prepared sections, because only they know the size of the model and of the data.
  */
-import type { CarrierFigures } from '../../actors/carrier.ts';
+import type { CarrierFigures } from '../../authoring/actors/carrier.ts';
+import { SectionRefused } from '../../authoring/protocols/define.ts';
+import {
+  blindWaitUsMax,
+  slowestLine,
+  type CarriedTimeout,
+  type TimedTransfer,
+} from '../../authoring/protocols/sections/carried-timeouts.ts';
+import { stepsOf, valueAt } from '../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { isEnabled, newestEdition } from '../../kernel/editions.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
@@ -10,14 +18,6 @@ import { limits } from '../../kernel/limits.ts';
 import { Ways, type CarryRule } from '../../kernel/network/machines.ts';
 import { grouped } from '../../kernel/text/plain-words.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
-import {
-  blindWaitUsMax,
-  slowestLine,
-  type CarriedTimeout,
-  type TimedTransfer,
-} from '../../protocols/carried-timeouts.ts';
-import { SectionRefused } from '../../protocols/define.ts';
-import { stepsOf, valueAt } from '../../protocols/idle-keys.ts';
 import type { KeyPath } from '../problems.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';

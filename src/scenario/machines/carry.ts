@@ -1,13 +1,13 @@
 /** The key `carry` of a scenario: its schema, the rules that it means, and why they could not work. */
 import * as Schema from 'effect/Schema';
-import type { CarrierFigures } from '../../actors/carrier.ts';
-import { radioUseOf, type RoleDefinition } from '../../actors/define.ts';
+import type { CarrierFigures } from '../../authoring/actors/carrier.ts';
+import { radioUseOf, type RoleDefinition } from '../../authoring/actors/define.ts';
+import { listOf } from '../../authoring/protocols/define.ts';
+import { described } from '../../authoring/protocols/schemas/quantities.ts';
 import type { SelectorSchemas } from '../../faults/define.ts';
 import type { SelectorWords } from '../../faults/selector-words.ts';
 import { inIdOrder, makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { Ways, type CarryRule, type Machine, type Placing } from '../../kernel/network/machines.ts';
-import { listOf } from '../../protocols/define.ts';
-import { described } from '../../protocols/quantities.ts';
 import { resolveSelector } from '../faults/selectors.ts';
 import { nearestWord } from '../nearest-word.ts';
 import type { KeyPath } from '../problems.ts';

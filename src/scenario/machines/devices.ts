@@ -1,11 +1,18 @@
 /** The key `devices` of a scenario: its schema, its profiles, the models that it means, and the words of given ones. */
 import * as Schema from 'effect/Schema';
+import { listOf } from '../../authoring/protocols/define.ts';
+import {
+  DurationUs,
+  FlopsPerSecond,
+  Off,
+  Share,
+  SizeBytes,
+  described,
+} from '../../authoring/protocols/schemas/quantities.ts';
 import type { SelectorSchemas } from '../../faults/define.ts';
 import { Celsius, type DeviceGroup, type DeviceModel } from '../../faults/device-model.ts';
 import type { SelectorWords } from '../../faults/selector-words.ts';
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
-import { listOf } from '../../protocols/define.ts';
-import { DurationUs, FlopsPerSecond, Off, Share, SizeBytes, described } from '../../protocols/quantities.ts';
 import { resolveSelector } from '../faults/selectors.ts';
 import { shortSelector } from '../faults/short-words.ts';
 import type { KeyPath } from '../problems.ts';

@@ -1,8 +1,8 @@
 /** Which `machines` and `carry` a network with invitations can have. `run` and `deploy` both ask here. */
-import type { RoleDefinition } from '../../actors/define.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
+import type { RoleTerms } from '../../authoring/protocols/roster/signed-roster.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { Ways, type CarryRule } from '../../kernel/network/machines.ts';
-import type { RoleTerms } from '../../protocols/roster/signed-roster.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import { sharesProtocol } from './carry.ts';

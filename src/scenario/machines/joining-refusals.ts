@@ -1,7 +1,7 @@
 /** Strangers come over connections, which passengers lack. So do changes of a roster, which phones never hear of. */
-import { radioUseOf } from '../../actors/define.ts';
+import { radioUseOf } from '../../authoring/actors/define.ts';
+import type { NetworkOpening } from '../../authoring/protocols/define.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { NetworkOpening } from '../../protocols/define.ts';
 import type { Loaded } from '../load.ts';
 import type { Problem } from '../problems.ts';
 import { countsOf } from './carry.ts';

@@ -1,8 +1,8 @@
+import type { DefaultsInput } from '../../authoring/protocols/sections/section-defaults.ts';
 /** What a scenario says, or leaves open, about the lines between its machines. Default time-outs follow from that. */
 import type { Latency } from '../../faults/environment.ts';
 import { isEnabled } from '../../kernel/editions.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { DefaultsInput } from '../../protocols/section-defaults.ts';
 import type { EnvironmentWords } from '../environment.ts';
 import type { Registry } from '../registry.ts';
 import { reportUnknown, type ResolveContext } from '../resolve-context.ts';

@@ -1,9 +1,9 @@
 /** The key `machines` of a scenario: its schema, and the machines that it means. */
 import * as Schema from 'effect/Schema';
+import { listOf } from '../../authoring/protocols/define.ts';
 import { compareNodeIds, inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Machine } from '../../kernel/network/machines.ts';
-import { listOf } from '../../protocols/define.ts';
 import type { KeyPath } from '../problems.ts';
 import { allNodes, reportUnknown, type ResolveContext } from '../resolve-context.ts';
 

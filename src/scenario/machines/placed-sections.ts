@@ -1,10 +1,10 @@
 /** Lets sections adapt to the keys `machines` and `carry`, and add stand-ins to a run. */
-import { radioUseOf } from '../../actors/define.ts';
+import { radioUseOf } from '../../authoring/actors/define.ts';
+import { SectionRefused } from '../../authoring/protocols/define.ts';
+import type { PlacedInput, StandIns } from '../../authoring/protocols/sections/placed-sections.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { compareText, makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { Ways } from '../../kernel/network/machines.ts';
-import { SectionRefused } from '../../protocols/define.ts';
-import type { PlacedInput, StandIns } from '../../protocols/placed-sections.ts';
 import type { ReportProblem } from '../problems.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';

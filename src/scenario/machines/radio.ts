@@ -1,10 +1,17 @@
 /** The key `radio` of a scenario: its schema, the environment that it means, and the words of a given one. */
 import * as Schema from 'effect/Schema';
-import { radioUseOf } from '../../actors/define.ts';
+import { radioUseOf } from '../../authoring/actors/define.ts';
+import { between, listOf, type ProtocolDefinition } from '../../authoring/protocols/define.ts';
+import {
+  BitsPerSecond,
+  described,
+  DurationUs,
+  Share,
+  switchable,
+  withDefault,
+} from '../../authoring/protocols/schemas/quantities.ts';
+import { valueAt } from '../../authoring/protocols/sections/idle-keys.ts';
 import type { RadioEnvironment } from '../../faults/environment.ts';
-import { between, listOf, type ProtocolDefinition } from '../../protocols/define.ts';
-import { valueAt } from '../../protocols/idle-keys.ts';
-import { BitsPerSecond, described, DurationUs, Share, switchable, withDefault } from '../../protocols/quantities.ts';
 import { LatencyWords, latencyWordsOf, resolveLatency } from '../environment.ts';
 import type { KeyPath } from '../problems.ts';
 import type { Registry } from '../registry.ts';

@@ -1,12 +1,12 @@
-/** Makes a route (protocols/roster/route.ts) of a deployed scenario, and the scenario of a site's carrier of that. */
+/** Makes a route (authoring/protocols/roster/route.ts) of a deployed scenario, and the scenario of a site's carrier of that. */
 import { join } from 'node:path';
+import { withSites } from '../../authoring/protocols/roster/placing.ts';
+import { parseRoute, routeFileOf, type Route } from '../../authoring/protocols/roster/route.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { isEnabled } from '../../kernel/editions.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { Ways } from '../../kernel/network/machines.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
-import { withSites } from '../../protocols/roster/placing.ts';
-import { parseRoute, routeFileOf, type Route } from '../../protocols/roster/route.ts';
 import { loadScenario, readText, type Loaded } from '../load.ts';
 import { systemsOnDemand } from '../systems-on-demand.ts';
 

@@ -1,5 +1,5 @@
 /** Names, before a run, the passengers that their carrier can never join to a node that they may talk to. */
-import type { CarrierLayout } from '../../actors/carrier.ts';
+import type { CarrierLayout } from '../../authoring/actors/carrier.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { Ways, type CarryRule } from '../../kernel/network/machines.ts';

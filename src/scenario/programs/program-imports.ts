@@ -1,5 +1,5 @@
 /** Imports the programs of a scenario. src/programs is loaded here, and only for a program or a credential. */
-import type { RoleDefinition } from '../../actors/define.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { present } from '../../kernel/assert.ts';
 import type { Property } from '../../kernel/properties.ts';
 import { isMasking, mayHoldCredentials } from '../../platform/masking.ts';

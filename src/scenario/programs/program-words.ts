@@ -1,5 +1,7 @@
 /** The words of a role that is an ordinary Node program, and what may be wrong with them. */
 import * as Schema from 'effect/Schema';
+import { httpWords, mistakesOfHttp } from '../../authoring/protocols/http-calls.ts';
+import { described } from '../../authoring/protocols/schemas/quantities.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import { dimensions, readQuantity } from '../../kernel/text/units.ts';
 import { isModulePath } from '../../kernel/user-code/modules.ts';
@@ -9,8 +11,6 @@ import {
   placeholdersOf,
   resemblesPlaceholder,
 } from '../../kernel/user-code/program-placeholders.ts';
-import { httpWords, mistakesOfHttp } from '../../protocols/http-calls.ts';
-import { described } from '../../protocols/quantities.ts';
 import { nearestWord } from '../nearest-word.ts';
 import type { KeyPath, Problem } from '../problems.ts';
 import { withChange } from '../text/overrides.ts';

@@ -1,3 +1,4 @@
+import { findMeasure } from '../../authoring/protocols/named-measures.ts';
 /**
  * What a scenario's run is judged by: built-in invariants, those of its protocols and roles, and the scenario's own
  * expectations.
@@ -14,7 +15,6 @@ import type { DeclaredFault } from '../../judge/tally.ts';
 import { present } from '../../kernel/assert.ts';
 import { makeNodeId } from '../../kernel/ids.ts';
 import type { JudgedNode, Property } from '../../kernel/properties.ts';
-import { findMeasure } from '../../protocols/named-measures.ts';
 import { fileOfRole, isProgramPath, programAt } from '../programs/program-roles.ts';
 import { vocabularyOf, type Registry } from '../registry.ts';
 import type { Expectation, ResolvedScenario } from '../resolved.ts';

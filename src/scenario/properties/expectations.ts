@@ -5,14 +5,14 @@
  * registry; `atEnd: { accuracy: ">= 0.90" }` bounds one of its measures.
  */
 import * as Schema from 'effect/Schema';
+import { findMeasure } from '../../authoring/protocols/named-measures.ts';
+import { described } from '../../authoring/protocols/schemas/quantities.ts';
 import { aroundCarrierPhrase, nothingAroundCarrier } from '../../judge/around-carrier.ts';
 import { comparisonWords, measureWords, type MeasureBound } from '../../judge/measures.ts';
 import { assert, present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { satisfied, type Property, type PropertyKind } from '../../kernel/properties.ts';
 import { dimensions, readQuantity, writeQuantity } from '../../kernel/text/units.ts';
-import { findMeasure } from '../../protocols/named-measures.ts';
-import { described } from '../../protocols/quantities.ts';
 import type { KeyPath } from '../problems.ts';
 import { isObservable, printedKindsIn, type Registry } from '../registry.ts';
 import { reportUnknown, reportUnknownKind, type ResolveContext } from '../resolve-context.ts';

@@ -1,5 +1,5 @@
 /** Makes the property `linearizable` from the words of a scenario, its roles and the file of its model. */
-import type { SequentialModel } from '../../actors/handlers/sequential-model.ts';
+import type { SequentialModel } from '../../authoring/actors/handlers/sequential-model.ts';
 import { ModelRefused, type HistoryModel } from '../../checker/history/calls.ts';
 import { chooseModel, isSequentialModel, type ModelChoice } from '../../checker/history/choose-model.ts';
 import { historyProperty } from '../../checker/history/history.ts';

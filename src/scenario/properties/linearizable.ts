@@ -3,10 +3,10 @@
  * scenario that has one of the two.
  */
 import * as Schema from 'effect/Schema';
+import { switchable } from '../../authoring/protocols/schemas/quantities.ts';
 import { present } from '../../kernel/assert.ts';
 import type { Property } from '../../kernel/properties.ts';
 import { isModulePath } from '../../kernel/user-code/modules.ts';
-import { switchable } from '../../protocols/quantities.ts';
 import type { KeyPath } from '../problems.ts';
 import { vocabularyOf, youngerKey, type Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';

@@ -11,8 +11,8 @@
  *
  * A property written with `on` and no protocol is held to more: a role must declare each kind, or a program print it.
  */
-import type { RoleDefinition } from '../../actors/define.ts';
-import type { PrintedKinds } from '../../actors/role-definition.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
+import type { PrintedKinds } from '../../authoring/actors/role-definition.ts';
 import type { Finding } from '../../judge/verdict.ts';
 import type { Observation, Property } from '../../kernel/properties.ts';
 import { looksLike, mayMean } from '../../kernel/text/misspelt.ts';

@@ -4,12 +4,12 @@
  * Each is a row of `readyProperties` and a module in ready/, which is loaded only for a scenario that expects it.
  */
 import * as Schema from 'effect/Schema';
+import { described } from '../../authoring/protocols/schemas/quantities.ts';
 import type { FinalRead } from '../../faults/calls/call-world.ts';
 import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Property, PropertyKind } from '../../kernel/properties.ts';
 import { UserMistake } from '../../kernel/user-code/user-calls.ts';
-import { described } from '../../protocols/quantities.ts';
 import type { KeyPath } from '../problems.ts';
 import { isObservable, vocabularyOf, type Registry } from '../registry.ts';
 import type { Expectation, ResolvedScenario } from '../resolved.ts';

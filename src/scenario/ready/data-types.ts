@@ -1,6 +1,6 @@
 /** `always: set`, `counter`, `queue` and `read-your-writes`: joins the checkers of checker/ready to a scenario. */
 import * as Schema from 'effect/Schema';
-import type { RoleDefinition } from '../../actors/role-definition.ts';
+import type { RoleDefinition } from '../../authoring/actors/role-definition.ts';
 import { ModelRefused } from '../../checker/history/calls.ts';
 import { counterChecker } from '../../checker/ready/counter.ts';
 import { checkerProperty, type Checker } from '../../checker/ready/history-property.ts';

@@ -7,6 +7,7 @@
  * - the nodes whose role `concludes` finish.
  */
 import * as Schema from 'effect/Schema';
+import { isLoginFailure, isRateLimited, readStatus } from '../../authoring/protocols/http-callers.ts';
 import { withErrorAsDecline } from '../../faults/calls/expected-ends.ts';
 import { expectsAnswer, isFinalCall, isProbe, lineOf, operationsOf } from '../../faults/calls/plan.ts';
 import { valueText } from '../../judge/first-difference.ts';
@@ -25,7 +26,6 @@ import {
 import { abridged, printable } from '../../kernel/text/plain-words.ts';
 import { UserMistake } from '../../kernel/user-code/user-calls.ts';
 import { isWorldKind, type WorldData } from '../../kernel/verdicts/world-kinds.ts';
-import { isLoginFailure, isRateLimited, readStatus } from '../../protocols/http-callers.ts';
 import { RecoversOptions, type ReadyRequest } from '../properties/ready-properties.ts';
 import { isObservable } from '../registry.ts';
 import { versionsOf } from '../roles/role-versions.ts';

@@ -7,9 +7,9 @@
  * means what it meant: the same observations reach the same properties. What no name of the scenario
  * touches stays the very same object.
  */
-import type { RoleDefinition } from '../../actors/define.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
+import type { Measure, ProtocolDefinition, RunOutcome, SectionDefinition } from '../../authoring/protocols/define.ts';
 import type { Property, Scorer, SeenObservation } from '../../kernel/properties.ts';
-import type { Measure, ProtocolDefinition, RunOutcome, SectionDefinition } from '../../protocols/define.ts';
 
 type Kind = 'role' | 'protocol' | 'section' | 'observation' | 'task' | 'property' | 'measure';
 

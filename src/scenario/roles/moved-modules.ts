@@ -1,7 +1,7 @@
 /**
  * Finds modules of Orrery under the names by which users' files import them.
  *
- * Roles and models in a checkout import modules by path, such as `../src/protocols/define.ts`. Such an import
+ * Roles and models in a checkout import modules by path, such as `../src/authoring/protocols/define.ts`. Such an import
  * is resolved by former-paths.ts. `orrery` and `orrery/…` mean the Orrery that runs, so that they work in a
  * checkout and in a folder without node_modules.
  */

@@ -1,7 +1,8 @@
 /**
  * Guards the functions that a user's role brings into a scenario. Each part is wrapped once, and keeps one identity.
  */
-import type { AdversaryDefinition } from '../../actors/adversaries/define.ts';
+import type { AdversaryDefinition } from '../../authoring/actors/adversaries/define.ts';
+import { SectionRefused, type Measure, type SectionDefinition } from '../../authoring/protocols/define.ts';
 import { stockTasks, type TaskDefinition } from '../../kernel/node/tasks.ts';
 import type { Property, Scorer } from '../../kernel/properties.ts';
 import {
@@ -15,7 +16,6 @@ import {
 import { copyOf, unencodableIn } from '../../kernel/values/plain-values.ts';
 import { richAs, toPlain } from '../../kernel/values/rich-values.ts';
 import { isStateKind } from '../../kernel/verdicts/node-states.ts';
-import { SectionRefused, type Measure, type SectionDefinition } from '../../protocols/define.ts';
 
 function once<Part extends object>(guard: (part: Part) => Part): (part: Part) => Part {
   const known = new WeakMap<Part, Part>();

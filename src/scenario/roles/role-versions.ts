@@ -6,12 +6,12 @@
  * each version has its own defaults.
  */
 import * as AST from 'effect/SchemaAST';
-import type { RoleDefinition } from '../../actors/define.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
+import type { SectionDefinition } from '../../authoring/protocols/define.ts';
 import { isMemberKind } from '../../faults/registry.ts';
 import { taskNameOf } from '../../host/task-runner.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import { isModulePath, readTitle, titleOf } from '../../kernel/user-code/modules.ts';
-import type { SectionDefinition } from '../../protocols/define.ts';
 import type { KeyPath } from '../problems.ts';
 import { pathOfRole } from '../programs/program-roles.ts';
 import type { ProgramWords } from '../programs/program-words.ts';

@@ -2,12 +2,12 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve, sep } from 'node:path';
+import { SectionRefused, type ProgramDefinition } from '../../authoring/protocols/define.ts';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { counted } from '../../kernel/text/plain-words.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { isFolder, isLitter, siteNamesIn } from '../../platform/site-folders.ts';
 import type { ProgramSites } from '../../platform/subprocesses/program-pool.ts';
-import { SectionRefused, type ProgramDefinition } from '../../protocols/define.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 
 export interface DeployedAs {

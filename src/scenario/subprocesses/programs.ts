@@ -9,6 +9,7 @@
  */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, relative, resolve, sep } from 'node:path';
+import { SectionRefused, type ProgramDefinition } from '../../authoring/protocols/define.ts';
 import { toHex } from '../../kernel/encoding/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
 import { allocateBlob, copyBytes } from '../../kernel/storage/shared-bytes.ts';
@@ -25,7 +26,6 @@ import { linesOf } from '../../platform/subprocesses/program-output.ts';
 import { ProgramPool, stopIdlePrograms, type ProgramSites } from '../../platform/subprocesses/program-pool.ts';
 import { commandWords, launchAt } from '../../platform/subprocesses/site-command.ts';
 import { isWindows, wslRemedy } from '../../platform/user-shell.ts';
-import { SectionRefused, type ProgramDefinition } from '../../protocols/define.ts';
 import { digestOfFile } from '../prepare.ts';
 import type { KeyPath, Problem } from '../problems.ts';
 import type { Registry } from '../registry.ts';

@@ -1,7 +1,7 @@
 /** Looks for a project in a folder whose top has no project file: in its subfolders, and among its sources. */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ProjectKind } from '../../actors/system.ts';
+import type { ProjectKind } from '../../authoring/actors/system.ts';
 import { nameOfSources } from '../project-name.ts';
 
 const depthMax = 5;

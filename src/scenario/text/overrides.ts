@@ -10,7 +10,7 @@
  *
  * The defaults of a project (projects.ts) are put into the tree here too, under what is written.
  */
-import type { SystemDefinition } from '../../actors/system.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { isModulePath } from '../../kernel/user-code/modules.ts';

@@ -1,6 +1,6 @@
 /** Expands the short forms of maps, such as `secureAggregation: true`. A schema allows them with `switchable`. */
 import * as AST from 'effect/SchemaAST';
-import type { ShortForm } from '../../protocols/quantities.ts';
+import type { ShortForm } from '../../authoring/protocols/schemas/quantities.ts';
 import type { SourceEntry, SourceNode } from './source.ts';
 
 const membersOf = (ast: AST.AST): readonly AST.AST[] => (AST.isUnion(ast) ? ast.types : [ast]);

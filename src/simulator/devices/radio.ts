@@ -6,7 +6,7 @@
  *
  * Beside `machines`, `carry` or fixed links, the devices are the nodes whose roles use a radio. Otherwise all nodes are.
  */
-import { radioUseOf } from '../../actors/define.ts';
+import { radioUseOf } from '../../authoring/actors/define.ts';
 import type { RadioEnvironment } from '../../faults/environment.ts';
 import type { Frame } from '../../host/frames.ts';
 import type { NodeSpecification } from '../../host/node.ts';

@@ -1,5 +1,5 @@
 /** The simulator as the owner of its nodes: the world of the driver of calls. Only a run with calls loads it. */
-import type { RoleDefinition } from '../../actors/define.ts';
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { ActRefused } from '../../crypto/acts.ts';
 import { CallDriver, type CallOptions, type CallWorld, type SavedCalls } from '../../faults/calls/driver.ts';
 import { isAwaited, type MadeCall } from '../../faults/calls/plan.ts';

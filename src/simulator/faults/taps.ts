@@ -5,7 +5,7 @@
  * any other, so that it is in the trace and a fold needs no tap. The tap `traffic` differs: it sees a frame when it
  * arrives, so it misses lost ones.
  */
-import type { Sighting, Tap, Wrapping } from '../../actors/adversaries/define.ts';
+import type { Sighting, Tap, Wrapping } from '../../authoring/actors/adversaries/define.ts';
 import type { Frame } from '../../host/frames.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
@@ -58,7 +58,7 @@ export class Taps {
     if (this.#listeners.length > 0) this.#tell(frame);
   }
 
-  /** Tells the colluders of `from` about a frame that it has announced (`announce` of actors/adversaries/define.ts). */
+  /** Tells the colluders of `from` about a frame that it has announced (`announce` of authoring/actors/adversaries/define.ts). */
   overhearAnnounced(from: NodeId, announced: ValueMap): void {
     const { to, message } = announced as { readonly to: NodeId; readonly message: Message };
     for (const { node, kinds, colluders } of this.#listeners) {

@@ -4,7 +4,7 @@
  * A passenger gets the bytes that were put together from pieces. The frame around them is the one that was sent, with
  * its identity and its cause, so that traces, `why` and shrinking know it.
  */
-import { carryReceive, carrySend, type CarrierFigures } from '../../actors/carrier.ts';
+import { carryReceive, carrySend, type CarrierFigures } from '../../authoring/actors/carrier.ts';
 import { ActRefused } from '../../crypto/acts.ts';
 import type { FaultEngine } from '../../faults/fault-engine.ts';
 import { Carriage, type CarriageEvent, type CarriagePorts } from '../../host/carriage/carriage.ts';

@@ -6,7 +6,7 @@
  *
  * A node is its own host's port for timers and records, so that no event looks a node up by its id.
  */
-import { announcementKind } from '../../actors/adversaries/define.ts';
+import { announcementKind } from '../../authoring/actors/adversaries/define.ts';
 import { usesVault } from '../../crypto/vault.ts';
 import type { NodeClock } from '../../faults/clocks.ts';
 import type { ComputeFault, DiskFault } from '../../faults/faults.ts';

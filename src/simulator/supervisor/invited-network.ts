@@ -1,5 +1,6 @@
 /** What the simulator's supervisor is made from, and how a system adds its own orders to it. */
-import type { OperationDefinitions } from '../../actors/define.ts';
+import type { OperationDefinitions } from '../../authoring/actors/define.ts';
+import type { RoleTerms } from '../../authoring/protocols/roster/signed-roster.ts';
 import type { Primitives } from '../../crypto/primitives.ts';
 import type { FaultEngine } from '../../faults/fault-engine.ts';
 import type { Operation, OperationOutcome } from '../../host/operations.ts';
@@ -8,7 +9,6 @@ import type { ComputeCommand } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Placing } from '../../kernel/network/machines.ts';
 import type { BlobStore } from '../../kernel/storage/blobs.ts';
-import type { RoleTerms } from '../../protocols/roster/signed-roster.ts';
 import type { SimCalls } from '../faults/calls.ts';
 import type { Network } from '../network/network.ts';
 import type { LifecycleParts } from '../node/lifecycle.ts';

@@ -4,15 +4,8 @@
  * An owner waits for a machine that is down, and repeats a command that a fault has broken, until the call's time is
  * over. Only a command that would take effect twice is left with an unknown outcome.
  */
-import type { OperationDefinitions } from '../../actors/define.ts';
-import { secretBytes } from '../../crypto/identity.ts';
-import type { Operation, OperationOutcome } from '../../host/operations.ts';
-import { seededBytes } from '../../host/vault-ports.ts';
-import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { fromHex } from '../../kernel/encoding/bytes.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import { microsPerMs } from '../../kernel/time.ts';
-import { schemeOf } from '../../protocols/roster/acts.ts';
+import type { OperationDefinitions } from '../../authoring/actors/define.ts';
+import { schemeOf } from '../../authoring/protocols/roster/acts.ts';
 import {
   invitationSecondsDefault,
   invitationText,
@@ -21,8 +14,8 @@ import {
   parseInvitation,
   publicKeyOf,
   secretOfMate,
-} from '../../protocols/roster/invitation.ts';
-import { standingOf } from '../../protocols/roster/roster-changes.ts';
+} from '../../authoring/protocols/roster/invitation.ts';
+import { standingOf } from '../../authoring/protocols/roster/roster-changes.ts';
 import {
   entryOf,
   networkKeyOf,
@@ -30,8 +23,15 @@ import {
   signRoster,
   type Entry,
   type SignedRoster,
-} from '../../protocols/roster/signed-roster.ts';
-import { openOperation } from '../../protocols/roster/supervision.ts';
+} from '../../authoring/protocols/roster/signed-roster.ts';
+import { openOperation } from '../../authoring/protocols/roster/supervision.ts';
+import { secretBytes } from '../../crypto/identity.ts';
+import type { Operation, OperationOutcome } from '../../host/operations.ts';
+import { seededBytes } from '../../host/vault-ports.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { fromHex } from '../../kernel/encoding/bytes.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { microsPerMs } from '../../kernel/time.ts';
 import type { Supervisor } from './supervisor.ts';
 
 /** A command that an owner has yet to complete. */

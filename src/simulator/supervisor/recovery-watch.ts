@@ -1,3 +1,4 @@
+import { entryOf } from '../../authoring/protocols/roster/signed-roster.ts';
 /**
  * Compares all stewards with the registrar after each change, until they agree or their time is over.
  *
@@ -6,7 +7,6 @@
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { entryOf } from '../../protocols/roster/signed-roster.ts';
 import type { Supervisor } from './supervisor.ts';
 
 /** Longer than a steward's longest wait for an answer and its longest back-off together. */

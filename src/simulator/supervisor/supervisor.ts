@@ -1,5 +1,7 @@
+import { stewardOf } from '../../authoring/protocols/roster/messages.ts';
+import { memberIdsOf, rosterStateOf, type SignedRoster } from '../../authoring/protocols/roster/signed-roster.ts';
 /**
- * The simulator's side of the contract with stewards (protocols/roster/supervision.ts).
+ * The simulator's side of the contract with stewards (authoring/protocols/roster/supervision.ts).
  *
  * Faults start and stop a steward like any node. The node beside it runs only while the steward has ordered that, and
  * talks only to the members of the steward's roster.
@@ -14,8 +16,6 @@ import type { ComputeCommand, InputEvent } from '../../kernel/contract.ts';
 import { drawUniform, purposes, type DrawKey } from '../../kernel/draws.ts';
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { stewardOf } from '../../protocols/roster/messages.ts';
-import { memberIdsOf, rosterStateOf, type SignedRoster } from '../../protocols/roster/signed-roster.ts';
 import { Lifecycle } from '../node/lifecycle.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { SimEvent } from '../timeline.ts';

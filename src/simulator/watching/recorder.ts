@@ -1,3 +1,4 @@
+import type { SignedFrame } from '../../authoring/protocols/signed-frames.ts';
 /**
  * Records what happens: trace records, observations, journal lines, causes, counts.
  *
@@ -30,7 +31,6 @@ import type { Micros } from '../../kernel/time.ts';
 import { stateKindOf, type StateData } from '../../kernel/verdicts/node-states.ts';
 import { withoutNotes } from '../../kernel/verdicts/notes.ts';
 import type { WorldData } from '../../kernel/verdicts/world-kinds.ts';
-import type { SignedFrame } from '../../protocols/signed-frames.ts';
 
 type DataOf<Kind> = Kind extends keyof WorldData ? WorldData[Kind] : ValueMap;
 

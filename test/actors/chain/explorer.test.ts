@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { chainView } from '../../../src/actors/chain/explorer.ts';
-import type { ViewReader } from '../../../src/actors/system-view.ts';
+import type { ViewReader } from '../../../src/authoring/actors/system-view.ts';
 import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
 import { fromBigInt } from '../../../src/kernel/numbers/integers.ts';
 

@@ -1,9 +1,9 @@
 /** An aggregator that follows: what it offers to the leader, what it believes, and what it witnesses. */
 import { describe, expect, it } from 'vitest';
+import type { SignedFrame } from '../../../src/authoring/protocols/signed-frames.ts';
 import type { Message } from '../../../src/kernel/contract.ts';
 import { combineFingerprints } from '../../../src/ml/merging/fingerprint.ts';
 import type { Evidence } from '../../../src/protocols/learning/round-commit/messages.ts';
-import type { SignedFrame } from '../../../src/protocols/signed-frames.ts';
 import { blobNamed } from '../../support/actors/stepped-actor.ts';
 import type { SteppedAggregator } from '../../support/committee/stepped-aggregator.ts';
 import {

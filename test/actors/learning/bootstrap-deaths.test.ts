@@ -1,7 +1,7 @@
 /** Any one of three bootstraps dies, at some time and in some way: the others serve, and those that live agree. */
 import { describe, expect, it } from 'vitest';
-import { act, defineRole } from '../../../src/actors/define.ts';
 import { bootstrap } from '../../../src/actors/learning/bootstrap.ts';
+import { act, defineRole } from '../../../src/authoring/actors/define.ts';
 import type { Fault, FaultEffect, Selection } from '../../../src/faults/faults.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
 import { bootstrapsAgree } from '../../../src/protocols/learning/membership/agreement.ts';

@@ -1,9 +1,9 @@
 /** A minority of members whose disks hang, are full, slow or fail at random times leaves the others with a leader. */
 import { expect, it } from 'vitest';
-import type { RoleAction } from '../../../src/actors/define.ts';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
 import { hearCommittee, standForElection } from '../../../src/actors/learning/aggregator/agreement.ts';
 import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
+import type { RoleAction } from '../../../src/authoring/actors/define.ts';
 import { altered, withActions } from '../../support/actors/altered-actions.ts';
 import { shortcomingsOnBrokenDisks } from '../../support/committee/broken-disks.ts';
 import { seedsFrom } from '../../support/simulations/shipped-scenarios.ts';

@@ -1,9 +1,9 @@
 /** Federated rounds with compressed updates: one worker step by step, and whole trainings. */
 import { describe, expect, it } from 'vitest';
-import { compute, type RoleDefinition } from '../../../src/actors/define.ts';
 import { learning } from '../../../src/actors/learning/system.ts';
 import { worker } from '../../../src/actors/learning/worker.ts';
 import { compress } from '../../../src/actors/learning/worker/compressing.ts';
+import { compute, type RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { SaveCommand } from '../../../src/kernel/contract.ts';
 import type { TaskDefinition } from '../../../src/kernel/node/tasks.ts';

@@ -1,8 +1,8 @@
 /** Trainings in which workers cannot deliver: a few are ridden out, too many end the training with their reason. */
 import { describe, expect, it } from 'vitest';
-import type { RoleDefinition } from '../../../src/actors/define.ts';
 import { worker } from '../../../src/actors/learning/worker.ts';
 import { train } from '../../../src/actors/learning/worker/actions.ts';
+import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { ComputeCommand } from '../../../src/kernel/contract.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';

@@ -1,8 +1,8 @@
-/** An aggregator with a planted bug: after a restart, it overlooks the configurations in its log. */
-import { defineRole } from '../../../src/actors/define.ts';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
 import { settle } from '../../../src/actors/learning/aggregator/agreement.ts';
 import { step } from '../../../src/actors/learning/aggregator/context.ts';
+/** An aggregator with a planted bug: after a restart, it overlooks the configurations in its log. */
+import { defineRole } from '../../../src/authoring/actors/define.ts';
 import { restoreMember, turnOf } from '../../../src/protocols/learning/round-commit/committee.ts';
 import { followConfiguration } from '../../../src/protocols/raft/configurations.ts';
 

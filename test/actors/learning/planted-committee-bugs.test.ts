@@ -3,7 +3,6 @@
  * committee passes the same seed under the same faults, so that nothing but the bug is found.
  */
 import { expect, it } from 'vitest';
-import type { RoleAction } from '../../../src/actors/define.ts';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
 import { beatAsLeader, hearCommittee, settle, takeSave } from '../../../src/actors/learning/aggregator/agreement.ts';
 import { takeUpdate } from '../../../src/actors/learning/aggregator/collecting.ts';
@@ -12,6 +11,7 @@ import { proposeRound } from '../../../src/actors/learning/aggregator/leading.ts
 import { takeVerification } from '../../../src/actors/learning/aggregator/verifying.ts';
 import { lookAround } from '../../../src/actors/learning/aggregator/watching.ts';
 import { mapRows, rowOf } from '../../../src/actors/learning/roster.ts';
+import type { RoleAction } from '../../../src/authoring/actors/define.ts';
 import { present } from '../../../src/kernel/assert.ts';
 import { restoreMember } from '../../../src/protocols/learning/round-commit/committee.ts';
 import { roundCommitProtocol } from '../../../src/protocols/learning/round-commit/protocol.ts';

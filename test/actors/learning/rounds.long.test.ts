@@ -1,9 +1,9 @@
 /** Whole trainings with a strategy's state, selected workers and early stopping, with and without faults. */
 import { describe, expect, it } from 'vitest';
-import type { RoleAction } from '../../../src/actors/define.ts';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
 import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
 import { merge } from '../../../src/actors/learning/aggregator/leading.ts';
+import type { RoleAction } from '../../../src/authoring/actors/define.ts';
 import type { Fault, Selection } from '../../../src/faults/faults.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { altered, withActions } from '../../support/actors/altered-actions.ts';

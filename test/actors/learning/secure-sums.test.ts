@@ -1,9 +1,9 @@
 /** Whole trainings with secure sums: what they compute, and what they reveal when nodes fail. */
 import { describe, expect, test } from 'vitest';
-import { defineAdversary, type AdversaryDefinition } from '../../../src/actors/adversaries/define.ts';
 import { splitView } from '../../../src/actors/learning/adversaries/split-view.ts';
 import { isAwaitedAnswer } from '../../../src/actors/learning/aggregator/summing.ts';
 import { worker } from '../../../src/actors/learning/worker.ts';
+import { defineAdversary, type AdversaryDefinition } from '../../../src/authoring/actors/adversaries/define.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { actorHarness } from '../../../src/testing/actor-harness.ts';

@@ -1,11 +1,11 @@
 /** Sites evaluate each model and receive the last one, whoever dies or lies. */
 import { describe, expect, it } from 'vitest';
-import type { RoleAction } from '../../../src/actors/define.ts';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
 import { siteActions } from '../../../src/actors/learning/aggregator/site-leading.ts';
 import { worker } from '../../../src/actors/learning/worker.ts';
 import type { WorkerContext, WorkerEvent } from '../../../src/actors/learning/worker/context.ts';
 import { errandActions } from '../../../src/actors/learning/worker/site-errands.ts';
+import type { RoleAction } from '../../../src/authoring/actors/define.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { altered, withActions } from '../../support/actors/altered-actions.ts';
 import { HospitalProject, hospitals, type Story } from '../../support/learning/hospital-project.ts';

@@ -1,7 +1,7 @@
 /** Owners, requesters and auditors under rules 4. A round costs 100, and a deposit 200. */
 import { expect, test } from 'vitest';
-import { defineRole } from '../../../src/actors/define.ts';
 import { owner } from '../../../src/actors/market/owner.ts';
+import { defineRole } from '../../../src/authoring/actors/define.ts';
 import { trainRoundTask, type RoundResult } from '../../../src/protocols/market/home/round.ts';
 import { afterEnd, clinic, clinicRun, lease, offering, shortTurns } from './owner-stories.ts';
 

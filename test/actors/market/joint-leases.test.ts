@@ -1,12 +1,12 @@
 /** One model from three owners: who leaves and why, what each is paid, and planted bugs that the properties find. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Own } from '../../../src/actors/chain/client/part.ts';
-import { defineRole, type RoleDefinition } from '../../../src/actors/define.ts';
 import { allJoints, changeJoint } from '../../../src/actors/market/leasing/joint-state.ts';
 import { leasing } from '../../../src/actors/market/leasing/part.ts';
 import type { Leasing } from '../../../src/actors/market/leasing/state.ts';
 import { owner } from '../../../src/actors/market/owner.ts';
 import { requester } from '../../../src/actors/market/requester.ts';
+import { defineRole, type RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../src/kernel/node/tasks.ts';

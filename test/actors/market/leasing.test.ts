@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { defineRole } from '../../../src/actors/define.ts';
 import { owner } from '../../../src/actors/market/owner.ts';
+import { defineRole } from '../../../src/authoring/actors/define.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { TaskContext } from '../../../src/kernel/node/tasks.ts';
 import type { Artifact } from '../../../src/protocols/learning/private-training/artifact.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { RoleDefinition } from '../../../src/actors/define.ts';
 import { mixClient } from '../../../src/actors/mixnet/client.ts';
 import { mixDirectory } from '../../../src/actors/mixnet/directory.ts';
 import { mix } from '../../../src/actors/mixnet/mix.ts';
+import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import type { Message } from '../../../src/kernel/contract.ts';
 import type { Announcement } from '../../../src/protocols/mixnet/messages.ts';
 import { actorHarness, type ActorHarness } from '../../../src/testing/actor-harness.ts';

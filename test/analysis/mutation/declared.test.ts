@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { readDeclared } from '../../../src/analysis/mutation/declared.ts';
 import { killShare } from '../../../src/analysis/mutation/hunt-mutants.ts';
 import { mutantsOf } from '../../../src/analysis/mutation/mutants.ts';
-import { lamp } from '../../actors/chart/charts.ts';
+import { lamp } from '../../authoring/actors/chart/charts.ts';
 
 const mutants = mutantsOf(lamp, ['switch']);
 const names = new Set(mutants.map(({ name }) => name));

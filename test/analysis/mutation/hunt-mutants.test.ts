@@ -1,12 +1,12 @@
 /** A hunt of mutants from end to end: what is killed, by what, what survives, and what is refused. */
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { RoleDefinition } from '../../../src/actors/define.ts';
 import { builtinRoles } from '../../../src/actors/registry.ts';
 import { systems } from '../../../src/actors/systems.ts';
 import { planHunt } from '../../../src/analysis/hunt/plan.ts';
 import { rolesOfPlan } from '../../../src/analysis/hunt/roles.ts';
 import { MutantHunt, type MutantResults } from '../../../src/analysis/mutation/hunt-mutants.ts';
+import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import { writeScenario } from '../../end-to-end/scenario-files.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 

@@ -1,9 +1,9 @@
 /** A role for tests of studies: it does what its section says, to itself and to its process. */
 import * as Schema from 'effect/Schema';
-import { act, defineRole, record, roleSetup } from '../../../src/actors/define.ts';
+import { act, defineRole, record, roleSetup } from '../../../src/authoring/actors/define.ts';
+import { defineProtocol } from '../../../src/authoring/protocols/define.ts';
+import { withDefault } from '../../../src/authoring/protocols/schemas/quantities.ts';
 import { satisfied, type Property } from '../../../src/kernel/properties.ts';
-import { defineProtocol } from '../../../src/protocols/define.ts';
-import { withDefault } from '../../../src/protocols/quantities.ts';
 
 const deeds = ['none', 'throw', 'die', 'hang', 'memory', 'throw-once', 'allocate', 'fill'] as const;
 type Deed = (typeof deeds)[number];

@@ -2,9 +2,9 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import type { RoleDefinition } from '../../../src/actors/define.ts';
 import { systems } from '../../../src/actors/systems.ts';
 import type { Inventory } from '../../../src/apps/launch/inventory.ts';
+import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import { borrowThreads, cachedRunners } from '../../../src/compute/task-runners.ts';
 import { parseNodeId } from '../../../src/kernel/ids.ts';
 import { peekVaultFile } from '../../../src/live/node/storage/vault-file.ts';

@@ -3,7 +3,7 @@
  * `describe` gives a state in words; the tests look at the charts' notes in it.
  */
 import { describe, expect, it } from 'vitest';
-import type { RoleDefinition } from '../../../src/actors/define.ts';
+import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import { nodesOf, type CheckedSystem } from '../../../src/checker/actors/system.ts';
 import { choose, expand, uniform } from '../../../src/kernel/draws.ts';
 import { satisfied, unmet, violated, type Property } from '../../../src/kernel/properties.ts';

@@ -1,9 +1,10 @@
+import { builtinRoles } from '../../../src/actors/registry.ts';
 /**
  * The shipped committee as a checked system: one client, one aggregator, two workers and a bootstrap,
  * one round. Tasks answer what they compute in a run, since one input has one result.
  */
-import type { RoleDefinition } from '../../../src/actors/define.ts';
-import { builtinRoles } from '../../../src/actors/registry.ts';
+import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
+import { bytesToSign } from '../../../src/authoring/protocols/signed-frames.ts';
 import type { CheckedSystem, SystemView, TaskAnswer } from '../../../src/checker/actors/system.ts';
 import { runTask } from '../../../src/compute/inline-runner.ts';
 import { SimulatedIdentities } from '../../../src/crypto/simulated-identities.ts';
@@ -13,7 +14,6 @@ import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { gunzipData } from '../../../src/platform/gunzip.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
-import { bytesToSign } from '../../../src/protocols/signed-frames.ts';
 import { prepare } from '../../../src/scenario/prepare.ts';
 import { createRegistry } from '../../../src/scenario/registry.ts';
 import { openScenario, resolveScenario } from '../../../src/scenario/resolve.ts';

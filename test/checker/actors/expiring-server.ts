@@ -3,7 +3,7 @@
  * Its roles stand in one file, so that a counterexample can be run as a scenario.
  */
 import { registerProtocol, type Held, type RegisterRequest } from '../../../examples/register-client.ts';
-import { act, defineRole, roleSetup, save, send, type RoleEvent } from '../../../src/actors/define.ts';
+import { act, defineRole, roleSetup, save, send, type RoleEvent } from '../../../src/authoring/actors/define.ts';
 import { uniform } from '../../../src/kernel/draws.ts';
 
 type Context = { readonly held: Held; readonly saves: boolean; readonly drawn: boolean };

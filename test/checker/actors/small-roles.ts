@@ -11,11 +11,11 @@ import {
   type IssuedCommand,
   type RoleDefinition,
   type RoleEvent,
-} from '../../../src/actors/define.ts';
+} from '../../../src/authoring/actors/define.ts';
+import { CountSchema, defineMessage, defineProtocol } from '../../../src/authoring/protocols/define.ts';
 import type { StartInput } from '../../../src/kernel/contract.ts';
 import type { Dice } from '../../../src/kernel/draws.ts';
 import { inIdOrder, type NodeId } from '../../../src/kernel/ids.ts';
-import { CountSchema, defineMessage, defineProtocol } from '../../../src/protocols/define.ts';
 
 type Note = { kind: 'Note'; number: number };
 

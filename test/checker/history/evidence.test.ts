@@ -1,7 +1,7 @@
 /** A linearizable history passes only if it could have failed. */
 import { Count, protocol, role, Schema, sequentialModel } from 'orrery';
 import { expect, test } from 'vitest';
-import type { RoleDefinition } from '../../../src/actors/define.ts';
+import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import { chooseModel, type ModelChoice } from '../../../src/checker/history/choose-model.ts';
 import { historyProperty } from '../../../src/checker/history/history.ts';
 import { Evaluation } from '../../../src/judge/evaluate.ts';

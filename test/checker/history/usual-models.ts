@@ -1,6 +1,6 @@
 /** The models that users write first, and drawn histories of a server that follows one. */
 import { protocol, role, Schema, sequentialModel } from 'orrery';
-import type { SequentialModel } from '../../../src/actors/handlers/sequential-model.ts';
+import type { SequentialModel } from '../../../src/authoring/actors/handlers/sequential-model.ts';
 import type { Finding } from '../../../src/judge/verdict.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
 import { evaluationOf, findingOf, type Moment } from './histories.ts';

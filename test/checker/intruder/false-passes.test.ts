@@ -22,7 +22,7 @@ import {
   type Property,
 } from 'orrery';
 import { expect, it } from 'vitest';
-import type { RoleDefinition } from '../../../src/actors/define.ts';
+import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import { nodesOf } from '../../../src/checker/actors/system.ts';
 import { intruderModel } from '../../../src/checker/intruder/intruder-model.ts';
 import { concatBytes, equalBytes, toHex } from '../../../src/kernel/encoding/bytes.ts';

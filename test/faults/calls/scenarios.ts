@@ -1,6 +1,6 @@
 /** Scenarios of three stores. */
 import { runScenario, type ScenarioRun } from 'orrery/testing';
-import type { RoleDefinition } from '../../../src/actors/define.ts';
+import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import { store } from './store.ts';
 
 export const run = (words: object, role: RoleDefinition = store, folder = '.'): Promise<ScenarioRun> =>

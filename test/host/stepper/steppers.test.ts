@@ -1,8 +1,8 @@
 /** Which stepper a chart gets, and that it makes no difference to a run. */
 import { describe, expect, it, test } from 'vitest';
 import { enqueueActions, fromCallback, log, setup, type AnyStateMachine } from 'xstate';
-import { act } from '../../../src/actors/define.ts';
 import { builtinRoles } from '../../../src/actors/registry.ts';
+import { act } from '../../../src/authoring/actors/define.ts';
 import { reasonForReference } from '../../../src/host/step.ts';
 import { limits } from '../../../src/kernel/limits.ts';
 import { factsOf, ListenedStepper } from '../../support/actors/listened-stepper.ts';

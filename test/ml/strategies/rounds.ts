@@ -3,6 +3,7 @@
  * for.
  */
 import * as Schema from 'effect/Schema';
+import type { PrepareInput } from '../../../src/authoring/protocols/define.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { registerModule } from '../../../src/kernel/user-code/modules.ts';
@@ -11,7 +12,6 @@ import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
 import { hyperparametersOf } from '../../../src/ml/strategies/schedules.ts';
 import type { Kept, TrainResult } from '../../../src/ml/tasks/local-training.ts';
 import type { NextModel } from '../../../src/ml/tasks/server-step.ts';
-import type { PrepareInput } from '../../../src/protocols/define.ts';
 import { trainingSection, type TrainingOptions } from '../../../src/protocols/learning/training/options.ts';
 import { mergeFields } from '../../../src/protocols/learning/training/strategy.ts';
 import { makeStore, runTask } from '../federation.ts';

@@ -4,7 +4,7 @@ import { parameterServer } from '../../../src/actors/asynchronous/server.ts';
 import * as serving from '../../../src/actors/asynchronous/serving.ts';
 import type { Server } from '../../../src/actors/asynchronous/serving.ts';
 import type { AsynchronousEvent, EventOf } from '../../../src/actors/asynchronous/step.ts';
-import { stepActions } from '../../../src/actors/step-actions.ts';
+import { stepActions } from '../../../src/authoring/actors/step-actions.ts';
 import { Step } from '../../../src/kernel/step.ts';
 import { withActions } from '../../support/actors/altered-actions.ts';
 import { asynchronousRun } from '../../support/learning/asynchronous-runs.ts';

@@ -1,12 +1,12 @@
 /** A small mesh withstands adversaries, and its properties fail when a mechanism is taken away or a bug is planted. */
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import type { RoleAction, RoleDefinition } from '../../../src/actors/define.ts';
 import { phone } from '../../../src/actors/mesh/phone.ts';
 import type { Phone } from '../../../src/actors/mesh/step.ts';
+import type { RoleAction, RoleDefinition } from '../../../src/authoring/actors/define.ts';
+import { sometimes } from '../../../src/authoring/protocols/sometimes.ts';
 import { read } from '../../../src/protocols/mesh/acts.ts';
 import { packetTypes } from '../../../src/protocols/mesh/packet.ts';
-import { sometimes } from '../../../src/protocols/sometimes.ts';
 import { runScenario, type RunOptions } from '../../../src/testing/run-scenario.ts';
 import { altered, withActions } from '../../support/actors/altered-actions.ts';
 

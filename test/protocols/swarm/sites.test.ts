@@ -2,10 +2,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { RoleAction, RoleDefinition } from '../../../src/actors/define.ts';
 import { swarmPeer } from '../../../src/actors/swarm/peer.ts';
 import type { PeerEvent } from '../../../src/actors/swarm/peer/events.ts';
 import type { Peer } from '../../../src/actors/swarm/peer/turn.ts';
+import type { RoleAction, RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import { chargeSite } from '../../../src/protocols/learning/private-training/worker-acts.ts';
 import { altered, withActions } from '../../support/actors/altered-actions.ts';
 import { patients, tableSites } from '../../support/learning/site-project.ts';

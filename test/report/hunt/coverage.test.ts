@@ -7,7 +7,7 @@ import type { RoleTally } from '../../../src/host/intent.ts';
 import { writeCoverage } from '../../../src/report/hunt/coverage-files.ts';
 import { coverageLines, coverageShares, coverageTable, neverTaken } from '../../../src/report/hunt/coverage.ts';
 import { enoughKilled, mutantLastLine, mutantLines, type MutantReport } from '../../../src/report/hunt/mutants.ts';
-import { lamp } from '../../actors/chart/charts.ts';
+import { lamp } from '../../authoring/actors/chart/charts.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const tally: RoleTally = {

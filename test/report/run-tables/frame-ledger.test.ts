@@ -1,11 +1,11 @@
 /** Frames from their sending to their end, from records of a trace. */
 import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
+import { CountSchema, defineMessage, type MessageDefinition } from '../../../src/authoring/protocols/define.ts';
 import { signatureBytes } from '../../../src/crypto/identity.ts';
 import { envelopeBytes } from '../../../src/host/frames.ts';
 import type { TraceRecord } from '../../../src/judge/trace-reader.ts';
 import { encode, type Value } from '../../../src/kernel/codec.ts';
-import { CountSchema, defineMessage, type MessageDefinition } from '../../../src/protocols/define.ts';
 import { FrameLedger } from '../../../src/report/run-tables/frame-ledger.ts';
 
 const definitions = new Map<string, MessageDefinition>([

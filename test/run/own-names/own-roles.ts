@@ -12,12 +12,12 @@ import {
   send,
   type RoleDefinition,
   type RoleEvent,
-} from '../../../src/actors/define.ts';
+} from '../../../src/authoring/actors/define.ts';
+import { defineMessage, defineProtocol } from '../../../src/authoring/protocols/define.ts';
+import { withDefault } from '../../../src/authoring/protocols/schemas/quantities.ts';
 import { inIdOrder, type NodeId } from '../../../src/kernel/ids.ts';
 import type { TaskDefinition } from '../../../src/kernel/node/tasks.ts';
 import { satisfied, violated } from '../../../src/kernel/properties.ts';
-import { defineMessage, defineProtocol } from '../../../src/protocols/define.ts';
-import { withDefault } from '../../../src/protocols/quantities.ts';
 
 export const names = ['chat', 'client', 'ledger', 'validator', 'worker'] as const;
 

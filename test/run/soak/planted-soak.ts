@@ -1,10 +1,10 @@
 /** Roles for soaks that tick steadily. All but `steady` have a bug that only shows over time. */
 import { openSync } from 'node:fs';
 import { devNull } from 'node:os';
-import { Count, Duration, withDefault } from '../../../src/actors/handlers/fields.ts';
-import { always } from '../../../src/actors/handlers/property.ts';
-import { protocol } from '../../../src/actors/handlers/protocol.ts';
-import { role } from '../../../src/actors/handlers/role.ts';
+import { Count, Duration, withDefault } from '../../../src/authoring/actors/handlers/fields.ts';
+import { always } from '../../../src/authoring/actors/handlers/property.ts';
+import { protocol } from '../../../src/authoring/actors/handlers/protocol.ts';
+import { role } from '../../../src/authoring/actors/handlers/role.ts';
 
 const ticking = protocol('ticking', {
   messages: { Tick: {} },

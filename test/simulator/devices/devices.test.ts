@@ -2,7 +2,7 @@
 import * as Schema from 'effect/Schema';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { compute, send } from '../../../src/actors/define.ts';
+import { compute, send } from '../../../src/authoring/actors/define.ts';
 import type { DeviceModel } from '../../../src/faults/device-model.ts';
 import { plainDevice, type DeviceReading } from '../../../src/kernel/node/device.ts';
 import { radioWords, resolveRadio } from '../../../src/scenario/machines/radio.ts';

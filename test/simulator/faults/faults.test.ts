@@ -1,6 +1,6 @@
 /** Triggers, selections, spans and hits of faults. */
 import { describe, expect, test } from 'vitest';
-import type { IssuedCommand } from '../../../src/actors/define.ts';
+import type { IssuedCommand } from '../../../src/authoring/actors/define.ts';
 import type { Trigger } from '../../../src/faults/faults.ts';
 import { said, speech, upTo, words } from '../../support/actors/puppet.ts';
 import { fault, nodes, simulated } from '../../support/simulations/sim-world.ts';

@@ -6,8 +6,8 @@
  */
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import type { Tap } from '../../../src/actors/adversaries/define.ts';
-import type { OptionValues } from '../../../src/actors/adversaries/options.ts';
+import type { Tap } from '../../../src/authoring/actors/adversaries/define.ts';
+import type { OptionValues } from '../../../src/authoring/actors/adversaries/options.ts';
 import type { InputEvent } from '../../../src/kernel/contract.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';
 import { planted, wrappingOf } from '../../support/actors/planted-adversary.ts';

@@ -1,5 +1,6 @@
 /** Signed frames in the simulator: delivered as proof, refused when altered, kept over a restore. */
 import { describe, expect, it } from 'vitest';
+import { isSignedBy, type SignedFrame } from '../../../src/authoring/protocols/signed-frames.ts';
 import { ed25519Pure } from '../../../src/crypto/ed25519.ts';
 import { SimulatedIdentities } from '../../../src/crypto/simulated-identities.ts';
 import { encodeCommands, Fold } from '../../../src/host/fold.ts';
@@ -8,7 +9,6 @@ import { encode, type Value } from '../../../src/kernel/codec.ts';
 import { concatBytes, toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
-import { isSignedBy, type SignedFrame } from '../../../src/protocols/signed-frames.ts';
 import { TracedInputs } from '../../../src/run/traced-input.ts';
 import { RememberingSigner } from '../../../src/simulator/node/signing.ts';
 import { pledgeRounds, witnesses } from '../../support/actors/witness.ts';

@@ -1,7 +1,7 @@
 /** Vaults and sealed messages in the simulator, under its faults. */
 import { expect, expectTypeOf, test } from 'vitest';
-import { twins } from '../../../src/actors/adversaries/twins.ts';
-import { act, defineRole, roleSetup, save, vault, type RoleEvent } from '../../../src/actors/define.ts';
+import { twins } from '../../../src/authoring/actors/adversaries/twins.ts';
+import { act, defineRole, roleSetup, save, vault, type RoleEvent } from '../../../src/authoring/actors/define.ts';
 import type { DiskFault, Fault } from '../../../src/faults/faults.ts';
 import { primitivesNode } from '../../../src/platform/primitives.ts';
 import { lease, listener, speaker } from '../../support/actors/whispers.ts';

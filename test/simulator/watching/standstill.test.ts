@@ -1,6 +1,6 @@
 /** A run that stands still ends after a stated time, and one that waits for something does not. */
 import { describe, expect, test } from 'vitest';
-import type { IssuedCommand } from '../../../src/actors/define.ts';
+import type { IssuedCommand } from '../../../src/authoring/actors/define.ts';
 import type { Fault } from '../../../src/faults/faults.ts';
 import { said, speech, upTo, words, type Step } from '../../support/actors/puppet.ts';
 import { simulated, SimulatedRun, type Setting } from '../../support/simulations/sim-world.ts';

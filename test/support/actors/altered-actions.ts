@@ -11,12 +11,12 @@ import {
   type IssuedCommand,
   type RoleAction,
   type RoleDefinition,
-} from '../../../src/actors/define.ts';
+} from '../../../src/authoring/actors/define.ts';
 
 /** Context and event of an action. */
 type Given<Context, Event> = { readonly context: Context; readonly event: Event };
 
-/** The part of an action that `act` makes which says what it does (see src/actors/define.ts). */
+/** The part of an action that `act` makes which says what it does (see src/authoring/actors/define.ts). */
 type Resolving<Context, Event> = {
   resolve(
     scope: null,

@@ -6,7 +6,7 @@
  */
 import { fc } from '@fast-check/vitest';
 import { and, assign, emit, not, or, setup, stateIn, type AnyStateMachine } from 'xstate';
-import { act, raise, record } from '../../../src/actors/define.ts';
+import { act, raise, record } from '../../../src/authoring/actors/define.ts';
 
 export interface ActionShape {
   readonly does: 'adds' | 'says' | 'nothing' | 'raises' | 'assigns' | 'emits' | 'fails' | 'named';

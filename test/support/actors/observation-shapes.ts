@@ -2,15 +2,17 @@
 import { globSync } from 'node:fs';
 import * as Schema from 'effect/Schema';
 import { trainingQueue } from '../../../src/actors/learning/queue/queue.ts';
-import { defineSteward } from '../../../src/actors/roster/steward.ts';
 import { systems } from '../../../src/actors/systems.ts';
+import { defineSteward } from '../../../src/authoring/actors/roster/steward.ts';
 import type { Observation } from '../../../src/kernel/properties.ts';
 
 type RecordFields = Readonly<Record<string, Schema.Struct.Fields>>;
 
-const protocols = new URL('../../../src/protocols/', import.meta.url);
+const sources = new URL('../../../src/', import.meta.url);
 const modules = await Promise.all(
-  globSync('**/observations.ts', { cwd: protocols }).map((path) => import(new URL(path, protocols).href)),
+  globSync('{,authoring/}protocols/**/observations.ts', { cwd: sources }).map(
+    (path) => import(new URL(path, sources).href),
+  ),
 );
 
 /** The kinds of every export named `…RecordFields`, each with its fields. */

@@ -4,8 +4,18 @@
  * The clerk is the role that they host here: it notes whatever it learns, does what it is told, and has
  * one timer. What each copy of it noted shows what an adversary let through.
  */
-import { defineAdversary, type AdversaryDefinition, type Wrapping } from '../../../src/actors/adversaries/define.ts';
-import { act, roleSetup, type IssuedCommand, type RoleDefinition, type RoleEvent } from '../../../src/actors/define.ts';
+import {
+  defineAdversary,
+  type AdversaryDefinition,
+  type Wrapping,
+} from '../../../src/authoring/actors/adversaries/define.ts';
+import {
+  act,
+  roleSetup,
+  type IssuedCommand,
+  type RoleDefinition,
+  type RoleEvent,
+} from '../../../src/authoring/actors/define.ts';
 import { isFinished } from '../../../src/host/actor.ts';
 import { AdversaryActor, type AdversaryState } from '../../../src/host/adversary.ts';
 import type { StepCommand } from '../../../src/host/stepper/stepper.ts';

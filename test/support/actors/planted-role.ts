@@ -6,7 +6,7 @@ import {
   type Effects,
   type RoleDefinition,
   type RoleEvent,
-} from '../../../src/actors/define.ts';
+} from '../../../src/authoring/actors/define.ts';
 import { prepareMachine, startStep } from '../../../src/host/step.ts';
 import type { Snapshot } from '../../../src/host/stepper/stepper.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';

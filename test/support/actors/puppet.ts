@@ -6,12 +6,18 @@
  * protocol over streams, a second one over streams, and one over datagrams, and decides nothing.
  */
 import * as Schema from 'effect/Schema';
-import { act, defineRole, roleSetup, type IssuedCommand, type RoleDefinition } from '../../../src/actors/define.ts';
+import {
+  act,
+  defineRole,
+  roleSetup,
+  type IssuedCommand,
+  type RoleDefinition,
+} from '../../../src/authoring/actors/define.ts';
+import { BlobRefSchema, CountSchema, defineMessage, defineProtocol } from '../../../src/authoring/protocols/define.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { StartInput, Stamp } from '../../../src/kernel/contract.ts';
 import { TaskRefused, type TaskDefinition } from '../../../src/kernel/node/tasks.ts';
 import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
-import { BlobRefSchema, CountSchema, defineMessage, defineProtocol } from '../../../src/protocols/define.ts';
 
 export interface Step {
   readonly afterMs: number;

@@ -1,5 +1,5 @@
 /** One actor stepped by a test: events in, commands out, no world around it. */
-import type { RoleDefinition } from '../../../src/actors/define.ts';
+import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import { step, startStep } from '../../../src/host/step.ts';
 import type { Snapshot, StepCommand } from '../../../src/host/stepper/stepper.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';

@@ -1,7 +1,7 @@
 /** What the tests of all systems need to know of each one. test/actors/SYSTEM/cases.ts exports it as `cases`. */
 import { existsSync } from 'node:fs';
-import type { SystemDefinition } from '../../../src/actors/system.ts';
 import { systems } from '../../../src/actors/systems.ts';
+import type { SystemDefinition } from '../../../src/authoring/actors/system.ts';
 import type { IdleCase } from '../../scenario/idle-case.ts';
 import type { CutNetwork } from '../networks/cut-networks.ts';
 

@@ -5,7 +5,17 @@
  * shows it to the next witness, which checks it by the public keys of its configuration. It is the
  * default export, so that a scenario file may name this file as a role.
  */
-import { act, defineRole, record, reject, roleSetup, send, type RoleEvent } from '../../../src/actors/define.ts';
+import {
+  act,
+  defineRole,
+  record,
+  reject,
+  roleSetup,
+  send,
+  type RoleEvent,
+} from '../../../src/authoring/actors/define.ts';
+import { CountSchema, defineMessage, defineProtocol } from '../../../src/authoring/protocols/define.ts';
+import { isSignedBy, SignedFrameSchema, type SignedFrame } from '../../../src/authoring/protocols/signed-frames.ts';
 import { ed25519Pure } from '../../../src/crypto/ed25519.ts';
 import type { SimulatedIdentities } from '../../../src/crypto/simulated-identities.ts';
 import type { NodeSpecification } from '../../../src/host/node.ts';
@@ -13,8 +23,6 @@ import { present } from '../../../src/kernel/assert.ts';
 import type { StartInput } from '../../../src/kernel/contract.ts';
 import { makeNodeId, type NodeId } from '../../../src/kernel/ids.ts';
 import { satisfied, type Property } from '../../../src/kernel/properties.ts';
-import { CountSchema, defineMessage, defineProtocol } from '../../../src/protocols/define.ts';
-import { isSignedBy, SignedFrameSchema, type SignedFrame } from '../../../src/protocols/signed-frames.ts';
 import { publicKeysOf } from '../values/signatures.ts';
 
 type Pledged = { readonly kind: 'Pledged'; readonly round: number; readonly number: number };

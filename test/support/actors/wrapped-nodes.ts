@@ -1,5 +1,5 @@
 /** Adversaries in a simulation that is given as data, as `wrap` makes them in a scenario. */
-import type { OptionValues } from '../../../src/actors/adversaries/options.ts';
+import type { OptionValues } from '../../../src/authoring/actors/adversaries/options.ts';
 import { parseNodeId, type NodeId } from '../../../src/kernel/ids.ts';
 import { adversaryOf } from '../learning/stepped-liar.ts';
 import { ids } from '../learning/training-stories.ts';

@@ -15,11 +15,11 @@ import {
   send,
   type RoleDefinition,
   type RoleEvent,
-} from '../../../src/actors/define.ts';
+} from '../../../src/authoring/actors/define.ts';
+import { CountSchema, defineMessage, defineProtocol, NodeIdSchema } from '../../../src/authoring/protocols/define.ts';
+import { withDefault } from '../../../src/authoring/protocols/schemas/quantities.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';
 import { satisfied, violated, factOf, type Property } from '../../../src/kernel/properties.ts';
-import { CountSchema, defineMessage, defineProtocol, NodeIdSchema } from '../../../src/protocols/define.ts';
-import { withDefault } from '../../../src/protocols/quantities.ts';
 import { createRegistry } from '../../../src/scenario/registry.ts';
 import { systemsOf } from '../actors/systems-of.ts';
 

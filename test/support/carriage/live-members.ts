@@ -1,7 +1,7 @@
 /** Transports of members: all on one machine, or each on its own with a carrier that is a queue in memory. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { onTestFinished } from 'vitest';
-import { carrySend } from '../../../src/actors/carrier.ts';
+import { carrySend } from '../../../src/authoring/actors/carrier.ts';
 import type { NodeSpecification } from '../../../src/host/node.ts';
 import { makeNodeId, type NodeId } from '../../../src/kernel/ids.ts';
 import { Ways } from '../../../src/kernel/network/machines.ts';

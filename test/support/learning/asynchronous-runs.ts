@@ -1,7 +1,7 @@
 /** Small trainings without rounds, on the quadratic model unless they say otherwise. */
 import { fileURLToPath } from 'node:url';
-import type { RoleDefinition } from '../../../src/actors/define.ts';
 import { systems } from '../../../src/actors/systems.ts';
+import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { Observation } from '../../../src/kernel/properties.ts';
 import { simulateScenario } from '../../../src/run/simulate.ts';

@@ -1,3 +1,4 @@
+import { builtinAdversaries } from '../../../src/actors/registry.ts';
 /** An adversary of learning, driven by a test: what its worker asks, what that learns, what its tap brings. */
 import type {
   AdversaryCommand,
@@ -5,9 +6,8 @@ import type {
   AdversaryStart,
   Given,
   Turn,
-} from '../../../src/actors/adversaries/define.ts';
-import { builtinAdversaries } from '../../../src/actors/adversaries/registry.ts';
-import { compute, send, type IssuedCommand } from '../../../src/actors/define.ts';
+} from '../../../src/authoring/actors/adversaries/define.ts';
+import { compute, send, type IssuedCommand } from '../../../src/authoring/actors/define.ts';
 import { present } from '../../../src/kernel/assert.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
 import type { InputEvent } from '../../../src/kernel/contract.ts';

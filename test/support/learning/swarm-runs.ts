@@ -1,7 +1,7 @@
 /** Runs of swarms, with their observations. */
 import { fileURLToPath } from 'node:url';
-import type { RoleDefinition } from '../../../src/actors/define.ts';
 import { systems } from '../../../src/actors/systems.ts';
+import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import type { Observation } from '../../../src/kernel/properties.ts';
 import { simulateScenario } from '../../../src/run/simulate.ts';
 import { readDataFiles } from '../../../src/scenario/data/data-files.ts';

@@ -1,6 +1,7 @@
 /** A live node that answers every question, and takes signed messages and blobs without a word. */
 import * as Schema from 'effect/Schema';
-import { act, defineRole, roleSetup, send, type RoleEvent } from '../../../src/actors/define.ts';
+import { act, defineRole, roleSetup, send, type RoleEvent } from '../../../src/authoring/actors/define.ts';
+import { CountSchema, defineMessage, defineProtocol } from '../../../src/authoring/protocols/define.ts';
 import { seedKey } from '../../../src/kernel/draws.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';
 import { LiveNode, type LiveNodeOptions } from '../../../src/live/node/host/live-node.ts';
@@ -10,7 +11,6 @@ import type { Peer } from '../../../src/live/node/transport/transport.ts';
 import { wallClock } from '../../../src/live/service/network/live-network.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
-import { CountSchema, defineMessage, defineProtocol } from '../../../src/protocols/define.ts';
 import { resolveEnvironment } from '../../../src/scenario/environment.ts';
 
 type Event = RoleEvent<{ kind: 'Asked'; number: number }>;

@@ -1,10 +1,10 @@
 /** One steward in real time, whose peers and supervisor are the test. */
 import { expect, onTestFinished } from 'vitest';
+import { entryOf, networkKeyOf, type SignedRoster } from '../../../src/authoring/protocols/roster/signed-roster.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
 import { fromHex, toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { LiveSteward, type StewardParts } from '../../../src/live/service/membership/live-steward.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
-import { entryOf, networkKeyOf, type SignedRoster } from '../../../src/protocols/roster/signed-roster.ts';
 
 const secretOf = (number: number): Uint8Array => new Uint8Array(32).fill(number);
 export const signerOf = (number: number) => ed25519Node.signerOf(secretOf(number));

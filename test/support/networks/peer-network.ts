@@ -5,10 +5,10 @@ import * as Schema from 'effect/Schema';
 import { definePart } from '../../../src/actors/peers/part.ts';
 import { peerWith } from '../../../src/actors/peers/peer.ts';
 import type { PeerContext } from '../../../src/actors/peers/session-state.ts';
+import { defineMessage, defineProtocol } from '../../../src/authoring/protocols/define.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { Message } from '../../../src/kernel/contract.ts';
 import { readLink } from '../../../src/kernel/network/address-ranges.ts';
-import { defineMessage, defineProtocol } from '../../../src/protocols/define.ts';
 import { actorHarness, type ActorHarness } from '../../../src/testing/actor-harness.ts';
 
 type Numbers = { readonly got: readonly number[]; readonly news: readonly string[] };

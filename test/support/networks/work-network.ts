@@ -1,6 +1,7 @@
 /** Peers that run only the part `work`, with real vaults and tasks, over sessions that a test can cut and alter. */
 import type { Outcome, PartNode } from '../../../src/actors/peers/part.ts';
 import { workPart as part } from '../../../src/actors/peers/work/part.ts';
+import { acceptanceOf } from '../../../src/authoring/protocols/schemas/acceptance.ts';
 import { Vault } from '../../../src/crypto/vault.ts';
 import { assertInline } from '../../../src/host/frames.ts';
 import { assert } from '../../../src/kernel/assert.ts';
@@ -13,7 +14,6 @@ import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { sessionHandle } from '../../../src/kernel/vault.ts';
 import { primitivesNode } from '../../../src/platform/primitives.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
-import { acceptanceOf } from '../../../src/protocols/acceptance.ts';
 import { randomBytes } from '../random.ts';
 import { observed } from '../simulations/observations.ts';
 

@@ -1,3 +1,8 @@
+import {
+  declaredKey,
+  type MessageDefinition,
+  type ProtocolDefinition,
+} from '../../../src/authoring/protocols/define.ts';
 /**
  * The identity of every input of a run, put together from its trace alone.
  *
@@ -8,7 +13,6 @@
 import type { Value } from '../../../src/kernel/codec.ts';
 import type { Message } from '../../../src/kernel/contract.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';
-import { declaredKey, type MessageDefinition, type ProtocolDefinition } from '../../../src/protocols/define.ts';
 import type { Commanded, Given, SimulatedRun } from './sim-world.ts';
 
 /** One input, named as it would be in any run that has it. */

@@ -4,7 +4,7 @@
  * Latency is 10 ms on the dot, nothing is lost, service takes no time: whatever a test is about, it
  * switches on by itself.
  */
-import type { RoleDefinition } from '../../../src/actors/define.ts';
+import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import { InlineRunner } from '../../../src/compute/inline-runner.ts';
 import type { Primitives } from '../../../src/crypto/primitives.ts';
 import type {

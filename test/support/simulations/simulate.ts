@@ -5,13 +5,14 @@
  */
 import { gunzipSync } from 'node:zlib';
 import * as Schema from 'effect/Schema';
-import type { Wrapping } from '../../../src/actors/adversaries/define.ts';
 import { chain } from '../../../src/actors/chain/system.ts';
-import type { RoleDefinition } from '../../../src/actors/define.ts';
 import { flower } from '../../../src/actors/flower/system.ts';
 import { inference } from '../../../src/actors/inference/system.ts';
 import { market } from '../../../src/actors/market/system.ts';
 import { builtinRoles } from '../../../src/actors/registry.ts';
+import type { Wrapping } from '../../../src/authoring/actors/adversaries/define.ts';
+import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
+import { withoutModules, type SectionDefinition } from '../../../src/authoring/protocols/define.ts';
 import { InlineRunner } from '../../../src/compute/inline-runner.ts';
 import type { SimulatedIdentities } from '../../../src/crypto/simulated-identities.ts';
 import type { Environment } from '../../../src/faults/environment.ts';
@@ -25,7 +26,6 @@ import { makeNodeId, type NodeId } from '../../../src/kernel/ids.ts';
 import type { Observation, Property } from '../../../src/kernel/properties.ts';
 import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
-import { withoutModules, type SectionDefinition } from '../../../src/protocols/define.ts';
 import { createRegistry } from '../../../src/scenario/registry.ts';
 import { RememberingSigner } from '../../../src/simulator/node/signing.ts';
 import type { Watcher } from '../../../src/simulator/watching/recorder.ts';

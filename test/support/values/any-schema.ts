@@ -1,7 +1,7 @@
 /** Schemas of every construct that messages are made of, and of some that only effect itself knows how to check. */
 import { fc } from '@fast-check/vitest';
 import * as Schema from 'effect/Schema';
-import { BlobRefSchema, CountSchema, DigestSchema, NodeIdSchema } from '../../../src/protocols/define.ts';
+import { BlobRefSchema, CountSchema, DigestSchema, NodeIdSchema } from '../../../src/authoring/protocols/define.ts';
 
 export interface Tree {
   readonly value: number;

@@ -4,7 +4,8 @@
  * Where a test gives messages directly, `heard` makes the event that a host would make, so that a role
  * gets real proof for the kinds that are signed, and nothing more for all others.
  */
-import type { RoleDefinition } from '../../../src/actors/define.ts';
+import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
+import { bytesToSign, type FrameStatement, type SignedFrame } from '../../../src/authoring/protocols/signed-frames.ts';
 import { SimulatedIdentities } from '../../../src/crypto/simulated-identities.ts';
 import { messageEvent } from '../../../src/host/frames.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
@@ -13,7 +14,6 @@ import { toHex } from '../../../src/kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
-import { bytesToSign, type FrameStatement, type SignedFrame } from '../../../src/protocols/signed-frames.ts';
 import { RememberingSigner } from '../../../src/simulator/node/signing.ts';
 
 /** The keys of a run of a seed. */

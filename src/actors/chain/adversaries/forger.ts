@@ -1,3 +1,5 @@
+import { defineAdversary, ownPrefix } from '../../../authoring/actors/adversaries/define.ts';
+import { vault } from '../../../authoring/actors/define.ts';
 /**
  * A validator that sends bad input of every kind. Peers mute it for a wrong signature, so it forges only some of its
  * messages.
@@ -5,8 +7,6 @@
 import type { Message } from '../../../kernel/contract.ts';
 import { choose } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { defineAdversary, ownPrefix } from '../../adversaries/define.ts';
-import { vault } from '../../define.ts';
 import { forge, forgeries } from './forgeries.ts';
 import { ofValidators, post } from './lying.ts';
 

@@ -1,3 +1,10 @@
+import {
+  ownPrefix,
+  type AdversaryCommand,
+  type AdversaryStart,
+  type Turn,
+} from '../../../authoring/actors/adversaries/define.ts';
+import { send, vault, type IssuedCommand } from '../../../authoring/actors/define.ts';
 /**
  * What the adversaries of validators share: their place in the set, and a way to sign what the log of votes would
  * refuse.
@@ -11,8 +18,6 @@ import type { Events } from '../../../protocols/chain/ledger/events.ts';
 import type { ChainData, InBlock } from '../../../protocols/chain/observations.ts';
 import { ballotIn, type BlockProposed, type VoteCast } from '../../../protocols/chain/simplex/messages.ts';
 import { ballotBytes, type Ballot } from '../../../protocols/chain/simplex/votes.ts';
-import { ownPrefix, type AdversaryCommand, type AdversaryStart, type Turn } from '../../adversaries/define.ts';
-import { send, vault, type IssuedCommand } from '../../define.ts';
 
 export const ofValidators = { roles: ['validator'], tap: 'own', overhears: [] } as const;
 

@@ -1,3 +1,11 @@
+import {
+  defineAdversary,
+  ownPrefix,
+  type AdversaryDefinition,
+  type Given,
+  type Turn,
+} from '../../../authoring/actors/adversaries/define.ts';
+import { vault, type IssuedCommand } from '../../../authoring/actors/define.ts';
 /**
  * Validators that run twice under one key. Each copy follows the protocol, with a log of votes of its own and a
  * transaction that only it knows, so that the two propose different valid blocks.
@@ -11,14 +19,6 @@ import {
   type Transaction,
   type UnsignedTransaction,
 } from '../../../protocols/chain/ledger/transactions.ts';
-import {
-  defineAdversary,
-  ownPrefix,
-  type AdversaryDefinition,
-  type Given,
-  type Turn,
-} from '../../adversaries/define.ts';
-import { vault, type IssuedCommand } from '../../define.ts';
 import { dataIn, firstPlace, lied, ofValidators } from './lying.ts';
 
 type Sides = readonly (readonly NodeId[])[];

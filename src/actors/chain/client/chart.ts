@@ -1,5 +1,15 @@
 /** The chart of every client: it opens the chain, its checkpoint and its wallet, and then routes each event. */
 import type { AnyStateMachine } from 'xstate';
+import { timerId } from '../../../authoring/actors/alarms.ts';
+import {
+  act,
+  defineRole,
+  roleSetup,
+  type IssuedCommand,
+  type OperationDefinition,
+  type RoleDefinition,
+} from '../../../authoring/actors/define.ts';
+import type { ProtocolDefinition } from '../../../authoring/protocols/define.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Stamp, StartInput } from '../../../kernel/contract.ts';
 import { uniform } from '../../../kernel/draws.ts';
@@ -17,16 +27,6 @@ import type { ProofGiven } from '../../../protocols/chain/messages.ts';
 import { chainOptionsOf } from '../../../protocols/chain/options.ts';
 import { chainProtocol } from '../../../protocols/chain/protocol.ts';
 import type { ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
-import type { ProtocolDefinition } from '../../../protocols/define.ts';
-import { timerId } from '../../alarms.ts';
-import {
-  act,
-  defineRole,
-  roleSetup,
-  type IssuedCommand,
-  type OperationDefinition,
-  type RoleDefinition,
-} from '../../define.ts';
 import {
   beginSurvey,
   checkpointRecords,

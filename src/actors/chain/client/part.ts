@@ -1,3 +1,4 @@
+import type { OperationDefinition } from '../../../authoring/actors/define.ts';
 /** A part is one use of the chain, such as a workload or a training. The client gives it heads, proofs and a wallet. */
 import type { AnyAct } from '../../../crypto/acts.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
@@ -6,7 +7,6 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
 import type { Order } from '../../../protocols/chain/light-client/wallet-acts.ts';
 import type { ProofGiven } from '../../../protocols/chain/messages.ts';
-import type { OperationDefinition } from '../../define.ts';
 import type { Step } from './step.ts';
 
 export type Happened<Type extends HostEvent['type']> = Extract<HostEvent, { type: Type }>;

@@ -1,3 +1,4 @@
+import type { IssuedCommand } from '../../../authoring/actors/define.ts';
 /** The state of a node that uses the chain without holding it, and one step of that node. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { ArmCommand, Stamp } from '../../../kernel/contract.ts';
@@ -11,7 +12,6 @@ import type { GenesisPlan } from '../../../protocols/chain/ledger/plan.ts';
 import type { Order, Purse } from '../../../protocols/chain/light-client/wallet-acts.ts';
 import type { ProofGiven } from '../../../protocols/chain/messages.ts';
 import type { Digest, ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
-import type { IssuedCommand } from '../../define.ts';
 
 /** What stays the same during an incarnation, once the chain is open. */
 export type Profile = {

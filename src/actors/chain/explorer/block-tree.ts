@@ -1,6 +1,6 @@
 /** The fate of each block of a run, and the tree of all of them: one column for each view. */
-import type { ViewBox, ViewGraph, ViewTone } from '../../system-view.ts';
-import { numberIn } from '../../view-fields.ts';
+import type { ViewBox, ViewGraph, ViewTone } from '../../../authoring/actors/system-view.ts';
+import { numberIn } from '../../../authoring/actors/view-fields.ts';
 import { viewKey, type FinalBlock, type History, type SeenBlock, type SeenView } from './history.ts';
 
 /**

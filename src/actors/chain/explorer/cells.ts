@@ -1,10 +1,10 @@
+import type { ViewCell, ViewObservation } from '../../../authoring/actors/system-view.ts';
+import { numberIn, textIn } from '../../../authoring/actors/view-fields.ts';
 /** A run's chain after its last observation, and the cells with which all pages name its parts. */
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { isUnsigned, toBigInt } from '../../../kernel/numbers/integers.ts';
 import { grouped, printable, truncated } from '../../../kernel/text/plain-words.ts';
-import type { ViewCell, ViewObservation } from '../../system-view.ts';
-import { numberIn, textIn } from '../../view-fields.ts';
 import { BlockTree, viewName, viewPage } from './block-tree.ts';
 import type { History, Moment } from './history.ts';
 

@@ -1,3 +1,5 @@
+import type { ViewObservation } from '../../../authoring/actors/system-view.ts';
+import { numberIn, textIn } from '../../../authoring/actors/view-fields.ts';
 /**
  * What the observations of a run say about its chain. Of a Byzantine node only proposals and votes are kept. A field of
  * the wrong type reads as 0 or as empty text.
@@ -6,8 +8,6 @@ import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { eventWords } from '../../../protocols/chain/ledger/events.ts';
 import { signersOf, validatorsMax, type Digest } from '../../../protocols/chain/simplex/votes.ts';
-import type { ViewObservation } from '../../system-view.ts';
-import { numberIn, textIn } from '../../view-fields.ts';
 
 export type Moment = Pick<ViewObservation, 'at' | 'sequence'>;
 export type SeenMember = { readonly node: NodeId; readonly power: number };

@@ -1,7 +1,7 @@
+import type { ViewCell, ViewTable, ViewTone } from '../../../authoring/actors/system-view.ts';
 /** What all kinds of jobs have in common, and the columns in which commands and pages show it. */
 import { compareText } from '../../../kernel/ids.ts';
 import { grouped } from '../../../kernel/text/plain-words.ts';
-import type { ViewCell, ViewTable, ViewTone } from '../../system-view.ts';
 
 export type JobSummary = {
   readonly job: string;

@@ -1,8 +1,8 @@
+import type { ViewCell, ViewObservation, ViewPage, ViewTable } from '../../../authoring/actors/system-view.ts';
+import { numberIn, textIn } from '../../../authoring/actors/view-fields.ts';
 /** The pages of accounts, transactions and other events of the ledger, and of the proofs that clients checked. */
 import type { Value } from '../../../kernel/codec.ts';
 import { compareText } from '../../../kernel/ids.ts';
-import type { ViewCell, ViewObservation, ViewPage, ViewTable } from '../../system-view.ts';
-import { numberIn, textIn } from '../../view-fields.ts';
 import {
   accountCell,
   amountCell,

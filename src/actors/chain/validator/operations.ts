@@ -1,6 +1,6 @@
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 /** The operations of a live validator's owner; protocols/chain/operations describes them. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { acceptanceOf } from '../../../protocols/acceptance.ts';
 import type { Checkpoint } from '../../../protocols/chain/heads.ts';
 import { partAt } from '../../../protocols/chain/ledger/state-tree.ts';
 import type { Transaction } from '../../../protocols/chain/ledger/transactions.ts';

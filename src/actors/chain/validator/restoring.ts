@@ -1,8 +1,9 @@
 /** A validator's start: from the genesis, through its newest snapshot and the blocks after it, to its log of votes. */
 import * as Schema from 'effect/Schema';
+import { BlobRefSchema, CountSchema } from '../../../authoring/protocols/define.ts';
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { acceptanceOf } from '../../../protocols/acceptance.ts';
 import { trustSet, type Opened } from '../../../protocols/chain/acts.ts';
 import type { Head } from '../../../protocols/chain/heads.ts';
 import type { Ledger } from '../../../protocols/chain/ledger/blocks.ts';
@@ -19,7 +20,6 @@ import {
   type OpenedSnapshot,
 } from '../../../protocols/chain/validator-acts.ts';
 import { slotNumber, type OpenedLog } from '../../../protocols/chain/vote-log.ts';
-import { BlobRefSchema, CountSchema } from '../../../protocols/define.ts';
 import { batchAfter, blockKey } from './archive.ts';
 import type { BlockRecord, HandoverRecord, SnapshotRecord, ValidatorContext } from './context.ts';
 import { enterEpoch } from './finality.ts';

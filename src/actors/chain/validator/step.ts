@@ -1,3 +1,4 @@
+import { timerId } from '../../../authoring/actors/alarms.ts';
 /** One step of a validator: a copy of its context, the commands so far, and what all its parts need. */
 import type { Value } from '../../../kernel/codec.ts';
 import type { Message } from '../../../kernel/contract.ts';
@@ -7,7 +8,6 @@ import { BaseStep } from '../../../kernel/step.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
 import { leaderOf, type ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
-import { timerId } from '../../alarms.ts';
 import type { ValidatorContext } from './context.ts';
 
 export type TimerName = 'proposal' | 'view' | 'emptyBlock' | 'ask' | 'save' | 'announce' | 'tick';

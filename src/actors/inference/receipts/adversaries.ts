@@ -1,11 +1,11 @@
+import { defineAdversary } from '../../../authoring/actors/adversaries/define.ts';
+import { vault } from '../../../authoring/actors/define.ts';
 /** A server that bills for more than it did, and a client that does not pay. */
 import { choose } from '../../../kernel/draws.ts';
 import { signReceipt, type Signable } from '../../../protocols/inference/receipts/acts.ts';
 import type { ServerQuestion } from '../../../protocols/inference/receipts/earnings.ts';
 import type { Receipt } from '../../../protocols/inference/receipts/receipt.ts';
 import { receiptsTicket } from '../../../protocols/inference/receipts/step.ts';
-import { defineAdversary } from '../../adversaries/define.ts';
-import { vault } from '../../define.ts';
 import { questionIn } from './terms.ts';
 
 const alone = { tap: 'own', overhears: [], copies: 1, reads: {}, start: () => null } as const;

@@ -1,3 +1,4 @@
+import type { EventOf } from '../../../authoring/actors/step-actions.ts';
 /** A client's part in receipts. It follows no chain: it needs only the chain's name, which its signatures cover. */
 import type { StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -30,7 +31,6 @@ import type { ReceiptMessage } from '../../../protocols/inference/receipts/messa
 import { clientStatus } from '../../../protocols/inference/receipts/operations.ts';
 import { forgetServer } from '../../../protocols/inference/receipts/reputation.ts';
 import { inputsOf, type Seat, type Stage, type Transcript } from '../../../protocols/inference/transcript.ts';
-import type { EventOf } from '../../step-actions.ts';
 import type { InferencePart, InferenceStep } from '../chart.ts';
 import { questionIn, termsOf, withReceipts, workOf } from './terms.ts';
 

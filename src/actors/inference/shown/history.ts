@@ -1,3 +1,5 @@
+import type { ViewChange, ViewObservation, ViewTone } from '../../../authoring/actors/system-view.ts';
+import { numberIn, textIn } from '../../../authoring/actors/view-fields.ts';
 /**
  * What the observations of a run say about its requests and servers. A field of the wrong type reads as 0 or as empty
  * text.
@@ -7,8 +9,6 @@ import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Span } from '../../../protocols/inference/placement/spans.ts';
 import { spanWords } from '../../../protocols/inference/placement/words.ts';
-import type { ViewChange, ViewObservation, ViewTone } from '../../system-view.ts';
-import { numberIn, textIn } from '../../view-fields.ts';
 
 export type Moment = Pick<ViewObservation, 'at' | 'sequence'>;
 

@@ -1,9 +1,9 @@
+import type { ReportDefinition, ReportReader } from '../../../authoring/actors/system.ts';
 /** What the report and the summary of a run show of inference. */
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { tableOf, type Cell, type Table } from '../../../kernel/text/table.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { spanWords } from '../../../protocols/inference/placement/words.ts';
-import type { ReportDefinition, ReportReader } from '../../system.ts';
 import { ReceiptsByServer, receiptsListing } from '../receipts/report.ts';
 import { InferenceHistory, paceOf, secondsOf, type SeenRequest, type Stint } from './history.ts';
 

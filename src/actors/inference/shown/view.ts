@@ -1,7 +1,14 @@
+import type {
+  ViewChange,
+  ViewDefinition,
+  ViewMap,
+  ViewPage,
+  ViewText,
+  ViewTone,
+} from '../../../authoring/actors/system-view.ts';
 /** The tab of inference in the explorer. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
-import type { ViewChange, ViewDefinition, ViewMap, ViewPage, ViewText, ViewTone } from '../../system-view.ts';
 import { InferenceHistory, paceOf, type Reading, type SeenRequest, type Stint } from './history.ts';
 
 /** Of a longer list of tokens, stints or readings, the page gets the first ones. */

@@ -1,10 +1,14 @@
+import type {
+  AdversaryDefinition,
+  AttackFile,
+  FileAdversaryMaker,
+} from '../../../authoring/actors/adversaries/define.ts';
 /** The adversary that runs a user's attack, which `wrap` names by the path of its file. */
 import type { InputEvent } from '../../../kernel/contract.ts';
 import { UserMistake } from '../../../kernel/user-code/user-calls.ts';
 import { createAbort, RunAborted } from '../../../kernel/verdicts/aborts.ts';
 import { findOwnAttack } from '../../../ml/attacks/forge.ts';
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
-import type { AdversaryDefinition, AttackFile, FileAdversaryMaker } from '../../adversaries/define.ts';
 import { forging, type Forgery } from './forging.ts';
 
 function describeMissingExport({ path, module }: AttackFile): string | undefined {

@@ -1,3 +1,11 @@
+import {
+  defineAdversary,
+  type AdversaryDefinition,
+  type AttackedResult,
+} from '../../../authoring/actors/adversaries/define.ts';
+import type { OptionValues } from '../../../authoring/actors/adversaries/options.ts';
+import { record } from '../../../authoring/actors/define.ts';
+import type { DeliveredResult } from '../../../authoring/protocols/results/result.ts';
 /**
  * Backdoor: trains on rows of which a share carries a trigger and the target class, and may scale the update. Like
  * `label-flip`, it changes the input of its node's training. ml/attacks/backdoor.ts has the arithmetic and the papers.
@@ -10,10 +18,6 @@ import { backdoorSuccess } from '../../../protocols/learning/learner/observation
 import { readData, tryModel, type DealtOptions } from '../../../protocols/learning/result/dealt-data.ts';
 import { isTrainingResult, listBriefLines } from '../../../protocols/learning/result/words.ts';
 import { describeBackdoor, fitBackdoor, measureSuccess } from '../../../protocols/learning/training/backdoor.ts';
-import type { DeliveredResult } from '../../../protocols/result.ts';
-import { defineAdversary, type AdversaryDefinition, type AttackedResult } from '../../adversaries/define.ts';
-import type { OptionValues } from '../../adversaries/options.ts';
-import { record } from '../../define.ts';
 import { trainingSectionKeys } from '../outline.ts';
 import { isTrained, trainingOf, type Training } from './lying.ts';
 

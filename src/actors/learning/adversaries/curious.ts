@@ -1,3 +1,11 @@
+import {
+  defineAdversary,
+  ownPrefix,
+  type AdversaryDefinition,
+  type Turn,
+  type Wrapped,
+} from '../../../authoring/actors/adversaries/define.ts';
+import { compute, observe } from '../../../authoring/actors/define.ts';
 /**
  * An honest but curious aggregator. It changes no message, and keeps the models that it sent and the plain updates or
  * unmasked totals that it got. When the training ends, it measures what they reveal (ml/leakage). Its victims are the
@@ -17,14 +25,6 @@ import type { Progress } from '../../../protocols/learning/private-training/lead
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
 import type { TrainingMessage, UpdateSubmitted } from '../../../protocols/learning/training/messages.ts';
 import type { TrainingOptions } from '../../../protocols/learning/training/options.ts';
-import {
-  defineAdversary,
-  ownPrefix,
-  type AdversaryDefinition,
-  type Turn,
-  type Wrapped,
-} from '../../adversaries/define.ts';
-import { compute, observe } from '../../define.ts';
 import { compressedFormOf } from './lying.ts';
 
 type View = { readonly weights: BlobRef; readonly update: BlobRef; readonly isTotal: boolean };

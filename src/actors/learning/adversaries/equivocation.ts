@@ -1,6 +1,6 @@
+import { defineAdversary } from '../../../authoring/actors/adversaries/define.ts';
 /** Equivocation: gives its witness a digest that does not match the update that it sends. */
 import type { UpdateClaimed } from '../../../protocols/learning/training/messages.ts';
-import { defineAdversary } from '../../adversaries/define.ts';
 
 /** Another digest, made of the true one: its digits backwards. A palindrome does not occur. */
 function otherDigest(digest: string): string {

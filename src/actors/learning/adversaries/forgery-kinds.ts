@@ -1,6 +1,6 @@
+import type { AdversaryDefinition, Wrapped } from '../../../authoring/actors/adversaries/define.ts';
 /** The names and options of forged updates. The arithmetic of each attack is src/ml/attacks. */
 import type { CompressionWords } from '../../../protocols/learning/compression-options.ts';
-import type { AdversaryDefinition, Wrapped } from '../../adversaries/define.ts';
 import type { Forgery } from './forging.ts';
 
 const krumFamily: ReadonlySet<string> = new Set(['krum', 'multi-krum', 'bulyan']);

@@ -1,3 +1,12 @@
+import {
+  defineAdversary,
+  ownPrefix,
+  type AdversaryCommand,
+  type AdversaryDefinition,
+  type AdversaryStart,
+  type Turn,
+} from '../../../authoring/actors/adversaries/define.ts';
+import { record } from '../../../authoring/actors/define.ts';
 /**
  * Forged updates: a worker trains honestly, and then sends what an attack makes of its own update and of what its tap
  * has overheard. The arithmetic of each attack is src/ml/attacks; this file decides when it runs and on which inputs.
@@ -16,15 +25,6 @@ import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
 import type { TrainingOptions } from '../../../protocols/learning/training/options.ts';
 import { workersPerRound } from '../../../protocols/learning/training/participation.ts';
-import {
-  defineAdversary,
-  ownPrefix,
-  type AdversaryCommand,
-  type AdversaryDefinition,
-  type AdversaryStart,
-  type Turn,
-} from '../../adversaries/define.ts';
-import { record } from '../../define.ts';
 import { forgeryKinds } from './forgery-kinds.ts';
 import { compressedFormOf, isTrained, trainingOf, updateOf, withUpdate, type Training } from './lying.ts';
 

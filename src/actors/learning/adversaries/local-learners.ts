@@ -4,7 +4,7 @@
  *
  * These roles have no round in which all honest updates are sent to one receiver, so an attacker has only its own update.
  */
-import type { AdversaryDefinition, FileAdversaryMaker } from '../../adversaries/define.ts';
+import type { AdversaryDefinition, FileAdversaryMaker } from '../../../authoring/actors/adversaries/define.ts';
 import { attackByFile } from './attack-file.ts';
 import { backdoor } from './backdoor.ts';
 import { forgeryKinds } from './forgery-kinds.ts';

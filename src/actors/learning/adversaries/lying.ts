@@ -1,3 +1,5 @@
+import { changedResult } from '../../../authoring/actors/adversaries/define.ts';
+import type { IssuedCommand } from '../../../authoring/actors/define.ts';
 /** What several adversaries of learning have in common: they watch their worker's training, and replace its update. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { InputEvent } from '../../../kernel/contract.ts';
@@ -5,8 +7,6 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { trainPrivatelyTask } from '../../../protocols/learning/private-training/tasks.ts';
 import type { TrainingOptions } from '../../../protocols/learning/training/options.ts';
 import { updateFields } from '../../../protocols/learning/training/strategy.ts';
-import { changedResult } from '../../adversaries/define.ts';
-import type { IssuedCommand } from '../../define.ts';
 
 export const trainTask = 'learning/train';
 

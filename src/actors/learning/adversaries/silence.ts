@@ -1,5 +1,5 @@
 /** Silence: joins, sends heartbeats, and never sends an update; a failure that looks like a slow worker. */
-import { defineAdversary } from '../../adversaries/define.ts';
+import { defineAdversary } from '../../../authoring/actors/adversaries/define.ts';
 
 const keptBack: ReadonlySet<string> = new Set(['UpdateSubmitted', 'UpdateClaimed']);
 

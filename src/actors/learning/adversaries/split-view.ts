@@ -1,3 +1,5 @@
+import { defineAdversary, ownPrefix, type AdversaryCommand } from '../../../authoring/actors/adversaries/define.ts';
+import { send, vault } from '../../../authoring/actors/define.ts';
 /**
  * Split view: a leader that wants both secrets of one worker. It tells a fifth of the workers that the victim has
  * dropped out, and the rest that it has survived. Then it shows everyone the majority's signatures, and asks the
@@ -9,8 +11,6 @@ import { beginUnmasking, type Progress } from '../../../protocols/learning/priva
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
 import type { SumAsked } from '../../../protocols/learning/secure-sum/messages.ts';
 import type { Bodies } from '../../../protocols/learning/secure-sum/server.ts';
-import { defineAdversary, ownPrefix, type AdversaryCommand } from '../../adversaries/define.ts';
-import { send, vault } from '../../define.ts';
 
 type Memory = {
   /** The request that lacks the victim, for each other worker. */

@@ -1,6 +1,6 @@
+import { defineAdversary } from '../../../authoring/actors/adversaries/define.ts';
 /** Stale replay: sends the update of an earlier round again, like a free rider that avoids training. */
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import { defineAdversary } from '../../adversaries/define.ts';
 import { isTrained, trainingOf, updateOf, withUpdate, type Training } from './lying.ts';
 
 type Memory = {

@@ -1,7 +1,7 @@
+import type { ReportDefinition, ReportReader, SeenObservation } from '../../../authoring/actors/system.ts';
 /** The table in which a report shows where attacks fell short of their definitions. */
 import { tableOf, type Table } from '../../../kernel/text/table.ts';
 import { weakenedKind } from '../../../kernel/verdicts/notes.ts';
-import type { ReportDefinition, ReportReader, SeenObservation } from '../../system.ts';
 
 const rangesShownMax = 20;
 

@@ -1,3 +1,4 @@
+import { record } from '../../../authoring/actors/define.ts';
 /**
  * An aggregator as a member of the committee: what it receives, saves and proposes there, and what it does once an
  * entry is committed.
@@ -34,7 +35,6 @@ import type {
 } from '../../../protocols/learning/round-commit/messages.ts';
 import { workersPerCheckpointMax } from '../../../protocols/learning/round-commit/sizes.ts';
 import { committedAfter, entriesAfter, heldIndex } from '../../../protocols/raft/rules.ts';
-import { record } from '../../define.ts';
 import { reportEvaluation } from './assessing.ts';
 import {
   adopt,

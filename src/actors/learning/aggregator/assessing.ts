@@ -1,3 +1,4 @@
+import { compute, record, send } from '../../../authoring/actors/define.ts';
 /**
  * What a leader computes between merging a round and proposing it: the model's evaluation for early stopping, and the
  * workers' utilities for selection. Both are committed with the model, so a change of leader loses neither.
@@ -11,7 +12,6 @@ import type { RoundFindings } from '../../../protocols/learning/round-commit/mes
 import { noteTrialsTask, type NoteTrialsInput } from '../../../protocols/learning/round-commit/selection-tasks.ts';
 import { progressAfter, type Evaluation } from '../../../protocols/learning/training/early-stopping.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
-import { compute, record, send } from '../../define.ts';
 import { waitedUsOf } from './cohort.ts';
 import {
   clipOf,

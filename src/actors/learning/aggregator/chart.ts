@@ -1,3 +1,4 @@
+import type { ChartAgreement } from '../../../authoring/actors/role-definition.ts';
 /**
  * The aggregator's chart: a member of the committee, which serves workers and at times leads.
  *
@@ -7,7 +8,6 @@
  * any member takes at any time are handled at the root.
  */
 import { diskRegion, seatRegion } from '../../raft/seat.ts';
-import type { ChartAgreement } from '../../role-definition.ts';
 import { presenceRegion } from '../presence.ts';
 import { firstContext, hasAllRounds, isOver, leads, type AggregatorContext, type AggregatorEvent } from './context.ts';
 import { aggregatorSetup } from './setup.ts';

@@ -1,3 +1,5 @@
+import { record } from '../../../authoring/actors/define.ts';
+import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
 /**
  * How a member learns the cohort of a round: the workers that were selected for it.
  *
@@ -7,8 +9,6 @@
 import type { NodeId } from '../../../kernel/ids.ts';
 import { openSelection } from '../../../protocols/learning/round-commit/ledger.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
-import { rememberedByIdentity } from '../../../protocols/remembered.ts';
-import { record } from '../../define.ts';
 import { mapRows } from '../roster.ts';
 import { patch, type AggregatorContext, type Draft, type DrawOfRound } from './context.ts';
 

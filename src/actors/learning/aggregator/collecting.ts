@@ -1,3 +1,5 @@
+import { compute, record, reject, send } from '../../../authoring/actors/define.ts';
+import type { SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
 /**
  * How an aggregator handles its own workers' updates: it takes them, makes one part of them, and offers it to the
  * leader.
@@ -27,8 +29,6 @@ import {
   type ServedWorker,
   type TakenUpdate,
 } from '../../../protocols/learning/work-sharing/rules.ts';
-import type { SignedFrame } from '../../../protocols/signed-frames.ts';
-import { compute, record, reject, send } from '../../define.ts';
 import { rowOf, withRow } from '../roster.ts';
 import { awaitsAny, countsAllTaken, hasUpdate } from './attendance.ts';
 import { knowsCohort, waitedUsOf } from './cohort.ts';

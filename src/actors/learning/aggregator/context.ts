@@ -1,3 +1,11 @@
+import {
+  act,
+  stampOf,
+  type GuardArguments,
+  type IssuedCommand,
+  type RoleEvent,
+} from '../../../authoring/actors/define.ts';
+import type { SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
 /**
  * The state of an aggregator: its member of the committee, the workers that it serves, and, while it leads, the parts
  * that the others offer.
@@ -43,8 +51,6 @@ import { hasAllSums } from '../../../protocols/learning/training/statistics.ts';
 import { vectorsOfUpdate } from '../../../protocols/learning/training/strategy.ts';
 import type { PartOffered, WorkSharingMessage } from '../../../protocols/learning/work-sharing/messages.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
-import type { SignedFrame } from '../../../protocols/signed-frames.ts';
-import { act, stampOf, type GuardArguments, type IssuedCommand, type RoleEvent } from '../../define.ts';
 import { seatGuards } from '../../raft/seat.ts';
 import { firstPresence, type Leaving, type WithPresence } from '../presence.ts';
 import type { RosterTree } from '../roster-tree.ts';

@@ -1,7 +1,7 @@
+import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 /** How a committee finds out which sites count in a round, and whether any does. */
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
-import type { Spending } from '../../../protocols/artifacts.ts';
 import { joinSpending } from '../../../protocols/learning/private-training/spending.ts';
 import type { RoundSites } from '../../../protocols/learning/round-commit/messages.ts';
 import { listedSitesMax } from '../../../protocols/learning/training/contributions.ts';

@@ -1,3 +1,4 @@
+import { compute, record, send } from '../../../authoring/actors/define.ts';
 /**
  * How the committee's workers are divided: which ones this aggregator serves, and with which shard of the data.
  *
@@ -20,7 +21,6 @@ import {
 import type { CheckpointState } from '../../../protocols/learning/round-commit/messages.ts';
 import { isUnderWay, lostWithLink, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
 import { membersFor, workersOf, type ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
-import { compute, record, send } from '../../define.ts';
 import { mapRows, rosterOf, rowOf } from '../roster.ts';
 import { awaitsAny, withWorker } from './attendance.ts';
 import { markedByCohort } from './cohort.ts';

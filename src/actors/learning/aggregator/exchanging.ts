@@ -1,3 +1,5 @@
+import { reject, send } from '../../../authoring/actors/define.ts';
+import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
 /**
  * How members get each other's updates, where the aggregation rule is not a sum and so needs them all.
  *
@@ -13,8 +15,6 @@ import type { CountedUpdate, WeightedUpdate } from '../../../protocols/learning/
 import { updatesPerAnswerMax } from '../../../protocols/learning/work-sharing/messages.ts';
 import { partsNow } from '../../../protocols/learning/work-sharing/rules.ts';
 import { isPeer } from '../../../protocols/raft/configurations.ts';
-import { rememberedByIdentity } from '../../../protocols/remembered.ts';
-import { reject, send } from '../../define.ts';
 import { rowOf, withoutRow, withRow } from '../roster.ts';
 import {
   leads,

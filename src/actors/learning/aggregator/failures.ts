@@ -1,3 +1,4 @@
+import { record, reject } from '../../../authoring/actors/define.ts';
 /**
  * Handles a round in which workers cannot deliver: it closes without them, and where the others are too few for any
  * round, the training ends with the reason that they gave.
@@ -7,7 +8,6 @@ import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { countTakingPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { whyNoQuorum, type ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
-import { record, reject } from '../../define.ts';
 import { rowOf } from '../roster.ts';
 import { withWorker } from './attendance.ts';
 import { patch, type Draft } from './context.ts';

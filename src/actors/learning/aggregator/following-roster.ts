@@ -1,3 +1,4 @@
+import { record } from '../../../authoring/actors/define.ts';
 /**
  * What an aggregator does when the roster changes.
  *
@@ -8,7 +9,6 @@ import type { RosterChanged } from '../../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { admissionOf, takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { listsAreBlobs } from '../../../protocols/learning/round-commit/sizes.ts';
-import { record } from '../../define.ts';
 import { rowOf } from '../roster.ts';
 import { adopt, patch, step, type AggregatorContext, type Draft } from './context.ts';
 import { askForRemoval } from './removing.ts';

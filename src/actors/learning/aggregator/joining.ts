@@ -1,3 +1,4 @@
+import { record, reject, send } from '../../../authoring/actors/define.ts';
 /**
  * How workers join and leave: requests, shares of the data, confirmations, departures.
  *
@@ -18,7 +19,6 @@ import type { JoinRequested } from '../../../protocols/learning/training/message
 import { quorumOf } from '../../../protocols/learning/training/rules.ts';
 import { isUnderWay, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
-import { record, reject, send } from '../../define.ts';
 import { putRow, rowsIn, sizeOf } from '../roster-tree.ts';
 import { rosterOf, rowOf, withRow } from '../roster.ts';
 import { proposeCommand } from './agreement.ts';

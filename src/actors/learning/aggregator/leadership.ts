@@ -1,3 +1,4 @@
+import { record } from '../../../authoring/actors/define.ts';
 /**
  * What a leader keeps beside its Raft state: which members seem alive, and hence which of them serve workers.
  *
@@ -10,7 +11,6 @@ import { judgeSilence } from '../../../protocols/learning/learner/silence.ts';
 import { beat, firstPulse } from '../../../protocols/learning/membership/suspicion.ts';
 import { publish } from '../../../protocols/learning/round-commit/committee.ts';
 import { partsNow } from '../../../protocols/learning/work-sharing/rules.ts';
-import { record } from '../../define.ts';
 import { mapRows, rosterOf, rowOf, withRow, type Roster } from '../roster.ts';
 import {
   adopt,

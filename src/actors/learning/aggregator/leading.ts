@@ -1,3 +1,4 @@
+import { compute, record, reject, send } from '../../../authoring/actors/define.ts';
 /**
  * How a leader makes a round: it collects the parts, adds them up, and proposes the result.
  *
@@ -17,7 +18,6 @@ import type { Continuation, Evidence, WeightedUpdate } from '../../../protocols/
 import { compressionField } from '../../../protocols/learning/training/compression.ts';
 import { mergeFields } from '../../../protocols/learning/training/strategy.ts';
 import { hasQuorum, partsNow } from '../../../protocols/learning/work-sharing/rules.ts';
-import { compute, record, reject, send } from '../../define.ts';
 import { withRow } from '../roster.ts';
 import { isProposed, proposeCommand } from './agreement.ts';
 import { evaluateTask, findingsOf, mergedWith } from './assessing.ts';

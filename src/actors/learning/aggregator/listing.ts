@@ -1,3 +1,4 @@
+import { compute, record } from '../../../authoring/actors/define.ts';
 /**
  * How an aggregator of a large training writes and reads the lists of checkpoints, and reads those of offered parts.
  * The list of a round's selected workers is read in the same way, in a training of any size.
@@ -14,7 +15,6 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { saveCheckpoint } from '../../../protocols/learning/round-commit/committee.ts';
 import type { AdmittedWorker, CountedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
 import { admittedLists, countedLists, selectedLists } from '../../../protocols/learning/round-commit/worker-lists.ts';
-import { compute, record } from '../../define.ts';
 import { withoutRow, withRow } from '../roster.ts';
 import { isNewestDraw, takeCohort } from './cohort.ts';
 import {

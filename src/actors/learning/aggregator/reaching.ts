@@ -1,3 +1,4 @@
+import { record, reject, send } from '../../../authoring/actors/define.ts';
 /**
  * How the committee goes around a member that reaches the other members, but not its workers or clients.
  *
@@ -9,7 +10,6 @@ import type { Micros } from '../../../kernel/time.ts';
 import { giveUpLead } from '../../../protocols/learning/round-commit/committee.ts';
 import { takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { patienceUs } from '../../../protocols/learning/training/transfers.ts';
-import { record, reject, send } from '../../define.ts';
 import { findRow, putRow } from '../roster-tree.ts';
 import { rosterOf } from '../roster.ts';
 import { settle } from './agreement.ts';

@@ -1,3 +1,6 @@
+import { record, reject, send } from '../../../authoring/actors/define.ts';
+import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
+import { isSignedBy, type SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
 /**
  * Why a worker is removed: it left, there is nothing for it to learn from, or two frames that it signed prove that it
  * told two aggregators different things.
@@ -17,9 +20,6 @@ import type { CountedUpdate, Evidence } from '../../../protocols/learning/round-
 import { logEntriesMax } from '../../../protocols/learning/round-commit/sizes.ts';
 import type { RemovalRequested } from '../../../protocols/learning/work-sharing/messages.ts';
 import { areEquivocal, statementOf } from '../../../protocols/learning/work-sharing/rules.ts';
-import { rememberedByIdentity } from '../../../protocols/remembered.ts';
-import { isSignedBy, type SignedFrame } from '../../../protocols/signed-frames.ts';
-import { record, reject, send } from '../../define.ts';
 import { findRow, putRow } from '../roster-tree.ts';
 import { rowOf, withRow } from '../roster.ts';
 import { isProposed, proposeCommand } from './agreement.ts';

@@ -1,3 +1,4 @@
+import { compute, record, reject, send } from '../../../authoring/actors/define.ts';
 /**
  * What aggregators tell clients: that the training runs, its rounds, and its end.
  *
@@ -12,7 +13,6 @@ import { giveUpLead } from '../../../protocols/learning/round-commit/committee.t
 import { earlyEndWords, type Evaluation } from '../../../protocols/learning/training/early-stopping.ts';
 import { describeRequestedStop } from '../../../protocols/learning/training/invariants.ts';
 import { wordsOf } from '../../../protocols/learning/training/messages.ts';
-import { compute, record, reject, send } from '../../define.ts';
 import { settle } from './agreement.ts';
 import { evaluateTask, reportEvaluation } from './assessing.ts';
 import { leads, patch, step, type AggregatorArguments, type AggregatorContext, type Draft } from './context.ts';

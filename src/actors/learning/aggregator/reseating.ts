@@ -1,3 +1,4 @@
+import type { CommitteeView } from '../../../authoring/actors/role-definition.ts';
 /** Which aggregators a committee begins with, and how it follows the roster (protocols/raft/changing-members.ts). */
 import type { RosterChanged, StartInput } from '../../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
@@ -10,7 +11,6 @@ import {
 import { committeeOptionsOf } from '../../../protocols/learning/round-commit/options.ts';
 import { configurationAt, foundersOf, quorumAmong } from '../../../protocols/raft/configurations.ts';
 import { entriesAfter, heldIndex, majorityOf } from '../../../protocols/raft/rules.ts';
-import type { CommitteeView } from '../../role-definition.ts';
 
 /** What a network that runs several trainings says of this one. */
 type TrainingRun = {

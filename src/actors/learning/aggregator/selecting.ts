@@ -1,3 +1,4 @@
+import { compute, record } from '../../../authoring/actors/define.ts';
 /**
  * How a leader selects the workers of a round, and more of them when those are too few for a quorum.
  *
@@ -14,7 +15,6 @@ import {
 import { selectTask, type Drawn, type SelectInput } from '../../../protocols/learning/round-commit/selection-tasks.ts';
 import { workersPerRound } from '../../../protocols/learning/training/participation.ts';
 import { quorumOf } from '../../../protocols/learning/training/rules.ts';
-import { compute, record } from '../../define.ts';
 import { rowsIn } from '../roster-tree.ts';
 import { isProposed, proposeCommand } from './agreement.ts';
 import { patch, step, type AggregatorArguments } from './context.ts';

@@ -1,6 +1,6 @@
 /** The guards, delays and actions of the aggregator's chart, under the names by which the chart refers to them. */
-import { roleSetup } from '../../define.ts';
-import { perhapsSooner, periodMs, retryDelayMs } from '../../delays.ts';
+import { roleSetup } from '../../../authoring/actors/define.ts';
+import { perhapsSooner, periodMs, retryDelayMs } from '../../../authoring/actors/delays.ts';
 import { seatDelays } from '../../raft/seat.ts';
 import { takeDeviceReport } from '../device-reports.ts';
 import { presenceDelays } from '../presence.ts';

@@ -1,7 +1,7 @@
+import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 /** What an aggregator holds only with sites or privacy, or where rounds wait for workers that compute. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import type { Spending } from '../../../protocols/artifacts.ts';
 import type { Pool, SiteReport } from '../../../protocols/learning/training/site-figures.ts';
 import type { Errand } from '../../../protocols/learning/training/site-messages.ts';
 

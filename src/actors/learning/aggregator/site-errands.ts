@@ -1,3 +1,4 @@
+import { record, send } from '../../../authoring/actors/define.ts';
 /**
  * How a member has its sites evaluate each committed model, and hands them the last one.
  *
@@ -18,7 +19,6 @@ import {
 } from '../../../protocols/learning/training/site-figures.ts';
 import type { Errand, FinishedModel } from '../../../protocols/learning/training/site-messages.ts';
 import { isAwaited } from '../../../protocols/learning/work-sharing/rules.ts';
-import { record, send } from '../../define.ts';
 import { rowOf } from '../roster.ts';
 import { isOver, leads, patch, step, type AggregatorContext, type Draft } from './context.ts';
 import type { Survey } from './site-context.ts';

@@ -1,3 +1,4 @@
+import { record, send, stampOf } from '../../../authoring/actors/define.ts';
 /**
  * How a leader waits for the sites: for their figures of each model, which it commits before it closes another round,
  * and for their receipts of the last model, before it tells the clients.
@@ -7,7 +8,6 @@ import { countTakingPart } from '../../../protocols/learning/round-commit/ledger
 import { progressOf } from '../../../protocols/learning/training/early-stopping.ts';
 import { evaluationOf, joinPools, shownEvaluation } from '../../../protocols/learning/training/site-figures.ts';
 import { hasQuorum } from '../../../protocols/learning/work-sharing/rules.ts';
-import { record, send, stampOf } from '../../define.ts';
 import { sizeOf } from '../roster-tree.ts';
 import { rowOf } from '../roster.ts';
 import { proposeCommand } from './agreement.ts';

@@ -1,3 +1,4 @@
+import { observe, send, vault } from '../../../authoring/actors/define.ts';
 /**
  * How a leader runs the secure sum of a round (protocols/learning/secure-sum).
  *
@@ -35,7 +36,6 @@ import { hasFullResult } from '../../../protocols/learning/training/site-metrics
 import { unitField } from '../../../protocols/learning/training/site-options.ts';
 import type { FailedWorkers } from '../../../protocols/learning/work-sharing/messages.ts';
 import { hasQuorum, whyNoQuorum } from '../../../protocols/learning/work-sharing/rules.ts';
-import { observe, send, vault } from '../../define.ts';
 import { proposeCommand } from './agreement.ts';
 import {
   clipOf,

@@ -1,3 +1,4 @@
+import { compute, record } from '../../../authoring/actors/define.ts';
 /**
  * How a member verifies a leader's result: it recomputes the model from the evidence, and only then keeps and
  * acknowledges the entry. Its acknowledgement is its vote for the model's hash.
@@ -32,7 +33,6 @@ import { clientsMax } from '../../../protocols/learning/secure-sum/options.ts';
 import { compressionField } from '../../../protocols/learning/training/compression.ts';
 import { mergeFields } from '../../../protocols/learning/training/strategy.ts';
 import { isWitnessOf } from '../../../protocols/learning/work-sharing/rules.ts';
-import { compute, record } from '../../define.ts';
 import { rowsIn } from '../roster-tree.ts';
 import { settle } from './agreement.ts';
 import {

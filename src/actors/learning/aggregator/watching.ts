@@ -1,10 +1,10 @@
+import { record } from '../../../authoring/actors/define.ts';
 /** How an aggregator detects dead nodes: it checks from time to time which ones have been silent for too long. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { resumeAfterPause, watcherPauseUs, type Pulse } from '../../../protocols/learning/membership/suspicion.ts';
 import { forgetUnverified, toVerify } from '../../../protocols/learning/round-commit/committee.ts';
 import { logEntriesMax } from '../../../protocols/learning/round-commit/sizes.ts';
-import { record } from '../../define.ts';
 import { mapRows } from '../roster.ts';
 import { settle } from './agreement.ts';
 import { isLarge, patch, step, type AggregatorContext, type Draft } from './context.ts';

@@ -1,3 +1,8 @@
+import {
+  defineAdversary,
+  type AdversaryDefinition,
+  type FileAdversaryMaker,
+} from '../../../authoring/actors/adversaries/define.ts';
 /**
  * The attacks of federated rounds, for a user's own roles.
  *
@@ -7,7 +12,6 @@
 import type { Message } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';
-import { defineAdversary, type AdversaryDefinition, type FileAdversaryMaker } from '../../adversaries/define.ts';
 import { attackByFile } from '../adversaries/attack-file.ts';
 import { backdoor } from '../adversaries/backdoor.ts';
 import { forgeryKinds } from '../adversaries/forgery-kinds.ts';

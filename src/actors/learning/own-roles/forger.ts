@@ -1,3 +1,13 @@
+import {
+  announce,
+  defineAdversary,
+  ownPrefix,
+  type AdversaryCommand,
+  type AdversaryDefinition,
+  type AdversaryStart,
+  type Turn,
+} from '../../../authoring/actors/adversaries/define.ts';
+import { compute, observe, type IssuedCommand } from '../../../authoring/actors/define.ts';
 /**
  * A node of a user's own roles that forges the vectors which it sends.
  *
@@ -16,16 +26,6 @@ import type { Weakening } from '../../../ml/attacks/forge.ts';
 import { shortNameOf, type JobDone } from '../../../protocols/learning/own-roles/observations.ts';
 import { drawNameOf, type PreparedTraining } from '../../../protocols/learning/own-roles/section.ts';
 import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';
-import {
-  announce,
-  defineAdversary,
-  ownPrefix,
-  type AdversaryCommand,
-  type AdversaryDefinition,
-  type AdversaryStart,
-  type Turn,
-} from '../../adversaries/define.ts';
-import { compute, observe, type IssuedCommand } from '../../define.ts';
 import {
   attackOn,
   forgeTask,

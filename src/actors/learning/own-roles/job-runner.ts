@@ -1,3 +1,12 @@
+import { entriesOf, lookUp, sizeOf, withItem, type Lookup } from '../../../authoring/actors/handlers/lookup.ts';
+import {
+  jobPrefix,
+  jobTimer,
+  type JobContext,
+  type JobEnd,
+  type JobInput,
+  type JobStep,
+} from '../../../authoring/actors/jobs.ts';
 /**
  * Carries the jobs of one node from their start to their event.
  *
@@ -11,8 +20,6 @@ import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { backOff, microsPerMs } from '../../../kernel/time.ts';
 import { taskFailed } from '../../../protocols/learning/learner/observations.ts';
 import type { PreparedTraining } from '../../../protocols/learning/own-roles/section.ts';
-import { entriesOf, lookUp, sizeOf, withItem, type Lookup } from '../../handlers/lookup.ts';
-import { jobPrefix, jobTimer, type JobContext, type JobEnd, type JobInput, type JobStep } from '../../jobs.ts';
 
 /** What every job is given, and its event repeats. */
 export type Label = { readonly round: number; readonly tag?: string };

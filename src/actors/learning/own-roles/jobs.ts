@@ -1,17 +1,17 @@
 /** The functions with which a user's role starts the jobs of `orrery/ml`. Each checks what it is given. */
 import * as Schema from 'effect/Schema';
+import { wrongFields } from '../../../authoring/actors/handlers/mistakes.ts';
+import { jobStepKey, type JobStep } from '../../../authoring/actors/jobs.ts';
+import { between, CountSchema, listOf } from '../../../authoring/protocols/define.ts';
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { isObject } from '../../../kernel/user-code/user-calls.ts';
 import { copyOf } from '../../../kernel/values/plain-values.ts';
 import { toPlain } from '../../../kernel/values/rich-values.ts';
 import { localStepsMax } from '../../../ml/tasks/task-inputs.ts';
-import { acceptanceOf } from '../../../protocols/acceptance.ts';
-import { between, CountSchema, listOf } from '../../../protocols/define.ts';
 import { roundOpened } from '../../../protocols/learning/learner/observations.ts';
 import { Vector } from '../../../protocols/learning/own-roles/vector.ts';
-import { wrongFields } from '../../handlers/mistakes.ts';
-import { jobStepKey, type JobStep } from '../../jobs.ts';
 import { jobKinds } from './job-kinds.ts';
 import { JobRunner, type Label } from './job-runner.ts';
 import type { DeliverJob, DrawJob, EvaluateJob, LearningNode, MergeJob, SumJob, TrainJob } from './job-types.ts';

@@ -1,5 +1,9 @@
+import { checkKeys, unknownName } from '../../../authoring/actors/handlers/mistakes.ts';
+import type { None, Protocol } from '../../../authoring/actors/handlers/protocol.ts';
+import { sectionType } from '../../../authoring/actors/handlers/typed-protocol.ts';
+import type { Jobs } from '../../../authoring/actors/jobs.ts';
 /** Lets a user's own roles train: the protocol that brings the section `training`, the jobs and the attacks. */
-import { defineProtocol } from '../../../protocols/define.ts';
+import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import {
   jobsCanSucceed,
   learningMeasures,
@@ -9,10 +13,6 @@ import {
 import { learningOutcome } from '../../../protocols/learning/own-roles/result.ts';
 import { makeTrainingSection, type TrainingOptions } from '../../../protocols/learning/own-roles/section.ts';
 import { Vector } from '../../../protocols/learning/own-roles/vector.ts';
-import { checkKeys, unknownName } from '../../handlers/mistakes.ts';
-import type { None, Protocol } from '../../handlers/protocol.ts';
-import { sectionType } from '../../handlers/typed-protocol.ts';
-import type { Jobs } from '../../jobs.ts';
 import { makeAttacks, makeFileAttack, type AttackedMessage } from './attacks.ts';
 import { readDeliveryRecords } from './delivery-records.ts';
 import { listRunning, trainingOf } from './job-runner.ts';

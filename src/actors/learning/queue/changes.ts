@@ -1,3 +1,5 @@
+import type { Callback } from '../../../authoring/actors/roster/step.ts';
+import type { Declined } from '../../../authoring/protocols/roster/acts.ts';
 /**
  * How a steward's list of trainings changes: one proposal at a time is verified or signed, saved, and then adopted.
  * So a version is on the disk before any node acts on it.
@@ -19,8 +21,6 @@ import {
 } from '../../../protocols/learning/queue/list.ts';
 import { listRecord, type Submission } from '../../../protocols/learning/queue/supervision.ts';
 import { hasEnded } from '../../../protocols/learning/training-operations.ts';
-import type { Declined } from '../../../protocols/roster/acts.ts';
-import type { Callback } from '../../roster/step.ts';
 import { forgetReports } from './attendance.ts';
 import { observeOwn, type QueuePart, type QueueStep } from './step.ts';
 

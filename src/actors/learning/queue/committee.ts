@@ -5,15 +5,15 @@
  * they can, because a successor votes only once it has caught up. So the registrar asks them.
  */
 import * as Schema from 'effect/Schema';
+import { holdRemoval, membersToRemove, releaseRemoval } from '../../../authoring/actors/roster/changes.ts';
+import type { Asker, Reply } from '../../../authoring/actors/roster/step.ts';
+import { memberIdsOf } from '../../../authoring/protocols/roster/signed-roster.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { currentOf, hasBegun } from '../../../protocols/learning/queue/list.ts';
 import { CommitteeView, isAggregator, shortageWithout } from '../../../protocols/learning/queue/rules.ts';
 import type { Inspection } from '../../../protocols/learning/queue/supervision.ts';
-import { memberIdsOf } from '../../../protocols/roster/signed-roster.ts';
-import { holdRemoval, membersToRemove, releaseRemoval } from '../../roster/changes.ts';
-import type { Asker, Reply } from '../../roster/step.ts';
 import type { QueuePart, QueueStep } from './step.ts';
 
 export type CommitteeCheck = {

@@ -5,14 +5,14 @@
  * the other members. None of them can forge the list, but one could pass it on without the roster's version.
  */
 import * as Schema from 'effect/Schema';
+import { compareWith } from '../../../authoring/actors/roster/gossip.ts';
+import type { Asker, Callback, Reply } from '../../../authoring/actors/roster/step.ts';
+import type { Declined } from '../../../authoring/protocols/roster/acts.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { currentOf, hasBegun, turnOf } from '../../../protocols/learning/queue/list.ts';
 import type { Inspection } from '../../../protocols/learning/queue/supervision.ts';
-import type { Declined } from '../../../protocols/roster/acts.ts';
-import { compareWith } from '../../roster/gossip.ts';
-import type { Asker, Callback, Reply } from '../../roster/step.ts';
 import { hearNode, Report } from './attendance.ts';
 import { proposeToList } from './changes.ts';
 import { sourcesOf, type QueuePart, type QueueStep } from './step.ts';

@@ -1,3 +1,7 @@
+import { referToRegistrar } from '../../../authoring/actors/roster/registrar.ts';
+import type { Declined } from '../../../authoring/protocols/roster/acts.ts';
+import { listedIdsOf, memberIdsOf, workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
+import type { ResultOf } from '../../../authoring/protocols/roster/supervision.ts';
 /** Answers the operations that list, submit and stop trainings. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { drawTrainingId } from '../../../protocols/learning/queue/acts.ts';
@@ -9,10 +13,6 @@ import {
   type ListedTraining,
   type trainingOperations,
 } from '../../../protocols/learning/training-operations.ts';
-import type { Declined } from '../../../protocols/roster/acts.ts';
-import { listedIdsOf, memberIdsOf, workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
-import type { ResultOf } from '../../../protocols/roster/supervision.ts';
-import { referToRegistrar } from '../../roster/registrar.ts';
 import { declinesOf, isSilent } from './attendance.ts';
 import { proposeToList } from './changes.ts';
 import { reportedResults } from './peer-results.ts';

@@ -1,10 +1,10 @@
+import type { StewardExtension } from '../../../authoring/actors/roster/steward.ts';
 /** The queue of trainings, as an extension of the stewards of learning's nodes. */
 import { drawTrainingId, signList, verifyList } from '../../../protocols/learning/queue/acts.ts';
 import { emptyList } from '../../../protocols/learning/queue/list.ts';
 import { queueProtocol } from '../../../protocols/learning/queue/protocol.ts';
 import { resultRecord } from '../../../protocols/learning/queue/supervision.ts';
 import { trainingOperations } from '../../../protocols/learning/training-operations.ts';
-import type { StewardExtension } from '../../roster/steward.ts';
 import { attendancePart } from './attendance.ts';
 import { listChangesPart } from './changes.ts';
 import { committeePart } from './committee.ts';

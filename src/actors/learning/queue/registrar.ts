@@ -1,13 +1,13 @@
+import { diskRetryUs } from '../../../authoring/actors/roster/changes.ts';
+import type { Declined } from '../../../authoring/protocols/roster/acts.ts';
+import { listedIdsOf, roleOf, workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
+import type { ResultOf } from '../../../authoring/protocols/roster/supervision.ts';
 /** The registrar's decisions: when the current training is announced, begins and ends. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { abridged } from '../../../kernel/text/plain-words.ts';
 import { currentOf, hasBegun, reasonLengthMax, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { isAggregator, isAmongPeers, learnersIn, whyCannotBegin } from '../../../protocols/learning/queue/rules.ts';
 import type { PlayResult, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
-import type { Declined } from '../../../protocols/roster/acts.ts';
-import { listedIdsOf, roleOf, workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
-import type { ResultOf } from '../../../protocols/roster/supervision.ts';
-import { diskRetryUs } from '../../roster/changes.ts';
 import { declinesOf, silentAt } from './attendance.ts';
 import { proposeToList } from './changes.ts';
 import { awaitPeers } from './peer-results.ts';

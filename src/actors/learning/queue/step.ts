@@ -1,12 +1,12 @@
-/** What the queue of trainings adds to the state of a steward (actors/roster/step.ts). Each file here is one part. */
+import { otherMembers } from '../../../authoring/actors/roster/gossip.ts';
+import type { Steward, StewardPart, StewardStep } from '../../../authoring/actors/roster/step.ts';
+import { roleOf, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
+/** What the queue of trainings adds to the state of a steward (authoring/actors/roster/step.ts). Each file here is one part. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { SignedList } from '../../../protocols/learning/queue/list.ts';
 import type { QueueData } from '../../../protocols/learning/queue/observations.ts';
 import type { Decline, OwnResult, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
-import { roleOf, type SignedRoster } from '../../../protocols/roster/signed-roster.ts';
-import { otherMembers } from '../../roster/gossip.ts';
-import type { Steward, StewardPart, StewardStep } from '../../roster/step.ts';
 import type { Attendee, Report } from './attendance.ts';
 import type { ListChange } from './changes.ts';
 import type { CommitteeCheck } from './committee.ts';

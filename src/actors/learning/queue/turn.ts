@@ -1,3 +1,6 @@
+import type { Callback } from '../../../authoring/actors/roster/step.ts';
+import { listedIdsOf } from '../../../authoring/protocols/roster/signed-roster.ts';
+import type { ResultOf } from '../../../authoring/protocols/roster/supervision.ts';
 /**
  * Takes a steward's node through the trainings of the list.
  *
@@ -9,9 +12,6 @@ import type { Micros } from '../../../kernel/time.ts';
 import { currentOf, hasBegun, turnOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { isAggregator, isAmongPeers } from '../../../protocols/learning/queue/rules.ts';
 import type { PlayEnd, PlayResult, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
-import { listedIdsOf } from '../../../protocols/roster/signed-roster.ts';
-import type { ResultOf } from '../../../protocols/roster/supervision.ts';
-import type { Callback } from '../../roster/step.ts';
 import { reportOwn } from './attendance.ts';
 import { ownResultOf, reportResult, saveResult } from './peer-results.ts';
 import { observeOwn, sourcesOf, type QueuePart, type QueueStep } from './step.ts';

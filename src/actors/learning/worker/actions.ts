@@ -1,3 +1,13 @@
+import {
+  act,
+  compute,
+  record,
+  reject,
+  save,
+  stampOf,
+  type Effects,
+  type IssuedCommand,
+} from '../../../authoring/actors/define.ts';
 /** What a worker does: looks for an aggregator, joins, keeps its shard, trains, submits, leaves. */
 import { present } from '../../../kernel/assert.ts';
 import { choose } from '../../../kernel/draws.ts';
@@ -9,7 +19,6 @@ import { wordsOf } from '../../../protocols/learning/training/messages.ts';
 import { lostRoundsAdvice, rendezvousAvoiding } from '../../../protocols/learning/training/rules.ts';
 import { siteDataOf } from '../../../protocols/learning/training/site-options.ts';
 import { lostWithLink, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
-import { act, compute, record, reject, save, stampOf, type Effects, type IssuedCommand } from '../../define.ts';
 import { deviceReportOf, repeatedDeviceReport } from '../device-reports.ts';
 import { askForPeers } from '../presence.ts';
 import {

@@ -1,3 +1,4 @@
+import { act, compute, record } from '../../../authoring/actors/define.ts';
 /**
  * A worker that compresses its updates. The residual of error feedback is part of the state that it saves with the
  * update.
@@ -9,7 +10,6 @@ import { present } from '../../../kernel/assert.ts';
 import { compressionName } from '../../../ml/compression/compression.ts';
 import { compressUpdateTask, type CompressedUpdate } from '../../../ml/tasks/compressed-updates.ts';
 import { updateFields } from '../../../protocols/learning/training/strategy.ts';
-import { act, compute, record } from '../../define.ts';
 import type { WorkerArguments, WorkerContext, WorkerEvent } from './context.ts';
 
 const keyOf = ({ round }: WorkerContext): string => `compress-${round}`;

@@ -1,5 +1,8 @@
 /** What a worker holds, what it keeps on disk, and what a scenario may set for it alone. */
 import * as Schema from 'effect/Schema';
+import type { GuardArguments, RoleEvent } from '../../../authoring/actors/define.ts';
+import type { SectionDefinition } from '../../../authoring/protocols/define.ts';
+import { CountOrOff, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
@@ -7,7 +10,6 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Kept } from '../../../ml/tasks/local-training.ts';
-import type { SectionDefinition } from '../../../protocols/define.ts';
 import type { DeviceReport } from '../../../protocols/device-policy/rules.ts';
 import type { Opened } from '../../../protocols/learning/learner/row-access.ts';
 import { hostSettingsOf, type HostSettings, type Site } from '../../../protocols/learning/learner/site.ts';
@@ -22,8 +24,6 @@ import { resumedStateOf } from '../../../protocols/learning/training/resumed.ts'
 import type { Figures, SiteReport } from '../../../protocols/learning/training/site-figures.ts';
 import type { Errand } from '../../../protocols/learning/training/site-messages.ts';
 import type { Pace, Transfer } from '../../../protocols/learning/training/transfers.ts';
-import { CountOrOff, withDefault } from '../../../protocols/quantities.ts';
-import type { GuardArguments, RoleEvent } from '../../define.ts';
 import { firstPresence, type Leaving, type WithPresence } from '../presence.ts';
 
 /** The first record of a worker: its share of the data, and who gave it. */

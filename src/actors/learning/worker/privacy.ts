@@ -1,3 +1,15 @@
+import {
+  act,
+  compute,
+  observe,
+  record,
+  reject,
+  save,
+  stampOf,
+  vault,
+  type Effects,
+} from '../../../authoring/actors/define.ts';
+import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 /**
  * A worker in a private training: it keeps its rows sealed, asks its vault before each training, masks its update, and
  * answers the leader's requests for the secure sum. The vault decides all that concerns secrets
@@ -11,7 +23,6 @@ import type { VaultCall, VaultEvent } from '../../../kernel/vault.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';
 import { describePublicly } from '../../../ml/training/public-failures.ts';
-import type { Spending } from '../../../protocols/artifacts.ts';
 import {
   beginAccess,
   beginRevocation,
@@ -33,7 +44,6 @@ import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.
 import { followsNoPolicy, policyOf, siteDataOf, unitField } from '../../../protocols/learning/training/site-options.ts';
 import { vectorsOfUpdate } from '../../../protocols/learning/training/strategy.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
-import { act, compute, observe, record, reject, save, stampOf, vault, type Effects } from '../../define.ts';
 import {
   basisOf,
   shardKey,

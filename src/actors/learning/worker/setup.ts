@@ -1,3 +1,6 @@
+import { roleSetup } from '../../../authoring/actors/define.ts';
+import { perhapsLater, perhapsSooner, periodMs, retryDelayMs } from '../../../authoring/actors/delays.ts';
+import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
 /** The guards, delays and actions of the worker's chart, under the names by which the chart refers to them. */
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
@@ -6,9 +9,6 @@ import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { trainPrivatelyTask, zeroUpdateTask } from '../../../protocols/learning/private-training/tasks.ts';
 import { redirectsAtOnceMax } from '../../../protocols/learning/training/rules.ts';
 import { isUnderWay, patienceUs } from '../../../protocols/learning/training/transfers.ts';
-import { rememberedByText } from '../../../protocols/remembered.ts';
-import { roleSetup } from '../../define.ts';
-import { perhapsLater, perhapsSooner, periodMs, retryDelayMs } from '../../delays.ts';
 import { takeReading } from '../device-reports.ts';
 import { presenceDelays } from '../presence.ts';
 import {

@@ -1,3 +1,4 @@
+import { act, record, type Effects, type IssuedCommand } from '../../../authoring/actors/define.ts';
 /** What a site does beside training: it evaluates each committed model on its own data, and keeps the last one. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
@@ -12,7 +13,6 @@ import { joinSpending, replaceSpending } from '../../../protocols/learning/priva
 import { modelReceived } from '../../../protocols/learning/training/site-delivery.ts';
 import type { SiteReport } from '../../../protocols/learning/training/site-figures.ts';
 import type { Errand } from '../../../protocols/learning/training/site-messages.ts';
-import { act, record, type Effects, type IssuedCommand } from '../../define.ts';
 import { siteOf, type SiteEvaluation, type WorkerArguments, type WorkerContext, type WorkerEvent } from './context.ts';
 import { sendOut } from './site-gate.ts';
 

@@ -1,3 +1,4 @@
+import { send, type IssuedCommand } from '../../../authoring/actors/define.ts';
 /**
  * The one way by which a worker sends a message. At a site it applies the owner's policy to all that derives from rows,
  * and observes it as `site-released`, of which a live node keeps a log.
@@ -16,7 +17,6 @@ import {
 import type { SecureSumMessage } from '../../../protocols/learning/secure-sum/messages.ts';
 import type { TrainingMessage } from '../../../protocols/learning/training/messages.ts';
 import { policyOf } from '../../../protocols/learning/training/site-options.ts';
-import { send, type IssuedCommand } from '../../define.ts';
 import type { WorkerContext } from './context.ts';
 
 /** These kinds carry nothing that derives from rows. `SumAnswered` has keys and shares of masks. */

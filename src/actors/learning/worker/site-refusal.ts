@@ -1,8 +1,8 @@
+import { act, record } from '../../../authoring/actors/define.ts';
 /** A site whose data or count cannot be used says why and leaves, so that the quorum of the others does not count it. */
 import { present } from '../../../kernel/assert.ts';
 import { whyNoUpdate } from '../../../protocols/learning/learner/releases.ts';
 import { wordsOf } from '../../../protocols/learning/training/messages.ts';
-import { act, record } from '../../define.ts';
 import type { WorkerArguments, WorkerContext, WorkerEvent } from './context.ts';
 import { sendOut } from './site-gate.ts';
 

@@ -8,13 +8,13 @@ import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
  * The state is saved together with the update, before the update is sent. A worker that restarts in that round sends
  * the same update again and does not train, so a round advances its state once.
  */
+import { act, compute, record, save, type Effects, type IssuedCommand } from '../../../authoring/actors/define.ts';
 import { makeStepsInput, type TrainResult } from '../../../ml/tasks/local-training.ts';
 import { warnOfSmallCount } from '../../../protocols/learning/learner/releases.ts';
 import { enrolledWeightOf, rowsMaxOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
 import { figuresOf } from '../../../protocols/learning/training/site-figures.ts';
 import { batchAtSite, batchOfSteps, policyOf, siteDataOf } from '../../../protocols/learning/training/site-options.ts';
-import { act, compute, record, save, type Effects, type IssuedCommand } from '../../define.ts';
 import {
   basisOf,
   isPrivate,

@@ -1,3 +1,4 @@
+import { act, compute, record, type Effects } from '../../../authoring/actors/define.ts';
 /**
  * A site that hides failed trainings first tries its trainer on made-up rows. If that fails, it says so in every round
  * and spends no budget. The trial comes only at the start: later, the trainer's process might remember real rows.
@@ -6,7 +7,6 @@ import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { tryTrainerTask } from '../../../protocols/learning/private-training/trial.ts';
 import { hasFullResult } from '../../../protocols/learning/training/site-metrics.ts';
 import { siteDataOf } from '../../../protocols/learning/training/site-options.ts';
-import { act, compute, record, type Effects } from '../../define.ts';
 import type { WorkerArguments, WorkerContext, WorkerEvent } from './context.ts';
 import { hidesFailures } from './privacy.ts';
 import { trainingInput } from './training.ts';

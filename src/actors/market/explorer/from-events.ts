@@ -1,9 +1,9 @@
+import { numberIn } from '../../../authoring/actors/view-fields.ts';
 /** The overview of a market after the last event of a run. */
 import { printable } from '../../../kernel/text/plain-words.ts';
 import type { OpenStatus } from '../../../protocols/market/data-leases/fields.ts';
 import type { Chain } from '../../chain/explorer/cells.ts';
 import { booked, EventBooks, ledgerBookings, type Bookings, type Fields } from '../../chain/explorer/event-books.ts';
-import { numberIn } from '../../view-fields.ts';
 import {
   claimedName,
   dataAwaited,

@@ -1,9 +1,9 @@
+import type { ViewCell, ViewTable, ViewTone } from '../../../authoring/actors/system-view.ts';
 /** The tables of a market's overview. */
 import { compareText } from '../../../kernel/ids.ts';
 import { places, totalOf, type Place } from '../../chain/explorer/balances.ts';
 import { accountCell, digestCell } from '../../chain/explorer/cells.ts';
 import { compareJobs, tokensCell, type Naming } from '../../chain/explorer/job-summary.ts';
-import type { ViewCell, ViewTable, ViewTone } from '../../system-view.ts';
 import { ownerStandingOf, type LeaseOfData, type OfferedProduct, type Overview, type WorkLease } from './overview.ts';
 
 export const shortId = (id: string): string => id.slice(0, 12);

@@ -1,3 +1,4 @@
+import { reject, save, type IssuedCommand } from '../../../authoring/actors/define.ts';
 /** A marketplace's genesis, and each of its blocks: outages, the participants' turns, and the real ledger. */
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -19,7 +20,6 @@ import { memberKey } from '../../../protocols/market/entries.ts';
 import { standInValidators } from '../../../protocols/market/options.ts';
 import { makeJob } from '../../../protocols/market/work-proof/kinds.ts';
 import { termsOf } from '../../../protocols/market/work-proof/terms.ts';
-import { reject, save, type IssuedCommand } from '../../define.ts';
 import { actAsAuditor } from './auditor.ts';
 import { isDealer, nothingDealt, sponsorArrivals, withBlockDealt } from './dealing.ts';
 import { accountOf, Floor, type Market, type Participant, type Pending, type Setting } from './floor.ts';

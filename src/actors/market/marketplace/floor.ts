@@ -1,3 +1,4 @@
+import { observe, type IssuedCommand } from '../../../authoring/actors/define.ts';
 /** The state of a marketplace, and the floor on which its participants act while one block is made. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -13,7 +14,6 @@ import { costOf, type Workload } from '../../../protocols/market/economy/workloa
 import { marketJobKey, type Lease, type MarketJob } from '../../../protocols/market/entries.ts';
 import type { MarketParameters } from '../../../protocols/market/parameters.ts';
 import { stateDigest, type Terms, type Work } from '../../../protocols/market/work-proof/terms.ts';
-import { observe, type IssuedCommand } from '../../define.ts';
 import type { Dealt } from './dealing.ts';
 import type { MarketplaceOptions } from './options.ts';
 

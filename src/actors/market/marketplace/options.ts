@@ -2,15 +2,20 @@
  * What a scenario may set under `marketplace`: what real nodes, their devices and their faults would otherwise decide.
  */
 import * as Schema from 'effect/Schema';
+import {
+  between,
+  SectionRefused,
+  type PrepareInput,
+  type SectionDefinition,
+} from '../../../authoring/protocols/define.ts';
+import { described, Share, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import { notWith } from '../../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { ledgerOptionsOf } from '../../../protocols/chain/ledger/options.ts';
-import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../../protocols/define.ts';
-import { notWith } from '../../../protocols/idle-keys.ts';
 import { checkTrade } from '../../../protocols/market/economy/trade.ts';
 import { stakeOf, workloadOf } from '../../../protocols/market/economy/workload.ts';
 import { rosterMax } from '../../../protocols/market/members/members.ts';
 import { gasMax } from '../../../protocols/market/parameters.ts';
-import { described, Share, withDefault } from '../../../protocols/quantities.ts';
 
 export type MarketplaceOptions = {
   readonly sponsors: number;

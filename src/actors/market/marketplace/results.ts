@@ -1,7 +1,7 @@
+import type { Measure } from '../../../authoring/protocols/define.ts';
 /** What a marketplace reports when its last job has ended, as measures for expectations and studies. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { wholeBps } from '../../../protocols/chain/ledger/amounts.ts';
-import type { Measure } from '../../../protocols/define.ts';
 import { deterrenceOf } from '../../../protocols/market/economy/deterrence.ts';
 import { perHead, statementsOf, type Statement } from '../../../protocols/market/economy/profits.ts';
 import { sides } from '../../../protocols/market/economy/sides.ts';

@@ -1,3 +1,4 @@
+import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
 /** The turn of a sponsor: its consent, its drafts and their funding, and the review of each lease. */
 import { wholeBps } from '../../../protocols/chain/ledger/amounts.ts';
 import { drawBelow } from '../../../protocols/market/audits/draws.ts';
@@ -12,7 +13,6 @@ import { makeJob } from '../../../protocols/market/work-proof/kinds.ts';
 import { stateDigest } from '../../../protocols/market/work-proof/terms.ts';
 import { stateAfter } from '../../../protocols/market/work-proof/training.ts';
 import { grantConsent } from '../../../protocols/personal-data/consent.ts';
-import { rememberedByText } from '../../../protocols/remembered.ts';
 import { playDispute } from './disputes.ts';
 import type { Floor, Leased, Participant } from './floor.ts';
 

@@ -1,3 +1,4 @@
+import { prefixing } from '../../../authoring/protocols/remembered.ts';
 /** The items of a job's folder: how they are made, saved, restored and dropped. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
@@ -8,7 +9,6 @@ import { neededStatesOf } from '../../../protocols/market/audits/unaudited.ts';
 import type { Effort } from '../../../protocols/market/economy/profits.ts';
 import type { MarketJob } from '../../../protocols/market/entries.ts';
 import type { MarketTask } from '../../../protocols/market/exchange/tasks.ts';
-import { prefixing } from '../../../protocols/remembered.ts';
 import { askVault, type Happened, type Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { folderOf, spend, without, type Case, type Folder, type Item, type Making, type Party } from './state.ts';

@@ -1,3 +1,4 @@
+import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 /** Gives a member the operations by which its user watches it and makes it leave. */
 import { accountKey } from '../../../protocols/chain/ledger/entries.ts';
 import { memberOperations } from '../../../protocols/market/exchange/party-operations.ts';
@@ -5,7 +6,6 @@ import { serving, type Happened, type Own, type ServedOperations } from '../../c
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
-import type { RoleDefinition } from '../../define.ts';
 import { isOnRoster, memberWish, type Bond, type Membership } from './membership.ts';
 import { partyRole, type Conduct } from './role.ts';
 import { signing, type Wish } from './state.ts';

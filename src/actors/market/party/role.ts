@@ -1,3 +1,4 @@
+import { defineRole, type RoleDefinition } from '../../../authoring/actors/define.ts';
 /** Makes a role from its conduct: it polls its jobs, serves requests, and sends the most urgent of its wishes. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
@@ -26,7 +27,6 @@ import { definePart, type Happened, type Own, type Part, type ServedOperations }
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { accountOf, mayOrder, orderBy, outcomeUnknown, pendingOf, withdrawLate } from '../../chain/client/wallet.ts';
-import { defineRole, type RoleDefinition } from '../../define.ts';
 import { moveOf } from './disputing.ts';
 import { serve, takeGiven, takeWanted, type Opener } from './exchange.ts';
 import { changeFolder, endMaking, itemSaved, restoreFolders, takeJob, taskEnded } from './folders.ts';

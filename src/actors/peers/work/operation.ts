@@ -1,6 +1,6 @@
 /** What the operations of the part `work` share. */
 import * as Schema from 'effect/Schema';
-import { BlobRefSchema } from '../../../protocols/define.ts';
+import { BlobRefSchema } from '../../../authoring/protocols/define.ts';
 import { onlyIntroduced } from '../../../protocols/peers/sessions/contacts.ts';
 import type { Operation, PeerName } from '../part.ts';
 import { laterRecords } from './records.ts';

@@ -1,6 +1,6 @@
+import { slowestLine } from '../../../authoring/protocols/sections/carried-timeouts.ts';
 /** Requests to peers. Each connects if necessary, and ends exactly once: with its reply, an error or a time-out. */
 import { microsPerMs, microsPerSecond } from '../../../kernel/time.ts';
-import { slowestLine } from '../../../protocols/carried-timeouts.ts';
 import { sealBundle } from '../../../protocols/peers/bundles/acts.ts';
 import {
   errorCodes,

@@ -1,10 +1,10 @@
 /** The owner's six operations of learning. */
 import * as Schema from 'effect/Schema';
+import { between, CountSchema, DigestSchema } from '../../../authoring/protocols/define.ts';
 import { encode, type ValueMap } from '../../../kernel/codec.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { LayersModel } from '../../../ml/models/models.ts';
-import { between, CountSchema, DigestSchema } from '../../../protocols/define.ts';
 import type { OrderedModel } from '../../../protocols/learning/learner/installed-models.ts';
 import { TrainingResult } from '../../../protocols/learning/result/training-result.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';

@@ -1,9 +1,9 @@
 /** Serves the requests of peers that the owner has authorised. */
 import * as Schema from 'effect/Schema';
+import { between } from '../../../authoring/protocols/define.ts';
 import { decode } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
-import { between } from '../../../protocols/define.ts';
 import { openBundle, type OpenedBundle } from '../../../protocols/peers/bundles/acts.ts';
 import {
   Line,

@@ -1,3 +1,11 @@
+import {
+  changedResult,
+  defineAdversary,
+  ownPrefix,
+  type AdversaryDefinition,
+  type Turn,
+} from '../../../authoring/actors/adversaries/define.ts';
+import { compute, send } from '../../../authoring/actors/define.ts';
 /** Peers that train honestly, and withhold or alter what they send in an all-reduce. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -8,14 +16,6 @@ import type {
   PartReduced,
 } from '../../../protocols/swarm/all-reduce/messages.ts';
 import type { CutInput, ScaleInput } from '../../../protocols/swarm/all-reduce/tasks.ts';
-import {
-  changedResult,
-  defineAdversary,
-  ownPrefix,
-  type AdversaryDefinition,
-  type Turn,
-} from '../../adversaries/define.ts';
-import { compute, send } from '../../define.ts';
 
 type WithValues = PartOffered | PartPassed | PartReduced;
 

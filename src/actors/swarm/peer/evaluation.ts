@@ -1,3 +1,4 @@
+import { reject } from '../../../authoring/actors/define.ts';
 /**
  * Evaluations run beside the rounds. Sites evaluate on their own held-out rows. Their heartbeats carry the figures that
  * may leave, and each peer pools those.
@@ -16,7 +17,6 @@ import {
 } from '../../../protocols/learning/learner/pooling.ts';
 import type { PooledEvaluation, SiteReport } from '../../../protocols/learning/training/site-figures.ts';
 import { sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
-import { reject } from '../../define.ts';
 import { announce, othersOf } from './presence.ts';
 import { changeSite, isLeftOut, localStep } from './site.ts';
 import { isLast, nextKey, type Evaluation, type Peer, type Turn } from './turn.ts';

@@ -1,7 +1,8 @@
+import { observe, reject, type RoleEvent } from '../../../authoring/actors/define.ts';
+import type { MessageDefinition } from '../../../authoring/protocols/define.ts';
 /** Gives each event of a peer to the part that it concerns. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
-import type { MessageDefinition } from '../../../protocols/define.ts';
 import { observeFinalModel } from '../../../protocols/learning/learner/delivery.ts';
 import { handleLearnerEvent, type LearnerEvent } from '../../../protocols/learning/learner/local-learner.ts';
 import { taskFailed } from '../../../protocols/learning/learner/observations.ts';
@@ -12,7 +13,6 @@ import { wakeAt } from '../../../protocols/swarm/matchmaking/matchmaking.ts';
 import { matchmakingMessages, type MatchmakingMessage } from '../../../protocols/swarm/matchmaking/messages.ts';
 import { swarmMessages, type SwarmMessage } from '../../../protocols/swarm/messages.ts';
 import type { CheckpointMessage } from '../../../protocols/swarm/shared-checkpoints/messages.ts';
-import { observe, reject, type RoleEvent } from '../../define.ts';
 import { checkpointEvents, checkpointInputOf } from '../checkpoints.ts';
 import { closePools, evaluate, pooledFiguresOf, finishEvaluation } from './evaluation.ts';
 import { cancelGrace, reducingDueAt } from './grace.ts';

@@ -1,9 +1,9 @@
+import { send } from '../../../authoring/actors/define.ts';
 /** Heartbeats: which peers live, and which state each holds. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { judgeSilence, silentBeatsMax } from '../../../protocols/learning/learner/silence.ts';
 import type { Standing } from '../../../protocols/swarm/messages.ts';
 import { compareRanks, missesMax } from '../../../protocols/swarm/rules.ts';
-import { send } from '../../define.ts';
 import { activeGroupOf } from './grace.ts';
 import { isLeftOut, noteSiteStanding, owesFigures, siteStandingOf } from './site.ts';
 import { isLast, rankOf, type Heard, type Peer, type Turn } from './turn.ts';

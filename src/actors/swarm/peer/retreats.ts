@@ -1,10 +1,10 @@
+import { observe } from '../../../authoring/actors/define.ts';
 /**
  * Under `byzantine`, a crash or an equivocation can leave each peer with a state that too few hold for any other to
  * take it. The peers then go back to a state that they had in common, and repeat the round.
  */
 import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
 import { compareRanks, doubled } from '../../../protocols/swarm/rules.ts';
-import { observe } from '../../define.ts';
 import { candidatesOf, isCredible } from './presence.ts';
 import { match } from './rounds.ts';
 import { resume } from './states.ts';

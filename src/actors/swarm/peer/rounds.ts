@@ -1,3 +1,4 @@
+import { observe } from '../../../authoring/actors/define.ts';
 /** The loop of a peer: train, find a group, reduce, step. */
 import { uniform } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -12,7 +13,6 @@ import { stepMatchmaking, type MatchmakingInput } from '../../../protocols/swarm
 import type { Group } from '../../../protocols/swarm/matchmaking/messages.ts';
 import type { SwarmOptions } from '../../../protocols/swarm/options.ts';
 import { doubled, patienceUs, stepsFactorMax } from '../../../protocols/swarm/rules.ts';
-import { observe } from '../../define.ts';
 import { beginGrace, endGrace, extendIfAllWork, reducingTimeUs } from './grace.ts';
 import { awaitLateSites } from './joining.ts';
 import { warnAndLeaveOut } from './leaving.ts';

@@ -1,3 +1,4 @@
+import { observe, save } from '../../../authoring/actors/define.ts';
 /**
  * How a peer comes by a state: it makes the first one, recovers one from the shares, steps, or takes that of another.
  */
@@ -17,7 +18,6 @@ import { hasFullResult } from '../../../protocols/learning/training/site-metrics
 import { compareRanks, stepsBySpeed } from '../../../protocols/swarm/rules.ts';
 import { stepCheckpoints, type CheckpointInput } from '../../../protocols/swarm/shared-checkpoints/checkpoints.ts';
 import type { Held } from '../../../protocols/swarm/state.ts';
-import { observe, save } from '../../define.ts';
 import { evaluate, openPool } from './evaluation.ts';
 import { leaveOut } from './leaving.ts';
 import { announce, isCredible, othersOf, yieldsTo } from './presence.ts';

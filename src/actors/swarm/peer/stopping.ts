@@ -1,3 +1,4 @@
+import { observe, save } from '../../../authoring/actors/define.ts';
 /**
  * A swarm of sites stops before its last round if too few can train. Each peer decides that by itself, and then ends as
  * after the last round. Until it closes, it goes on if enough sites return.
@@ -7,7 +8,6 @@ import { describeMissingSites } from '../../../protocols/learning/learner/attend
 import { judgeSilence } from '../../../protocols/learning/learner/silence.ts';
 import { wordsOf } from '../../../protocols/learning/training/messages.ts';
 import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
-import { observe, save } from '../../define.ts';
 import { announce } from './presence.ts';
 import { proceed } from './rounds.ts';
 import { ablePeersOf, areTooFewAble, changeSite } from './site.ts';

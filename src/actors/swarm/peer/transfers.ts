@@ -1,10 +1,10 @@
+import { reject, send } from '../../../authoring/actors/define.ts';
 /** The state from one peer to another, for a peer that is behind the checkpoints or on the wrong side of a fork. */
 import { uniform } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { doubled } from '../../../protocols/swarm/rules.ts';
 import { stateBytes } from '../../../protocols/swarm/state.ts';
-import { reject, send } from '../../define.ts';
 import { announce, isVouchedFor, missesOf } from './presence.ts';
 import { awaitTask, enter, stateCommand, type Turn } from './turn.ts';
 

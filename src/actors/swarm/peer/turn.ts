@@ -1,3 +1,4 @@
+import { compute, type IssuedCommand } from '../../../authoring/actors/define.ts';
 /** The state of a peer of a swarm, and one step of it. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand } from '../../../kernel/contract.ts';
@@ -16,7 +17,6 @@ import type { SwarmOptions } from '../../../protocols/swarm/options.ts';
 import type { Rank } from '../../../protocols/swarm/rules.ts';
 import type { Checkpoints } from '../../../protocols/swarm/shared-checkpoints/state.ts';
 import type { Held } from '../../../protocols/swarm/state.ts';
-import { compute, type IssuedCommand } from '../../define.ts';
 
 export const phases = [
   'preparing',

@@ -1,3 +1,4 @@
+import { observe } from '../../../authoring/actors/define.ts';
 /** How a peer's training ends: with an update, a refusal of the local learner, or a failed task. */
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { failedTrainingsMax, failedTrainingsReason } from '../../../protocols/learning/learner/attendance.ts';
@@ -7,7 +8,6 @@ import { costsBudget } from '../../../protocols/learning/learner/site.ts';
 import { failingReason } from '../../../protocols/learning/training/contributions.ts';
 import { hasFullResult } from '../../../protocols/learning/training/site-metrics.ts';
 import { speedOf } from '../../../protocols/swarm/rules.ts';
-import { observe } from '../../define.ts';
 import { leaveOut, warnAndLeaveOut } from './leaving.ts';
 import { announce, othersOf } from './presence.ts';
 import { proceed, rest } from './rounds.ts';

@@ -1,5 +1,5 @@
 /** What may go wrong in the check of a scenario, and how often: from `chaos`, from defaults and from `--budget`. */
-import type { RoleDefinition } from '../../../actors/define.ts';
+import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import type { CheckedNode } from '../../../checker/actors/system.ts';
 import { isObserver } from '../../../faults/selector-words.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';

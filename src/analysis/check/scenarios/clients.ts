@@ -4,7 +4,7 @@
  * Written calls keep their order and their triggers, but not their times. The first idle client of a workload may make
  * any of a few drawn calls at any of its nodes. When no call can begin, a client may stop waiting.
  */
-import type { RoleDefinition } from '../../../actors/define.ts';
+import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import { hashOfValue } from '../../../checker/actors/parts.ts';
 import type { CheckedClients, ClientMoves, PlannedCall } from '../../../checker/actors/run-rules.ts';
 import type { CheckedNode } from '../../../checker/actors/system.ts';

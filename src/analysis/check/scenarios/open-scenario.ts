@@ -1,6 +1,8 @@
 /** Loads a scenario for the checker, and makes models of it. */
 import * as Schema from 'effect/Schema';
-import type { SystemDefinition } from '../../../actors/system.ts';
+import type { SystemDefinition } from '../../../authoring/actors/system.ts';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
+import { bytesToSign } from '../../../authoring/protocols/signed-frames.ts';
 import { ActorSystem, modelOfSystem, nodesMax } from '../../../checker/actors/actor-model.ts';
 import { FrameTable } from '../../../checker/actors/network.ts';
 import { CheckRefused } from '../../../checker/actors/refused.ts';
@@ -22,8 +24,6 @@ import { ed25519Node } from '../../../platform/ed25519.ts';
 import { gunzipData } from '../../../platform/gunzip.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
 import { labelUserLogs } from '../../../platform/user-logs.ts';
-import { SectionRefused } from '../../../protocols/define.ts';
-import { bytesToSign } from '../../../protocols/signed-frames.ts';
 import { chaosWords, type ChaosWords } from '../../../scenario/chaos/words.ts';
 import { readDataFiles } from '../../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../../scenario/data/data-folders.ts';

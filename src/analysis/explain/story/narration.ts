@@ -1,5 +1,5 @@
 /** The story of a system that puts its observations into words itself (`SystemDefinition.narrate`). */
-import type { Narrated, SystemDefinition } from '../../../actors/system.ts';
+import type { Narrated, SystemDefinition } from '../../../authoring/actors/system.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Registry } from '../../../scenario/registry.ts';

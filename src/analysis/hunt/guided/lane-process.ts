@@ -1,8 +1,8 @@
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /** The entry point of the process of one lane of a guided hunt. It searches as its parent asks, and writes nothing. */
 import { startBackends } from '../../../compute/backends.ts';
 import { failureShape, shapeDepth, shapeText } from '../../../judge/failure-shape.ts';
 import { present } from '../../../kernel/assert.ts';
-import { SectionRefused } from '../../../protocols/define.ts';
 import { trialEnd, TrialRunner } from '../../../run/trial.ts';
 import { readDataFiles } from '../../../scenario/data/data-files.ts';
 import { loadScenario, type LoadRequest } from '../../../scenario/load.ts';

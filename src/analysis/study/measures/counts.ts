@@ -4,8 +4,8 @@
  * `{ measure: count, with: { of: leader-elected } }` counts what honest nodes recorded.
  */
 import * as Schema from 'effect/Schema';
+import type { Measure } from '../../../authoring/protocols/define.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
-import type { Measure } from '../../../protocols/define.ts';
 import { nearestWord } from '../../../scenario/nearest-word.ts';
 import type { LooseSchema } from '../../../scenario/words.ts';
 import type { MeasureWatch, StudyMeasure } from './define.ts';

@@ -6,7 +6,7 @@
  * frames with blobs, envelopes and signatures.
  */
 import * as Schema from 'effect/Schema';
-import type { ProgressDefinition } from '../../../actors/system.ts';
+import type { ProgressDefinition } from '../../../authoring/actors/system.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';

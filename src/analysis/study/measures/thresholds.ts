@@ -5,11 +5,11 @@
  * over all honest nodes that report one, and nothing for a run that never reached it.
  */
 import * as Schema from 'effect/Schema';
+import type { Measure } from '../../../authoring/protocols/define.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import { microsPerSecond, type Micros } from '../../../kernel/time.ts';
-import type { Measure } from '../../../protocols/define.ts';
 import { nearestWord } from '../../../scenario/nearest-word.ts';
 import type { Registry } from '../../../scenario/registry.ts';
 import type { Counters } from '../../../simulator/watching/recorder.ts';

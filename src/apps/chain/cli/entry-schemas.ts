@@ -4,12 +4,17 @@
  * A node that names the validator set itself can prove any value, so a proof does not vouch for a form.
  */
 import * as Schema from 'effect/Schema';
+import {
+  CountSchema as Count,
+  DigestSchema as Digest,
+  listOf,
+  NodeIdSchema,
+} from '../../../authoring/protocols/define.ts';
 import { present } from '../../../kernel/assert.ts';
 import { AmountSchema as Amount } from '../../../protocols/chain/ledger/amounts.ts';
 import { candidatesMax } from '../../../protocols/chain/ledger/elections.ts';
 import { parameterNames, parameterRules } from '../../../protocols/chain/ledger/parameters.ts';
 import { ValidatorSetSchema, VoteKeySchema } from '../../../protocols/chain/simplex/votes.ts';
-import { CountSchema as Count, DigestSchema as Digest, listOf, NodeIdSchema } from '../../../protocols/define.ts';
 import type { ModuleView } from './module-view.ts';
 
 const { Array: list, NullOr: orNull, String: Text, Struct: struct } = Schema;

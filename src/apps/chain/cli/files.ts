@@ -5,6 +5,7 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import * as Schema from 'effect/Schema';
+import { CountSchema, DigestSchema, listOf } from '../../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { keepFileOutOfGit } from '../../../platform/git-ignore.ts';
@@ -30,7 +31,6 @@ import { StateKeySchema } from '../../../protocols/chain/messages.ts';
 import type { OperationResults } from '../../../protocols/chain/operations.ts';
 import { schemeNames, type SchemeName } from '../../../protocols/chain/simplex/signatures.ts';
 import { CertificateSchema, SignatureSchema } from '../../../protocols/chain/simplex/votes.ts';
-import { CountSchema, DigestSchema, listOf } from '../../../protocols/define.ts';
 import { readText } from '../../../scenario/load.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { decodeStrictly } from '../../../scenario/text/schema-problems.ts';

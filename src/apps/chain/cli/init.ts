@@ -6,6 +6,7 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
@@ -31,7 +32,6 @@ import {
 import { simplexOptionsOf } from '../../../protocols/chain/simplex/options.ts';
 import { schemeOf, type SchemeName } from '../../../protocols/chain/simplex/signatures.ts';
 import { validatorsMax } from '../../../protocols/chain/simplex/votes.ts';
-import { SectionRefused } from '../../../protocols/define.ts';
 import { ledgerModules } from '../../../protocols/ledger-modules/modules.ts';
 import { loadScenario, withRolesSeenFrom, type Loaded } from '../../../scenario/load.ts';
 import { problemText } from '../../../scenario/problems.ts';

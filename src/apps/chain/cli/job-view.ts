@@ -1,6 +1,6 @@
 /** How every command names and shows a job, of the ledger itself or of a module. */
 import { deadlineWords, roundAwaited, type JobSummary } from '../../../actors/chain/explorer/job-summary.ts';
-import type { ViewCell, ViewTable } from '../../../actors/system-view.ts';
+import type { ViewCell, ViewTable } from '../../../authoring/actors/system-view.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { toBigInt } from '../../../kernel/numbers/integers.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';

@@ -3,12 +3,12 @@
  * named values, none of which can be a path.
  */
 import * as Schema from 'effect/Schema';
+import { CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../../authoring/protocols/define.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Peer } from '../../../live/node/transport/transport.ts';
 import { chainOptionsOf } from '../../../protocols/chain/options.ts';
-import { CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../../protocols/define.ts';
 
 const foundersMax = 4_096;
 

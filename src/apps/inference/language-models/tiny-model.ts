@@ -1,3 +1,4 @@
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /**
  * The tiny language model in a browser. A bundler copies the files that these addresses name, and the first run with it
  * fetches them.
@@ -9,7 +10,6 @@ import { headerExtent, headerOf, placedTensors } from '../../../ml/models/safete
 import { modelFile } from '../../../ml/transformer/manifest-file.ts';
 import { packLayer } from '../../../ml/transformer/packing.ts';
 import type { Precision } from '../../../ml/transformer/shape.ts';
-import { SectionRefused } from '../../../protocols/define.ts';
 
 const addresses = (): ReadonlyMap<string, URL> =>
   new Map([

@@ -2,15 +2,15 @@
 import { hash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import type { RunOutcome } from '../../../authoring/protocols/define.ts';
+import type { RunStatistics } from '../../../authoring/protocols/results/statistics.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseJson } from '../../../ml/data/encoding.ts';
 import { removeVersion } from '../../../platform/model-version.ts';
 import { version } from '../../../platform/version.ts';
 import { publishDraft, replaceThrough, writing } from '../../../platform/whole-file.ts';
-import type { RunOutcome } from '../../../protocols/define.ts';
 import type { Artifact } from '../../../protocols/learning/private-training/artifact.ts';
 import { spendingOf } from '../../../protocols/learning/private-training/spending.ts';
-import type { RunStatistics } from '../../../protocols/statistics.ts';
 
 export interface DeliveredModel {
   readonly outcome: RunOutcome;

@@ -2,13 +2,13 @@
 import { hash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import type { ProtocolDefinition, RunOutcome } from '../../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import type { BlobStore } from '../../../kernel/storage/blobs.ts';
 import type { JournalEntry } from '../../../live/node/host/journal-entry.ts';
 import { addVersion } from '../../../platform/model-version.ts';
 import { replaceThrough, writing } from '../../../platform/whole-file.ts';
-import type { ProtocolDefinition, RunOutcome } from '../../../protocols/define.ts';
 import { jsonOf, setAside } from './delivered-model.ts';
 import type { ModelKeeperParts } from './model-keeper.ts';
 

@@ -1,5 +1,5 @@
 /** Checks before a deployed node starts whether its jobs can go on from its records. */
-import { findJobs, splitRecords } from '../../../actors/jobs.ts';
+import { findJobs, splitRecords } from '../../../authoring/actors/jobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { openNodeFolder } from '../../../live/node/storage/open-node-folder.ts';
 import { hasRunIn } from '../../../live/service/machine/member-places.ts';

@@ -2,15 +2,15 @@
 import { hash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { RoleDefinition } from '../../../actors/define.ts';
+import type { RoleDefinition } from '../../../authoring/actors/define.ts';
+import type { RunOutcome } from '../../../authoring/protocols/define.ts';
+import type { NodeProvenance } from '../../../authoring/protocols/results/provenance.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { JournalEntry } from '../../../live/node/host/journal-entry.ts';
 import type { NodeLog } from '../../../live/service/monitoring/node-log.ts';
 import type { LiveNetwork } from '../../../live/service/network/live-network.ts';
 import { addVersion } from '../../../platform/model-version.ts';
 import { createFile, replaceThrough } from '../../../platform/whole-file.ts';
-import type { RunOutcome } from '../../../protocols/define.ts';
-import type { NodeProvenance } from '../../../protocols/provenance.ts';
 import { writeDelivered, writeStatistics } from './delivered-model.ts';
 
 export interface ModelKeeperParts {

@@ -1,3 +1,4 @@
+import type { RunOutcome } from '../../../authoring/protocols/define.ts';
 /** What a live node keeps beside its actor's records: its provenance, its best model, and the number of its training. */
 import { decode, encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import { BlobStore, isBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -6,7 +7,6 @@ import { hostKeys } from '../../../live/node/storage/host-records.ts';
 import type { RecordStore } from '../../../live/node/storage/node-folder.ts';
 import { SaveFailed } from '../../../live/node/storage/save-failed.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
-import type { RunOutcome } from '../../../protocols/define.ts';
 
 const provenanceKey: 'orrery/provenance' = hostKeys[0];
 const bestModelKey: 'orrery/best-model' = hostKeys[1];

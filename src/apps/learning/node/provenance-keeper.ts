@@ -1,3 +1,4 @@
+import type { Hearing, NodeProvenance } from '../../../authoring/protocols/results/provenance.ts';
 /** Keeps the provenance of a deployed node on its disk: before the node starts, and before it listens to a peer. */
 import { encode, type Value } from '../../../kernel/codec.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
@@ -8,7 +9,6 @@ import { SaveFailed } from '../../../live/node/storage/save-failed.ts';
 import type { NodeLog } from '../../../live/service/monitoring/node-log.ts';
 import { NodeRefused, refusalOf } from '../../../live/service/node-refused.ts';
 import type { LoadedNode } from '../../../live/service/start/load-node.ts';
-import type { Hearing, NodeProvenance } from '../../../protocols/provenance.ts';
 import { forActors } from '../../../scenario/prepare.ts';
 import { provenanceOf } from '../../../scenario/systems-on-demand.ts';
 import { readAllRecords, saveProvenance } from './model-records.ts';

@@ -6,6 +6,8 @@
  */
 import { existsSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
+import type { SectionDefinition } from '../../../authoring/protocols/define.ts';
+import type { SiteDefinition, SiteOwner, SiteRead } from '../../../authoring/protocols/sections/sites.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { BlobStore } from '../../../kernel/storage/blobs.ts';
@@ -16,9 +18,7 @@ import { fewOf } from '../../../ml/data/own-samples.ts';
 import { gunzipData } from '../../../platform/gunzip.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { linesOf } from '../../../platform/subprocesses/program-output.ts';
-import type { SectionDefinition } from '../../../protocols/define.ts';
 import { timestampOf } from '../../../protocols/personal-data/documents.ts';
-import type { SiteDefinition, SiteOwner, SiteRead } from '../../../protocols/sites.ts';
 import { readNamedFiles } from '../../../scenario/data/data-files.ts';
 import type { Problem } from '../../../scenario/problems.ts';
 import type { PolicyFile } from '../../../scenario/site-policy-file.ts';

@@ -1,5 +1,5 @@
 /** One round of aggregation under attack, without a network or a model. */
-import type { AttackedRound } from '../../../actors/adversaries/attacked-round.ts';
+import type { AttackedRound } from '../../../authoring/actors/adversaries/attacked-round.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
 import { makeNodeId } from '../../../kernel/ids.ts';
 import { clamped, runOwnAttack, type OwnAttack } from '../../../ml/attacks/forge.ts';

@@ -1,3 +1,6 @@
+import { registrarSteward } from '../../../authoring/protocols/roster/messages.ts';
+import type { RosterData } from '../../../authoring/protocols/roster/observations.ts';
+import { roleOf, workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
 /** Sorts the observations of a run by training, since each counts its rounds and terms from the start. */
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -13,9 +16,6 @@ import {
 } from '../../../kernel/properties.ts';
 import type { QueueData } from '../../../protocols/learning/queue/observations.ts';
 import { everySiteServed } from '../../../protocols/learning/training/site-delivery.ts';
-import { registrarSteward } from '../../../protocols/roster/messages.ts';
-import type { RosterData } from '../../../protocols/roster/observations.ts';
-import { roleOf, workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
 import { planOf } from '../../../scenario/invitations/check.ts';
 import type { JobWatch, RunningJob } from '../../../scenario/invitations/stewardship.ts';
 import type { Registry } from '../../../scenario/registry.ts';

@@ -1,13 +1,13 @@
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
+import { roleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
 /** The owner of a simulated site, who answers for a training as a line of `operate` says, and otherwise approves. */
 import type { WrittenCall } from '../../../faults/calls/plan.ts';
 import type { NodeSpecification } from '../../../host/node.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { SitePolicy } from '../../../ml/data/sites/site-policy.ts';
-import { SectionRefused } from '../../../protocols/define.ts';
 import { isEnabled } from '../../../protocols/learning/editions.ts';
 import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
-import { roleOf } from '../../../protocols/roster/signed-roster.ts';
 import type { PreparedRun } from '../../../scenario/invitations/stewardship.ts';
 import { youngerKey } from '../../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';

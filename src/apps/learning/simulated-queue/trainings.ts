@@ -4,16 +4,16 @@
  * All of it follows from an `Assignment`, which the start of a node records. So a replay needs no world.
  */
 import { trainingWork } from '../../../actors/learning/training-work.ts';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
+import { workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
 import type { Fault } from '../../../faults/faults.ts';
 import type { NodeSpecification } from '../../../host/node.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { BlobStore } from '../../../kernel/storage/blobs.ts';
-import { SectionRefused } from '../../../protocols/define.ts';
 import { isAggregator } from '../../../protocols/learning/queue/rules.ts';
 import type { Refusal } from '../../../protocols/learning/queue/supervision.ts';
-import { workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
 import { planOf } from '../../../scenario/invitations/check.ts';
 import type { PreparedRun } from '../../../scenario/invitations/stewardship.ts';
 import { membersOf, prepareSections, specificationsOf, type Prepared } from '../../../scenario/prepare.ts';

@@ -1,7 +1,7 @@
+import { placingUnder } from '../../../authoring/protocols/roster/placing.ts';
 /** A submitted training takes the `machines` and `carry` of its network, so that its time-outs follow from them. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { placingUnder } from '../../../protocols/roster/placing.ts';
 import { routeOf } from '../../../scenario/machines/route-scenario.ts';
 import type { Participant } from './participant.ts';
 import { indicesByRole } from './submission.ts';

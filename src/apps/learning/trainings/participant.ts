@@ -1,9 +1,9 @@
 /** What a node needs to take part in one training after another, and the idle role that it plays in between. */
 import { dirname, resolve } from 'node:path';
-import { roleSetup, type RoleDefinition } from '../../../actors/define.ts';
 import { takingRevocations } from '../../../actors/learning/idle-learner.ts';
 import { followsTrainings } from '../../../actors/learning/queue/step.ts';
-import type { RoleDuties, WorkDefinition } from '../../../actors/system.ts';
+import { roleSetup, type RoleDefinition } from '../../../authoring/actors/define.ts';
+import type { RoleDuties, WorkDefinition } from '../../../authoring/actors/system.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { NodeFolderRefused } from '../../../live/node/storage/refused.ts';

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as Schema from 'effect/Schema';
 import { trainingQueue } from '../../../actors/learning/queue/queue.ts';
+import { workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { ComputeCommand } from '../../../kernel/contract.ts';
@@ -23,7 +24,6 @@ import {
   type QueueOrder,
 } from '../../../protocols/learning/queue/supervision.ts';
 import { trainingOperations } from '../../../protocols/learning/training-operations.ts';
-import { workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
 import { placingWordsFor } from './network-placing.ts';
 import { OrderExecutor } from './order-executor.ts';
 import type { Participant } from './participant.ts';

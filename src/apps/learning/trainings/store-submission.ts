@@ -1,6 +1,7 @@
 /** Checks a scenario at the registrar, and stores the files from which nodes will load it. */
 import { hash } from 'node:crypto';
 import { dirname, isAbsolute, join } from 'node:path';
+import type { InputOf, ResultOf } from '../../../authoring/protocols/roster/supervision.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { summaryFile } from '../../../live/service/data/data-summary.ts';
 import type { MemberHandle } from '../../../live/service/supervisor/member.ts';
@@ -8,7 +9,6 @@ import { FolderRefused } from '../../../platform/refused.ts';
 import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import type { QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
 import { hasEnded } from '../../../protocols/learning/training-operations.ts';
-import type { InputOf, ResultOf } from '../../../protocols/roster/supervision.ts';
 import { readText } from '../../../scenario/load.ts';
 import { toAsciiName } from '../../../scenario/name.ts';
 import { admitScenario } from './installed-code.ts';

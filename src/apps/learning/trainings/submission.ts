@@ -1,3 +1,4 @@
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /** Makes what travels to the nodes from a scenario file: its words as JSON, and a summary with the first weights. */
 import { allNewcomersOf } from '../../../faults/members.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -6,7 +7,6 @@ import { summaryBytes } from '../../../live/service/data/data-summary.ts';
 import { needsOf, type LoadedScenario } from '../../../live/service/data/node-needs.ts';
 import { nodeIdsOf } from '../../../live/service/network/roster.ts';
 import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
-import { SectionRefused } from '../../../protocols/define.ts';
 import { readDataFiles } from '../../../scenario/data/data-files.ts';
 import { withOneEdition } from '../../../scenario/edition-key.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';

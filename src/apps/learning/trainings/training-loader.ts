@@ -1,5 +1,6 @@
 /** The live `ScenarioPort` and `OwnerPort`: loads a training with a node's own data and code, and asks its owner. */
 import { readFileSync } from 'node:fs';
+import { workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { summaryFile } from '../../../live/service/data/data-summary.ts';
 import { type NodeLog, logNotes } from '../../../live/service/monitoring/node-log.ts';
@@ -10,7 +11,6 @@ import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts
 import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { withoutPlaceWords } from '../../../protocols/learning/queue/rules.ts';
 import type { Refusal } from '../../../protocols/learning/queue/supervision.ts';
-import { workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
 import type { Problem } from '../../../scenario/problems.ts';
 import type { SiteNode } from '../node/complete-node.ts';
 import { ReleaseLog } from '../node/release-log.ts';

@@ -5,11 +5,6 @@
  * stands alone.
  */
 import { peer } from '../../../actors/peers/peer.ts';
-import { decodedSections, nodesOf } from '../../../checker/actors/system.ts';
-import { intruderModel } from '../../../checker/intruder/intruder-model.ts';
-import { defineModel } from '../../../checker/model-file.ts';
-import type { Property } from '../../../kernel/properties.ts';
-import { protocolVersion } from '../../../protocols/peers/sessions/messages.ts';
 import {
   agreement,
   honestPeersAgree,
@@ -17,7 +12,12 @@ import {
   noManInTheMiddle,
   responderAgreement,
   secret,
-} from '../../../protocols/security.ts';
+} from '../../../authoring/protocols/security.ts';
+import { decodedSections, nodesOf } from '../../../checker/actors/system.ts';
+import { intruderModel } from '../../../checker/intruder/intruder-model.ts';
+import { defineModel } from '../../../checker/model-file.ts';
+import type { Property } from '../../../kernel/properties.ts';
+import { protocolVersion } from '../../../protocols/peers/sessions/messages.ts';
 
 /** A check ends at the first violation, so each attack has a goal of its own. */
 const goals: Readonly<Record<string, readonly Property[]>> = {

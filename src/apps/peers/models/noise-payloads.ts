@@ -14,9 +14,23 @@ import {
   vault,
   type IssuedCommand,
   type RoleEvent,
-} from '../../../actors/define.ts';
-import { Count, Schema } from '../../../actors/handlers/fields.ts';
-import { protocol, type MessageOf } from '../../../actors/handlers/protocol.ts';
+} from '../../../authoring/actors/define.ts';
+import { Count, Schema } from '../../../authoring/actors/handlers/fields.ts';
+import { protocol, type MessageOf } from '../../../authoring/actors/handlers/protocol.ts';
+import {
+  NonceSchema,
+  PublicKeySchema,
+  agreement,
+  claimAgreement,
+  claimSecret,
+  honestPeersAgree,
+  offerAgreement,
+  ownKey,
+  sealedSchema,
+  secret,
+  securityProperties,
+  securityRecords,
+} from '../../../authoring/protocols/security.ts';
 import { nodesOf } from '../../../checker/actors/system.ts';
 import { intruderModel } from '../../../checker/intruder/intruder-model.ts';
 import { defineModel } from '../../../checker/model-file.ts';
@@ -32,20 +46,6 @@ import {
 } from '../../../crypto/noise.ts';
 import { scenarioKey } from '../../../crypto/scenario-keys.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
-import {
-  NonceSchema,
-  PublicKeySchema,
-  agreement,
-  claimAgreement,
-  claimSecret,
-  honestPeersAgree,
-  offerAgreement,
-  ownKey,
-  sealedSchema,
-  secret,
-  securityProperties,
-  securityRecords,
-} from '../../../protocols/security.ts';
 
 const raisable = ['nothing', 'source', 'destination'] as const;
 

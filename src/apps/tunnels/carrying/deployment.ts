@@ -1,9 +1,9 @@
 /** What `orrery deploy` adds for real routes: the certificate of the tunnel-server, which its clients pin. */
 import { X509Certificate } from 'node:crypto';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { isOnion } from '../../../live/node/proxy/proxy.ts';
 import type { DeploymentRequest, SystemDeployment } from '../../../live/service/live-services.ts';
-import { SectionRefused } from '../../../protocols/define.ts';
 import { whyNotDeployedAsPassenger, type TunnelOptions } from '../../../protocols/tunnels/tunnel/options.ts';
 import { makeCertificate } from '../carriers/certificate.ts';
 import { isKeyOf } from '../key-files.ts';

@@ -1,5 +1,8 @@
 /** Asks the registrar through a tunnel before a site has joined: its tunnel-client runs for this one question. */
 import { join } from 'node:path';
+import { secretOfMate } from '../../../authoring/protocols/roster/invitation.ts';
+import type { Failure } from '../../../authoring/protocols/roster/messages.ts';
+import { peerOf } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { observing } from '../../../kernel/properties.ts';
 import { BlobStore } from '../../../kernel/storage/blobs.ts';
 import { unconducted, type NodeReport } from '../../../live/node/host/orders.ts';
@@ -16,9 +19,6 @@ import { startRosterNode } from '../../../live/service/start/roster-node.ts';
 import { startMember } from '../../../live/service/start/start-member.ts';
 import { temporaryPlace } from '../../../platform/guard.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
-import { secretOfMate } from '../../../protocols/roster/invitation.ts';
-import type { Failure } from '../../../protocols/roster/messages.ts';
-import { peerOf } from '../../../protocols/roster/signed-roster.ts';
 import type { TunnelData } from '../../../protocols/tunnels/tunnel/observations.ts';
 import type { TunnelOptions } from '../../../protocols/tunnels/tunnel/options.ts';
 import { loadRoute } from '../../../scenario/machines/route-scenario.ts';

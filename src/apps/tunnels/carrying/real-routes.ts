@@ -1,7 +1,7 @@
 /** The routes of a scenario that lead to sockets, and the certificate that its tunnel-server shows on them. */
 import { createECDH, createPrivateKey, hkdfSync, type X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { SectionRefused } from '../../../protocols/define.ts';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import {
   socketKindOf,
   type Look,

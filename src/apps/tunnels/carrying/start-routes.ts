@@ -2,6 +2,8 @@
 import { existsSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
+import { membersMax } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { Ways } from '../../../kernel/network/machines.ts';
 import { isLoopback } from '../../../live/node/control/loopback.ts';
@@ -10,8 +12,6 @@ import type { Transport } from '../../../live/node/transport/transport.ts';
 import { readSecret } from '../../../live/service/configuration/secret-file.ts';
 import type { TransportRequest } from '../../../live/service/live-services.ts';
 import { NodeRefused } from '../../../live/service/node-refused.ts';
-import { SectionRefused } from '../../../protocols/define.ts';
-import { membersMax } from '../../../protocols/roster/signed-roster.ts';
 import { longestOpeningUs, type TunnelOptions } from '../../../protocols/tunnels/tunnel/options.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { CarrierFailure, defaultCarrierLimits, formatAddress, type Certificate } from '../carriers/carrier.ts';

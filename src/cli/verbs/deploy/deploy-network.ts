@@ -1,3 +1,4 @@
+import { routeFileOf, routeText, type Route } from '../../../authoring/protocols/roster/route.ts';
 /**
  * `orrery deploy SCENARIO --target compose|kubernetes|systemd --out DIR`: files that run a scenario as a live
  * network, and the keys of its nodes.
@@ -12,7 +13,6 @@ import { unappliedKeyNotes } from '../../../live/service/configuration/unapplied
 import { hostedOf } from '../../../live/service/control/role-operations.ts';
 import { usesLinks } from '../../../live/service/network/member-links.ts';
 import { nodeIdsOf } from '../../../live/service/network/roster.ts';
-import { routeFileOf, routeText, type Route } from '../../../protocols/roster/route.ts';
 import { dutiesOf, isOperated } from '../../../scenario/invitations/first-roster.ts';
 import { deploymentProblems, deploymentWarnings } from '../../../scenario/live-refusals.ts';
 import { readText } from '../../../scenario/load.ts';

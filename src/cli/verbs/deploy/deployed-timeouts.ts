@@ -1,10 +1,10 @@
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /** Lets `orrery deploy` say of a carrier's time-outs what `orrery run` says. */
 import { BlobStore } from '../../../kernel/storage/blobs.ts';
 import type { LoadedScenario } from '../../../live/service/data/node-needs.ts';
 import { gunzipData } from '../../../platform/gunzip.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
 import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
-import { SectionRefused } from '../../../protocols/define.ts';
 import { readDataFiles } from '../../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../../scenario/data/data-folders.ts';
 import { CarrierRefused, type CarrierNote } from '../../../scenario/machines/carrier-timeouts.ts';

@@ -1,6 +1,7 @@
 /** Finds which nodes of a deployment need which data files and models, and makes the summary or the shares that spare the others. */
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { sharesFolder } from '../../../deploy/network-plan.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { summaryBytes } from '../../../live/service/data/data-summary.ts';
@@ -9,7 +10,6 @@ import { cutShares, type CutShares } from '../../../live/service/data/node-share
 import { shareFileOf } from '../../../live/service/data/share-files.ts';
 import { nodeIdsOf } from '../../../live/service/network/roster.ts';
 import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
-import { SectionRefused } from '../../../protocols/define.ts';
 import { readDataFiles } from '../../../scenario/data/data-files.ts';
 import { dataFoldersOf, lastFoldersOf, splitFolders } from '../../../scenario/data/data-folders.ts';
 import { dataSourceOf, isShipped } from '../../../scenario/data/data-sources.ts';

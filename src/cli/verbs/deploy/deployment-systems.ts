@@ -1,10 +1,10 @@
 /** What the systems of a scenario add to its deployment (live/service/live-services.ts). */
 import { join, posix } from 'node:path';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { textOf, type Content } from '../../../deploy/edited-files.ts';
 import type { LoadedScenario } from '../../../live/service/data/node-needs.ts';
 import { liveServices, type DeploymentRequest, type SystemDeployment } from '../../../live/service/live-services.ts';
 import { seedOf } from '../../../live/service/network/key-files.ts';
-import { SectionRefused } from '../../../protocols/define.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { contentOf } from '../../../terminal/deployment-record.ts';

@@ -6,6 +6,29 @@
  */
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import {
+  invitationFileOf,
+  invitationSecondsDefault,
+  invitationText,
+  invitedEntries,
+  newInvitation,
+  parseInvitation,
+  type Invitation,
+  type InvitationTerms,
+} from '../../../authoring/protocols/roster/invitation.ts';
+import { withContacts, type Route } from '../../../authoring/protocols/roster/route.ts';
+import {
+  entryOf,
+  foundersOf,
+  isSignedFormat,
+  matesOf,
+  signedRosterText,
+  signRoster,
+  roleOf,
+  workingRoleOf,
+  type Entry,
+  type SignedRoster,
+} from '../../../authoring/protocols/roster/signed-roster.ts';
 import { secretBytes } from '../../../crypto/identity.ts';
 import { rosterEntries } from '../../../deploy/edited-files.ts';
 import type { NetworkPlan } from '../../../deploy/network-plan.ts';
@@ -21,29 +44,6 @@ import { nodeIdsOf } from '../../../live/service/network/roster.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
 import { keepFolderOutOfGit } from '../../../platform/git-ignore.ts';
 import { createFile } from '../../../platform/whole-file.ts';
-import {
-  invitationFileOf,
-  invitationSecondsDefault,
-  invitationText,
-  invitedEntries,
-  newInvitation,
-  parseInvitation,
-  type Invitation,
-  type InvitationTerms,
-} from '../../../protocols/roster/invitation.ts';
-import { withContacts, type Route } from '../../../protocols/roster/route.ts';
-import {
-  entryOf,
-  foundersOf,
-  isSignedFormat,
-  matesOf,
-  signedRosterText,
-  signRoster,
-  roleOf,
-  workingRoleOf,
-  type Entry,
-  type SignedRoster,
-} from '../../../protocols/roster/signed-roster.ts';
 import { planFirstRoster } from '../../../scenario/invitations/first-roster.ts';
 import { besideOf, isDialled } from '../../../scenario/machines/invited-machines.ts';
 import type { Registry } from '../../../scenario/registry.ts';

@@ -9,7 +9,6 @@
  */
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import type { RoleDefinition } from '../../../actors/define.ts';
 import { memoryOfOneJob } from '../../../analysis/hunt/job-memory.ts';
 import { planHunt } from '../../../analysis/hunt/plan.ts';
 import { rolesOfPlan } from '../../../analysis/hunt/roles.ts';
@@ -17,6 +16,7 @@ import type { HuntPlan } from '../../../analysis/hunt/work.ts';
 import { readDeclared } from '../../../analysis/mutation/declared.ts';
 import { MutantHunt, RoleFailsAlready, type MutantProgress } from '../../../analysis/mutation/hunt-mutants.ts';
 import type { Mutant } from '../../../analysis/mutation/mutants.ts';
+import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import { counted, printableJson } from '../../../kernel/text/plain-words.ts';
 import { titleOf } from '../../../kernel/user-code/modules.ts';
 import { orRefuse } from '../../../platform/refused.ts';

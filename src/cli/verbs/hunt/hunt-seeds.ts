@@ -1,6 +1,5 @@
 /** `orrery hunt SCENARIO… --seeds A..B`: runs these seeds, keeps their results in a ledger, and groups the failures. */
 import { dirname, resolve } from 'node:path';
-import type { RoleDefinition } from '../../../actors/define.ts';
 import { memoryOfOneJob } from '../../../analysis/hunt/job-memory.ts';
 import type { WorkMaker } from '../../../analysis/hunt/make-work.ts';
 import { rolesOfPlan } from '../../../analysis/hunt/roles.ts';
@@ -10,6 +9,7 @@ import { sliceOf } from '../../../analysis/hunt/slice.ts';
 import { HuntTallier } from '../../../analysis/hunt/tally.ts';
 import { huntKey, type HuntPlan } from '../../../analysis/hunt/work.ts';
 import { Ledger } from '../../../analysis/results/ledger.ts';
+import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import { IntentTally } from '../../../host/intent.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import { FolderRefused } from '../../../platform/refused.ts';

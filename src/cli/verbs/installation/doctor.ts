@@ -4,7 +4,7 @@
  * The findings are results and go to standard output. The exit code is 2 when a required part is missing; a
  * data folder is needed only for scenarios that name its data sets.
  */
-import type { AdversaryDefinition } from '../../../actors/adversaries/define.ts';
+import type { AdversaryDefinition } from '../../../authoring/actors/adversaries/define.ts';
 import { worldKinds } from '../../../kernel/verdicts/world-kinds.ts';
 import { writeResults, type OnKept } from '../../../platform/own-files.ts';
 import { scenarioJsonSchemaText } from '../../../scenario/json-schema.ts';

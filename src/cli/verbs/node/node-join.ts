@@ -7,6 +7,13 @@
  */
 import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { parseInvitation, type Invitation } from '../../../authoring/protocols/roster/invitation.ts';
+import { parseRoute, routeFileOf, routeText } from '../../../authoring/protocols/roster/route.ts';
+import {
+  networkKeyOf,
+  signedRosterText,
+  type SignedRoster,
+} from '../../../authoring/protocols/roster/signed-roster.ts';
 import { withSettings } from '../../../deploy/kept-settings.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
@@ -36,9 +43,6 @@ import { gitIgnoreName, keepFileOutOfGit } from '../../../platform/git-ignore.ts
 import { orRefuse } from '../../../platform/refused.ts';
 import { shellWord } from '../../../platform/user-shell.ts';
 import { createFile, replaceFile } from '../../../platform/whole-file.ts';
-import { parseInvitation, type Invitation } from '../../../protocols/roster/invitation.ts';
-import { parseRoute, routeFileOf, routeText } from '../../../protocols/roster/route.ts';
-import { networkKeyOf, signedRosterText, type SignedRoster } from '../../../protocols/roster/signed-roster.ts';
 import { readText } from '../../../scenario/load.ts';
 import type { Problem } from '../../../scenario/problems.ts';
 import { systemsOnDemand } from '../../../scenario/systems-on-demand.ts';

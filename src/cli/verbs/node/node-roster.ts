@@ -1,5 +1,7 @@
 /** `orrery node invite`, `remove` and `roster`: requests to the control API of the registrar. */
 import { existsSync } from 'node:fs';
+import { invitationFileOf } from '../../../authoring/protocols/roster/invitation.ts';
+import { invitationSecondsMax, rosterOperations } from '../../../authoring/protocols/roster/operations.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
 import { printable, printableJson } from '../../../kernel/text/plain-words.ts';
 import { dimensions, readQuantity } from '../../../kernel/text/units.ts';
@@ -8,8 +10,6 @@ import { keepFileOutOfGit } from '../../../platform/git-ignore.ts';
 import { FolderRefused, orRefuse } from '../../../platform/refused.ts';
 import { shellWord } from '../../../platform/user-shell.ts';
 import { createFile } from '../../../platform/whole-file.ts';
-import { invitationFileOf } from '../../../protocols/roster/invitation.ts';
-import { invitationSecondsMax, rosterOperations } from '../../../protocols/roster/operations.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
 import { withRegistrar, type RegistrarFlags } from '../../../terminal/registrar-client.ts';

@@ -21,13 +21,13 @@ import {
   type Subject,
 } from '../../../analysis/explain/subject.ts';
 import { shownMoments, whyLines } from '../../../analysis/explain/words.ts';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { startBackends } from '../../../compute/backends.ts';
 import { withTimerNames } from '../../../kernel/node/timer-names.ts';
 import { counted, printableJson } from '../../../kernel/text/plain-words.ts';
 import { maskKnown, maskText } from '../../../platform/masking.ts';
 import { writeResults, type OnKept, type OwnFile } from '../../../platform/own-files.ts';
 import { installNodeTripwires } from '../../../platform/tripwires.ts';
-import { SectionRefused } from '../../../protocols/define.ts';
 import { chartKind, jsonKind } from '../../../report/file-kinds.ts';
 import { namedRun } from '../../../run/folder/named-run.ts';
 import { againLine } from '../../../run/folder/open.ts';

@@ -1,6 +1,6 @@
 /** `--from-journal RUN`: reproduces a live run in the simulator, with the scenario of the command line. */
 import { resolve } from 'node:path';
-import type { SystemDefinition } from '../../../actors/system.ts';
+import type { SystemDefinition } from '../../../authoring/actors/system.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { namedRun } from '../../../run/folder/named-run.ts';
 import { openLiveRun, recreate, type RecordedSource } from '../../../run/live/recreate.ts';

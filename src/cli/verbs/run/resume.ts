@@ -3,8 +3,8 @@
  */
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
-import type { SystemDefinition } from '../../../actors/system.ts';
-import { checkpointFile } from '../../../protocols/checkpoints.ts';
+import type { SystemDefinition } from '../../../authoring/actors/system.ts';
+import { checkpointFile } from '../../../authoring/protocols/results/checkpoints.ts';
 import { namedRun } from '../../../run/folder/named-run.ts';
 import { runFiles } from '../../../run/folder/place.ts';
 import { storedVerdict } from '../../../run/folder/succession.ts';

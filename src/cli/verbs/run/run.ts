@@ -1,10 +1,10 @@
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /** `orrery run SCENARIO`: loads and executes a scenario, and prints its verdict. */
 import { reasonForReference } from '../../../host/step.ts';
 import { BackendUnavailable } from '../../../kernel/node/tasks.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { showingProgramLogs } from '../../../platform/user-logs.ts';
-import { SectionRefused } from '../../../protocols/define.ts';
 import { findLearner, isDecided, LearnerWatch, listOverrides } from '../../../run/baseline.ts';
 import { defaultPlace } from '../../../run/folder/place.ts';
 import type { RunResult } from '../../../run/result.ts';

@@ -2,7 +2,8 @@
 import { randomInt } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import type { SystemDefinition } from '../../../actors/system.ts';
+import type { SystemDefinition } from '../../../authoring/actors/system.ts';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { endedKind, hasOrdinaryCalls, type CallPlan } from '../../../faults/calls/plan.ts';
 import { measureWords } from '../../../judge/measures.ts';
 import { counted, printableJson } from '../../../kernel/text/plain-words.ts';
@@ -14,7 +15,6 @@ import { nodeIdsOf } from '../../../live/service/network/roster.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { shellWord } from '../../../platform/user-shell.ts';
 import { replaceFile } from '../../../platform/whole-file.ts';
-import { SectionRefused } from '../../../protocols/define.ts';
 import { runSoak, type SoakRequest } from '../../../run/soak/run-soak.ts';
 import { drawSoakFaults } from '../../../run/soak/soak-faults.ts';
 import { soakFiles, type SoakLine } from '../../../run/soak/soak-files.ts';

@@ -1,6 +1,6 @@
 /** Schemas for the answers of a live node's control server; the API's description is generated from them. */
 import * as Schema from 'effect/Schema';
-import type { WorkDefinition, WorkState } from '../../../actors/system.ts';
+import type { WorkDefinition, WorkState } from '../../../authoring/actors/system.ts';
 import { capitalized } from '../../../kernel/text/plain-words.ts';
 
 const about = (description: string): { readonly description: string } => ({ description });

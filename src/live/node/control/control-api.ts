@@ -7,7 +7,7 @@ import * as HttpApiSchema from 'effect/http-api/HttpApiSchema';
 import * as HttpApiSecurity from 'effect/http-api/HttpApiSecurity';
 import * as OpenApi from 'effect/http-api/OpenApi';
 import * as Schema from 'effect/Schema';
-import type { WorkDefinition } from '../../../actors/system.ts';
+import type { WorkDefinition } from '../../../authoring/actors/system.ts';
 import { capitalized } from '../../../kernel/text/plain-words.ts';
 import { healthSchema, machineStatusSchema, peersSchema, statusSchema, workSchema } from './answers.ts';
 

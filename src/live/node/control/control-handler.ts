@@ -5,7 +5,7 @@ import * as HttpRouter from 'effect/http/HttpRouter';
 import * as HttpServer from 'effect/http/HttpServer';
 import * as Layer from 'effect/Layer';
 import * as Redacted from 'effect/Redacted';
-import type { WorkDefinition } from '../../../actors/system.ts';
+import type { WorkDefinition } from '../../../authoring/actors/system.ts';
 import { callerByToken } from '../../../platform/http/gated-server.ts';
 import { workAnswer, type ControlledNode, type Health } from './answers.ts';
 import { controlApiOf, NotPossible, OwnerCheck, ReaderCheck, Unauthorized, Unwell } from './control-api.ts';

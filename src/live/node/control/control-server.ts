@@ -5,7 +5,7 @@
  * machine: a web page that uses DNS rebinding sends its own host name.
  */
 import type { IncomingMessage } from 'node:http';
-import type { WorkDefinition } from '../../../actors/system.ts';
+import type { WorkDefinition } from '../../../authoring/actors/system.ts';
 import { bearerOf, callerByToken, type Caller, type GatingOptions } from '../../../platform/http/gated-server.ts';
 import { serveReplies, uncachedHeaders, type Reply } from '../../../platform/http/serving.ts';
 import { membersPath, operationsPath, type ControlledNode } from './answers.ts';

@@ -4,8 +4,8 @@
  */
 import * as OpenApi from 'effect/http-api/OpenApi';
 import * as Schema from 'effect/Schema';
-import type { OperationDefinitions } from '../../../actors/define.ts';
-import type { WorkDefinition } from '../../../actors/system.ts';
+import type { OperationDefinitions } from '../../../authoring/actors/define.ts';
+import type { WorkDefinition } from '../../../authoring/actors/system.ts';
 import { refusalStatuses, type RefusalCode } from '../../../kernel/network/admission.ts';
 import { membersPath, operationsPath, problemSchema } from './answers.ts';
 import { controlApiOf } from './control-api.ts';

@@ -1,8 +1,8 @@
 /** Describes values in JSON Schema 2020-12, as platform/json-value writes them: bytes are `{"$bytes": hex}`. */
 import * as Schema from 'effect/Schema';
 import * as SchemaAST from 'effect/SchemaAST';
-import { filtersOf, representationOf } from '../../../protocols/acceptance.ts';
-import { jsonFormSchemaOf } from '../../../protocols/json-form.ts';
+import { filtersOf, representationOf } from '../../../authoring/protocols/schemas/acceptance.ts';
+import { jsonFormSchemaOf } from '../../../authoring/protocols/schemas/json-form.ts';
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 

@@ -6,7 +6,8 @@
  */
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
-import type { OperationDefinition, OperationDefinitions } from '../../../actors/define.ts';
+import type { OperationDefinition, OperationDefinitions } from '../../../authoring/actors/define.ts';
+import { toJsonForm } from '../../../authoring/protocols/schemas/json-form.ts';
 import { judgeInput, refusalAt, type InputRefusal, type JudgedInput } from '../../../host/operation-input.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
@@ -17,7 +18,6 @@ import { fromPlain, isRecord } from '../../../kernel/values/rich-values.ts';
 import type { HttpSettings } from '../../../platform/http/limits.ts';
 import { uncachedHeaders, type Reply } from '../../../platform/http/serving.ts';
 import { valueOfJson, valueToJson } from '../../../platform/json-value.ts';
-import { toJsonForm } from '../../../protocols/json-form.ts';
 import { operationsPath } from './answers.ts';
 import { unauthorizedMessage } from './control-handler.ts';
 import { BodyRoom, roomDeadline, smallBodyBytesMax } from './large-bodies.ts';

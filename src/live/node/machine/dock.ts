@@ -4,7 +4,7 @@
  */
 import { randomInt } from 'node:crypto';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import { carryReceive, carrySend, type CarrierFigures } from '../../../actors/carrier.ts';
+import { carryReceive, carrySend, type CarrierFigures } from '../../../authoring/actors/carrier.ts';
 import { Carriage, type CarriageEvent } from '../../../host/carriage/carriage.ts';
 import type { Parcel } from '../../../host/carriage/parcels.ts';
 import { afterDeclineUs, contentsOf, hearsOfLinks, privateFieldsOf } from '../../../host/carriage/passengers.ts';

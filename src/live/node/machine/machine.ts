@@ -1,5 +1,5 @@
 /** What the members of one live machine share: who is up, the links between them, and a dock for each carrier. */
-import type { CarrierFigures } from '../../../actors/carrier.ts';
+import type { CarrierFigures } from '../../../authoring/actors/carrier.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Ways } from '../../../kernel/network/machines.ts';
 import { Dock } from './dock.ts';

@@ -4,7 +4,7 @@
  */
 import { once } from 'node:events';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import { radioUseOf } from '../../../actors/define.ts';
+import { radioUseOf } from '../../../authoring/actors/define.ts';
 import { parcelOf } from '../../../host/carriage/parcels.ts';
 import { hearsOfLinks } from '../../../host/carriage/passengers.ts';
 import type { Frame } from '../../../host/frames.ts';

@@ -9,10 +9,10 @@ import type { PeerId } from '@libp2p/interface';
 import { kadDHT, MessageType, type KadDHT, type KadDHTComponents } from '@libp2p/kad-dht';
 import { ping } from '@libp2p/ping';
 import type { Libp2pOptions } from 'libp2p';
+import type { NetworkOpening } from '../../../authoring/protocols/define.ts';
 import { encode } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
-import type { NetworkOpening } from '../../../protocols/define.ts';
 import type { Roster } from '../transport/roster.ts';
 
 /** Kademlia's k: so many nodes of the roster hold the addresses of a stranger. */

@@ -1,11 +1,11 @@
 /** What the transport of a node in an open network is told, and its limits for strangers. */
-import type { OperationDefinitions } from '../../../actors/role-definition.ts';
+import type { OperationDefinitions } from '../../../authoring/actors/role-definition.ts';
+import type { NetworkOpening } from '../../../authoring/protocols/define.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { AddressRange } from '../../../kernel/network/address-ranges.ts';
 import type { Rate } from '../../../kernel/network/token-bucket.ts';
-import type { NetworkOpening } from '../../../protocols/define.ts';
 
 export interface PublicOperations {
   readonly definitions: OperationDefinitions;

@@ -1,10 +1,10 @@
+import type { NetworkOpening } from '../../../authoring/protocols/define.ts';
 /** A short-lived client of an open network. It has a new key, listens nowhere, and calls public operations. */
 import type { OperationOutcome } from '../../../host/operations.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { BlobStore } from '../../../kernel/storage/blobs.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
-import type { NetworkOpening } from '../../../protocols/define.ts';
 import { StrangerAnswered } from '../transport/connection-gater.ts';
 import type { TransportOptions } from '../transport/options.ts';
 import { longQuestions } from '../transport/questions.ts';

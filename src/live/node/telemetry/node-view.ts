@@ -1,5 +1,5 @@
 /** The current state of a live node, for its status page. */
-import type { WorkView } from '../../../actors/system.ts';
+import type { WorkView } from '../../../authoring/actors/system.ts';
 import type { Message } from '../../../kernel/contract.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { JournalEntry } from '../host/journal-entry.ts';

@@ -1,5 +1,5 @@
 /** Follows the gauges that systems define, such as the height of a chain. */
-import type { GaugeDefinition, NodeAtRest } from '../../../actors/system.ts';
+import type { GaugeDefinition, NodeAtRest } from '../../../authoring/actors/system.ts';
 import type { JournalEntry } from '../host/journal-entry.ts';
 import type { Metrics } from './metrics.ts';
 

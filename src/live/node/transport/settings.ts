@@ -1,4 +1,4 @@
-/** Before a deployed node reads the frames of a connection, it asks for the peer's settings (protocols/provenance). */
+/** Before a deployed node reads the frames of a connection, it asks for the peer's settings (authoring/protocols/results/provenance). */
 import type { Connection } from '@libp2p/interface';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

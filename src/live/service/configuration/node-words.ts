@@ -1,7 +1,7 @@
 /** The schema of a node's configuration, from a file, flags or the environment. */
 import * as Schema from 'effect/Schema';
+import { SizeBytes } from '../../../authoring/protocols/schemas/quantities.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
-import { SizeBytes } from '../../../protocols/quantities.ts';
 import { isTcpAddress, tcpAddressForm } from '../../node/address-form.ts';
 import type { NodeKeyName } from './node-keys.ts';
 

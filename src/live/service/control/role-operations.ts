@@ -1,5 +1,5 @@
 /** The operations of a node's role, as its control server offers them. */
-import type { RoleDefinition } from '../../../actors/define.ts';
+import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import type { NodeSpecification } from '../../../host/node.ts';
 import type { ServedOperations } from '../../node/control/operation-requests.ts';
 

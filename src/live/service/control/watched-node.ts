@@ -1,6 +1,6 @@
 /** Computes the answers of a live node's control server. */
-import { leafStatesOf } from '../../../actors/chart/leaf-states.ts';
-import type { WorkState } from '../../../actors/system.ts';
+import { leafStatesOf } from '../../../authoring/actors/chart/leaf-states.ts';
+import type { WorkState } from '../../../authoring/actors/system.ts';
 import { isStrangerId } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { version } from '../../../platform/version.ts';

@@ -1,7 +1,7 @@
 /** The work that a node's network does on request: that of the first system that defines any. */
-import type { SystemDefinition, WorkDefinition } from '../../../actors/system.ts';
+import type { SystemDefinition, WorkDefinition } from '../../../authoring/actors/system.ts';
+import { workingRoleOf, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { parseNodeId, type NodeKey } from '../../../kernel/ids.ts';
-import { workingRoleOf, type SignedRoster } from '../../../protocols/roster/signed-roster.ts';
 import { networkId } from '../../../scenario/identity.ts';
 import type { Registry } from '../../../scenario/registry.ts';
 

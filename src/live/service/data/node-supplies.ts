@@ -1,9 +1,9 @@
 /** Reads the data files and opens the program that one deployed node needs, and no others. */
 import { dirname, resolve } from 'node:path';
+import type { SectionDefinition } from '../../../authoring/protocols/define.ts';
 import { present } from '../../../kernel/assert.ts';
 import { encode } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { SectionDefinition } from '../../../protocols/define.ts';
 import { readDataFiles, readNamedFiles, type DataFiles } from '../../../scenario/data/data-files.ts';
 import { isModel } from '../../../scenario/data/data-sources.ts';
 import { membersOf } from '../../../scenario/prepare.ts';

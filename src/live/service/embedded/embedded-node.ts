@@ -3,7 +3,7 @@
  *
  * Values are copied in both directions, because the program may change its own, and the actor's must never change.
  */
-import type { RoleDefinition } from '../../../actors/define.ts';
+import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import { judgeInput } from '../../../host/operation-input.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

@@ -3,7 +3,8 @@
  * role is configured exactly as in a run. The keys of all nodes follow from one secret.
  */
 import { hkdfSync } from 'node:crypto';
-import type { RoleDefinition } from '../../../actors/define.ts';
+import type { RoleDefinition } from '../../../authoring/actors/define.ts';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { secretBytes } from '../../../crypto/identity.ts';
 import { present } from '../../../kernel/assert.ts';
 import { compareNodeIds, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
@@ -11,7 +12,6 @@ import { BlobStore } from '../../../kernel/storage/blobs.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
 import { gunzipData } from '../../../platform/gunzip.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
-import { SectionRefused } from '../../../protocols/define.ts';
 import { dataFoldersOf } from '../../../scenario/data/data-folders.ts';
 import { codeId, networkId } from '../../../scenario/identity.ts';
 import { deploymentProblems } from '../../../scenario/live-refusals.ts';

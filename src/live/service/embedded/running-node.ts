@@ -1,6 +1,11 @@
 /** What a user's program sees of a node that runs inside it. */
-import type { RoleDefinition } from '../../../actors/define.ts';
-import type { GivenInputOf, ObservationOf, OperationNameOf, ResultOf } from '../../../actors/handlers/role-types.ts';
+import type { RoleDefinition } from '../../../authoring/actors/define.ts';
+import type {
+  GivenInputOf,
+  ObservationOf,
+  OperationNameOf,
+  ResultOf,
+} from '../../../authoring/actors/handlers/role-types.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { NodeEnd } from '../node-end.ts';
 

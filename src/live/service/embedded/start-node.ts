@@ -1,6 +1,6 @@
 /** Starts a node inside a user's program, from a list of addresses or from the configuration of a deployment. */
 import * as Schema from 'effect/Schema';
-import type { RoleDefinition } from '../../../actors/define.ts';
+import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import { isObject } from '../../../kernel/user-code/user-calls.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { wrongWithRole } from '../../../scenario/roles/role-files.ts';

@@ -1,8 +1,8 @@
 /** Which keys the sockets of a node admit in a network with `carry`. A transport dials no other node either. */
-import type { RoleDefinition } from '../../../actors/define.ts';
+import type { RoleDefinition } from '../../../authoring/actors/define.ts';
+import { upstreamOf } from '../../../authoring/protocols/roster/placing.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { Ways } from '../../../kernel/network/machines.ts';
-import { upstreamOf } from '../../../protocols/roster/placing.ts';
 import { sharesProtocol } from '../../../scenario/machines/carry.ts';
 import { strangeAddresses } from '../../node/strange-addresses.ts';
 import type { TransportOptions } from '../../node/transport/options.ts';

@@ -4,10 +4,10 @@
  */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { secretOfMate } from '../../../authoring/protocols/roster/invitation.ts';
+import { routeFileOf } from '../../../authoring/protocols/roster/route.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { orRefuse } from '../../../platform/refused.ts';
-import { secretOfMate } from '../../../protocols/roster/invitation.ts';
-import { routeFileOf } from '../../../protocols/roster/route.ts';
 import { loadRoute, readRoute } from '../../../scenario/machines/route-scenario.ts';
 import { openIdentity } from '../../node/storage/identity.ts';
 import { carrierFolderName } from '../../node/storage/node-folder.ts';

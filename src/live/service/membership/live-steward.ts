@@ -1,11 +1,23 @@
 /**
- * Hosts a steward (protocols/roster/supervision.ts) in real time.
+ * Hosts a steward (authoring/protocols/roster/supervision.ts) in real time.
  *
  * It outlasts the incarnations of its node, and has no transport or folder of its own: its questions use the node's
  * request streams, and its records are files that the node's owner can read.
  */
 import { randomFillSync } from 'node:crypto';
-import { defineSteward, type StewardExtension } from '../../../actors/roster/steward.ts';
+import { defineSteward, type StewardExtension } from '../../../authoring/actors/roster/steward.ts';
+import {
+  answerKindOf,
+  nodeOfSteward,
+  questionKindOf,
+  stewardOf,
+  topicOf,
+  type Answer,
+  type Question,
+} from '../../../authoring/protocols/roster/messages.ts';
+import type { RosterData } from '../../../authoring/protocols/roster/observations.ts';
+import { roleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
+import { openOperation, type OpenInput, type StewardConfig } from '../../../authoring/protocols/roster/supervision.ts';
 import { Vault } from '../../../crypto/vault.ts';
 import { actorOf, type Actor, type ActorState } from '../../../host/actor.ts';
 import { endOperation, type OperationOutcome } from '../../../host/operations.ts';
@@ -18,18 +30,6 @@ import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId, NodeKey } from '../../../kernel/ids.ts';
 import { primitivesNode } from '../../../platform/primitives.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
-import {
-  answerKindOf,
-  nodeOfSteward,
-  questionKindOf,
-  stewardOf,
-  topicOf,
-  type Answer,
-  type Question,
-} from '../../../protocols/roster/messages.ts';
-import type { RosterData } from '../../../protocols/roster/observations.ts';
-import { roleOf } from '../../../protocols/roster/signed-roster.ts';
-import { openOperation, type OpenInput, type StewardConfig } from '../../../protocols/roster/supervision.ts';
 import { Mailbox } from '../../node/host/mailbox.ts';
 import { NodeOperations } from '../../node/host/node-vault.ts';
 import { newLiveBlobStore } from '../incarnation.ts';

@@ -1,9 +1,4 @@
-/** The roster that a node's steward has told its supervisor to admit, as the node's transport and actor see it. */
-import { present, assert } from '../../../kernel/assert.ts';
-import { fromHex } from '../../../kernel/encoding/bytes.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
-import { Ways } from '../../../kernel/network/machines.ts';
-import { placingUnder } from '../../../protocols/roster/placing.ts';
+import { placingUnder } from '../../../authoring/protocols/roster/placing.ts';
 import {
   entriesMax,
   entryOf,
@@ -13,7 +8,12 @@ import {
   networkKeyOf,
   type Entry,
   type SignedRoster,
-} from '../../../protocols/roster/signed-roster.ts';
+} from '../../../authoring/protocols/roster/signed-roster.ts';
+/** The roster that a node's steward has told its supervisor to admit, as the node's transport and actor see it. */
+import { present, assert } from '../../../kernel/assert.ts';
+import { fromHex } from '../../../kernel/encoding/bytes.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { Ways } from '../../../kernel/network/machines.ts';
 import type { ChangingRoster } from '../../node/transport/changing-roster.ts';
 import type { Guest } from '../../node/transport/roster.ts';
 import type { Peer } from '../../node/transport/transport.ts';

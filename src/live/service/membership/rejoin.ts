@@ -6,6 +6,8 @@
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { publicKeyOf, type Invitation } from '../../../authoring/protocols/roster/invitation.ts';
+import { matesOf, networkKeyOf, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { fromHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { RecoveryRule } from '../../../kernel/storage/recovery.ts';
@@ -14,8 +16,6 @@ import { gitIgnoreName } from '../../../platform/git-ignore.ts';
 import { matchesGlob } from '../../../platform/newer-node.ts';
 import { orRefuse } from '../../../platform/refused.ts';
 import { publishDraft, syncFolder } from '../../../platform/whole-file.ts';
-import { publicKeyOf, type Invitation } from '../../../protocols/roster/invitation.ts';
-import { matesOf, networkKeyOf, type SignedRoster } from '../../../protocols/roster/signed-roster.ts';
 import { identityFileName, readKey } from '../../node/storage/identity.ts';
 import {
   carrierFolderName,

@@ -7,9 +7,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
-import { limits } from '../../../kernel/limits.ts';
-import { ed25519Node } from '../../../platform/ed25519.ts';
-import { replaceFile, syncFolder } from '../../../platform/whole-file.ts';
 import {
   decodeJson,
   isSignedFormat,
@@ -17,7 +14,10 @@ import {
   parseSignedRoster,
   signedRosterText,
   type SignedRoster,
-} from '../../../protocols/roster/signed-roster.ts';
+} from '../../../authoring/protocols/roster/signed-roster.ts';
+import { limits } from '../../../kernel/limits.ts';
+import { ed25519Node } from '../../../platform/ed25519.ts';
+import { replaceFile, syncFolder } from '../../../platform/whole-file.ts';
 import { readText } from '../../../scenario/load.ts';
 import type { Problem } from '../../../scenario/problems.ts';
 import { isTcpAddress } from '../../node/address-form.ts';

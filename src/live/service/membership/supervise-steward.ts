@@ -1,12 +1,12 @@
 /** Runs the steward of a deployed node beside it, and carries out its orders about the roster. */
 import * as Schema from 'effect/Schema';
+import { rosterOperations } from '../../../authoring/protocols/roster/operations.ts';
+import { upstreamOf } from '../../../authoring/protocols/roster/placing.ts';
+import { withContacts } from '../../../authoring/protocols/roster/route.ts';
+import { entryOf, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
+import { rosterRecord } from '../../../authoring/protocols/roster/supervision.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
-import { rosterOperations } from '../../../protocols/roster/operations.ts';
-import { upstreamOf } from '../../../protocols/roster/placing.ts';
-import { withContacts } from '../../../protocols/roster/route.ts';
-import { entryOf, type SignedRoster } from '../../../protocols/roster/signed-roster.ts';
-import { rosterRecord } from '../../../protocols/roster/supervision.ts';
 import { buildName } from '../../../scenario/identity.ts';
 import { readRoute } from '../../../scenario/machines/route-scenario.ts';
 import { problemText } from '../../../scenario/problems.ts';

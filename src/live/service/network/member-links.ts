@@ -1,5 +1,5 @@
 /** What the nodes of one process share if their scenario has `machines` or `carry`, and which of them need links. */
-import type { RoleDefinition } from '../../../actors/define.ts';
+import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { Ways } from '../../../kernel/network/machines.ts';
 import type { LiveMachine } from '../../node/machine/machine.ts';

@@ -4,7 +4,7 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { SystemDefinition } from '../../../actors/system.ts';
+import type { SystemDefinition } from '../../../authoring/actors/system.ts';
 import { present } from '../../../kernel/assert.ts';
 import { decode, encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

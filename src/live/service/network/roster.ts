@@ -7,15 +7,15 @@
  * sites join has format 2 (membership/signed-roster.ts).
  */
 import * as Schema from 'effect/Schema';
-import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
-import { compareNodeIds, makeNodeId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { limits } from '../../../kernel/limits.ts';
 import {
   foundersOf,
   membersOf,
   signedRosterFormat,
   type SignedRoster,
-} from '../../../protocols/roster/signed-roster.ts';
+} from '../../../authoring/protocols/roster/signed-roster.ts';
+import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
+import { compareNodeIds, makeNodeId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { limits } from '../../../kernel/limits.ts';
 import { readText } from '../../../scenario/load.ts';
 import type { Problem } from '../../../scenario/problems.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';

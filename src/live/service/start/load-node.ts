@@ -4,7 +4,8 @@
  */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { SystemDefinition } from '../../../actors/system.ts';
+import type { SystemDefinition } from '../../../authoring/actors/system.ts';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import type { NodeSpecification } from '../../../host/node.ts';
 import { decode, encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import { concatBytes, equalBytes, toHex } from '../../../kernel/encoding/bytes.ts';
@@ -16,7 +17,6 @@ import { gunzipData } from '../../../platform/gunzip.ts';
 import { readMachine } from '../../../platform/machine-device.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
 import { replaceThrough, writing } from '../../../platform/whole-file.ts';
-import { SectionRefused } from '../../../protocols/define.ts';
 import { codeId, networkId, scenarioId } from '../../../scenario/identity.ts';
 import { deploymentProblems } from '../../../scenario/live-refusals.ts';
 import { loadScenario, type Loaded, type LoadRequest } from '../../../scenario/load.ts';

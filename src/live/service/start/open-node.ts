@@ -1,5 +1,5 @@
 /** What a deployed node needs in an open network, as a node of the roster or as a stranger. */
-import type { RoleDefinition } from '../../../actors/define.ts';
+import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import { isStrangerId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
 import { openingOf } from '../../../scenario/machines/joining-refusals.ts';

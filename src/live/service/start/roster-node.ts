@@ -1,5 +1,6 @@
 /** Starts a node of a scenario's network: with its folder on disk, the keys of the roster, and libp2p. */
-import { isCarrying } from '../../../actors/carrier.ts';
+import { isCarrying } from '../../../authoring/actors/carrier.ts';
+import { rosterStateOf } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { usesVault } from '../../../crypto/vault.ts';
 import type { NodeSpecification } from '../../../host/node.ts';
 import type { TaskRunner } from '../../../host/task-runner.ts';
@@ -8,7 +9,6 @@ import { seedKey } from '../../../kernel/draws.ts';
 import { Ways } from '../../../kernel/network/machines.ts';
 import { forEachBlobRef, largestBlobBytesIn, type BlobRef, type BlobStore } from '../../../kernel/storage/blobs.ts';
 import { readMachine } from '../../../platform/machine-device.ts';
-import { rosterStateOf } from '../../../protocols/roster/signed-roster.ts';
 import type { JournalEntry } from '../../node/host/journal-entry.ts';
 import type { LiveNode, LiveNodeOptions } from '../../node/host/live-node.ts';
 import type { DeviceLimits } from '../../node/host/node-device.ts';

@@ -1,8 +1,8 @@
+import { placingUnder } from '../../../authoring/protocols/roster/placing.ts';
 /** Starts the transport of a node whose scenario has `machines` or `carry`. No other node loads this module. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { Ways, type Placing } from '../../../kernel/network/machines.ts';
 import { openSocketsOf } from '../../../platform/open-sockets.ts';
-import { placingUnder } from '../../../protocols/roster/placing.ts';
 import { figuresOf } from '../../../scenario/machines/carry.ts';
 import { LiveMachine } from '../../node/machine/machine.ts';
 import { startMemberTransport } from '../../node/machine/member-transport.ts';

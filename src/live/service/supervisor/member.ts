@@ -1,5 +1,5 @@
 /** The members of a supervised machine, and what the orders of a steward can do with one. */
-import type { WorkDefinition } from '../../../actors/system.ts';
+import type { WorkDefinition } from '../../../authoring/actors/system.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Problem } from '../../../scenario/problems.ts';

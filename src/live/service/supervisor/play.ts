@@ -4,7 +4,7 @@
  * A node may be asked to start or stop its network's work. Actors get no operation for that: each request begins a new
  * incarnation with that purpose.
  */
-import type { WorkDefinition, WorkView } from '../../../actors/system.ts';
+import type { WorkDefinition, WorkView } from '../../../authoring/actors/system.ts';
 import type { NodeSpecification } from '../../../host/node.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';

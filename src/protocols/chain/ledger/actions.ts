@@ -1,6 +1,6 @@
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 /** One transaction: its nonce, its fee and its action. */
 import { present } from '../../../kernel/assert.ts';
-import { acceptanceOf } from '../../acceptance.ts';
 import type { ModuleAction } from '../../ledger-modules/declarations.ts';
 import { ledgerModules } from '../../ledger-modules/modules.ts';
 import { isLess, minus } from './amounts.ts';

@@ -3,6 +3,7 @@
  * contradiction.
  */
 import * as Schema from 'effect/Schema';
+import { CountSchema } from '../../../authoring/protocols/define.ts';
 import { present } from '../../../kernel/assert.ts';
 import {
   checkedAdd,
@@ -12,7 +13,6 @@ import {
   isUnsigned,
   type Unsigned,
 } from '../../../kernel/numbers/integers.ts';
-import { CountSchema } from '../../define.ts';
 
 /** 100% in basis points. */
 export const wholeBps = 10_000;

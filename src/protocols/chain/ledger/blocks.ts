@@ -1,11 +1,11 @@
 /** Blocks: their form, their digests, and what an executed one is. */
 import * as Schema from 'effect/Schema';
+import { CountSchema, DigestSchema, listOf } from '../../../authoring/protocols/define.ts';
+import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { merkleTree } from '../../../crypto/merkle.ts';
 import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
-import { CountSchema, DigestSchema, listOf } from '../../define.ts';
-import { rememberedByIdentity } from '../../remembered.ts';
 import { EpochSchema, EvidenceSchema, ViewSchema, type Digest, type ValidatorSet } from '../simplex/votes.ts';
 import type { StateTree } from './state-tree.ts';
 import { TransactionSchema } from './transactions.ts';

@@ -1,3 +1,4 @@
+import { prefixing } from '../../../authoring/protocols/remembered.ts';
 /**
  * The keys of the ledger's state and the types of their values. Accounts and keys are hexadecimal, and time is height.
  */
@@ -5,7 +6,6 @@ import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import { declarations } from '../../ledger-modules/declarations.ts';
-import { prefixing } from '../../remembered.ts';
 import type { SchemeName } from '../simplex/signatures.ts';
 import type { Digest, ValidatorSet } from '../simplex/votes.ts';
 import type { ParameterChange, Parameters } from './parameters.ts';

@@ -3,7 +3,11 @@
  * block's events.
  */
 import * as Schema from 'effect/Schema';
-import { CountSchema as Count, DigestSchema as Digest, NodeIdSchema as Node } from '../../define.ts';
+import {
+  CountSchema as Count,
+  DigestSchema as Digest,
+  NodeIdSchema as Node,
+} from '../../../authoring/protocols/define.ts';
 import { moduleEventFields, moduleEventWords } from '../../ledger-modules/declarations.ts';
 import { VoteKeySchema } from '../simplex/votes.ts';
 import { AmountSchema as Amount } from './amounts.ts';

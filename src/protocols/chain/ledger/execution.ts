@@ -1,3 +1,4 @@
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 /**
  * Builds and executes blocks. A block punishes its evidence, judges the skipped views, and runs its transactions. Its
  * end hands out fees, ends the locks that are due, advances the market, elects validators, and advances proposals. The
@@ -5,7 +6,6 @@
  */
 import { assert, present } from '../../../kernel/assert.ts';
 import { checkedAdd, compareUnsigned, type Unsigned } from '../../../kernel/numbers/integers.ts';
-import { acceptanceOf } from '../../acceptance.ts';
 import type { ReplacedRules } from '../../ledger-modules/declarations.ts';
 import { ledgerModules } from '../../ledger-modules/modules.ts';
 import { EvidenceSchema, leaderOf, viewMax, type Digest, type Evidence } from '../simplex/votes.ts';

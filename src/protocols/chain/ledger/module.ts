@@ -8,10 +8,10 @@
  * Stored chains must keep their state roots, so a module writes nothing until a call or an option asks for it.
  */
 import type * as Schema from 'effect/Schema';
+import type { PrepareInput } from '../../../authoring/protocols/define.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import type { Property } from '../../../kernel/properties.ts';
-import type { PrepareInput } from '../../define.ts';
 import type { SignatureCheck } from '../simplex/signatures.ts';
 import type { Digest } from '../simplex/votes.ts';
 import type { Draft, Refusal, Sender } from './draft.ts';

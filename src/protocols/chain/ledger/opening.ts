@@ -1,6 +1,6 @@
+import type { NetworkOpening } from '../../../authoring/protocols/define.ts';
 /** Which strangers a chain with `ledger.open` admits. */
 import type { ValueMap } from '../../../kernel/codec.ts';
-import type { NetworkOpening } from '../../define.ts';
 import { ledgerModules } from '../../ledger-modules/modules.ts';
 
 /** The keys of the genesis tell the network from others, and stay when its roster grows. */

@@ -1,7 +1,5 @@
 /** What a scenario may set under `ledger`: the genesis and the parameters. */
 import * as Schema from 'effect/Schema';
-import type { ValueMap } from '../../../kernel/codec.ts';
-import { makeNodeId } from '../../../kernel/ids.ts';
 import {
   between,
   CountSchema,
@@ -10,9 +8,11 @@ import {
   SectionRefused,
   type PrepareInput,
   type SectionDefinition,
-} from '../../define.ts';
+} from '../../../authoring/protocols/define.ts';
+import { described, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { makeNodeId } from '../../../kernel/ids.ts';
 import { ledgerModules } from '../../ledger-modules/modules.ts';
-import { described, withDefault } from '../../quantities.ts';
 import { schemeNames } from '../simplex/signatures.ts';
 import { leadersMax, validatorsMax } from '../simplex/votes.ts';
 import { openingOfLedger } from './opening.ts';

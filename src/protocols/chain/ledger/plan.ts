@@ -1,7 +1,7 @@
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /** A genesis in names instead of keys, and the checks that it adds up. */
 import { compareText, inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { fromBigInt, toBigInt, type Unsigned } from '../../../kernel/numbers/integers.ts';
-import { SectionRefused } from '../../define.ts';
 import type { OptionsOfModules, PlanOfModules } from '../../ledger-modules/declarations.ts';
 import { ledgerModules } from '../../ledger-modules/modules.ts';
 import type { SchemeName } from '../simplex/signatures.ts';

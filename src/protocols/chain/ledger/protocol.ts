@@ -1,9 +1,9 @@
+import { defineProtocol } from '../../../authoring/protocols/define.ts';
+import { sometimes as sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
 /** The ledger as a protocol. It has no messages: validators apply it to the blocks on which they agree. */
 import { toBigInt } from '../../../kernel/numbers/integers.ts';
 import type { Property } from '../../../kernel/properties.ts';
-import { defineProtocol } from '../../define.ts';
 import { ledgerModules } from '../../ledger-modules/modules.ts';
-import { sometimes as sometimesObserved } from '../../sometimes.ts';
 import { eventWords, observedEventFields, type Events } from './events.ts';
 import { ledgerInvariants } from './invariants.ts';
 import { ledgerSection } from './options.ts';

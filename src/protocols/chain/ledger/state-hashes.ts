@@ -1,10 +1,10 @@
+import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
 /**
  * Hashes and sizes of the parts of the state tree. They are cached: the proposer of a block, each validator and each
  * reader of a proof need the same ones, and a block leaves most of them as they were.
  */
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
-import { rememberedByIdentity } from '../../remembered.ts';
 
 const digestBytes = 32;
 const pairBytes = 1 + 2 * digestBytes;

@@ -11,13 +11,13 @@
  * layout does not enter the root.
  */
 import * as Schema from 'effect/Schema';
+import { AnyValueSchema } from '../../../authoring/protocols/define.ts';
+import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { assert } from '../../../kernel/assert.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
 import { compareBytes, equalBytes, toHex } from '../../../kernel/encoding/bytes.ts';
-import { acceptanceOf } from '../../acceptance.ts';
-import { AnyValueSchema } from '../../define.ts';
-import { rememberedByIdentity } from '../../remembered.ts';
 import type { Digest } from '../simplex/votes.ts';
 import { hashOfPair, hashOfValue, sizeOfValue } from './state-hashes.ts';
 

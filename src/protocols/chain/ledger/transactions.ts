@@ -1,10 +1,10 @@
 /** Transactions: their form, their ids, and the signatures that make them valid. */
 import * as Schema from 'effect/Schema';
+import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../../authoring/protocols/define.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { statementBytes } from '../../../crypto/statements.ts';
 import { encode } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
-import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../define.ts';
 import { declarations, moduleActionSchemas } from '../../ledger-modules/declarations.ts';
 import type { SignatureCheck } from '../simplex/signatures.ts';
 import { ballotBytes, SignatureSchema, VoteKeySchema, type Digest, type Evidence } from '../simplex/votes.ts';

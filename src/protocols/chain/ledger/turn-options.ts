@@ -1,8 +1,8 @@
 /** What a scenario may set under `ledger.turns`. */
 import * as Schema from 'effect/Schema';
-import { between, SectionRefused } from '../../define.ts';
+import { between, SectionRefused } from '../../../authoring/protocols/define.ts';
+import { described, switchable, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { ledgerModules } from '../../ledger-modules/modules.ts';
-import { described, switchable, withDefault } from '../../quantities.ts';
 import { handoversMax } from '../heads.ts';
 import { wholeBps } from './amounts.ts';
 import type { LedgerOptions } from './plan.ts';

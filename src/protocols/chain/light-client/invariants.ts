@@ -1,3 +1,4 @@
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /**
  * Properties of light clients and wallets. They compare what clients accept with what honest validators observe.
  *
@@ -17,7 +18,6 @@ import {
   type Property,
 } from '../../../kernel/properties.ts';
 import { vaultRecord } from '../../../kernel/vault.ts';
-import { sometimes } from '../../sometimes.ts';
 import type { Events } from '../ledger/events.ts';
 import type { ChainData, InBlock } from '../observations.ts';
 import { noneReported, noteBlock, type ReportedBlocks } from '../unreported-blocks.ts';

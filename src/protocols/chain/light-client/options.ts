@@ -1,9 +1,15 @@
 /** What a scenario may set under `lightClients`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
+import {
+  between,
+  listOf,
+  SectionRefused,
+  type PrepareInput,
+  type SectionDefinition,
+} from '../../../authoring/protocols/define.ts';
+import { described, DurationUs, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import { notWith } from '../../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { between, listOf, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
-import { notWith } from '../../idle-keys.ts';
-import { described, DurationUs, withDefault } from '../../quantities.ts';
 import { fundedLightClientsMax } from '../ledger/plan.ts';
 import { validatorsMax } from '../simplex/votes.ts';
 import { checkScript, StepSchema, stepsMax } from './script-words.ts';

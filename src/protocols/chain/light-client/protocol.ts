@@ -1,5 +1,5 @@
 /** Light clients and wallets as a protocol. Its messages are those of protocols/chain. */
-import { defineProtocol } from '../../define.ts';
+import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import { lightClientInvariants, lightClientPhrases } from './invariants.ts';
 import { lightClientSection } from './options.ts';
 

@@ -2,10 +2,17 @@
  * The steps of a script as a scenario writes them: names in place of keys, and labels in place of proposals and jobs.
  */
 import * as Schema from 'effect/Schema';
+import {
+  between,
+  CountSchema,
+  listOf,
+  NodeIdSchema,
+  SectionRefused,
+  type PrepareInput,
+} from '../../../authoring/protocols/define.ts';
+import { described, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
 import { editDistance } from '../../../kernel/text/misspelt.ts';
-import { between, CountSchema, listOf, NodeIdSchema, SectionRefused, type PrepareInput } from '../../define.ts';
-import { described, withDefault } from '../../quantities.ts';
 import { governedFields } from '../ledger/parameters.ts';
 import { acceptedMax, changesMax, choices, councilMax, roundsMax, samplesMax } from '../ledger/transactions.ts';
 

@@ -1,3 +1,4 @@
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /**
  * The properties of Simplex, over the observations of honest validators.
  *
@@ -6,7 +7,6 @@
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
-import { sometimes } from '../../sometimes.ts';
 import type { ChainData } from '../observations.ts';
 import {
   certificatesAreValid,

@@ -1,10 +1,10 @@
 /** What a scenario may set under `simplex`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
+import type { SectionDefinition } from '../../../authoring/protocols/define.ts';
+import { described, DurationUs, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import type { TimedTransfer, TransferInput } from '../../../authoring/protocols/sections/carried-timeouts.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import type { TimedTransfer, TransferInput } from '../../carried-timeouts.ts';
-import type { SectionDefinition } from '../../define.ts';
-import { described, DurationUs, withDefault } from '../../quantities.ts';
 
 export type SimplexOptions = {
   readonly delta: Micros;

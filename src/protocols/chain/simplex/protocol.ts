@@ -1,5 +1,5 @@
 /** Simplex: validators agree on one chain of blocks. The voting rules are in rules.ts. */
-import { defineProtocol } from '../../define.ts';
+import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import { simplexInvariants, simplexPhrases } from './invariants.ts';
 import { simplexMessages } from './messages.ts';
 import { simplexSection } from './options.ts';

@@ -1,7 +1,7 @@
 /** Validator sets, votes and certificates: what they are, and who may make them. */
 import * as Schema from 'effect/Schema';
+import { between, DigestSchema, listOf, NodeIdSchema } from '../../../authoring/protocols/define.ts';
 import { statementBytes } from '../../../crypto/statements.ts';
-import { between, DigestSchema, listOf, NodeIdSchema } from '../../define.ts';
 
 /** A SHA-256 in hexadecimal. */
 export type Digest = string;

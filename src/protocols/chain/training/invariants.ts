@@ -1,3 +1,4 @@
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /** Ties what light clients verify to what contributors trained, the sponsor merged, and the ledger paid. */
 import { encode, type Value } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
@@ -12,7 +13,6 @@ import {
   type Outcome,
   type Property,
 } from '../../../kernel/properties.ts';
-import { sometimes } from '../../sometimes.ts';
 import type { Earner } from '../ledger/entries.ts';
 import type { Events } from '../ledger/events.ts';
 import type { KeptFact } from '../light-client/invariants.ts';

@@ -3,14 +3,20 @@
  * microseconds.
  */
 import * as Schema from 'effect/Schema';
+import {
+  between,
+  SectionRefused,
+  type PrepareInput,
+  type SectionDefinition,
+} from '../../../authoring/protocols/define.ts';
+import { described, DurationUs, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import type { TimedTransfer, TransferInput } from '../../../authoring/protocols/sections/carried-timeouts.ts';
+import { onlyFor } from '../../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
-import type { TimedTransfer, TransferInput } from '../../carried-timeouts.ts';
 import { partitionAdvice } from '../../data-sets/words.ts';
-import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
-import { onlyFor } from '../../idle-keys.ts';
 import { notesOnData } from '../../learning/training/data.ts';
 import { idleLearningKeys } from '../../learning/training/idle-keys.ts';
 import {
@@ -22,7 +28,6 @@ import {
 } from '../../learning/training/learning.ts';
 import { modelModules } from '../../learning/training/model.ts';
 import { modelsAndUpdate } from '../../learning/training/timeouts.ts';
-import { described, DurationUs, withDefault } from '../../quantities.ts';
 import { jobBlocksMax } from '../ledger/jobs.ts';
 import { acceptedMax, roundsMax } from '../ledger/transactions.ts';
 

@@ -2,7 +2,7 @@
  * Training on the chain. The ledger has the job and its rounds (protocols/chain/ledger/jobs); this protocol moves the
  * vectors.
  */
-import { defineProtocol } from '../../define.ts';
+import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import { chainTrainingInvariants, chainTrainingPhrases } from './invariants.ts';
 import { chainTrainingMessages } from './messages.ts';
 import { chainTrainingSection } from './options.ts';

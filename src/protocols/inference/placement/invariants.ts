@@ -1,3 +1,4 @@
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /** Properties of placement. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import {
@@ -9,7 +10,6 @@ import {
   type Fact,
   type Property,
 } from '../../../kernel/properties.ts';
-import { sometimes } from '../../sometimes.ts';
 import type { PlacementData } from './observations.ts';
 import { comparePlans } from './plans.ts';
 import { includes, layersOf, type Span } from './spans.ts';

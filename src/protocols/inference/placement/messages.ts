@@ -1,6 +1,5 @@
 /** The messages of placement. Only `WeightsGiven` carries a blob; the others pass frames that wait for theirs. */
 import * as Schema from 'effect/Schema';
-import { pieceBytesMax } from '../../../ml/transformer/shape.ts';
 import {
   between,
   BlobRefSchema,
@@ -10,7 +9,8 @@ import {
   listOf,
   NodeIdSchema,
   type MessageIn,
-} from '../../define.ts';
+} from '../../../authoring/protocols/define.ts';
+import { pieceBytesMax } from '../../../ml/transformer/shape.ts';
 import { DeviceReportSchema } from '../../device-policy/rules.ts';
 import type { Hop } from './spans.ts';
 

@@ -1,9 +1,15 @@
 /** What a scenario may set under `placement`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
+import { between, NodeIdSchema, SectionRefused, type SectionDefinition } from '../../../authoring/protocols/define.ts';
+import {
+  described,
+  DurationUs,
+  Share,
+  SizeBytes,
+  withDefault,
+} from '../../../authoring/protocols/schemas/quantities.ts';
+import { onlyOfNodes } from '../../../authoring/protocols/sections/idle-keys.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { between, NodeIdSchema, SectionRefused, type SectionDefinition } from '../../define.ts';
-import { onlyOfNodes } from '../../idle-keys.ts';
-import { described, DurationUs, Share, SizeBytes, withDefault } from '../../quantities.ts';
 import { layersMax, serverRole, serversMax } from './messages.ts';
 import type { Span } from './spans.ts';
 

@@ -1,5 +1,5 @@
 /** The protocol of placement. */
-import { defineProtocol } from '../../define.ts';
+import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import { placementInvariants, placementPhrases } from './invariants.ts';
 import { placementMessages, serverRole } from './messages.ts';
 import { placementSection } from './options.ts';

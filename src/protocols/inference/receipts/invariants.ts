@@ -1,3 +1,4 @@
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /**
  * Properties of receipts. They add up what clients, servers and validators observe, and share no code with any of them.
  */
@@ -14,7 +15,6 @@ import {
 } from '../../../kernel/properties.ts';
 import type { Events } from '../../chain/ledger/events.ts';
 import type { ChainData, InBlock } from '../../chain/observations.ts';
-import { sometimes } from '../../sometimes.ts';
 import type { InferenceObservations } from '../observations.ts';
 import type { ReceiptObservations } from './observations.ts';
 

@@ -3,8 +3,14 @@
  * disk.
  */
 import * as Schema from 'effect/Schema';
+import {
+  CountSchema,
+  defineMessage,
+  DigestSchema,
+  listOf,
+  type MessageIn,
+} from '../../../authoring/protocols/define.ts';
 import { SignatureSchema } from '../../chain/simplex/votes.ts';
-import { CountSchema, defineMessage, DigestSchema, listOf, type MessageIn } from '../../define.ts';
 import { ReceiptSchema, shareFields } from './receipt.ts';
 
 /** Steps that one receipt adds to the one before. */

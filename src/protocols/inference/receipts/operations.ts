@@ -1,7 +1,7 @@
 /** What the owner of a live server or client may ask about its receipts. */
 import * as Schema from 'effect/Schema';
+import { CountSchema, NodeIdSchema } from '../../../authoring/protocols/define.ts';
 import { inIdOrder } from '../../../kernel/ids.ts';
-import { CountSchema, NodeIdSchema } from '../../define.ts';
 import { costFactorOfServer, unsignedPositions, type Dues } from './dues.ts';
 import { hasCredit, isUnsettled, unpaidPositions, type Earnings } from './earnings.ts';
 import { ReceiptSchema } from './receipt.ts';

@@ -1,9 +1,9 @@
 /** What a scenario may set under `receipts`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
+import { between, type SectionDefinition } from '../../../authoring/protocols/define.ts';
+import { described, DurationUs, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import { onlyFor } from '../../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { between, type SectionDefinition } from '../../define.ts';
-import { onlyFor } from '../../idle-keys.ts';
-import { described, DurationUs, withDefault } from '../../quantities.ts';
 
 /**
  * The default credit, in contexts of the model. A client can confirm no part of a prompt before all of it is computed.

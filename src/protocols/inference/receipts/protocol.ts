@@ -1,5 +1,5 @@
 /** Receipts for the work of inference, and their settlement where there is a ledger. */
-import { defineProtocol } from '../../define.ts';
+import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import { allSettled, paidOnce, receiptInvariants, receiptPhrases, settledInTheEnd } from './invariants.ts';
 import { receiptMessages } from './messages.ts';
 import { receiptRecords } from './observations.ts';

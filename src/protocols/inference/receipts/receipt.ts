@@ -3,12 +3,12 @@
  * earlier one.
  */
 import * as Schema from 'effect/Schema';
+import { CountSchema, DigestSchema, NodeIdSchema } from '../../../authoring/protocols/define.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { statementBytes } from '../../../crypto/statements.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { CountSchema, DigestSchema, NodeIdSchema } from '../../define.ts';
 
 /** The layers `[from, to)` of one request, which the server knows by the name of a `session`. */
 export type Share = { readonly session: string; readonly from: number; readonly to: number };

@@ -1,11 +1,11 @@
 /** Which sites a training waits for and how long, and how any learner says that it trains no more. */
 import * as Schema from 'effect/Schema';
+import { described, DurationUs } from '../../../authoring/protocols/schemas/quantities.ts';
+import { idleIf, type IdleKeys } from '../../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
-import { idleIf, type IdleKeys } from '../../idle-keys.ts';
-import { described, DurationUs } from '../../quantities.ts';
 import { wordsOf, WordsSchema } from '../training/messages.ts';
 import { declinersOf } from '../training/options.ts';
 import { hasFullResult } from '../training/site-metrics.ts';

@@ -1,3 +1,5 @@
+import type { RunOutcome } from '../../../authoring/protocols/define.ts';
+import type { DeliveryDefinition } from '../../../authoring/protocols/results/delivery.ts';
 /**
  * How a training in local steps ends where it has sites, noise or consents: each node reports its finished model, and
  * gets it as a file with metrics and an artifact.
@@ -6,8 +8,6 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
-import type { RunOutcome } from '../../define.ts';
-import type { DeliveryDefinition } from '../../delivery.ts';
 import { hasPrivacy, trainingArtifact } from '../private-training/artifact.ts';
 import { joinCounts, replaceSpending } from '../private-training/spending.ts';
 import { federatedModelFile } from '../private-training/terms.ts';

@@ -3,6 +3,8 @@
  * never holds code.
  */
 import * as Schema from 'effect/Schema';
+import { SectionRefused, type SectionDefinition } from '../../../authoring/protocols/define.ts';
+import { described } from '../../../authoring/protocols/schemas/quantities.ts';
 import { isModulePath, moduleOf, pathOfModule } from '../../../kernel/user-code/modules.ts';
 import { askProgram } from '../../../kernel/user-code/programs.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
@@ -10,9 +12,7 @@ import { ModelRefused } from '../../../ml/models/model-refused.ts';
 import { LayersModel, type DataModel } from '../../../ml/models/models.ts';
 import { initializedModel, initializeRequest } from '../../../ml/training/trainer-calls.ts';
 import { unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
-import { SectionRefused, type SectionDefinition } from '../../define.ts';
 import { Name } from '../../personal-data/documents.ts';
-import { described } from '../../quantities.ts';
 import { modelFor } from '../training/model.ts';
 import { askingForNoise } from '../training/trainer.ts';
 

@@ -5,11 +5,11 @@
  * one who is trained on, and one ε holds for both.
  */
 import * as Schema from 'effect/Schema';
+import { between, listOf } from '../../../authoring/protocols/define.ts';
 import { samplesMax, type Dataset } from '../../../ml/data/dataset.ts';
 import { allows, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { addDiscreteGaussian, poissonSample, type Entropy } from '../../../ml/privacy/samplers.ts';
 import { addUp, summedOutputsMax } from '../../../ml/training/held-out-sums.ts';
-import { between, listOf } from '../../define.ts';
 import type { Charge } from '../../personal-data/budget.ts';
 import type { Scores } from '../result/file-result.ts';
 import type { joinPersons } from './persons.ts';

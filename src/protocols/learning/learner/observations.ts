@@ -1,3 +1,4 @@
+import type { Measure, RunOutcome } from '../../../authoring/protocols/define.ts';
 /**
  * What every way of training observes, so that measures, `at: round N`, progress, reports and the model's file serve
  * them all.
@@ -5,7 +6,6 @@
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import type { Measure, RunOutcome } from '../../define.ts';
 import { trainedModelFile, trainedOf } from '../training/provenance.ts';
 
 /** Federated rounds have these too. */

@@ -3,6 +3,16 @@
  * `training`.
  */
 import * as Schema from 'effect/Schema';
+import {
+  between,
+  SectionRefused,
+  type PrepareInput,
+  type ProgramDefinition,
+  type SectionDefinition,
+  type SummaryUse,
+} from '../../../authoring/protocols/define.ts';
+import { described, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
@@ -14,16 +24,6 @@ import { faultOfSchedule } from '../../../ml/strategies/schedules.ts';
 import { faultOfSteps } from '../../../ml/tasks/local-training.ts';
 import { localStepsMax } from '../../../ml/tasks/task-inputs.ts';
 import { partitionAdvice } from '../../data-sets/words.ts';
-import {
-  between,
-  SectionRefused,
-  type PrepareInput,
-  type ProgramDefinition,
-  type SectionDefinition,
-  type SummaryUse,
-} from '../../define.ts';
-import { described, withDefault } from '../../quantities.ts';
-import type { DefaultsInput } from '../../section-defaults.ts';
 import { compressionOf, compressionWords } from '../compression-options.ts';
 import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
 import {

@@ -3,10 +3,10 @@
  * a mean weighted by the sites' counts. A report may arrive twice, late, or before the node has the model.
  */
 import * as Schema from 'effect/Schema';
+import { CountSchema, DigestSchema } from '../../../authoring/protocols/define.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import { CountSchema, DigestSchema } from '../../define.ts';
 import {
   evaluationOf,
   faultOfFigures,

@@ -1,5 +1,5 @@
 /** What the local learner observes and promises under the protocols of local steps. It has no messages of its own. */
-import { defineProtocol } from '../../define.ts';
+import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import { onlyWithConsent, repeatedWorkIsCharged } from '../private-training/invariants.ts';
 import { epsilonMeasure, rowAccessRecords } from '../private-training/protocol.ts';
 import { siteRecords } from '../training/site-delivery.ts';

@@ -1,9 +1,9 @@
+import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 /**
  * How sites learn from tables, from edition 5 on. test/protocols/learning/learner/pooled-study.long.test.ts compares
  * these defaults with training on pooled rows.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
-import type { DefaultsInput } from '../../section-defaults.ts';
 import { isEnabled } from '../editions.ts';
 
 /** What a section may consult for its own defaults at sites. */

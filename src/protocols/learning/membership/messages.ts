@@ -9,7 +9,13 @@
  * heard of a node for long: an exchange between two that agree costs two small frames.
  */
 import * as Schema from 'effect/Schema';
-import { CountSchema, defineMessage, NodeIdSchema, type MessageIn, type Writable } from '../../define.ts';
+import {
+  CountSchema,
+  defineMessage,
+  NodeIdSchema,
+  type MessageIn,
+  type Writable,
+} from '../../../authoring/protocols/define.ts';
 import { viewDigestPattern } from './view-digest.ts';
 
 /** Entries of one frame: with usual names less than 6 KB, a tenth of what a frame may have. */

@@ -1,9 +1,9 @@
 /** What a scenario may set under `membership`. Durations decode to microseconds, `off` to null. */
 import * as Schema from 'effect/Schema';
+import type { SectionDefinition } from '../../../authoring/protocols/define.ts';
+import { DurationUsOrOff, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import type { SectionDefinition } from '../../define.ts';
-import { DurationUsOrOff, withDefault } from '../../quantities.ts';
 
 /** `config.membership` of every role that speaks the protocol. */
 export interface MembershipOptions {

@@ -1,5 +1,5 @@
 /** The membership protocol: nodes discover each other through well-known bootstraps. */
-import { defineProtocol } from '../../define.ts';
+import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import { bootstrapsAgree } from './agreement.ts';
 import { bootstrapReturned, knowledgeOnlyGrows, learnedByExchange, peerExpired } from './invariants.ts';
 import { membershipMessages } from './messages.ts';

@@ -1,3 +1,4 @@
+import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
 /**
  * A short digest by which two bootstraps compare which nodes they count as present.
  *
@@ -7,7 +8,6 @@
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { rememberedByText } from '../../remembered.ts';
 
 /** Eight bytes of a digest: a pair of different views shares them with a chance of 2^-64. */
 const digestBytes = 8;

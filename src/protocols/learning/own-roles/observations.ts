@@ -1,5 +1,6 @@
 /** What the jobs of a user's own roles observe, and the measures and the invariant that follow from that. */
 import * as Schema from 'effect/Schema';
+import { CountSchema, type DataByKind, type Measure } from '../../../authoring/protocols/define.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import {
   factOf,
@@ -13,7 +14,6 @@ import {
   type SeenObservation,
 } from '../../../kernel/properties.ts';
 import { addUp } from '../../../ml/training/held-out-sums.ts';
-import { CountSchema, type DataByKind, type Measure } from '../../define.ts';
 import { learnerMeasures, learnerRecords } from '../learner/observations.ts';
 
 const scoreFields = {

@@ -5,6 +5,14 @@
  * deployment can give each learner its own rows alone.
  */
 import * as Schema from 'effect/Schema';
+import {
+  between,
+  SectionRefused,
+  type PrepareInput,
+  type SectionDefinition,
+} from '../../../authoring/protocols/define.ts';
+import { described, Share, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import { idleIf } from '../../../authoring/protocols/sections/idle-keys.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
@@ -18,9 +26,6 @@ import { holdOut } from '../../../ml/tasks/local-training.ts';
 import { localStepsMax } from '../../../ml/tasks/task-inputs.ts';
 import { firstWeightsTask } from '../../../ml/tasks/training-tasks.ts';
 import { datasetWord } from '../../data-sets/words.ts';
-import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
-import { idleIf } from '../../idle-keys.ts';
-import { described, Share, withDefault } from '../../quantities.ts';
 import { learnerSection, learnersOf, learnerWords, type LearnerOptions } from '../learner/options.ts';
 import {
   aggregationAdvice,

@@ -1,9 +1,9 @@
 /** The field by which a user's roles send, keep and save weights and updates. */
 import type * as Schema from 'effect/Schema';
+import { BlobRefSchema } from '../../../authoring/protocols/define.ts';
+import { blobSizeKey, type BlobSize } from '../../../authoring/protocols/schemas/sized-blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import { BlobRefSchema } from '../../define.ts';
-import { blobSizeKey, type BlobSize } from '../../sized-blobs.ts';
 
 /** A role that only passes vectors on need not have the section `training`, and then knows no size. */
 const bytesOfModel: BlobSize = ({ training }: ValueMap) =>

@@ -1,14 +1,19 @@
 /** The artifact of a private training: which model, which mechanism, and which ε against whom. Versions are frozen. */
 import * as Schema from 'effect/Schema';
+import {
+  CountSchema,
+  DigestSchema,
+  type ArtifactDefinition,
+  type RunWithModel,
+} from '../../../authoring/protocols/define.ts';
+import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
+import { described } from '../../../authoring/protocols/schemas/quantities.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { capitalized, counted, printable } from '../../../kernel/text/plain-words.ts';
 import { fillForm, readForm } from '../../../kernel/text/stored-forms.ts';
-import type { Spending } from '../../artifacts.ts';
-import { CountSchema, DigestSchema, type ArtifactDefinition, type RunWithModel } from '../../define.ts';
 import { boundWords, Delta, Epsilon, type Charge } from '../../personal-data/budget.ts';
 import { hasOwnHash, Timestamp, timestampOf, withHash } from '../../personal-data/documents.ts';
-import { described } from '../../quantities.ts';
 import type { TrainingOptions } from '../training/options.ts';
 import type { SiteOptions } from '../training/site-options.ts';
 import { isStepsAssumption, stepsAssumption } from './artifact-steps.ts';

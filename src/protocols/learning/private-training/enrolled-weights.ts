@@ -1,3 +1,4 @@
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /**
  * The weights of updates from enrolled rows: their worker's rows. Under DP-SGD, read persons for rows in this file.
  *
@@ -6,7 +7,6 @@
  */
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { mergedSamplesMax } from '../../../ml/merging/merge.ts';
-import { SectionRefused } from '../../define.ts';
 
 type RowsByWorker = Readonly<Record<string, number>>;
 

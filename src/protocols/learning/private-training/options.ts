@@ -2,6 +2,15 @@
  * The keys `secureAggregation`, `privacy` and `consent` of every way of training, and which combinations they refuse.
  */
 import * as Schema from 'effect/Schema';
+import { SectionRefused, type SectionDefinition } from '../../../authoring/protocols/define.ts';
+import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
+import {
+  described,
+  DurationUs,
+  Share,
+  switchable,
+  withDefault,
+} from '../../../authoring/protocols/schemas/quantities.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -12,12 +21,9 @@ import { contributionLength } from '../../../ml/privacy/contribution.ts';
 import { whyNotPrivate } from '../../../ml/privacy/dp-sgd.ts';
 import { accountingRanges } from '../../../ml/privacy/mechanism.ts';
 import { refusalOf, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
-import { SectionRefused, type SectionDefinition } from '../../define.ts';
 import { Delta, Epsilon, isWithin, type Charge, type Limit } from '../../personal-data/budget.ts';
 import { DayOrTimestamp, Name } from '../../personal-data/documents.ts';
 import { personsMax } from '../../personal-data/store.ts';
-import { described, DurationUs, Share, switchable, withDefault } from '../../quantities.ts';
-import { rememberedByText } from '../../remembered.ts';
 import { prepareSecureSum, SecureSumWords, type SecureSumOptions } from '../secure-sum/options.ts';
 import { workersPerRound, type SelectionOptions } from '../training/participation.ts';
 import { whyMetricsLeak } from '../training/site-metrics.ts';

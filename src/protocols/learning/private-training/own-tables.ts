@@ -1,5 +1,6 @@
 /** Gives each worker of a simulated training the persons of a user's own table (`consent.tables`). */
 import * as Schema from 'effect/Schema';
+import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import { primitivesPure } from '../../../crypto/primitives-pure.ts';
 import { encode, type ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId } from '../../../kernel/ids.ts';
@@ -10,7 +11,6 @@ import { parseJson } from '../../../ml/data/encoding.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { checkSpellings } from '../../../ml/data/persons/spelling.ts';
 import { quoted } from '../../../ml/data/table/values.ts';
-import { SectionRefused, type PrepareInput } from '../../define.ts';
 import { consentFaults, isConsent, type AnyConsent } from '../../personal-data/consent.ts';
 import { expandDay, Name } from '../../personal-data/documents.ts';
 import {

@@ -1,3 +1,4 @@
+import type { PrepareInput } from '../../../authoring/protocols/define.ts';
 /**
  * Reads the rows of persons from a CSV file into the layout of a scenario's data set.
  *
@@ -33,7 +34,6 @@ import {
   writtenNumber,
   type Decimal,
 } from '../../../ml/data/table/values.ts';
-import type { PrepareInput } from '../../define.ts';
 import { loadParts, readingOptionsOf } from '../training/data.ts';
 
 /** How a scenario's data set encodes a row. */

@@ -1,5 +1,5 @@
 /** What workers and aggregators add to a training with secure aggregation, differential privacy or consent. */
-import { defineProtocol, type Measure } from '../../define.ts';
+import { defineProtocol, type Measure } from '../../../authoring/protocols/define.ts';
 import { secureSumMessages } from '../secure-sum/messages.ts';
 import { largestOfSecureSum } from '../training/blob-sizes.ts';
 import {

@@ -5,9 +5,9 @@
  * A scenario's ε limits one training. The site's limit covers all trainings together, and no scenario changes it.
  */
 import * as Schema from 'effect/Schema';
+import { CountSchema } from '../../../authoring/protocols/define.ts';
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { ActRefused, type ActContext } from '../../../crypto/acts.ts';
-import { acceptanceOf } from '../../acceptance.ts';
-import { CountSchema } from '../../define.ts';
 import { Charge, isWithin, Limit, withCharge } from '../../personal-data/budget.ts';
 import { personalHandles } from '../../personal-data/store.ts';
 import { chargeOf, type PrivacyOptions } from './options.ts';

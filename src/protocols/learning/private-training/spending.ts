@@ -5,8 +5,8 @@
  * update, and is saved and delivered with each model. So no kill, lost message or carrier parts a model from its cost.
  */
 import * as Schema from 'effect/Schema';
-import type { Spending } from '../../artifacts.ts';
-import { CountSchema } from '../../define.ts';
+import { CountSchema } from '../../../authoring/protocols/define.ts';
+import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 
 /** The fields of a `Spending`, for messages and records. */
 export const spendingFields = {

@@ -1,6 +1,6 @@
+import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 /** How a site's vault counts the noisy steps of one training, across kills, resets and restores. */
 import { defineAct, type ActContext } from '../../../crypto/acts.ts';
-import type { Spending } from '../../artifacts.ts';
 import type { PrivacyOptions } from './options.ts';
 import { payableRounds } from './round-costs.ts';
 import { restoreIn } from './site-budget.ts';

@@ -1,9 +1,9 @@
 /** The terms of a training: all settings on which its artifact rests. Records and model files keep them. */
 import * as Schema from 'effect/Schema';
+import { CountSchema, DigestSchema } from '../../../authoring/protocols/define.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { accountingRanges } from '../../../ml/privacy/mechanism.ts';
-import { CountSchema, DigestSchema } from '../../define.ts';
 import { Delta, Epsilon } from '../../personal-data/budget.ts';
 import type { TrainingOptions } from '../training/options.ts';
 import { provenanceMarks, trainedModelFile } from '../training/provenance.ts';

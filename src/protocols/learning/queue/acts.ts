@@ -1,9 +1,9 @@
+import { schemeOf, signerOf } from '../../../authoring/protocols/roster/acts.ts';
+import { signDocument } from '../../../authoring/protocols/roster/signed-roster.ts';
 /** What stewards do with the signature of the list of trainings. */
 import { defineAct } from '../../../crypto/acts.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
-import { schemeOf, signerOf } from '../../roster/acts.ts';
-import { signDocument } from '../../roster/signed-roster.ts';
 import { checkList, documentOfList, listFormat, type CheckedList, type SignedList } from './list.ts';
 
 export const signList = defineAct(

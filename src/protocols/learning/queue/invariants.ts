@@ -1,8 +1,8 @@
+import { hasLostRecords, type KeptFact } from '../../../authoring/protocols/roster/invariants.ts';
+import { registrarSteward } from '../../../authoring/protocols/roster/messages.ts';
 /** What a network promises across its trainings. roster/invariants.ts says when a steward has lost its records. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
-import { hasLostRecords, type KeptFact } from '../../roster/invariants.ts';
-import { registrarSteward } from '../../roster/messages.ts';
 import { hasEnded } from '../training-operations.ts';
 import type { QueueData } from './observations.ts';
 

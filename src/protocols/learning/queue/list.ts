@@ -1,7 +1,7 @@
 /** The list of a network's trainings, which the registrar signs, and the rules by which one version follows another. */
 import * as Schema from 'effect/Schema';
+import { isSignatureOf, type Document } from '../../../authoring/protocols/roster/signed-roster.ts';
 import type { VerifySignature } from '../../../crypto/identity.ts';
-import { isSignatureOf, type Document } from '../../roster/signed-roster.ts';
 import { hasEnded, TrainingFile, trainingFields, trainingStates } from '../training-operations.ts';
 
 /** So many fit into one answer between nodes. */

@@ -1,6 +1,6 @@
 /** The fields of what stewards observe about trainings. `node` is the node beside the steward. */
 import * as Schema from 'effect/Schema';
-import { CountSchema, NodeIdSchema, type DataByKind } from '../../define.ts';
+import { CountSchema, NodeIdSchema, type DataByKind } from '../../../authoring/protocols/define.ts';
 import { trainingStates } from '../training-operations.ts';
 
 const ofTraining = { node: NodeIdSchema, number: CountSchema, id: Schema.String };

@@ -1,6 +1,6 @@
 /** The protocol by which a network with invitations runs one training after another. */
-import { defineProtocol } from '../../define.ts';
-import { defineTopic } from '../../roster/messages.ts';
+import { defineProtocol } from '../../../authoring/protocols/define.ts';
+import { defineTopic } from '../../../authoring/protocols/roster/messages.ts';
 import { queueInvariants } from './invariants.ts';
 import { queueRecordFields } from './observations.ts';
 

@@ -1,7 +1,13 @@
 /** Which nodes a training needs: to begin, and to go on without a member of its committee. */
 import * as Schema from 'effect/Schema';
+import {
+  listedIdsOf,
+  memberIdsOf,
+  roleOf,
+  workingRoleOf,
+  type SignedRoster,
+} from '../../../authoring/protocols/roster/signed-roster.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { listedIdsOf, memberIdsOf, roleOf, workingRoleOf, type SignedRoster } from '../../roster/signed-roster.ts';
 import type { PlayResult } from './supervision.ts';
 
 export const isAggregator = (id: NodeId): boolean => roleOf({ id }) === 'aggregator';

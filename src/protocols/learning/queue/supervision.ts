@@ -1,8 +1,8 @@
 /** What the queue of trainings adds to the contract between a steward and its supervisor (roster/supervision.ts). */
 import * as Schema from 'effect/Schema';
+import type { Declined } from '../../../authoring/protocols/roster/acts.ts';
+import type { InputOf, ResultOf, RosterOrders } from '../../../authoring/protocols/roster/supervision.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Declined } from '../../roster/acts.ts';
-import type { InputOf, ResultOf, RosterOrders } from '../../roster/supervision.ts';
 import { TrainingFile, trainingFields, type trainingOperations } from '../training-operations.ts';
 import type { TrainingEntry } from './list.ts';
 import type { CommitteeView } from './rules.ts';

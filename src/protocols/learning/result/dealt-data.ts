@@ -1,3 +1,4 @@
+import type { ReadBlob } from '../../../authoring/protocols/results/result.ts';
 /** What a run computes at its end from a data set that was dealt to the workers. No node takes part in that. */
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -9,7 +10,6 @@ import { firstWeights } from '../../../ml/models/first-weights.ts';
 import type { DataModel } from '../../../ml/models/models.ts';
 import { computeRSquared, sumHeldOut, type HeldOutSums } from '../../../ml/training/held-out-sums.ts';
 import { evaluateLocally, outputsOf } from '../../../ml/training/local-training.ts';
-import type { ReadBlob } from '../../result.ts';
 import { defined } from '../round-commit/carried.ts';
 import type { LearningOptions } from '../training/learning.ts';
 import type { Received } from './training-result.ts';

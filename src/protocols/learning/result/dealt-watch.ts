@@ -1,10 +1,10 @@
+import type { DeliveredResult, ReadBlob, ResultWatch } from '../../../authoring/protocols/results/result.ts';
 /** Finds the result of a training on one data set that is dealt to the workers. It changes nothing of the trace. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import { addUp } from '../../../ml/training/held-out-sums.ts';
-import type { DeliveredResult, ReadBlob, ResultWatch } from '../../result.ts';
 import { isEnabled } from '../editions.ts';
 import { defined } from '../round-commit/carried.ts';
 import { listedSitesMax, type Contributions } from '../training/contributions.ts';

@@ -1,9 +1,9 @@
+import type { DeliveredResult, ResultWords } from '../../../authoring/protocols/results/result.ts';
 /** The result of a job, a data lease or peers' work. One node has both the model and the held-out rows, and scores it. */
 import { compareText } from '../../../kernel/ids.ts';
 import { readForm } from '../../../kernel/text/stored-forms.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
 import { fittedTo, LayersModel, type DataModel, type NetworkModel } from '../../../ml/models/models.ts';
-import type { DeliveredResult, ResultWords } from '../../result.ts';
 import { defined } from '../round-commit/carried.ts';
 import { sumWeights, type Contributions } from '../training/contributions.ts';
 import { modelForms } from '../training/provenance.ts';

@@ -1,8 +1,8 @@
+import type { DeliveredResult, ResultDefinition, ResultWatch } from '../../../authoring/protocols/results/result.ts';
 /** Finds the result of a training in the observations of a run. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';
-import type { DeliveredResult, ResultDefinition, ResultWatch } from '../../result.ts';
 import { defined } from '../round-commit/carried.ts';
 import { siteMeanNames } from '../training/site-figures.ts';
 import { hasFullResult } from '../training/site-metrics.ts';

@@ -1,8 +1,8 @@
 /** The result of a training for a terminal or a report. Its texts come from other nodes. */
 import * as Schema from 'effect/Schema';
+import type { ResultWords } from '../../../authoring/protocols/results/result.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { alignedLines, tableOf, type Table } from '../../../kernel/text/table.ts';
-import type { ResultWords } from '../../result.ts';
 import { BackdoorResult, TrainingResult, type ResultFigures, type SiteResult } from './training-result.ts';
 
 /** The rows of a table on a terminal. */

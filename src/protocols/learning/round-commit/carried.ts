@@ -1,8 +1,8 @@
 /** What the committee agrees on beside the model. All of it is absent from a training that uses none of it. */
 import * as Schema from 'effect/Schema';
+import { BlobRefSchema, CountSchema } from '../../../authoring/protocols/define.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
-import { BlobRefSchema, CountSchema } from '../../define.ts';
 import { BestSchema, type Best } from '../training/early-stopping.ts';
 
 /**

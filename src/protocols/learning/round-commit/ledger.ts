@@ -1,3 +1,4 @@
+import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 /**
  * The committee's replicated state: the round, its model, the participating workers, and whether the training has
  * ended.
@@ -7,7 +8,6 @@
  */
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Spending } from '../../artifacts.ts';
 import { joinSpending, replaceSpending } from '../private-training/spending.ts';
 import { addReasons, countRound, failingReason, firstLineage, type Lineage } from '../training/contributions.ts';
 import { defined, type Selection } from './carried.ts';

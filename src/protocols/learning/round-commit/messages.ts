@@ -5,10 +5,10 @@
  * model are called evidence. Evidence is sent with the entry but is not part of what is committed.
  */
 import * as Schema from 'effect/Schema';
+import { BlobRefSchema, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../../authoring/protocols/define.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import { BlobRefSchema, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../define.ts';
 import type { Checkpoint, Entry as RaftEntry } from '../../raft/member.ts';
 import {
   entriesPerFrameMax,

@@ -1,9 +1,9 @@
 /** What a scenario may set under `committee`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
+import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../../authoring/protocols/define.ts';
+import { withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import type { TimedTransfer, TransferInput } from '../../../authoring/protocols/sections/carried-timeouts.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import type { TimedTransfer, TransferInput } from '../../carried-timeouts.ts';
-import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
-import { withDefault } from '../../quantities.ts';
 import type { RaftOptions } from '../../raft/member.ts';
 import { membersMax } from '../../raft/messages.ts';
 import { raftOptionFields } from '../../raft/options.ts';

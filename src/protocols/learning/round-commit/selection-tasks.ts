@@ -1,5 +1,7 @@
 /** The leader's selection tasks: drawing the workers of a round, and recording their utilities and durations. */
 import * as Schema from 'effect/Schema';
+import { CountSchema, NodeIdSchema } from '../../../authoring/protocols/define.ts';
+import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
 import { decode, encode } from '../../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/node/tasks.ts';
@@ -13,9 +15,7 @@ import {
   type Trial,
 } from '../../../ml/selection/oort.ts';
 import { sampleWorkers, selectionKey } from '../../../ml/selection/sampling.ts';
-import { CountSchema, NodeIdSchema } from '../../define.ts';
 import { costFactorOf, fitReport, type DeviceReport } from '../../device-policy/rules.ts';
-import { rememberedByIdentity } from '../../remembered.ts';
 import type { SelectionOptions } from '../training/participation.ts';
 import { listBytesMax } from './sizes.ts';
 import { selectedLists } from './worker-lists.ts';

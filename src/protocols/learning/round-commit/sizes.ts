@@ -1,3 +1,4 @@
+import type { LargestBlob } from '../../../authoring/protocols/define.ts';
 /**
  * How large a training may be, and which version of round-commit and work-sharing it speaks.
  *
@@ -6,7 +7,6 @@
  * node by node.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
-import type { LargestBlob } from '../../define.ts';
 
 /** Workers whose ids and digests fit into one frame of 64 KiB. */
 export const workersPerFrameMax = 400;

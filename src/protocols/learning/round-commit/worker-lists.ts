@@ -6,13 +6,13 @@
  * One that is read is checked like a message.
  */
 import * as Schema from 'effect/Schema';
+import { NodeIdSchema } from '../../../authoring/protocols/define.ts';
+import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { decode, encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import { acceptanceOf } from '../../acceptance.ts';
-import { NodeIdSchema } from '../../define.ts';
-import { rememberedByIdentity } from '../../remembered.ts';
 import { AdmittedWorkerSchema, CountedUpdateSchema } from './messages.ts';
 import { listBytesMax, workersMax } from './sizes.ts';
 

@@ -1,12 +1,12 @@
 /** The bytes that client and server exchange, and what their signatures cover. Both sides read them as hostile. */
 import * as Schema from 'effect/Schema';
+import { CountSchema, NodeIdSchema } from '../../../authoring/protocols/define.ts';
 import type { ActContext } from '../../../crypto/acts.ts';
 import { signatureBytes } from '../../../crypto/identity.ts';
 import { keyBytes, tagBytes } from '../../../crypto/primitives.ts';
 import { decode, encode, type Value } from '../../../kernel/codec.ts';
 import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { CountSchema, NodeIdSchema } from '../../define.ts';
 import { codedMasks } from './coded-masks.ts';
 import { clientsMax, type SecureSumOptions } from './options.ts';
 import { pairwiseMasks } from './pairwise-masks.ts';

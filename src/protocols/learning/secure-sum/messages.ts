@@ -13,7 +13,13 @@
  * up.
  */
 import * as Schema from 'effect/Schema';
-import { BlobRefSchema, CountSchema, defineMessage, type LargestBlob, type MessageIn } from '../../define.ts';
+import {
+  BlobRefSchema,
+  CountSchema,
+  defineMessage,
+  type LargestBlob,
+  type MessageIn,
+} from '../../../authoring/protocols/define.ts';
 
 export const sumSteps = ['keys', 'shares', 'deliver', 'confirm', 'unmask'] as const;
 export type SumStep = (typeof sumSteps)[number];

@@ -1,9 +1,9 @@
 /** What a scenario may set for a secure sum, and the calculation that its thresholds must pass. */
 import * as Schema from 'effect/Schema';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
+import { DurationUs, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { sharesMax } from '../../../crypto/shamir.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { SectionRefused } from '../../define.ts';
-import { DurationUs, withDefault } from '../../quantities.ts';
 import { wordBytes } from './words.ts';
 
 /** Their names must fit into one frame. */

@@ -5,6 +5,8 @@
  * its rule needs, even if the quorum is smaller.
  */
 import * as Schema from 'effect/Schema';
+import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
+import { withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
 import { TaskRefused } from '../../../kernel/node/tasks.ts';
@@ -32,8 +34,6 @@ import type { RootTraining } from '../../../ml/rules/root-training.ts';
 import { excessOf } from '../../../ml/rules/rule-work.ts';
 import type { LocalOptions } from '../../../ml/strategies/schedules.ts';
 import { permutation, streamOf } from '../../../ml/streams.ts';
-import { SectionRefused, type PrepareInput } from '../../define.ts';
-import { withDefault } from '../../quantities.ts';
 import { quorumOf } from './rules.ts';
 
 const about = (text: string) => ({ description: text });

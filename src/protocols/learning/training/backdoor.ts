@@ -1,3 +1,4 @@
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /** Fits the options of the adversary `backdoor` to the data of a training, and scores a model against the result. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
@@ -9,7 +10,6 @@ import { fewOf } from '../../../ml/data/own-samples.ts';
 import type { DataModel } from '../../../ml/models/models.ts';
 import type { Trigger } from '../../../ml/tasks/task-inputs.ts';
 import { outputsOf } from '../../../ml/training/local-training.ts';
-import { SectionRefused } from '../../define.ts';
 import type { BackdoorResult } from '../result/training-result.ts';
 import { trainedOf } from './provenance.ts';
 

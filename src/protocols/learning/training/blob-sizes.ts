@@ -1,3 +1,4 @@
+import type { LargestBlob } from '../../../authoring/protocols/define.ts';
 /**
  * Size limits of the blobs that honest nodes of a training reference. Every node derives them from its configuration.
  */
@@ -7,7 +8,6 @@ import { packedSumBytesMax } from '../../../ml/merging/packed-sums.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { contributionLength } from '../../../ml/privacy/contribution.ts';
 import { broadcastBytesMax, stateBytesMax } from '../../../ml/training/attachments.ts';
-import type { LargestBlob } from '../../define.ts';
 import type { PrivateOptions } from '../private-training/options.ts';
 import { largestBodyOf, tablesBytesMax } from '../secure-sum/options.ts';
 import { wordBytes } from '../secure-sum/words.ts';

@@ -6,15 +6,15 @@
  * order of their names.
  */
 import * as Schema from 'effect/Schema';
+import { BlobRefSchema } from '../../../authoring/protocols/define.ts';
+import type { BlobsByName } from '../../../authoring/protocols/results/checkpoints.ts';
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { decode, encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { forEachBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
-import { acceptanceOf } from '../../acceptance.ts';
-import type { BlobsByName } from '../../checkpoints.ts';
-import { BlobRefSchema } from '../../define.ts';
 import { CarriedSchema } from '../round-commit/carried.ts';
 import type { Resumed } from './resumed.ts';
 

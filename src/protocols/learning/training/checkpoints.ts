@@ -1,3 +1,9 @@
+import type {
+  BlobsByName,
+  CheckpointDefinition,
+  CheckpointWatch,
+  StoredCheckpoint,
+} from '../../../authoring/protocols/results/checkpoints.ts';
 /**
  * Makes the checkpoints of a training from its nodes' observations, so that no node spends time or messages on them.
  */
@@ -8,7 +14,6 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { firstWeights } from '../../../ml/models/first-weights.ts';
-import type { BlobsByName, CheckpointDefinition, CheckpointWatch, StoredCheckpoint } from '../../checkpoints.ts';
 import { federatedModelFile } from '../private-training/terms.ts';
 import type { Carried } from '../round-commit/carried.ts';
 import { blobsIn, writeCheckpoint } from './checkpoint-file.ts';

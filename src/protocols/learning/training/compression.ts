@@ -1,3 +1,4 @@
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /**
  * What the key `compression` means for federated rounds, and which combinations it refuses.
  *
@@ -20,7 +21,6 @@
 import { limits } from '../../../kernel/limits.ts';
 import { compressionName, type Compression } from '../../../ml/compression/compression.ts';
 import { updateBytes, type UpdateForm } from '../../../ml/tasks/compressed-updates.ts';
-import { SectionRefused } from '../../define.ts';
 import { compressionOf, type CompressionWords } from '../compression-options.ts';
 import { sumsSecurely, withoutSiteDate } from '../private-training/options.ts';
 

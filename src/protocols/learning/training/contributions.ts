@@ -1,7 +1,7 @@
 /** Counts which sites a model has learned from. The count travels and is saved with the weights that it describes. */
 import * as Schema from 'effect/Schema';
+import { CountSchema, listOf, NodeIdSchema } from '../../../authoring/protocols/define.ts';
 import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
-import { CountSchema, listOf, NodeIdSchema } from '../../define.ts';
 
 /** The most sites that a result lists. A frame holds the lists of eight rounds. */
 export const listedSitesMax = 100;

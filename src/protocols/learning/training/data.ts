@@ -1,3 +1,4 @@
+import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 /** Loads the data of a training, in the encoding of the model that it starts from (docs/learning/data.md). */
 import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -11,7 +12,6 @@ import { recoded, scalesOf } from '../../../ml/data/recoding.ts';
 import { modelColumnsOf } from '../../../ml/data/table/earlier-model.ts';
 import { mergedSamplesMax } from '../../../ml/merging/merge.ts';
 import { ownOptionsOf, requireFittingWords, type ReadingWords, type WrittenData } from '../../data-sets/words.ts';
-import { SectionRefused, type PrepareInput } from '../../define.ts';
 import {
   earlierMarks,
   encodingIn,

@@ -2,9 +2,9 @@
  * When a training finishes before its last round: its model has reached a target, or has not improved for some rounds.
  */
 import * as Schema from 'effect/Schema';
+import { CountSchema, SectionRefused } from '../../../authoring/protocols/define.ts';
+import { switchable } from '../../../authoring/protocols/schemas/quantities.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
-import { CountSchema, SectionRefused } from '../../define.ts';
-import { switchable } from '../../quantities.ts';
 
 const about = (text: string): { description: string } => ({ description: text });
 const ownForm = "a trainer's metric such as metrics.auc";

@@ -1,10 +1,10 @@
 /** What `flower:…` means under `trainer` and `strategy` (docs/learning/flower-bridge.md). */
 import * as Schema from 'effect/Schema';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import { builtInStrategies } from '../../../ml/strategies/built-in.ts';
 import type { Strategy } from '../../../ml/strategies/strategy.ts';
-import { SectionRefused } from '../../define.ts';
 import { compressionOf, type CompressionWords } from '../compression-options.ts';
 import type { StrategyWords } from './strategy.ts';
 

@@ -1,8 +1,16 @@
+import {
+  idleIf,
+  notWith,
+  onlyBeside,
+  onlyWith,
+  valueAt,
+  type IdleKeys,
+  type Settings,
+} from '../../../authoring/protocols/sections/idle-keys.ts';
 /** Keys that have no effect beside certain other values, for all sections that have the keys of `training`. */
 import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
 import { dataWords, wordsOfFormats } from '../../data-sets/words.ts';
-import { idleIf, notWith, onlyBeside, onlyWith, valueAt, type IdleKeys, type Settings } from '../../idle-keys.ts';
 import { isFlower } from './flower.ts';
 import { formatOf as formatOfSites, type Shape } from './site-shape.ts';
 import { idleStatisticsKeys } from './statistics.ts';

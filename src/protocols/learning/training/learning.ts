@@ -5,6 +5,8 @@
  * their paths under the scenario's folder or a data folder (docs/learning/data.md), never outside of them.
  */
 import * as Schema from 'effect/Schema';
+import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
+import { withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
@@ -15,8 +17,6 @@ import type { Model } from '../../../ml/models/models.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { dataWords, filePath } from '../../data-sets/words.ts';
-import { SectionRefused, type PrepareInput } from '../../define.ts';
-import { withDefault } from '../../quantities.ts';
 import { dataFiles, prepareData, type DataOptions } from './data.ts';
 import { modelFor, ModelWord } from './model.ts';
 import { withMisfit } from './provenance.ts';

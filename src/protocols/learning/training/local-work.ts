@@ -1,11 +1,11 @@
 /** The keys of `training` that say how many steps a worker takes in a round, and what it remembers of earlier rounds. */
 import * as Schema from 'effect/Schema';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
+import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
 import { faultOfSteps } from '../../../ml/tasks/local-training.ts';
 import { localStepsMax, WorkerMomentum } from '../../../ml/tasks/task-inputs.ts';
-import { SectionRefused } from '../../define.ts';
-import type { DefaultsInput } from '../../section-defaults.ts';
 import { isAtSites, type PrivateWords } from '../private-training/options.ts';
 import { isFlower } from './flower.ts';
 

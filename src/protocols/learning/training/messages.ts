@@ -13,7 +13,7 @@ import {
   NodeIdSchema,
   type MessageIn,
   type Writable,
-} from '../../define.ts';
+} from '../../../authoring/protocols/define.ts';
 import { DeviceReportSchema } from '../../device-policy/rules.ts';
 import { spendingFields } from '../private-training/spending.ts';
 import { largestModel, largestShard } from './blob-sizes.ts';

@@ -3,6 +3,7 @@
  * from here.
  */
 import * as Schema from 'effect/Schema';
+import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import { featuresPerSample, type Dataset } from '../../../ml/data/dataset.ts';
@@ -14,7 +15,6 @@ import { withProbedKinds } from '../../../ml/privacy/probed-kinds.ts';
 import { checkOwnModel } from '../../../ml/training/gradient-check.ts';
 import { requireFit } from '../../../ml/training/layer-network.ts';
 import { defaultLoss } from '../../../ml/training/losses.ts';
-import { SectionRefused, type PrepareInput } from '../../define.ts';
 
 const fileForm = 'the path of a TypeScript file';
 

@@ -3,6 +3,7 @@
  * so an aggregator records the terms that its peers state. This guards against mistakes, not against Byzantine nodes.
  */
 import * as Schema from 'effect/Schema';
+import type { Hearing, NodeProvenance } from '../../../authoring/protocols/results/provenance.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
@@ -11,7 +12,6 @@ import type { Encoding } from '../../../ml/data/encoding.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
-import type { Hearing, NodeProvenance } from '../../provenance.ts';
 import { noiseDifference, RecordedTerms } from '../private-training/terms.ts';
 import { marksIn } from './provenance.ts';
 import { findWayOfRole } from './site-options.ts';

@@ -5,6 +5,15 @@
  * aggregation.ts. The training seed decides data and initial weights and is separate from the seed of the run.
  */
 import * as Schema from 'effect/Schema';
+import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../../authoring/protocols/define.ts';
+import {
+  DurationUs,
+  DurationUsOrOff,
+  Off,
+  Share,
+  withDefault,
+} from '../../../authoring/protocols/schemas/quantities.ts';
+import type { SummaryUse } from '../../../authoring/protocols/sections/section-supplies.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -13,9 +22,6 @@ import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { takesEachUpdate } from '../../../ml/strategies/strategy.ts';
 import { partitionAdvice } from '../../data-sets/words.ts';
-import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
-import { DurationUs, DurationUsOrOff, Off, Share, withDefault } from '../../quantities.ts';
-import type { SummaryUse } from '../../section-supplies.ts';
 import { compressionWords, sparsityAdvice } from '../compression-options.ts';
 import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
 import {

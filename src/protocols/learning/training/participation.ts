@@ -1,13 +1,13 @@
 /** Scenario options for selecting the workers of a round. The algorithms are in src/ml/selection. */
 import * as Schema from 'effect/Schema';
+import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
+import { Share, switchable, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { present } from '../../../kernel/assert.ts';
 import { encode } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { DatasetRefused } from '../../../ml/data/dataset.ts';
 import { parseAvailability } from '../../../ml/selection/availability.ts';
-import { SectionRefused, type PrepareInput } from '../../define.ts';
 import { DevicePolicyWords } from '../../device-policy/options.ts';
-import { Share, switchable, withDefault } from '../../quantities.ts';
 import { quorumOf } from './rules.ts';
 
 const about = (text: string): { description: string } => ({ description: text });

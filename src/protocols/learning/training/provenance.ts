@@ -1,3 +1,5 @@
+import type { PrepareInput } from '../../../authoring/protocols/define.ts';
+import { checkpointFile } from '../../../authoring/protocols/results/checkpoints.ts';
 /** The settings that a model file carries in its metadata, and how a later training finds them. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -8,8 +10,6 @@ import { modelFileMarks, modelFileOf } from '../../../ml/models/model-file.ts';
 import type { Model } from '../../../ml/models/models.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import type { Metadata } from '../../../ml/models/safetensors.ts';
-import { checkpointFile } from '../../checkpoints.ts';
-import type { PrepareInput } from '../../define.ts';
 import type { PrivateOptions } from '../private-training/options.ts';
 import { readCheckpoint } from './checkpoint-file.ts';
 

@@ -1,5 +1,6 @@
 /** Compares the scenario of a deployed node with the provenance of its records, and adapts its data to them. */
 import * as Schema from 'effect/Schema';
+import type { NodeAtStart, OpenProvenance } from '../../../authoring/protocols/results/provenance.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { encode, type ValueMap } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
@@ -9,7 +10,6 @@ import { fitTo, isSame, parseEncoding, whyUnmatched } from '../../../ml/data/enc
 import { recoded } from '../../../ml/data/recoding.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { personalRowsKey, readRowEncodings } from '../../personal-data/store.ts';
-import type { NodeAtStart, OpenProvenance } from '../../provenance.ts';
 import { guardsRows } from '../learner/site.ts';
 import { noiseDifference, termsOf, type Terms } from '../private-training/terms.ts';
 import { blobsIn } from './checkpoint-file.ts';

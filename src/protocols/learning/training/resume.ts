@@ -4,13 +4,13 @@
  * A folder without a checkpoint, such as one of the first version, gives its model and the last round of its measures.
  */
 import * as Schema from 'effect/Schema';
+import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
-import { SectionRefused, type PrepareInput } from '../../define.ts';
 import type { Carried } from '../round-commit/carried.ts';
 import { readCheckpoint, type Checkpoint } from './checkpoint-file.ts';
 import type { TrainingOptions } from './options.ts';

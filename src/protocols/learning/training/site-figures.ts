@@ -3,10 +3,10 @@
  * weighted by their counts of samples. R² is no such mean, and follows from the sites' sums.
  */
 import * as Schema from 'effect/Schema';
+import { CountSchema, listOf, NodeIdSchema } from '../../../authoring/protocols/define.ts';
 import { compareText, inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { areSumsPossible, computeRSquared, HeldOutSums, joinSums } from '../../../ml/training/held-out-sums.ts';
 import { OwnMetrics, type TrainerReport } from '../../../ml/training/trainer-reports.ts';
-import { CountSchema, listOf, NodeIdSchema } from '../../define.ts';
 import { defined } from '../round-commit/carried.ts';
 import { listedSitesMax } from './contributions.ts';
 import { faultOfCount, type Sites } from './site-options.ts';

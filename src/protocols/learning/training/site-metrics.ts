@@ -1,9 +1,9 @@
 /** Whether the figures that a site measures may leave it. Neither masks nor noise cover them. */
 import * as Schema from 'effect/Schema';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
+import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
+import type { SiteRules } from '../../../authoring/protocols/sections/sites.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { SectionRefused } from '../../define.ts';
-import type { DefaultsInput } from '../../section-defaults.ts';
-import type { SiteRules } from '../../sites.ts';
 import { isEnabled } from '../editions.ts';
 import type { EarlyStopping } from './early-stopping.ts';
 

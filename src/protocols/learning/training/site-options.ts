@@ -1,8 +1,8 @@
+import type { SiteRules } from '../../../authoring/protocols/sections/sites.ts';
 /** What the roles of a training know when each site keeps its data (`dataset: sites`, docs/learning/data.md). */
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { OwnFormat } from '../../../ml/data/own-options.ts';
 import { defaultPolicy, openPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
-import type { SiteRules } from '../../sites.ts';
 
 /** A way of training: the key of its section, and the role whose nodes have the data. */
 export type TrainingWay = { readonly key: string; readonly role: string };

@@ -1,9 +1,9 @@
 /** The keys of a site's policy.yaml, and the trainings that a policy declines before any file is read. */
 import * as Schema from 'effect/Schema';
+import { between } from '../../../authoring/protocols/define.ts';
+import { described, Share, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import { allows, defaultPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
-import { between } from '../../define.ts';
-import { described, Share, withDefault } from '../../quantities.ts';
 import { flowerStrategyName, type FlowerWords } from './flower.ts';
 
 const optional = Schema.optionalKey;

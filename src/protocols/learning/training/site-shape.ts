@@ -1,5 +1,7 @@
 /** The key `training.sites`: the shape of data that stay at their sites, and the encoding that follows from it. */
 import * as Schema from 'effect/Schema';
+import { between, SectionRefused } from '../../../authoring/protocols/define.ts';
+import { Share } from '../../../authoring/protocols/schemas/quantities.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
 import { classesMax, sampleSideMax, vocabularyMax, type Dataset } from '../../../ml/data/dataset.ts';
 import { inputsOf, slotsOf, type Encoding, type Scaling } from '../../../ml/data/encoding.ts';
@@ -11,8 +13,6 @@ import type { FeatureReading } from '../../../ml/data/table/reading.ts';
 import { quoted } from '../../../ml/data/table/values.ts';
 import { streamOf } from '../../../ml/streams.ts';
 import { datasetWord, FilePath, imageSideMax, type ReadingWords } from '../../data-sets/words.ts';
-import { between, SectionRefused } from '../../define.ts';
-import { Share } from '../../quantities.ts';
 
 const optional = <Word extends Schema.Top>(word: Word, description: string) =>
   Schema.optionalKey(word).annotateKey({ description });

@@ -1,3 +1,5 @@
+import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../../authoring/protocols/define.ts';
+import type { SiteDefinition, SiteOwner, SiteRead, SiteRules } from '../../../authoring/protocols/sections/sites.ts';
 /**
  * Prepares a training whose data stay at their sites.
  *
@@ -31,9 +33,7 @@ import { readForStatistics, type SiteStatistics, type WantedStatistics } from '.
 import type { TrainerData } from '../../../ml/training/trainer-calls.ts';
 import { hasBase, unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
 import { ownOptionsOf } from '../../data-sets/words.ts';
-import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { expandDay } from '../../personal-data/documents.ts';
-import type { SiteDefinition, SiteOwner, SiteRead, SiteRules } from '../../sites.ts';
 import { tableFiles, type PrivateWords } from '../private-training/options.ts';
 import { earlierMarks, encodingIn, trainedOf, type StartWords } from './provenance.ts';
 import { hasFullResult, heldOutAdvice } from './site-metrics.ts';

@@ -1,5 +1,7 @@
 /** The document statistics.json, made from the sums of all sites, and its words for the terminal and the report. */
 import * as Schema from 'effect/Schema';
+import { CountSchema as Count } from '../../../authoring/protocols/define.ts';
+import type { StatisticsDefinition, StatisticsSection } from '../../../authoring/protocols/results/statistics.ts';
 import { counted, printable, printableJson } from '../../../kernel/text/plain-words.ts';
 import { alignedLines, type Cell, type Table } from '../../../kernel/text/table.ts';
 import { floatsOfBytes } from '../../../ml/floats.ts';
@@ -9,8 +11,6 @@ import { deviationsMax, gridOf } from '../../../ml/statistics/columns.ts';
 import { clamped } from '../../../ml/statistics/groups.ts';
 import { deviationOf, meanOf } from '../../../ml/statistics/moments.ts';
 import { personUnit, scoredClasses, sumsIn, type Sums, type Tally } from '../../../ml/statistics/tallies.ts';
-import { CountSchema as Count } from '../../define.ts';
-import type { StatisticsDefinition, StatisticsSection } from '../../statistics.ts';
 import { accountForPaid } from '../private-training/artifact.ts';
 import type { PrivacyOptions } from '../private-training/options.ts';
 import { trainingFinished } from './invariants.ts';

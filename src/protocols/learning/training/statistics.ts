@@ -4,6 +4,8 @@
  * They are a training whose model holds sums, so masks, budgets, restarts and delivery are those of any training.
  */
 import * as Schema from 'effect/Schema';
+import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
+import { idleIf, type IdleKeys, type Settings } from '../../../authoring/protocols/sections/idle-keys.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -16,8 +18,6 @@ import {
   type StatisticsModel,
 } from '../../../ml/models/models.ts';
 import type { WantedStatistics } from '../../../ml/statistics/site-reading.ts';
-import { SectionRefused, type PrepareInput } from '../../define.ts';
-import { idleIf, type IdleKeys, type Settings } from '../../idle-keys.ts';
 import type { PrivateWords } from '../private-training/options.ts';
 import { SecureSumWords } from '../secure-sum/options.ts';
 import { isFlower } from './flower.ts';

@@ -5,6 +5,8 @@
  * tasks get no strategy.
  */
 import * as Schema from 'effect/Schema';
+import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
+import { Share } from '../../../authoring/protocols/schemas/quantities.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { TaskRefused } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -19,8 +21,6 @@ import type { StrategyDefinition } from '../../../ml/strategies/definition.ts';
 import { factorOf, faultOfSchedule, Schedule } from '../../../ml/strategies/schedules.ts';
 import { definitionOf, strategyTensorsOf, type Strategy } from '../../../ml/strategies/strategy.ts';
 import { optimizerNames } from '../../../ml/training/optimizer.ts';
-import { SectionRefused, type PrepareInput } from '../../define.ts';
-import { Share } from '../../quantities.ts';
 import { flowerStrategy, isFlower } from './flower.ts';
 import type { LearningOptions } from './learning.ts';
 import { unitField, type SiteOptions } from './site-options.ts';

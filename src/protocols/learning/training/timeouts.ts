@@ -6,14 +6,18 @@
  * also waits while a worker says that it computes.
  */
 import * as Schema from 'effect/Schema';
+import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
+import { BitsPerSecond } from '../../../authoring/protocols/schemas/quantities.ts';
+import type {
+  CarriedTimeout,
+  TimedTransfer,
+  TransferInput,
+} from '../../../authoring/protocols/sections/carried-timeouts.ts';
+import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { counted, grouped } from '../../../kernel/text/plain-words.ts';
 import { microsPerSecond, type Micros } from '../../../kernel/time.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
-import type { CarriedTimeout, TimedTransfer, TransferInput } from '../../carried-timeouts.ts';
-import { SectionRefused, type PrepareInput } from '../../define.ts';
-import { BitsPerSecond } from '../../quantities.ts';
-import type { DefaultsInput } from '../../section-defaults.ts';
 import { largestModel, largestSum, updateBytesOf } from './blob-sizes.ts';
 import type { TrainingOptions } from './options.ts';
 import { workersPerRound } from './participation.ts';

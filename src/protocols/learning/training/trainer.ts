@@ -3,6 +3,8 @@
  * (docs/learning/trainers.md).
  */
 import * as Schema from 'effect/Schema';
+import { SectionRefused, type PrepareInput, type ProgramDefinition } from '../../../authoring/protocols/define.ts';
+import { DurationUs } from '../../../authoring/protocols/schemas/quantities.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
@@ -26,8 +28,6 @@ import {
   type TrainerData,
 } from '../../../ml/training/trainer-calls.ts';
 import { unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
-import { SectionRefused, type PrepareInput, type ProgramDefinition } from '../../define.ts';
-import { DurationUs } from '../../quantities.ts';
 import { readCheckpoint } from './checkpoint-file.ts';
 import { loadParts } from './data.ts';
 import { commandOfTrainer, flowerOpening, flowerStrategyName, isFlower, type FlowerWords } from './flower.ts';

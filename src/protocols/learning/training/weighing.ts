@@ -1,8 +1,8 @@
+import type { PrepareInput } from '../../../authoring/protocols/define.ts';
 /**
  * How a training weighs updates whose samples the aggregators did not deal, and what its strategy is told about them.
  */
 import { builtInStrategies } from '../../../ml/strategies/built-in.ts';
-import type { PrepareInput } from '../../define.ts';
 import { prepareEnrolledWeights, totalWeightOf } from '../private-training/enrolled-weights.ts';
 import { hasRealPersons, type PrivateOptions, type PrivateWords } from '../private-training/options.ts';
 import type { LearningOptions } from './learning.ts';

@@ -1,7 +1,7 @@
+import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 /** Attackers that hold no data (`holdsData: false` under `wrap`): the data are dealt among the other workers. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { SectionRefused, type PrepareInput } from '../../define.ts';
 
 /** What a prepared section has if some workers hold no data. */
 export interface WithoutDataOptions {

@@ -15,8 +15,8 @@ import {
   NodeIdSchema,
   type MessageIn,
   type Writable,
-} from '../../define.ts';
-import { SignedFrameSchema } from '../../signed-frames.ts';
+} from '../../../authoring/protocols/define.ts';
+import { SignedFrameSchema } from '../../../authoring/protocols/signed-frames.ts';
 import { spendingFields } from '../private-training/spending.ts';
 import { CountedUpdateSchema } from '../round-commit/messages.ts';
 import { orList, workersPerFrameMax } from '../round-commit/sizes.ts';

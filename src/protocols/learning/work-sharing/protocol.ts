@@ -1,5 +1,5 @@
 /** The work-sharing protocol: a committee divides the workers, and adds up what each member collects. */
-import { defineProtocol } from '../../define.ts';
+import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import { versionBySize } from '../round-commit/sizes.ts';
 import {
   aggregatorReturned,

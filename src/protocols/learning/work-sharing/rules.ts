@@ -1,3 +1,5 @@
+import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
+import type { SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
 /**
  * Arithmetic of shared work: which member serves which worker, which updates count, which parts complete a round.
  *
@@ -8,8 +10,6 @@ import { childKey, drawWord, purposes, seedKey } from '../../../kernel/draws.ts'
 import { compareNodeIds, inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import { rememberedByText } from '../../remembered.ts';
-import type { SignedFrame } from '../../signed-frames.ts';
 import type { Pulse } from '../membership/suspicion.ts';
 import { trainingMessages, wordsOf, type UpdateClaimed, type UpdateSubmitted } from '../training/messages.ts';
 import { quorumOf } from '../training/rules.ts';

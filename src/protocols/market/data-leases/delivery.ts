@@ -1,7 +1,7 @@
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 /** Whether the files of a round are those that a lease names, and whether they follow its terms. */
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
-import { acceptanceOf } from '../../acceptance.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
 import { Artifact, contradictionIn } from '../../learning/private-training/artifact.ts';
 import { isPersonal, marksIn } from '../../learning/training/provenance.ts';

@@ -1,10 +1,10 @@
 /** The keys of data products and their leases in the ledger's state. No entry holds a pseudonym or a row. */
 import * as Schema from 'effect/Schema';
+import { CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../../authoring/protocols/define.ts';
 import { AmountSchema } from '../../chain/ledger/amounts.ts';
 import { digestOf } from '../../chain/ledger/blocks.ts';
 import type { Key } from '../../chain/ledger/entries.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
-import { CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../define.ts';
 import { Name } from '../../personal-data/documents.ts';
 import {
   dataLeaseLimits,

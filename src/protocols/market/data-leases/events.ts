@@ -1,7 +1,11 @@
 /** What blocks report of data products and their leases. `by` is the sender of the call, and null at a deadline. */
 import * as Schema from 'effect/Schema';
+import {
+  CountSchema as Count,
+  DigestSchema as Digest,
+  NodeIdSchema as Node,
+} from '../../../authoring/protocols/define.ts';
 import { AmountSchema as Amount } from '../../chain/ledger/amounts.ts';
-import { CountSchema as Count, DigestSchema as Digest, NodeIdSchema as Node } from '../../define.ts';
 import { endStatuses, verdicts } from './fields.ts';
 
 const { Literals, NullOr, String: Text } = Schema;

@@ -1,7 +1,7 @@
 /** What the calls, events and entries of data leases share. The schema of blocks loads it, so it cannot import that. */
 import * as Schema from 'effect/Schema';
+import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../../authoring/protocols/define.ts';
 import { AmountSchema } from '../../chain/ledger/amounts.ts';
-import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../define.ts';
 import { refundableCharges } from '../../personal-data/charges.ts';
 import { Name } from '../../personal-data/documents.ts';
 

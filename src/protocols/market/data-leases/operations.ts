@@ -1,11 +1,11 @@
 /** What a requester's node does with data leases when it is asked. */
 import * as Schema from 'effect/Schema';
+import { CountSchema, DigestSchema, listOf } from '../../../authoring/protocols/define.ts';
+import { described } from '../../../authoring/protocols/schemas/quantities.ts';
 import { isDigest } from '../../../kernel/storage/blobs.ts';
 import { AmountSchema } from '../../chain/ledger/amounts.ts';
 import { chainOperations } from '../../chain/operations.ts';
-import { CountSchema, DigestSchema, listOf } from '../../define.ts';
 import { Name } from '../../personal-data/documents.ts';
-import { described } from '../../quantities.ts';
 import { jointProductsMax, LeaseTraining } from '../home/terms.ts';
 import type { Product } from './entries.ts';
 

@@ -1,7 +1,7 @@
+import { defineProtocol } from '../../../authoring/protocols/define.ts';
+import { sometimes as sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
 /** Data leases as a protocol. Their rules are a part of the ledger, so validators observe their events. */
 import type { Property } from '../../../kernel/properties.ts';
-import { defineProtocol } from '../../define.ts';
-import { sometimes as sometimesObserved } from '../../sometimes.ts';
 import type { DataEvents } from './events.ts';
 import { dataLeaseInvariants, honestOwnersKeepStake } from './invariants.ts';
 import { dataLeaseGoals } from './liveness.ts';

@@ -3,9 +3,9 @@
  * model from these bytes, so the hash that it records cannot be that of another lease's artifact.
  */
 import * as Schema from 'effect/Schema';
+import { CountSchema, DigestSchema, listOf } from '../../../authoring/protocols/define.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
-import { CountSchema, DigestSchema, listOf } from '../../define.ts';
 import { hashedBytesOf } from '../../personal-data/documents.ts';
 
 /** A message holds no longer byte string. */

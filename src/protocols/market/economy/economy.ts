@@ -1,3 +1,5 @@
+import { defineProtocol } from '../../../authoring/protocols/define.ts';
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /**
  * The market's participants as a protocol: their workload, what they observe of themselves, and what a scenario may
  * expect of profits.
@@ -16,8 +18,6 @@ import {
 } from '../../../kernel/properties.ts';
 import type { InBlock } from '../../chain/observations.ts';
 import { noneReported, noteBlock, type ReportedBlocks } from '../../chain/unreported-blocks.ts';
-import { defineProtocol } from '../../define.ts';
-import { sometimes } from '../../sometimes.ts';
 import type { MarketEvents } from '../events.ts';
 import type { MarketData } from '../observations.ts';
 import {

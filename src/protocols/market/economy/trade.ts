@@ -1,9 +1,9 @@
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /**
  * Refuses a scenario in whose market no job could be done, and warns of one that may not show what its author expects.
  */
 import { makeNodeId } from '../../../kernel/ids.ts';
 import type { LedgerOptions } from '../../chain/ledger/plan.ts';
-import { SectionRefused } from '../../define.ts';
 import type { MarketParameters } from '../parameters.ts';
 import { escrowOf, payOf, stakeFor, unitsOf } from '../pricing/prices.ts';
 import { tokensOf } from './profits.ts';

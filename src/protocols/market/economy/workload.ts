@@ -3,11 +3,6 @@
  * `ledger.market`.
  */
 import * as Schema from 'effect/Schema';
-import type { ValueMap } from '../../../kernel/codec.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
-import { toBigInt } from '../../../kernel/numbers/integers.ts';
-import { percentagePattern, readPercentage } from '../../../kernel/text/units.ts';
-import { reputationMax } from '../../chain/ledger/reputation.ts';
 import {
   between,
   CountSchema,
@@ -15,10 +10,15 @@ import {
   type Misbehaviour,
   type PrepareInput,
   type SectionDefinition,
-} from '../../define.ts';
-import { idleIf, notWith, onlyBeside, valueAt } from '../../idle-keys.ts';
-import { described, Share, withDefault } from '../../quantities.ts';
-import type { DefaultsInput } from '../../section-defaults.ts';
+} from '../../../authoring/protocols/define.ts';
+import { described, Share, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import { idleIf, notWith, onlyBeside, valueAt } from '../../../authoring/protocols/sections/idle-keys.ts';
+import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { toBigInt } from '../../../kernel/numbers/integers.ts';
+import { percentagePattern, readPercentage } from '../../../kernel/text/units.ts';
+import { reputationMax } from '../../chain/ledger/reputation.ts';
 import { slotsMax, stepsMax } from '../calls.ts';
 import { lifeBlocksMax } from '../jobs/jobs.ts';
 import { checkCredits, CreditsSchema, type Credits } from '../members/credit-options.ts';

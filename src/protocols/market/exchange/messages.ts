@@ -2,7 +2,14 @@
  * What the parties of a job give each other off the chain. The ledger holds the digests against which the receiver
  * verifies it.
  */
-import { between, BlobRefSchema, CountSchema, defineMessage, DigestSchema, type MessageIn } from '../../define.ts';
+import {
+  between,
+  BlobRefSchema,
+  CountSchema,
+  defineMessage,
+  DigestSchema,
+  type MessageIn,
+} from '../../../authoring/protocols/define.ts';
 import { samplesMax } from '../parameters.ts';
 import { openingBytesMax } from '../work-proof/audits.ts';
 import { witnessBytesMax } from '../work-proof/referee.ts';

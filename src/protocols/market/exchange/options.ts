@@ -2,19 +2,24 @@
  * What a scenario may set under `requesters`: their data, models and consents. Only requesters are configured with it.
  */
 import * as Schema from 'effect/Schema';
+import {
+  between,
+  SectionRefused,
+  type PrepareInput,
+  type SectionDefinition,
+} from '../../../authoring/protocols/define.ts';
+import { described, DurationUs, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import { idleIf, valueAt } from '../../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { encodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
 import { ledgerOptionsOf } from '../../chain/ledger/options.ts';
 import { simplexOptionsOf, simplexSection } from '../../chain/simplex/options.ts';
 import { dataWords } from '../../data-sets/words.ts';
-import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
-import { idleIf, valueAt } from '../../idle-keys.ts';
 import { defined } from '../../learning/round-commit/carried.ts';
 import { dataFiles, loadParts, notesOnData } from '../../learning/training/data.ts';
 import { idleReadingKeys } from '../../learning/training/idle-keys.ts';
 import { Name } from '../../personal-data/documents.ts';
-import { described, DurationUs, withDefault } from '../../quantities.ts';
 import { checkTrade, roleOfSide, tradeAdvice } from '../economy/trade.ts';
 import { jobCountOf, providerStakeOf, workloadOf, type Workload } from '../economy/workload.ts';
 import { isEnabled } from '../editions.ts';

@@ -1,7 +1,7 @@
 /** What the owner of a party can ask about its tokens and its membership. */
 import * as Schema from 'effect/Schema';
+import { CountSchema, DigestSchema } from '../../../authoring/protocols/define.ts';
 import { AmountSchema } from '../../chain/ledger/amounts.ts';
-import { CountSchema, DigestSchema } from '../../define.ts';
 
 const Receiver = Schema.String.check(
   Schema.isPattern(/^(?:[\da-f]{64}|[a-z][a-z\d-]{0,47})$/u, { expected: 'an account, or a name of the genesis' }),

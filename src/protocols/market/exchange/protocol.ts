@@ -1,3 +1,5 @@
+import { defineProtocol } from '../../../authoring/protocols/define.ts';
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /**
  * The parties of a market as light clients. The ledger has the jobs (protocols/market); this protocol moves their
  * blobs.
@@ -5,8 +7,6 @@
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { irrelevant, observing, satisfied, unmet, violated, type Property } from '../../../kernel/properties.ts';
-import { defineProtocol } from '../../define.ts';
-import { sometimes } from '../../sometimes.ts';
 import type { MarketEvents } from '../events.ts';
 import type { MarketData } from '../observations.ts';
 import { marketWork } from '../result/watch.ts';

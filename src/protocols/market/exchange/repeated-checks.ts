@@ -5,7 +5,7 @@
  * A true product passes Freivalds' check under every seed, so the finding about an opening of true products does not
  * depend on the seed. Any other opening is checked again each time.
  */
-import { rememberedByText } from '../../remembered.ts';
+import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
 import type { Finding } from '../work-proof/audits.ts';
 
 /** Computing all products costs more than a check, so it waits until an opening has had this many. */

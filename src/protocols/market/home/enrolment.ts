@@ -1,5 +1,7 @@
 /** Enrols persons at a running owner. A refusal enters the journal, so it is one word and quotes nothing. */
 import * as Schema from 'effect/Schema';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
 import { decode } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
@@ -9,8 +11,6 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { DatasetRefused, decodeDataset, encodeDataset, joinDatasets } from '../../../ml/data/dataset.ts';
 import { parseJson } from '../../../ml/data/encoding.ts';
 import type { SitePolicy } from '../../../ml/data/sites/site-policy.ts';
-import { acceptanceOf } from '../../acceptance.ts';
-import { SectionRefused } from '../../define.ts';
 import { readPersonalRows, type RowForm } from '../../learning/private-training/personal-rows.ts';
 import { faultOfConsent, grantConsent, isConsent, type AnyConsent } from '../../personal-data/consent.ts';
 import { timestampOf } from '../../personal-data/documents.ts';

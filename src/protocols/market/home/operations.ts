@@ -1,12 +1,12 @@
 /** What the user of an owner's node may ask of it. */
 import * as Schema from 'effect/Schema';
+import { between, CountSchema, DigestSchema } from '../../../authoring/protocols/define.ts';
+import { described } from '../../../authoring/protocols/schemas/quantities.ts';
 import { AmountSchema } from '../../chain/ledger/amounts.ts';
-import { between, CountSchema, DigestSchema } from '../../define.ts';
 import { Delta, Epsilon } from '../../personal-data/budget.ts';
 import { Name, Timestamp } from '../../personal-data/documents.ts';
 import { revocationOperations } from '../../personal-data/revocation.ts';
 import { personsMax, signedBeforeAdvice } from '../../personal-data/store.ts';
-import { described } from '../../quantities.ts';
 import { listingFields } from '../data-leases/fields.ts';
 
 export const productsOfOwnerMax = 8;

@@ -1,12 +1,12 @@
 /** What a scenario may set under `owner`: the code that an owner has installed, its policy, and how much it computes. */
 import * as Schema from 'effect/Schema';
+import { between, type SectionDefinition } from '../../../authoring/protocols/define.ts';
+import { described, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { forbidsLeases, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
-import { between, type SectionDefinition } from '../../define.ts';
 import { installingHooks, ModelFiles, trainerModel } from '../../learning/learner/installed-models.ts';
 import { PolicyWords } from '../../learning/training/site-policy-words.ts';
 import { trainerWords } from '../../learning/training/trainer.ts';
-import { described, withDefault } from '../../quantities.ts';
 import { isEnabled } from '../editions.ts';
 import { ownerAdvice } from './operations.ts';
 

@@ -1,3 +1,4 @@
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /** Turns the terms of a lease into a model, its first weights and the noise. It sees no row. */
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { present } from '../../../kernel/assert.ts';
@@ -12,7 +13,6 @@ import { ModelRefused } from '../../../ml/models/model-refused.ts';
 import { parameterCount, type Model } from '../../../ml/models/models.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { whyNotPrivate } from '../../../ml/privacy/dp-sgd.ts';
-import { SectionRefused } from '../../define.ts';
 import { buildModel, hasModel, NoiseUnconfirmed, trainerModel } from '../../learning/learner/installed-models.ts';
 import { planNoise } from '../../learning/private-training/options.ts';
 import { workOfDpSgd } from '../../learning/private-training/tasks.ts';

@@ -1,5 +1,5 @@
 /** A training on data that stays at home. The ledger has the lease; this protocol moves its terms and its result. */
-import { defineProtocol } from '../../define.ts';
+import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import { jointInvariants, jointPhrases, jointRecords } from '../joint-leases/properties.ts';
 import { homeMessages } from './messages.ts';
 

@@ -1,14 +1,14 @@
 /** The training that a requester wants on an owner's data. A lease holds its digest, and a message the terms. */
 import * as Schema from 'effect/Schema';
+import { between, DigestSchema, listOf } from '../../../authoring/protocols/define.ts';
+import { described } from '../../../authoring/protocols/schemas/quantities.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { encode } from '../../../kernel/codec.ts';
 import { concatBytes, toHex } from '../../../kernel/encoding/bytes.ts';
 import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
 import { optimizerNames } from '../../../ml/training/optimizer.ts';
-import { between, DigestSchema, listOf } from '../../define.ts';
 import { OrderedModel } from '../../learning/learner/installed-models.ts';
 import { Delta, Epsilon } from '../../personal-data/budget.ts';
-import { described } from '../../quantities.ts';
 
 const number = (minimum: number, maximum: number): Schema.Finite =>
   Schema.Finite.check(Schema.isBetween({ minimum, maximum }));

@@ -5,13 +5,13 @@
  * `orrery privacy verify` repeats it on stored folders, so the bytes of its result must never change.
  */
 import * as Schema from 'effect/Schema';
+import { between, DigestSchema } from '../../../authoring/protocols/define.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { samplesMax } from '../../../ml/data/dataset.ts';
 import { parseJson } from '../../../ml/data/encoding.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { writeSafetensors, type Metadata, type NamedTensor } from '../../../ml/models/safetensors.ts';
-import { between, DigestSchema } from '../../define.ts';
 import { provenanceMarks } from '../../learning/training/provenance.ts';
 import { defineTask } from '../exchange/tasks.ts';
 import { possessionOf } from '../home/terms.ts';

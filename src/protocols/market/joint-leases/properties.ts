@@ -1,3 +1,4 @@
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /** What a requester and its owners observe of a joint lease, and what must hold of it. */
 import {
   factOf,
@@ -8,7 +9,6 @@ import {
   violated,
   type Property,
 } from '../../../kernel/properties.ts';
-import { sometimes } from '../../sometimes.ts';
 import type { DataEvents } from '../data-leases/events.ts';
 import { short, type ById } from '../invariants/history.ts';
 

@@ -1,8 +1,8 @@
 /** What a scenario may set under `market.credits`. */
 import * as Schema from 'effect/Schema';
+import { NodeIdSchema, SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
+import { described } from '../../../authoring/protocols/schemas/quantities.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { NodeIdSchema, SectionRefused, type PrepareInput } from '../../define.ts';
-import { described } from '../../quantities.ts';
 
 export type Credits = { readonly [provider: NodeId]: NodeId };
 

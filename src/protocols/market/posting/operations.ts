@@ -1,8 +1,8 @@
 /** What the owner of a requester can ask of it: the input and the result of each operation. */
 import * as Schema from 'effect/Schema';
+import { between, CountSchema, DigestSchema, listOf } from '../../../authoring/protocols/define.ts';
 import { AmountSchema } from '../../chain/ledger/amounts.ts';
 import { digestOf } from '../../chain/ledger/blocks.ts';
-import { between, CountSchema, DigestSchema, listOf } from '../../define.ts';
 import { TrainingResult } from '../../learning/result/training-result.ts';
 import { Name } from '../../personal-data/documents.ts';
 import { stepsMax } from '../calls.ts';

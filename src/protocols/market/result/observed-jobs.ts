@@ -1,9 +1,9 @@
+import type { ReadBlob } from '../../../authoring/protocols/results/result.ts';
 /** Finds the result of a run's last job in the ledger's events and the scenario's calls. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { observing, type Observation } from '../../../kernel/properties.ts';
 import { decodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
 import type { TrainingResult } from '../../learning/result/training-result.ts';
-import type { ReadBlob } from '../../result.ts';
 import type { MarketEvents } from '../events.ts';
 import type { RequesterOptions } from '../exchange/options.ts';
 import { materialIn, type TableMaterial } from '../posting/material.ts';

@@ -1,7 +1,7 @@
+import type { ReadBlob } from '../../../authoring/protocols/results/result.ts';
 /** Finds the result of a run's last data lease, single or joint, in its observations. */
 import { observing, type Observation } from '../../../kernel/properties.ts';
 import { DatasetRefused } from '../../../ml/data/dataset.ts';
-import type { ReadBlob } from '../../result.ts';
 import type { DataEvents } from '../data-leases/events.ts';
 import type { LeaseInput } from '../data-leases/operations.ts';
 import type { RequesterOptions } from '../exchange/options.ts';

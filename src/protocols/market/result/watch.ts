@@ -1,10 +1,15 @@
+import type {
+  DeliveredResult,
+  OrderedWork,
+  OrderedWorkWatch,
+  ReadBlob,
+} from '../../../authoring/protocols/results/result.ts';
 /** The result of a run of the market: that of the job or the data lease that ended last. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import { describeDocument, stateResult } from '../../learning/result/file-result.ts';
 import { defined } from '../../learning/round-commit/carried.ts';
-import type { DeliveredResult, OrderedWork, OrderedWorkWatch, ReadBlob } from '../../result.ts';
 import type { LeaseInput } from '../data-leases/operations.ts';
 import { leaseFailures } from '../data-leases/protocol.ts';
 import type { RequesterOptions } from '../exchange/options.ts';

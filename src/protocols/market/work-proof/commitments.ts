@@ -1,3 +1,4 @@
+import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
 /**
  * A worker's commitment: the Merkle root over the digests of its checkpoints, from the first state of its span to the
  * last.
@@ -6,7 +7,6 @@ import { sha256Pure } from '../../../crypto/digest.ts';
 import { merkleTree, verifyMerkleProof, type MerkleTree } from '../../../crypto/merkle.ts';
 import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
-import { rememberedByIdentity } from '../../remembered.ts';
 
 /** A worker asks for the root and then for several proofs of one list. */
 const treeOf = rememberedByIdentity((digests: readonly Digest[]): MerkleTree =>

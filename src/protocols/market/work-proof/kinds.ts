@@ -1,10 +1,10 @@
+import { rememberedByIdentity, rememberedByText } from '../../../authoring/protocols/remembered.ts';
 /** The built-in kinds of job: their contracts, batches and first states. */
 import { assert } from '../../../kernel/assert.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
 import { featuresPerSample, type Dataset, type PixelDataset } from '../../../ml/data/dataset.ts';
 import { byteClassesMax } from '../../../ml/data/labels.ts';
 import { between, permutation, streamOf, type Stream } from '../../../ml/streams.ts';
-import { rememberedByIdentity, rememberedByText } from '../../remembered.ts';
 import { assembled } from '../vm/assembler.ts';
 import { execute } from '../vm/machine.ts';
 import { decodeTensors, encodeTensors } from '../vm/tensor-bytes.ts';

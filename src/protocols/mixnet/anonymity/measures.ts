@@ -1,3 +1,4 @@
+import type { Measure } from '../../../authoring/protocols/define.ts';
 /**
  * Scores a run: builds the adversary's view from what adversaries observed, runs the attacks on it, and compares with
  * the ground truth.
@@ -5,7 +6,6 @@
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { observing, type Scorer, type SeenObservation } from '../../../kernel/properties.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
-import type { Measure } from '../../define.ts';
 import type { MixnetData } from '../observations.ts';
 import { correlateFlows, discloseStatistically, type Scores } from './contacts.ts';
 import { bitsOf, entropyOf, traceSenders } from './senders.ts';

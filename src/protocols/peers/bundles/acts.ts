@@ -3,13 +3,13 @@
  * executed.
  */
 import * as Schema from 'effect/Schema';
+import { DigestSchema } from '../../../authoring/protocols/define.ts';
 import { defineAct, type ActContext } from '../../../crypto/acts.ts';
 import { merkleTree } from '../../../crypto/merkle.ts';
 import type { Primitives } from '../../../crypto/primitives.ts';
 import { encode } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import { DigestSchema } from '../../define.ts';
 import { exportedKey } from '../handshake/acts.ts';
 import { BundleName } from '../requests/messages.ts';
 import { bundleLimits, refuseBundle } from './limits.ts';

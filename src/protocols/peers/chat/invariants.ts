@@ -1,3 +1,4 @@
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /**
  * Properties of chat. They share no code with the protocol, and assume no order between the observations of different
  * nodes.
@@ -16,7 +17,6 @@ import {
   type Outcome,
   type Property,
 } from '../../../kernel/properties.ts';
-import { sometimes } from '../../sometimes.ts';
 import type { ChatData } from './observations.ts';
 
 const { property } = observing<ChatData>();

@@ -1,7 +1,7 @@
+import type { Loot } from '../../../authoring/protocols/thief.ts';
 /** Searches a stolen device for texts and keys that should have been erased, in all its entries and fields. */
 import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
-import type { Loot } from '../../thief.ts';
 import type { ChatText } from './messages.ts';
 import { openText, type Keys } from './modes.ts';
 import { skipMax, stepChain } from './ratchet.ts';

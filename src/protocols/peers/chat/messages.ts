@@ -1,7 +1,7 @@
 /** The messages of chat. All travel sealed in a session. */
 import * as Schema from 'effect/Schema';
+import { defineMessage, DigestSchema, PrivateRefSchema, type MessageIn } from '../../../authoring/protocols/define.ts';
 import { keyBytes, tagBytes } from '../../../crypto/primitives.ts';
-import { defineMessage, DigestSchema, PrivateRefSchema, type MessageIn } from '../../define.ts';
 import { chatModes } from '../sessions/contacts.ts';
 import { pieceBytes, type Envelope } from './modes.ts';
 import { nonceBytes } from './ratchet.ts';

@@ -1,9 +1,9 @@
 /** What a scenario or a node's configuration may set under `chat`. */
 import * as Schema from 'effect/Schema';
+import { SectionRefused, type SectionDefinition } from '../../../authoring/protocols/define.ts';
+import { DurationUs, described, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import { notWith } from '../../../authoring/protocols/sections/idle-keys.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { SectionRefused, type SectionDefinition } from '../../define.ts';
-import { notWith } from '../../idle-keys.ts';
-import { DurationUs, described, withDefault } from '../../quantities.ts';
 import { membersMax } from './messages.ts';
 
 export type ChatLimits = { readonly chatsMax: number; readonly unreadMax: number; readonly unsentMax: number };

@@ -1,5 +1,5 @@
 /** Ephemeral chat: end-to-end encrypted messages between the members of a group, each pair with keys of its own. */
-import { defineProtocol, type ProtocolDefinition } from '../../define.ts';
+import { defineProtocol, type ProtocolDefinition } from '../../../authoring/protocols/define.ts';
 import {
   acknowledgedIsRead,
   amongHonest,

@@ -1,3 +1,4 @@
+import type { Attempt, Loot, Period, Thief } from '../../../authoring/protocols/thief.ts';
 /**
  * The thief of chats. What it reads is decided by decrypting; what it must not read, by observations alone, without a
  * look at keys.
@@ -10,7 +11,6 @@ import type { Primitives } from '../../../crypto/primitives.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { irrelevant, satisfied, type Property } from '../../../kernel/properties.ts';
-import type { Attempt, Loot, Period, Thief } from '../../thief.ts';
 import { leftoversOf } from './leftovers.ts';
 import type { ChatPlainText, ChatText } from './messages.ts';
 import { skipMax } from './ratchet.ts';

@@ -1,8 +1,8 @@
 /** What a scenario may set under `sessions.discovery`, and what a live peer sets in its place. */
 import * as Schema from 'effect/Schema';
+import { NodeIdSchema } from '../../../authoring/protocols/define.ts';
+import { described } from '../../../authoring/protocols/schemas/quantities.ts';
 import type { AddressRange } from '../../../kernel/network/address-ranges.ts';
-import { NodeIdSchema } from '../../define.ts';
-import { described } from '../../quantities.ts';
 
 /** How many seeds a peer uses at most. */
 export const seedsMax = 32;

@@ -3,20 +3,20 @@
  * it.
  */
 import * as Schema from 'effect/Schema';
-import type { ValueMap } from '../../../kernel/codec.ts';
-import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
-import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
-import type { Micros } from '../../../kernel/time.ts';
-import type { WorldData } from '../../../kernel/verdicts/world-kinds.ts';
 import {
   defineProtocol,
   NodeIdSchema,
   SectionRefused,
   type PrepareInput,
   type ProtocolDefinition,
-} from '../../define.ts';
-import { onlyBeside } from '../../idle-keys.ts';
-import { described, withDefault } from '../../quantities.ts';
+} from '../../../authoring/protocols/define.ts';
+import { described, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import { onlyBeside } from '../../../authoring/protocols/sections/idle-keys.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
+import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import type { WorldData } from '../../../kernel/verdicts/world-kinds.ts';
 
 const { property } = observing<WorldData>();
 

@@ -10,7 +10,7 @@ import {
   DigestSchema,
   type MessageDefinition,
   type TypedMessage,
-} from '../../define.ts';
+} from '../../../authoring/protocols/define.ts';
 
 /** The error codes of the go-p2p network. */
 export const errorCodes = {

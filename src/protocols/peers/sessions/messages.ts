@@ -3,8 +3,8 @@
  * session.
  */
 import * as Schema from 'effect/Schema';
-import { CountSchema, defineMessage, type MessageDefinition } from '../../define.ts';
-import { MacSchema, NonceSchema, PublicKeySchema, sealedSchema } from '../../security.ts';
+import { CountSchema, defineMessage, type MessageDefinition } from '../../../authoring/protocols/define.ts';
+import { MacSchema, NonceSchema, PublicKeySchema, sealedSchema } from '../../../authoring/protocols/security.ts';
 import type { HandshakeFields } from '../handshake/steps.ts';
 
 export const protocolVersion = '1.0';

@@ -2,11 +2,23 @@
  * What a scenario or a node's configuration may set under `sessions`. Durations decode to microseconds, `off` to null.
  */
 import * as Schema from 'effect/Schema';
+import {
+  NodeIdSchema,
+  SectionRefused,
+  type PrepareInput,
+  type SectionDefinition,
+} from '../../../authoring/protocols/define.ts';
+import {
+  CountOrOff,
+  described,
+  DurationUs,
+  Off,
+  switchable,
+  withDefault,
+} from '../../../authoring/protocols/schemas/quantities.ts';
+import { onlyWith } from '../../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId } from '../../../kernel/ids.ts';
-import { NodeIdSchema, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
-import { onlyWith } from '../../idle-keys.ts';
-import { CountOrOff, described, DurationUs, Off, switchable, withDefault } from '../../quantities.ts';
 import { DiscoverySchema } from '../discovery/options.ts';
 import { AddressSchema, chatModes, contactsMax, handshakes, KeySchema, PeerNameSchema } from './contacts.ts';
 

@@ -1,6 +1,6 @@
 /** The sessions protocol: two peers prove their keys to each other, and then exchange sealed messages. */
-import { defineProtocol, type ProtocolDefinition } from '../../define.ts';
-import { securityProperties, securityRecords } from '../../security.ts';
+import { defineProtocol, type ProtocolDefinition } from '../../../authoring/protocols/define.ts';
+import { securityProperties, securityRecords } from '../../../authoring/protocols/security.ts';
 import { sessionInvariants, sessionPhrases } from './invariants.ts';
 import { sessionMessages } from './messages.ts';
 import { sessionsSection } from './options.ts';

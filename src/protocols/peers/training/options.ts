@@ -1,12 +1,12 @@
 /** What a scenario may set under `peerWork`: the workload that stands in for the owners of the peers. */
 import * as Schema from 'effect/Schema';
+import { between, SectionRefused, type SectionDefinition } from '../../../authoring/protocols/define.ts';
+import { described, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import type { TimedTransfer, TransferInput } from '../../../authoring/protocols/sections/carried-timeouts.ts';
+import { notWith } from '../../../authoring/protocols/sections/idle-keys.ts';
 import { counted, grouped } from '../../../kernel/text/plain-words.ts';
-import type { TimedTransfer, TransferInput } from '../../carried-timeouts.ts';
-import { between, SectionRefused, type SectionDefinition } from '../../define.ts';
-import { notWith } from '../../idle-keys.ts';
 import { installingHooks, ModelFiles, OrderedModel } from '../../learning/learner/installed-models.ts';
 import { trainerWords } from '../../learning/training/trainer.ts';
-import { described, withDefault } from '../../quantities.ts';
 import { isEnabled } from '../editions.ts';
 import { trainingLimits, whyNotAllowed } from './rules.ts';
 

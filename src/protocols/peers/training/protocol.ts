@@ -1,5 +1,5 @@
 /** Work between peers: requests, bundles and the rounds of a training, inside their sessions. */
-import { defineProtocol, type ProtocolDefinition } from '../../define.ts';
+import { defineProtocol, type ProtocolDefinition } from '../../../authoring/protocols/define.ts';
 import { replyMessages, requestMessages } from '../requests/messages.ts';
 import {
   bundlesAreAuthentic,

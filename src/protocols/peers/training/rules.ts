@@ -1,10 +1,10 @@
 /** What a coordinator may ask of a worker. An order names a model, and never holds code. */
 import * as Schema from 'effect/Schema';
+import { between, CountSchema, DigestSchema } from '../../../authoring/protocols/define.ts';
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { samplesInBytes } from '../../../ml/data/dataset.ts';
 import { allows } from '../../../ml/data/sites/site-policy.ts';
 import { forwardOperations, parameterCount, type DataModel, type NetworkModel } from '../../../ml/models/models.ts';
-import { acceptanceOf } from '../../acceptance.ts';
-import { between, CountSchema, DigestSchema } from '../../define.ts';
 import {
   findCode,
   hasModel,

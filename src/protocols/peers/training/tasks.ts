@@ -1,3 +1,4 @@
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /** The tasks of training between peers. They combine those of src/ml. */
 import { ActRefused } from '../../../crypto/acts.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
@@ -28,7 +29,6 @@ import type { TrainResult } from '../../../ml/tasks/local-training.ts';
 import { mergeTask } from '../../../ml/tasks/merging-tasks.ts';
 import { asTaskRefusal } from '../../../ml/tasks/task-definition.ts';
 import { evaluateTask, firstWeightsTask, trainTask } from '../../../ml/tasks/training-tasks.ts';
-import { SectionRefused } from '../../define.ts';
 import { buildModel, trainerModel, type OrderedModel } from '../../learning/learner/installed-models.ts';
 import { trainOnOrder } from '../../learning/learner/training.ts';
 import { readTar } from '../bundles/tar.ts';

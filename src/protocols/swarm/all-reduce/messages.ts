@@ -1,6 +1,5 @@
 /** Messages of all-reduce. A part and a member are both named by their place in the group: member i reduces part i. */
 import * as Schema from 'effect/Schema';
-import { limits } from '../../../kernel/limits.ts';
 import {
   between,
   BlobRefSchema,
@@ -9,7 +8,8 @@ import {
   listOf,
   type LargestBlob,
   type MessageIn,
-} from '../../define.ts';
+} from '../../../authoring/protocols/define.ts';
+import { limits } from '../../../kernel/limits.ts';
 
 export const membersMax: number = 64;
 /** Of one member. The weights of a whole group add up exactly. */

@@ -3,6 +3,8 @@
  * keys.
  */
 import * as Schema from 'effect/Schema';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
+import { described, DurationUs, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Compression } from '../../../ml/compression/compression.ts';
 import {
@@ -12,9 +14,7 @@ import {
   type AggregationRule,
 } from '../../../ml/rules/aggregation-rule.ts';
 import { excessOf } from '../../../ml/rules/rule-work.ts';
-import { SectionRefused } from '../../define.ts';
 import { aggregationWords, ruleOf } from '../../learning/training/aggregation.ts';
-import { described, DurationUs, withDefault } from '../../quantities.ts';
 import { membersMax } from './messages.ts';
 import type { UntrainedRange } from './spans.ts';
 

@@ -1,3 +1,4 @@
+import { blindWaitUsMax } from '../../../authoring/protocols/sections/carried-timeouts.ts';
 /**
  * One node's rounds: train, send the model to the neighbours, wait for theirs, mix.
  *
@@ -13,7 +14,6 @@ import type { ComputeCommand, RecordCommand, SaveCommand, SendCommand } from '..
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import { blindWaitUsMax } from '../../carried-timeouts.ts';
 import {
   compressCommand,
   firstWeightsCommand,

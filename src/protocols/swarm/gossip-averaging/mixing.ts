@@ -7,6 +7,7 @@
  * so centered clipping is centred on its own model, as ClippedGossip is (He, Karimireddy, Jaggi, 2022).
  */
 import * as Schema from 'effect/Schema';
+import { CountSchema, listOf } from '../../../authoring/protocols/define.ts';
 import { TaskRefused, type TaskContext } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { Compression } from '../../../ml/compression/compression.ts';
@@ -21,7 +22,6 @@ import { readVector } from '../../../ml/tasks/task-blobs.ts';
 import { defineLearningTask } from '../../../ml/tasks/task-definition.ts';
 import { Blob, Round } from '../../../ml/tasks/task-inputs.ts';
 import { weightedSum } from '../../../ml/vector-arithmetic.ts';
-import { CountSchema, listOf } from '../../define.ts';
 import { modelOfTerms, refuseOutsized, rotate } from './differences.ts';
 import { neighboursMax } from './topology.ts';
 

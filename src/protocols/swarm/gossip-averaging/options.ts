@@ -1,12 +1,13 @@
 /** What a scenario may set under `gossip-averaging`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
+import { between, SectionRefused } from '../../../authoring/protocols/define.ts';
+import { described, DurationUs, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import type { TimedTransfer, TransferInput } from '../../../authoring/protocols/sections/carried-timeouts.ts';
+import { idleIf } from '../../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Compression } from '../../../ml/compression/compression.ts';
 import { aggregationFields, refusalOf, type RobustRule } from '../../../ml/rules/aggregation-rule.ts';
 import { excessOf } from '../../../ml/rules/rule-work.ts';
-import type { TimedTransfer, TransferInput } from '../../carried-timeouts.ts';
-import { between, SectionRefused } from '../../define.ts';
-import { idleIf } from '../../idle-keys.ts';
 import { attendanceWords, idleAttendanceKeys } from '../../learning/learner/attendance.ts';
 import {
   learnerOptionsOf,
@@ -20,7 +21,6 @@ import { guardsRows } from '../../learning/learner/site.ts';
 import { aggregationWords, ruleOf } from '../../learning/training/aggregation.ts';
 import { idleRuleKeys } from '../../learning/training/idle-keys.ts';
 import { toEachPeer } from '../../learning/training/timeouts.ts';
-import { described, DurationUs, withDefault } from '../../quantities.ts';
 import { degreeOf, neighboursMax } from './topology.ts';
 
 /** FLTrust and SignGuard judge the direction of an update, which a difference between two models does not have. */

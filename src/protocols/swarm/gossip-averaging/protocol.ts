@@ -1,6 +1,5 @@
 /** Gossip averaging: each node trains a model of its own, and moves it towards those of its neighbours. */
 import * as Schema from 'effect/Schema';
-import type { ValueMap } from '../../../kernel/codec.ts';
 import {
   between,
   BlobRefSchema,
@@ -9,7 +8,9 @@ import {
   defineProtocol,
   type MessageIn,
   type Writable,
-} from '../../define.ts';
+} from '../../../authoring/protocols/define.ts';
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
 import { LeftOutSchema } from '../../learning/learner/attendance.ts';
 import { deliveryRecords, localLearnerOutcome } from '../../learning/learner/delivery.ts';
 import { learnerMeasures, learnerRecords } from '../../learning/learner/observations.ts';
@@ -18,7 +19,6 @@ import { ModelReportSchema } from '../../learning/learner/pooling.ts';
 import { spendingFields } from '../../learning/private-training/spending.ts';
 import { ContributionsSchema } from '../../learning/training/contributions.ts';
 import { everySiteServed, siteRecords } from '../../learning/training/site-delivery.ts';
-import { sometimes } from '../../sometimes.ts';
 import { gossipAveragingSection, gossipOptionsOf, mixesToOneModel, type GossipOptions } from './options.ts';
 
 const Name = Schema.String.check(Schema.isMaxLength(40));

@@ -1,3 +1,4 @@
+import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 /**
  * The rounds of a gossip learner with sites, noise or consents. It trains and evaluates through the local learner, and
  * exchanges models as learner.ts does. `proceed` runs after each of the other handlers.
@@ -6,7 +7,6 @@ import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { leastUpdates } from '../../../ml/rules/aggregation-rule.ts';
-import type { Spending } from '../../artifacts.ts';
 import {
   describeLackOfSites,
   failedTrainingsMax,

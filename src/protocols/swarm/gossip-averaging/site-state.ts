@@ -1,10 +1,10 @@
+import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 /** What a gossip learner knows in a training with sites, noise or consents. Its time counts in beats, one each `wait`. */
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Step } from '../../../kernel/step.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import type { Spending } from '../../artifacts.ts';
 import { isExpected, type LeftOut } from '../../learning/learner/attendance.ts';
 import { startLearner } from '../../learning/learner/local-learner.ts';
 import { learnersOf } from '../../learning/learner/options.ts';

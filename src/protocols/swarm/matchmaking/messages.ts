@@ -11,7 +11,7 @@ import {
   NodeIdSchema,
   type MessageIn,
   type Writable,
-} from '../../define.ts';
+} from '../../../authoring/protocols/define.ts';
 import { spendingFields } from '../../learning/private-training/spending.ts';
 
 /** The most peers that know each other, and the most members of one group. Both lists fit into one frame. */

@@ -1,8 +1,8 @@
 /** What a scenario may set about groups. The section of the role that forms groups includes these keys. */
 import * as Schema from 'effect/Schema';
+import { between, SectionRefused } from '../../../authoring/protocols/define.ts';
+import { described, DurationUs, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { leastUpdates, refusalOf, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
-import { between, SectionRefused } from '../../define.ts';
-import { described, DurationUs, withDefault } from '../../quantities.ts';
 import { groupSizeMax, peersMax } from './messages.ts';
 
 const Wait = DurationUs.check(Schema.isGreaterThanOrEqualTo(1_000, { expected: 'at least 1ms' }));

@@ -1,8 +1,8 @@
+import { defineProtocol } from '../../../authoring/protocols/define.ts';
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /** The matchmaking protocol, and what holds of every group. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { factOf, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
-import { defineProtocol } from '../../define.ts';
-import { sometimes } from '../../sometimes.ts';
 import type { SwarmData } from '../observations.ts';
 import { matchmakingMessages } from './messages.ts';
 

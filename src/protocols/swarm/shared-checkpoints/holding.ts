@@ -3,10 +3,10 @@
  * fetch.
  */
 import * as Schema from 'effect/Schema';
+import { between, BlobRefSchema, CountSchema, DigestSchema } from '../../../authoring/protocols/define.ts';
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
-import { acceptanceOf } from '../../acceptance.ts';
-import { between, BlobRefSchema, CountSchema, DigestSchema } from '../../define.ts';
 import { holdersMax, keptMax, type CheckpointShareSaved, type Offer } from './messages.ts';
 import { compareCheckpoints, quorumOf, type CheckpointName } from './rules.ts';
 import {

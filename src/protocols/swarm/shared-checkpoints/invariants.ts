@@ -1,3 +1,4 @@
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /** Properties of shared checkpoints. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import {
@@ -10,7 +11,6 @@ import {
   type Outcome,
   type Property,
 } from '../../../kernel/properties.ts';
-import { sometimes } from '../../sometimes.ts';
 import type { SwarmData } from '../observations.ts';
 import { compareCheckpoints, quorumOf, type CheckpointName } from './rules.ts';
 

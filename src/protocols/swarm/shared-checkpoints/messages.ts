@@ -3,7 +3,6 @@
  * theirs.
  */
 import * as Schema from 'effect/Schema';
-import { erasureSharesMax } from '../../../crypto/erasure-code.ts';
 import {
   between,
   BlobRefSchema,
@@ -13,7 +12,8 @@ import {
   listOf,
   type LargestBlob,
   type MessageIn,
-} from '../../define.ts';
+} from '../../../authoring/protocols/define.ts';
+import { erasureSharesMax } from '../../../crypto/erasure-code.ts';
 
 export const holdersMax = erasureSharesMax;
 /** The most shares that a peer keeps on its disk, and again in memory for peers that are fetching. */

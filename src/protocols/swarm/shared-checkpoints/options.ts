@@ -1,7 +1,7 @@
 /** What a scenario may set under `shared-checkpoints`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
-import { between, type SectionDefinition } from '../../define.ts';
-import { described, DurationUs, withDefault } from '../../quantities.ts';
+import { between, type SectionDefinition } from '../../../authoring/protocols/define.ts';
+import { described, DurationUs, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { holdersMax, keptMax } from './messages.ts';
 
 const Period = DurationUs.check(Schema.makeFilter((us: number) => us >= 1_000, { expected: 'at least 1ms' }));

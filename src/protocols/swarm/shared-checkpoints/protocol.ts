@@ -1,5 +1,5 @@
 /** The protocol of shared checkpoints. */
-import { defineProtocol, type LargestBlob, type ProtocolDefinition } from '../../define.ts';
+import { defineProtocol, type LargestBlob, type ProtocolDefinition } from '../../../authoring/protocols/define.ts';
 import { checkpointInvariants, checkpointPhrases } from './invariants.ts';
 import { checkpointMessages } from './messages.ts';
 import { checkpointsSection } from './options.ts';

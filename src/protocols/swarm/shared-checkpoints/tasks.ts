@@ -3,6 +3,8 @@
  * with it.
  */
 import * as Schema from 'effect/Schema';
+import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../../authoring/protocols/define.ts';
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { decodeShares, encodeShares, shareBytesOf } from '../../../crypto/erasure-code.ts';
 import { decode, encode, type Value } from '../../../kernel/codec.ts';
@@ -11,8 +13,6 @@ import { compareText, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/node/tasks.ts';
 import { blobBytesIn, forEachBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
-import { acceptanceOf } from '../../acceptance.ts';
-import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../define.ts';
 import { holdersMax, manifestBytesMax } from './messages.ts';
 import { neededOf } from './rules.ts';
 

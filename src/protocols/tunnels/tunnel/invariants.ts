@@ -1,3 +1,4 @@
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /** What tunnels promise. These properties read observations only, and share no code with the choice of routes. */
 import {
   factOf,
@@ -12,7 +13,6 @@ import {
   type Property,
 } from '../../../kernel/properties.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
-import { sometimes } from '../../sometimes.ts';
 import { flowWindow } from './delivery.ts';
 import type { TunnelData, TunnelObserved } from './observations.ts';
 import type { Route } from './options.ts';

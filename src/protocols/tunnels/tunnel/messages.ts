@@ -7,8 +7,8 @@
  * answer travels back the same way.
  */
 import * as Schema from 'effect/Schema';
+import { CountSchema, listOf } from '../../../authoring/protocols/define.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { CountSchema, listOf } from '../../define.ts';
 import { joined } from '../htx/byte-queue.ts';
 
 const chunkBytes = limits.inlineValueBytesMax;

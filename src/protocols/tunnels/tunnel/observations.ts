@@ -1,6 +1,6 @@
 /** What the ends of a tunnel observe. Those marked "workload" are never made for a live owner. */
 import * as Schema from 'effect/Schema';
-import { CountSchema as Count, type DataByKind, type Measure } from '../../define.ts';
+import { CountSchema as Count, type DataByKind, type Measure } from '../../../authoring/protocols/define.ts';
 import { DeclaredRoute, policies } from './options.ts';
 
 const { Finite, String: Text } = Schema;

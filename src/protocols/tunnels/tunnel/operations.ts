@@ -7,7 +7,7 @@
  * flow is gone.
  */
 import * as Schema from 'effect/Schema';
-import { between, DigestSchema, listOf, PrivateRefSchema } from '../../define.ts';
+import { between, DigestSchema, listOf, PrivateRefSchema } from '../../../authoring/protocols/define.ts';
 
 /** The most bytes of one `tunnel-write`. */
 export const writeBytesMax = 16_384;

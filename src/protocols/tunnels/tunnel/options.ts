@@ -1,9 +1,21 @@
 /** The section `tunnels` of a scenario, or of a live end. Durations are decoded to microseconds. */
 import * as Schema from 'effect/Schema';
+import { between, listOf, SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
+import {
+  described,
+  DurationUs,
+  Share,
+  SizeBytes,
+  withDefault,
+} from '../../../authoring/protocols/schemas/quantities.ts';
+import {
+  idleIf,
+  onlyOfNodes,
+  onlyWith,
+  type IdleKeys,
+  type Settings,
+} from '../../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { between, listOf, SectionRefused, type PrepareInput } from '../../define.ts';
-import { idleIf, onlyOfNodes, onlyWith, type IdleKeys, type Settings } from '../../idle-keys.ts';
-import { described, DurationUs, Share, SizeBytes, withDefault } from '../../quantities.ts';
 import { admissionLimits } from '../htx/admission.ts';
 import { profileNames } from '../htx/profiles.ts';
 import { findDialProblems, looks, readAddress, shapings, socketKindOf, type RouteProblem } from './addresses.ts';

@@ -1,10 +1,10 @@
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
+import { slowestLine } from '../../../authoring/protocols/sections/carried-timeouts.ts';
+import type { CarrierPace, PlacedInput } from '../../../authoring/protocols/sections/placed-sections.ts';
+import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 /** The defaults of tunnels that follow from routes, `machines` and `carry`: the times of routes, and the battery. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
-import { slowestLine } from '../../carried-timeouts.ts';
-import { SectionRefused } from '../../define.ts';
-import type { CarrierPace, PlacedInput } from '../../placed-sections.ts';
-import type { DefaultsInput } from '../../section-defaults.ts';
 import { isEnabled } from '../editions.ts';
 import { carriedFlightMax } from './delivery.ts';
 import { defaultRoute, isRealRoute, type Route, type RouteTimes, type TunnelOptions } from './options.ts';

@@ -2,10 +2,10 @@
  * What the ends say inside the stream of an HTX connection. A record is a 16-bit length and a value in canonical CBOR.
  */
 import * as Schema from 'effect/Schema';
+import { CountSchema } from '../../../authoring/protocols/define.ts';
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { decode, encode, type Value } from '../../../kernel/codec.ts';
 import { concatBytes } from '../../../kernel/encoding/bytes.ts';
-import { acceptanceOf } from '../../acceptance.ts';
-import { CountSchema } from '../../define.ts';
 import { carriedPieceBytesMax, writeBytesMax } from './operations.ts';
 
 export const nodeLettersMax = 40;

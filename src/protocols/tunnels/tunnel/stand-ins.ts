@@ -1,7 +1,7 @@
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
+import type { CastStandIns } from '../../../authoring/protocols/sections/placed-sections.ts';
 /** A run dials no real address. A gateway plays each real route, so that faults and adversaries can strike it alone. */
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { SectionRefused } from '../../define.ts';
-import type { CastStandIns } from '../../placed-sections.ts';
 import { findRouteProblems, isRealRoute, type Route, type TunnelOptions } from './options.ts';
 
 /** Gives each real route without a `standIn` a new gateway, numbered after those of the file. */

@@ -4,7 +4,7 @@
  */
 import type { ClientContext } from '../../../../src/actors/chain/client/step.ts';
 import { lightClient } from '../../../../src/actors/chain/light-client.ts';
-import type { RoleDefinition } from '../../../../src/actors/define.ts';
+import type { RoleDefinition } from '../../../../src/authoring/actors/define.ts';
 import { scenarioKey } from '../../../../src/crypto/scenario-keys.ts';
 import { encode, type ValueMap } from '../../../../src/kernel/codec.ts';
 import type { Message } from '../../../../src/kernel/contract.ts';

@@ -1,6 +1,6 @@
 /** What a curious aggregator gives to its attacks. Whole runs are in curious.long.test.ts. */
 import { describe, expect, it } from 'vitest';
-import { observe, send } from '../../../../src/actors/define.ts';
+import { observe, send } from '../../../../src/authoring/actors/define.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import type { InputEvent } from '../../../../src/kernel/contract.ts';
 import { blobNamed } from '../../../support/actors/stepped-actor.ts';

@@ -1,7 +1,7 @@
 /** Forged updates: when a liar forges, from what, and what its worker believes to have learned. */
 import { describe, expect, it } from 'vitest';
-import type { AdversaryCommand } from '../../../../src/actors/adversaries/define.ts';
-import { compute } from '../../../../src/actors/define.ts';
+import type { AdversaryCommand } from '../../../../src/authoring/actors/adversaries/define.ts';
+import { compute } from '../../../../src/authoring/actors/define.ts';
 import type { InputEvent } from '../../../../src/kernel/contract.ts';
 import { blobNamed } from '../../../support/actors/stepped-actor.ts';
 import { overheard, SteppedLiar, submitted, trained, training } from '../../../support/learning/stepped-liar.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { compute } from '../../../../src/actors/define.ts';
+import { compute } from '../../../../src/authoring/actors/define.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { blobNamed } from '../../../support/actors/stepped-actor.ts';
 import { adversaryOf, SteppedLiar, submitted, trained, training } from '../../../support/learning/stepped-liar.ts';

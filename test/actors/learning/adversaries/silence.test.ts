@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { record, send } from '../../../../src/actors/define.ts';
+import { record, send } from '../../../../src/authoring/actors/define.ts';
 import { blobNamed } from '../../../support/actors/stepped-actor.ts';
 import { claimed, SteppedLiar, submitted, trained, training } from '../../../support/learning/stepped-liar.ts';
 

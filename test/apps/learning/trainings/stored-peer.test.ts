@@ -3,9 +3,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readOwnResult, saveOwnResult } from '../../../../src/apps/learning/trainings/queue-records.ts';
+import type { SignedRoster } from '../../../../src/authoring/protocols/roster/signed-roster.ts';
 import { parseRosterText } from '../../../../src/live/service/membership/roster-store.ts';
 import { isAmongPeers } from '../../../../src/protocols/learning/queue/rules.ts';
-import type { SignedRoster } from '../../../../src/protocols/roster/signed-roster.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 const stored = join(import.meta.dirname, '../../../compatibility/stored');

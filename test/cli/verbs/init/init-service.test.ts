@@ -3,9 +3,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
+import { mistakesOfHttp } from '../../../../src/authoring/protocols/http-calls.ts';
 import { readProject } from '../../../../src/cli/verbs/init/service/project.ts';
 import { draftService } from '../../../../src/cli/verbs/init/service/scenario.ts';
-import { mistakesOfHttp } from '../../../../src/protocols/http-calls.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { folderWith } from '../../../support/programs/programs.ts';
 

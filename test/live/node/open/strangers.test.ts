@@ -1,10 +1,10 @@
 import * as Schema from 'effect/Schema';
 import { expect, it, onTestFinished } from 'vitest';
+import { NodeIdSchema } from '../../../../src/authoring/protocols/define.ts';
 import { isStrangerId, parseNodeId } from '../../../../src/kernel/ids.ts';
 import { streamNameIn } from '../../../../src/live/node/open/kademlia.ts';
 import type { PublicOperations } from '../../../../src/live/node/open/options.ts';
 import { strangerIdOf, strangerWithKey } from '../../../../src/live/node/open/stranger-keys.ts';
-import { NodeIdSchema } from '../../../../src/protocols/define.ts';
 import { RawPeer } from '../../../support/live/raw-peer.ts';
 import { skipWithout } from '../../../support/platform.ts';
 import { freePort } from '../../../support/ports.ts';

@@ -2,7 +2,7 @@
 import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { vault as command } from '../../../../src/actors/define.ts';
+import { vault as command } from '../../../../src/authoring/actors/define.ts';
 import { forgetEntries } from '../../../../src/crypto/acts.ts';
 import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import { openLiveVault } from '../../../../src/live/node/host/node-vault.ts';

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { trainingWork } from '../../../../src/actors/learning/training-work.ts';
-import type { WorkView } from '../../../../src/actors/system.ts';
+import type { WorkView } from '../../../../src/authoring/actors/system.ts';
 import type { InputTaken, JournalEntry } from '../../../../src/live/node/host/journal-entry.ts';
 import { mergedJournals } from '../../../../src/live/node/storage/merged-journals.ts';
 import { NodeView } from '../../../../src/live/node/telemetry/node-view.ts';

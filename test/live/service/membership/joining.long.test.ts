@@ -2,9 +2,9 @@
 import { cpSync, existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { ControlClient } from '../../../../src/apps/launch/node-client.ts';
+import { peerOf } from '../../../../src/authoring/protocols/roster/signed-roster.ts';
 import { fromHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { startTransport } from '../../../../src/live/node/transport/start-transport.ts';
-import { peerOf } from '../../../../src/protocols/roster/signed-roster.ts';
 import { simulatedMachine } from '../../../end-to-end/accidents/machines.ts';
 import { LiveNode } from '../../../support/live/live-nodes.ts';
 import { patiently } from '../../../support/patience.ts';

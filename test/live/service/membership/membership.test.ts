@@ -3,19 +3,19 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { openMembership } from '../../../../src/live/service/membership/membership.ts';
-import { parseRosterText } from '../../../../src/live/service/membership/roster-store.ts';
-import { rosterText } from '../../../../src/live/service/network/roster.ts';
-import { ed25519Node } from '../../../../src/platform/ed25519.ts';
-import { invitedEntries, parseInvitation, type Invitation } from '../../../../src/protocols/roster/invitation.ts';
+import {
+  invitedEntries,
+  parseInvitation,
+  type Invitation,
+} from '../../../../src/authoring/protocols/roster/invitation.ts';
 import {
   idsToInvite,
   reconciled,
   redeemed,
   withEntries,
   without,
-} from '../../../../src/protocols/roster/roster-changes.ts';
-import { parseRoute, withContacts, type Route } from '../../../../src/protocols/roster/route.ts';
+} from '../../../../src/authoring/protocols/roster/roster-changes.ts';
+import { parseRoute, withContacts, type Route } from '../../../../src/authoring/protocols/roster/route.ts';
 import {
   applicationOf,
   entryOf,
@@ -25,7 +25,11 @@ import {
   signedRosterText,
   signRoster,
   type SignedRoster,
-} from '../../../../src/protocols/roster/signed-roster.ts';
+} from '../../../../src/authoring/protocols/roster/signed-roster.ts';
+import { openMembership } from '../../../../src/live/service/membership/membership.ts';
+import { parseRosterText } from '../../../../src/live/service/membership/roster-store.ts';
+import { rosterText } from '../../../../src/live/service/network/roster.ts';
+import { ed25519Node } from '../../../../src/platform/ed25519.ts';
 import { answering, keyOf, signerOf, startSteward } from '../../../support/live/steward.ts';
 import { patiently } from '../../../support/patience.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';

@@ -2,9 +2,9 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, matchesGlob } from 'node:path';
 import { expect, test } from 'vitest';
+import type { Invitation } from '../../../../src/authoring/protocols/roster/invitation.ts';
 import { allFileNames } from '../../../../src/live/service/data/system-files.ts';
 import { namesByFate, Rejoining } from '../../../../src/live/service/membership/rejoin.ts';
-import type { Invitation } from '../../../../src/protocols/roster/invitation.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 test('every file of a node has one fate', () => {

@@ -1,7 +1,7 @@
 /** What a live node's actor learns of its device. */
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { act, roleSetup, type RoleEvent } from '../../../../src/actors/define.ts';
+import { act, roleSetup, type RoleEvent } from '../../../../src/authoring/actors/define.ts';
 import { InlineRunner } from '../../../../src/compute/inline-runner.ts';
 import type { DeviceReading } from '../../../../src/kernel/node/device.ts';
 import { unconducted } from '../../../../src/live/node/host/orders.ts';

@@ -1,7 +1,7 @@
 /** What a live node holds in memory while models come and go. */
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { act, compute, roleSetup, type RoleEvent } from '../../../../src/actors/define.ts';
+import { act, compute, roleSetup, type RoleEvent } from '../../../../src/authoring/actors/define.ts';
 import { InlineRunner } from '../../../../src/compute/inline-runner.ts';
 import { limits } from '../../../../src/kernel/limits.ts';
 import type { TaskDefinition } from '../../../../src/kernel/node/tasks.ts';

@@ -2,6 +2,7 @@
  * A genesis follows from the nodes of a scenario, and one that does not add up is refused with its place and a remedy.
  */
 import { expect, test } from 'vitest';
+import { SectionRefused } from '../../../../src/authoring/protocols/define.ts';
 import { auditOf } from '../../../../src/protocols/chain/ledger/audit.ts';
 import { setDigest } from '../../../../src/protocols/chain/ledger/blocks.ts';
 import { ledgerOf, unbondingBlocksOf } from '../../../../src/protocols/chain/ledger/execution.ts';
@@ -9,7 +10,6 @@ import { genesisEventsOf, genesisOf, genesisPlanOf } from '../../../../src/proto
 import { ledgerSection } from '../../../../src/protocols/chain/ledger/options.ts';
 import { namesIn } from '../../../../src/protocols/chain/ledger/plan.ts';
 import { entriesOf, treeOf } from '../../../../src/protocols/chain/ledger/state-tree.ts';
-import { SectionRefused } from '../../../../src/protocols/define.ts';
 import { configOf, digest, keysOf, sectionOf, v0, v1, v2, v3, v4 } from './test-chain.ts';
 
 const planOf = (...given: Parameters<typeof configOf>) => genesisPlanOf(configOf(...given));

@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import * as Schema from 'effect/Schema';
+import type { PrepareInput } from '../../../../src/authoring/protocols/define.ts';
 import { decode, encode, type Value, type ValueMap } from '../../../../src/kernel/codec.ts';
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
 import type { Unsigned } from '../../../../src/kernel/numbers/integers.ts';
@@ -29,7 +30,6 @@ import {
   type Transaction,
 } from '../../../../src/protocols/chain/ledger/transactions.ts';
 import { leaderOf, type Evidence } from '../../../../src/protocols/chain/simplex/votes.ts';
-import type { PrepareInput } from '../../../../src/protocols/define.ts';
 import { emptyReceipt } from '../../../../src/protocols/inference/receipts/receipt.ts';
 import { observed } from '../../../support/simulations/observations.ts';
 

@@ -1,7 +1,7 @@
 /** The planner and the routes against brute force. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { SectionRefused, withoutModules } from '../../../../src/protocols/define.ts';
+import { SectionRefused, withoutModules } from '../../../../src/authoring/protocols/define.ts';
 import { placementSection } from '../../../../src/protocols/inference/placement/options.ts';
 import { nextPlan, type Member } from '../../../../src/protocols/inference/placement/plans.ts';
 import { cheapestRoute, hopUs } from '../../../../src/protocols/inference/placement/routes.ts';

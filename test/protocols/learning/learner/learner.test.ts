@@ -2,8 +2,8 @@
 import * as Schema from 'effect/Schema';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { compute } from '../../../../src/actors/define.ts';
 import { learnerTasks } from '../../../../src/actors/learning/learner-role.ts';
+import { compute } from '../../../../src/authoring/actors/define.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import type { ComputeCommand } from '../../../../src/kernel/contract.ts';
 import { BlobStore, type BlobRef } from '../../../../src/kernel/storage/blobs.ts';

@@ -1,6 +1,7 @@
 /** The keys for sites and privacy in the sections of local steps, and what a node states of its finished model. */
 import * as Schema from 'effect/Schema';
 import { describe, expect, test } from 'vitest';
+import type { NodeProvenance } from '../../../../src/authoring/protocols/results/provenance.ts';
 import type { Value, ValueMap } from '../../../../src/kernel/codec.ts';
 import type { RecordCommand } from '../../../../src/kernel/contract.ts';
 import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
@@ -14,7 +15,6 @@ import type { Artifact } from '../../../../src/protocols/learning/private-traini
 import { openLearner } from '../../../../src/protocols/learning/training/restart.ts';
 import { faultOfCount } from '../../../../src/protocols/learning/training/site-options.ts';
 import { epsilonOf } from '../../../../src/protocols/personal-data/budget.ts';
-import type { NodeProvenance } from '../../../../src/protocols/provenance.ts';
 import { gossipAveragingSection } from '../../../../src/protocols/swarm/gossip-averaging/options.ts';
 import { swarmSection } from '../../../../src/protocols/swarm/options.ts';
 import { decodeSection } from '../../../support/simulations/simulate.ts';

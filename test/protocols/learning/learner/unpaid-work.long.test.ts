@@ -2,14 +2,14 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { asyncWorker } from '../../../../src/actors/asynchronous/worker.ts';
+import { gossipLearner } from '../../../../src/actors/swarm/gossip-learner.ts';
 import {
   compute,
   type IssuedCommand,
   type RoleAction,
   type RoleDefinition,
   type RoleEvent,
-} from '../../../../src/actors/define.ts';
-import { gossipLearner } from '../../../../src/actors/swarm/gossip-learner.ts';
+} from '../../../../src/authoring/actors/define.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { searchScenario } from '../../../../src/testing/search-scenario.ts';
 import { altered, withActions } from '../../../support/actors/altered-actions.ts';

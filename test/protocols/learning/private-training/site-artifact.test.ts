@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { expect, test } from 'vitest';
 import { verifyArtifact } from '../../../../src/apps/learning/cli/privacy/artifacts.ts';
-import type { Spending } from '../../../../src/protocols/artifacts.ts';
+import type { Spending } from '../../../../src/authoring/protocols/results/artifacts.ts';
 import { artifactOf } from '../../../../src/protocols/learning/private-training/artifact.ts';
 import { epsilonOf } from '../../../../src/protocols/personal-data/budget.ts';
 

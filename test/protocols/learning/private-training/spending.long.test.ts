@@ -2,10 +2,10 @@
 import * as fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';
 import { asyncWorker } from '../../../../src/actors/asynchronous/worker.ts';
-import type { RoleDefinition } from '../../../../src/actors/define.ts';
 import { worker } from '../../../../src/actors/learning/worker.ts';
 import { gossipLearner } from '../../../../src/actors/swarm/gossip-learner.ts';
 import { swarmPeer } from '../../../../src/actors/swarm/peer.ts';
+import type { RoleDefinition } from '../../../../src/authoring/actors/define.ts';
 import type { ActContext } from '../../../../src/crypto/acts.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import type { Artifact } from '../../../../src/protocols/learning/private-training/artifact.ts';

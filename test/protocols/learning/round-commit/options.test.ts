@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { SectionRefused } from '../../../../src/authoring/protocols/define.ts';
 import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
-import { SectionRefused } from '../../../../src/protocols/define.ts';
 import { committeeOptionsOf, committeeSection } from '../../../../src/protocols/learning/round-commit/options.ts';
 import { decodeSection } from '../../../support/simulations/simulate.ts';
 

@@ -4,12 +4,12 @@
  */
 import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
+import { SectionRefused } from '../../../../src/authoring/protocols/define.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import { registerModule, type ModuleExports } from '../../../../src/kernel/user-code/modules.ts';
 import { aggregationRuleNames } from '../../../../src/ml/rules/aggregation-rule.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
-import { SectionRefused } from '../../../../src/protocols/define.ts';
 import { trainingSection } from '../../../../src/protocols/learning/training/options.ts';
 import { decodeSection } from '../../../support/simulations/simulate.ts';
 

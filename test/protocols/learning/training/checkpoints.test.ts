@@ -1,12 +1,12 @@
 /** Checkpoints of a training: what they hold, and what continuing from one refuses. */
 import { expect, it } from 'vitest';
+import type { PrepareInput } from '../../../../src/authoring/protocols/define.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { concatBytes } from '../../../../src/kernel/encoding/bytes.ts';
 import type { Observation } from '../../../../src/kernel/properties.ts';
 import { BlobStore, type BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import { bytesOfFloats } from '../../../../src/ml/floats.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
-import type { PrepareInput } from '../../../../src/protocols/define.ts';
 import { trainingCheckpoints } from '../../../../src/protocols/learning/training/checkpoints.ts';
 import { notesOnResume, resumeFiles, withResumed } from '../../../../src/protocols/learning/training/resume.ts';
 import { resumedStateOf, withoutResumedWorkers } from '../../../../src/protocols/learning/training/resumed.ts';

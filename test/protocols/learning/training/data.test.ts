@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import type { PrepareInput } from '../../../../src/authoring/protocols/define.ts';
 import { requireFittingWords, tableAdvice, type ReadingWords } from '../../../../src/protocols/data-sets/words.ts';
-import type { PrepareInput } from '../../../../src/protocols/define.ts';
 import { dataFiles, prepareData } from '../../../../src/protocols/learning/training/data.ts';
 
 it.each<[ReadingWords, string[]]>([

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import svm from '../../../../examples/own-model/linear-svm.ts';
+import type { PrepareInput } from '../../../../src/authoring/protocols/define.ts';
 import { registerModule } from '../../../../src/kernel/user-code/modules.ts';
 import { bytesOfFloats } from '../../../../src/ml/floats.ts';
 import { firstWeights } from '../../../../src/ml/models/first-weights.ts';
@@ -8,7 +9,6 @@ import { tensorsOf, type DataModel } from '../../../../src/ml/models/models.ts';
 import { defineTrainable } from '../../../../src/ml/models/own-model.ts';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
 import { evaluateLocally, trainLocally } from '../../../../src/ml/training/local-training.ts';
-import type { PrepareInput } from '../../../../src/protocols/define.ts';
 import { modelFor, modelModules, type ModelWord } from '../../../../src/protocols/learning/training/model.ts';
 import { caseOf, vectors } from '../../../ml/models/random-layers.ts';
 

@@ -1,11 +1,11 @@
 import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
+import { SectionRefused, withoutModules } from '../../../../src/authoring/protocols/define.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import { bytesOfFloats } from '../../../../src/ml/floats.ts';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
-import { SectionRefused, withoutModules } from '../../../../src/protocols/define.ts';
 import { declaredCount, trainingSection } from '../../../../src/protocols/learning/training/options.ts';
 import { decodeSection } from '../../../support/simulations/simulate.ts';
 

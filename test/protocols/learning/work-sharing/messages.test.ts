@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { declaredKey } from '../../../../src/authoring/protocols/define.ts';
 import { encode } from '../../../../src/kernel/codec.ts';
 import type { Message } from '../../../../src/kernel/contract.ts';
 import { limits } from '../../../../src/kernel/limits.ts';
-import { declaredKey } from '../../../../src/protocols/define.ts';
 import { workersPerFrameMax } from '../../../../src/protocols/learning/round-commit/sizes.ts';
 import { workSharingMessages } from '../../../../src/protocols/learning/work-sharing/messages.ts';
 import { blobNamed } from '../../../support/actors/stepped-actor.ts';

@@ -1,6 +1,7 @@
 /** What the thief of chats reads, and what it is promised not to. */
 import { array, assert, boolean, nat, property, tuple } from 'fast-check';
 import { expect, test } from 'vitest';
+import type { Attempt } from '../../../../src/authoring/protocols/thief.ts';
 import type { Value } from '../../../../src/kernel/codec.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import { leftoversOf } from '../../../../src/protocols/peers/chat/leftovers.ts';
@@ -8,7 +9,6 @@ import type { Mode } from '../../../../src/protocols/peers/chat/modes.ts';
 import type { Ratchet } from '../../../../src/protocols/peers/chat/ratchet.ts';
 import type { OpenChannel } from '../../../../src/protocols/peers/chat/store.ts';
 import { chatThief } from '../../../../src/protocols/peers/chat/thief.ts';
-import type { Attempt } from '../../../../src/protocols/thief.ts';
 import { Room } from './room.ts';
 
 /** A room in which person 0 is robbed. */

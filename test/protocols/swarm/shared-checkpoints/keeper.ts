@@ -1,3 +1,5 @@
+import { falseShares } from '../../../../src/actors/swarm/checkpoints-adversary.ts';
+import { checkpointEvents, checkpointInputOf, checkpointTicks } from '../../../../src/actors/swarm/checkpoints.ts';
 /**
  * A role that embeds shared checkpoints and nothing else. Its state is a function of the step, and it steps on whole
  * seconds.
@@ -11,9 +13,7 @@ import {
   type Effects,
   type RoleDefinition,
   type RoleEvent,
-} from '../../../../src/actors/define.ts';
-import { falseShares } from '../../../../src/actors/swarm/checkpoints-adversary.ts';
-import { checkpointEvents, checkpointInputOf, checkpointTicks } from '../../../../src/actors/swarm/checkpoints.ts';
+} from '../../../../src/authoring/actors/define.ts';
 import type { TaskDefinition } from '../../../../src/kernel/node/tasks.ts';
 import {
   startCheckpoints,

@@ -1,7 +1,7 @@
 /** Shared checkpoints in the simulator: power cuts, lost disks, adversaries and planted bugs. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { observe, send, type RoleDefinition } from '../../../../src/actors/define.ts';
+import { observe, send, type RoleDefinition } from '../../../../src/authoring/actors/define.ts';
 import { sha256Pure } from '../../../../src/crypto/digest.ts';
 import { decodeShares } from '../../../../src/crypto/erasure-code.ts';
 import { decode } from '../../../../src/kernel/codec.ts';

@@ -2,10 +2,10 @@
 import * as Schema from 'effect/Schema';
 import { expect, test } from 'vitest';
 import { tunnelClient } from '../../../../src/actors/tunnels/client.ts';
+import type { PlacedInput } from '../../../../src/authoring/protocols/sections/placed-sections.ts';
 import { defineAct, type ActContext } from '../../../../src/crypto/acts.ts';
 import { scenarioSignatures } from '../../../../src/crypto/scenario-keys.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
-import type { PlacedInput } from '../../../../src/protocols/placed-sections.ts';
 import { profileNames } from '../../../../src/protocols/tunnels/htx/profiles.ts';
 import { beginCarrying, signTicket } from '../../../../src/protocols/tunnels/tunnel/acts.ts';
 import { hasPlace, inboxPiecesMax, whyNoCarrier } from '../../../../src/protocols/tunnels/tunnel/carrying.ts';

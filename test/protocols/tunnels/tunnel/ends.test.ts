@@ -1,8 +1,8 @@
 /** Both ends as a live owner drives them, with real cryptography. */
 import { describe, expect, test } from 'vitest';
-import type { RoleDefinition } from '../../../../src/actors/define.ts';
 import { tunnelClient } from '../../../../src/actors/tunnels/client.ts';
 import { tunnelServer } from '../../../../src/actors/tunnels/server.ts';
+import type { RoleDefinition } from '../../../../src/authoring/actors/define.ts';
 import { defineAct } from '../../../../src/crypto/acts.ts';
 import { encode, type ValueMap } from '../../../../src/kernel/codec.ts';
 import { concatBytes, toHex } from '../../../../src/kernel/encoding/bytes.ts';

@@ -1,3 +1,4 @@
+import { SectionRefused } from '../../../../authoring/protocols/define.ts';
 /**
  * `orrery data show NAME`: how Orrery reads a data set, and how its training samples are divided among
  * workers.
@@ -23,7 +24,6 @@ import {
   tableAdvice,
   type ReadingWords,
 } from '../../../../protocols/data-sets/words.ts';
-import { SectionRefused } from '../../../../protocols/define.ts';
 import { readNamedFiles, type DataPlaces } from '../../../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../../../scenario/data/data-folders.ts';
 import type { FoundFile } from '../../../../scenario/services.ts';

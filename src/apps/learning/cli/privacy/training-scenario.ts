@@ -1,9 +1,9 @@
+import { SectionRefused } from '../../../../authoring/protocols/define.ts';
 /** Loads the training of a scenario as its nodes would. */
 import type { ValueMap } from '../../../../kernel/codec.ts';
 import { BlobStore } from '../../../../kernel/storage/blobs.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
-import { SectionRefused } from '../../../../protocols/define.ts';
 import { isAtSites } from '../../../../protocols/learning/private-training/options.ts';
 import { rowFormOf, type RowForm } from '../../../../protocols/learning/private-training/personal-rows.ts';
 import { trainingSection } from '../../../../protocols/learning/training/options.ts';

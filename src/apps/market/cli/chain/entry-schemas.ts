@@ -1,13 +1,13 @@
 /** The forms of the market's entries that `orrery chain` shows, by the first two parts of their keys. */
 import * as Schema from 'effect/Schema';
-import { AmountSchema as Amount } from '../../../../protocols/chain/ledger/amounts.ts';
 import {
   between,
   CountSchema as Count,
   DigestSchema as Digest,
   listOf,
   NodeIdSchema,
-} from '../../../../protocols/define.ts';
+} from '../../../../authoring/protocols/define.ts';
+import { AmountSchema as Amount } from '../../../../protocols/chain/ledger/amounts.ts';
 import { DataLeaseSchema, ProductSchema } from '../../../../protocols/market/data-leases/entries.ts';
 import { jobsPerSweepMax } from '../../../../protocols/market/jobs/jobs.ts';
 import { rosterMax } from '../../../../protocols/market/members/members.ts';

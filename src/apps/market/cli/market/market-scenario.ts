@@ -1,3 +1,4 @@
+import { SectionRefused } from '../../../../authoring/protocols/define.ts';
 /**
  * Reads the market of a scenario. Parameters under which cheating pays are read too, so that a verb can say what is
  * wrong with them.
@@ -5,7 +6,6 @@
 import { featuresPerSample } from '../../../../ml/data/dataset.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { ledgerOptionsOf } from '../../../../protocols/chain/ledger/options.ts';
-import { SectionRefused } from '../../../../protocols/define.ts';
 import { workloadOf, workloadSection, type Workload } from '../../../../protocols/market/economy/workload.ts';
 import {
   requesterDataOf,

@@ -1,6 +1,6 @@
 /** The running node of a party, in the folder of `orrery chain init` or of `orrery market join`. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { OperationDefinitions } from '../../../../actors/define.ts';
+import type { OperationDefinitions } from '../../../../authoring/actors/define.ts';
 import { parseNodeId, type NodeId } from '../../../../kernel/ids.ts';
 import { printable } from '../../../../kernel/text/plain-words.ts';
 import { ControlClient, type ResultOf } from '../../../../live/client/control-client.ts';

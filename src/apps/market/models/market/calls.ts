@@ -1,3 +1,4 @@
+import { rememberedByText } from '../../../../authoring/protocols/remembered.ts';
 /**
  * The calls that the model tries all of, and from which the hunt for the known faults draws. The rules decide which of
  * them succeed.
@@ -10,7 +11,6 @@ import type { Dispute, Lease, MarketJob } from '../../../../protocols/market/ent
 import { firstHalfOf, nextPartOf, revealOf } from '../../../../protocols/market/jobs/duties.ts';
 import { witnessOf } from '../../../../protocols/market/work-proof/referee.ts';
 import { grantConsent } from '../../../../protocols/personal-data/consent.ts';
-import { rememberedByText } from '../../../../protocols/remembered.ts';
 import { committedIn, modelOf, terms, trainingsOf, work } from './work.ts';
 
 /** `isFalse` marks contents that an honest worker would not send. */

@@ -1,3 +1,4 @@
+import { rememberedByText } from '../../../../authoring/protocols/remembered.ts';
 /**
  * One tiny job of the VM, and every way in which a worker may do a lease of it: honestly, or with one step left out.
  */
@@ -8,7 +9,6 @@ import { rootOfCheckpoints } from '../../../../protocols/market/work-proof/commi
 import { makeJob } from '../../../../protocols/market/work-proof/kinds.ts';
 import { segmentCount, segmentOf, stateDigest, termsOf } from '../../../../protocols/market/work-proof/terms.ts';
 import { stateAfter } from '../../../../protocols/market/work-proof/training.ts';
-import { rememberedByText } from '../../../../protocols/remembered.ts';
 
 export const stepsMost = 5;
 /** All parties share this secret: the model tries every finding, so none has to be guessed. */

@@ -1,10 +1,10 @@
 /** Follows the model of a joint lease to every owner's lease and consents, and merges all rounds again. */
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
+import { between } from '../../../../../authoring/protocols/define.ts';
 import { toHex } from '../../../../../kernel/encoding/bytes.ts';
 import { counted, printable } from '../../../../../kernel/text/plain-words.ts';
 import { sha256Node } from '../../../../../platform/sha256.ts';
-import { between } from '../../../../../protocols/define.ts';
 import { findSteps } from '../../../../../protocols/learning/private-training/artifact-steps.ts';
 import { assumptionLines } from '../../../../../protocols/learning/private-training/artifact.ts';
 import { modelFileBytesMax } from '../../../../../protocols/market/home/messages.ts';

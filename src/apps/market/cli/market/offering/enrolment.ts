@@ -1,10 +1,10 @@
+import { SectionRefused } from '../../../../../authoring/protocols/define.ts';
 /** Reads and checks the files of `orrery market offer`, before the node is asked anything. */
 import { encode } from '../../../../../kernel/codec.ts';
 import { limits } from '../../../../../kernel/limits.ts';
 import { decodeText } from '../../../../../kernel/text/text-encoding.ts';
 import { fewOf } from '../../../../../ml/data/own-samples.ts';
 import { checkSpellings } from '../../../../../ml/data/persons/spelling.ts';
-import { SectionRefused } from '../../../../../protocols/define.ts';
 import { largeDelta } from '../../../../../protocols/learning/private-training/delta-advice.ts';
 import type { RowForm } from '../../../../../protocols/learning/private-training/personal-rows.ts';
 import { budgetDefaults, ownerAdvice, type InputOf } from '../../../../../protocols/market/home/operations.ts';

@@ -1,12 +1,12 @@
 /** Reads the files of `orrery market post`: a table, images, or a contract with its state and batches. */
 import { existsSync } from 'node:fs';
+import { SectionRefused } from '../../../../../authoring/protocols/define.ts';
 import { counted, printable } from '../../../../../kernel/text/plain-words.ts';
 import { featuresPerSample } from '../../../../../ml/data/dataset.ts';
 import { findDataset } from '../../../../../ml/data/datasets.ts';
 import { fewOf } from '../../../../../ml/data/own-samples.ts';
 import { gunzipData } from '../../../../../platform/gunzip.ts';
 import { tableAdvice } from '../../../../../protocols/data-sets/words.ts';
-import { SectionRefused } from '../../../../../protocols/define.ts';
 import {
   dataFiles,
   loadParts,

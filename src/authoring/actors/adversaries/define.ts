@@ -1,0 +1,257 @@
+/**
+ * How an adversary is written: an actor that hosts one or two copies of a role and sends altered messages under the
+ * node's key.
+ *
+ * It is a fold like every actor: it holds a plain value as state, sees the input events and commands of its copies, and
+ * may change, withhold, repeat or invent either. What it knows beyond its own node is its declared `tap`. The host
+ * steps the copies (host/adversary.ts); the world hands it what its tap overhears. Twins (S. Bano et al., "Twins: BFT
+ * Systems Made Robust", OPODIS 2021) are two copies under one identity.
+ *
+ * Each `wrap` entry counts as a fault, so an adversary that never acts makes the run vacuous. Properties do not trust
+ * the observations of adversaries.
+ */
+import type { AnyAct } from '../../../crypto/acts.ts';
+import { assert } from '../../../kernel/assert.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { InputEvent, Message, RecordCommand, Stamp, StartInput } from '../../../kernel/contract.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import type { OwnModule } from '../../../kernel/user-code/modules.ts';
+import { notePrefix } from '../../../kernel/verdicts/notes.ts';
+import type { DeliveredResult, ReadBlob } from '../../protocols/results/result.ts';
+import type { IssuedCommand } from '../define.ts';
+import type { OptionName, OptionValues } from './options.ts';
+
+/**
+ * The frames that an adversary reads besides those that are sent to it: none, those of colluding adversaries, or those
+ * of all honest nodes (the omniscient adversary of the literature). `traffic` reads no frame: it gets a `Sighting` of
+ * each one of the kinds in `overhears`, on every link, so list all kinds that look alike there. No tap reads a node's
+ * private state.
+ */
+export type Tap = 'own' | 'colluders' | 'allHonest' | 'traffic';
+
+/** What an adversary may do by itself. `act` counts as a hit of the wrapping that made the node an adversary. */
+export type AdversaryCommand =
+  | IssuedCommand
+  | { readonly type: 'arm'; readonly id: string; readonly delayUs: Micros; readonly event: string }
+  | { readonly type: 'cancel'; readonly id: string }
+  | { readonly type: 'act'; readonly what: string };
+
+/** An event for one of the copies, counted from 0. */
+export interface Given {
+  readonly copy: number;
+  readonly event: InputEvent;
+}
+
+/** An adversary's reaction to one event or command. Omitted fields change nothing. */
+export interface Turn<Memory> {
+  readonly memory?: Memory;
+  /** The events that copies receive instead; if omitted, the copy receives the original event. */
+  readonly give?: readonly Given[];
+  /**
+   * The commands that the node issues: instead of an intercepted command, otherwise in addition to those of the copies.
+   */
+  readonly say?: readonly AdversaryCommand[];
+}
+
+/** What an adversary is given when an incarnation starts. */
+export interface AdversaryStart extends StartInput {
+  readonly options: OptionValues;
+  /** The nodes of its role that the scenario wraps together with it, itself included, in id order. */
+  readonly liars: readonly NodeId[];
+  /** The nodes of its role that no adversary wraps, in id order. */
+  readonly honest: readonly NodeId[];
+}
+
+/** Every timer, task and vault ticket of an adversary's own bears this prefix, so that no copy is given it. */
+export const ownPrefix = 'adversary/';
+
+/** A frame that a tap has overheard: the host gives it to `notice`, never to a copy. */
+export interface Overheard {
+  readonly type: 'overheard';
+  readonly from: NodeId;
+  readonly to: NodeId;
+  readonly message: Message;
+}
+
+/** The kind of the note that `announce` makes. */
+export const announcementKind: string = `${notePrefix}frame-announced`;
+
+/**
+ * The command with which an adversary tells its colluders of a frame that it has yet to send. Their taps overhear the
+ * message at once, and no other node learns of it.
+ */
+export function announce(to: NodeId, message: Message): RecordCommand {
+  return { type: 'record', kind: announcementKind, data: { to, message } };
+}
+
+/**
+ * What the tap `traffic` shows of a frame that has crossed a link, as the fields of an `overheard` event. Times are the
+ * world's.
+ */
+export type Sighting = {
+  readonly from: NodeId;
+  readonly to: NodeId;
+  readonly sentAt: Micros;
+  readonly arrivedAt: Micros;
+  readonly bytes: number;
+};
+
+/** One entry of `wrap`: its options, how many nodes it wraps, and how many the role has. */
+export interface Wrapped {
+  readonly options: OptionValues;
+  readonly liars: number;
+  readonly nodes: number;
+}
+
+/** @internal What a measure of an adversary is computed from, after a run. */
+export interface AttackedResult {
+  readonly options: OptionValues;
+  /** The prepared sections. */
+  readonly sections: Readonly<Record<string, ValueMap>>;
+  /** Those of the delivered model; undefined if the run has none. */
+  readonly weights: Uint8Array | undefined;
+  readonly read: ReadBlob;
+}
+
+/** @internal A measure of how far an adversary has reached its aim. A protocol declares it, with `ofAdversary`. */
+export interface AdversaryMeasure {
+  readonly name: string;
+  /** The options that say what is measured. */
+  readonly options: readonly OptionName[];
+  /** Why it cannot be measured in a scenario with these sections; undefined where it can. */
+  refuses(sections: Readonly<Record<string, ValueMap>>): string | undefined;
+  /** The result of a run with this measure, or with the reason why it is omitted. */
+  addScore(delivered: DeliveredResult, attacked: AttackedResult): DeliveredResult;
+}
+
+export interface AdversaryDefinition<Memory extends Value = Value> {
+  readonly name: string;
+  readonly about: string;
+  /** Roles that it can wrap; null: any. */
+  readonly roles: readonly string[] | null;
+  readonly tap: Tap;
+  /** Message kinds that its tap delivers. */
+  readonly overhears: readonly string[];
+  readonly copies: 1 | 2;
+  /**
+   * Acts that the vaults of its nodes have besides those of the role, such as one that signs what the role's own
+   * refuses.
+   */
+  readonly acts?: readonly AnyAct[];
+  /** It attacks only secrets, so it may wrap a role whose protocols tolerate no Byzantine node. */
+  readonly isCurious?: boolean;
+  /** It changes only the data that a node learns from or sends, and so may wrap such a role too. */
+  readonly attacksOnlyData?: boolean;
+  /** It uses nothing that its node has learned, so it also works with `holdsData: false`. */
+  readonly needsNoData?: boolean;
+  /** Options of `wrap` that it reads, with their defaults. */
+  readonly reads: { readonly [name in OptionName]?: OptionValues[name] };
+  /** Why it cannot work in a scenario with these sections; undefined where it can. */
+  refuses?(sections: Readonly<Record<string, ValueMap>>, wrapped?: Wrapped): string | undefined;
+  /** @internal The round that a command of its node belongs to, if the task or message has no field `round`. */
+  readRound?(command: IssuedCommand): number | undefined;
+  /** @internal The adversary for these prepared sections, if it depends on their data. Throws `SectionRefused`. */
+  fit?(options: OptionValues, sections: Readonly<Record<string, ValueMap>>): AdversaryDefinition;
+  /** @internal */
+  readonly measure?: AdversaryMeasure;
+  start(input: AdversaryStart): Memory;
+  /** Handles the adversary's own events: overheard frames, its own timers (by event type) and tasks (by key). */
+  notice?(memory: Memory, event: InputEvent, stamp: Stamp): Turn<Memory>;
+  /** Intercepts an event before a copy receives it. */
+  hear?(memory: Memory, given: Given, stamp: Stamp): Turn<Memory> | undefined;
+  /** Intercepts a command of a copy. */
+  speak?(memory: Memory, command: IssuedCommand, copy: number, stamp: Stamp): Turn<Memory> | undefined;
+}
+
+/** An entry of `wrap` whose `as` is the path of a file. */
+export interface AttackFile extends Wrapped {
+  readonly path: string;
+  /** Undefined until the scenario's files are imported. */
+  readonly module: OwnModule | undefined;
+  readonly sections: Readonly<Record<string, ValueMap>>;
+}
+
+/** Makes the adversary that runs a user's attack on the nodes of one role. */
+export type FileAdversaryMaker = (file: AttackFile) => AdversaryDefinition;
+
+/** An adversary as it wraps the nodes of a role in one scenario. */
+export interface Wrapping {
+  /** Names the wrapping as a fault of the scenario: its acts are counted under this id. */
+  readonly id: string;
+  readonly definition: AdversaryDefinition;
+  readonly options: OptionValues;
+  readonly liars: readonly NodeId[];
+  readonly honest: readonly NodeId[];
+}
+
+const namePattern = /^[a-z][a-z0-9]*(?:-[a-z][a-z0-9]*)*$/u;
+
+/**
+ * Defines a Byzantine behaviour, which a scenario names under `wrap`. The host keeps its memory, a plain value.
+ *
+ * @example
+ * ```ts
+ * import { defineAdversary, send } from 'orrery';
+ *
+ * export const zero = defineAdversary({
+ *   name: 'zero',
+ *   about: 'Answers every ping with 0.',
+ *   roles: ['ponger'],
+ *   tap: 'own',
+ *   overhears: [],
+ *   copies: 1,
+ *   reads: {},
+ *   start: () => null,
+ *   speak(_memory, command) {
+ *     if (command.type !== 'send') return undefined;
+ *     return { say: [send(command.to, { kind: 'Pong', n: 0 }), { type: 'act', what: 'answered 0' }] };
+ *   },
+ * });
+ * ```
+ */
+export function defineAdversary<Memory extends Value>(definition: AdversaryDefinition<Memory>): AdversaryDefinition {
+  const { name, tap, overhears } = definition;
+  assert(namePattern.test(name), `adversary "${name}" is not in lower-case with dashes`);
+  assert(
+    (tap === 'own') === (overhears.length === 0),
+    `adversary ${name} must have both a tap and messages to overhear, or neither`,
+  );
+  return Object.freeze(definition) as unknown as AdversaryDefinition;
+}
+
+type Delayed = { readonly hasBegun: boolean; readonly own: Value };
+
+function readRoundField(command: IssuedCommand): number | undefined {
+  const subject = command.type === 'compute' ? command.input : command.type === 'send' ? command.message : null;
+  const round = (subject as ValueMap | null)?.['round'];
+  return typeof round === 'number' ? round : undefined;
+}
+
+/**
+ * The same adversary, which leaves its node honest until that computes or sends something for `fromRound` or a later
+ * round. Its tap is open from the start, because other nodes may reach that round first.
+ */
+export function delayAdversary(definition: AdversaryDefinition, fromRound: number): AdversaryDefinition {
+  const { start, notice, hear, speak, readRound = readRoundField } = definition;
+  const remember = ({ hasBegun, own }: Delayed, turn: Turn<Value> = {}): Turn<Delayed> => ({
+    ...turn,
+    memory: { hasBegun, own: turn.memory === undefined ? own : turn.memory },
+  });
+  const delayed: AdversaryDefinition<Delayed> = {
+    ...definition,
+    start: (input) => ({ hasBegun: false, own: start(input) }),
+    notice: (memory, event, stamp) => remember(memory, notice?.(memory.own, event, stamp)),
+    hear: (memory, given, stamp) => (memory.hasBegun ? remember(memory, hear?.(memory.own, given, stamp)) : undefined),
+    speak({ hasBegun, own }, command, copy, stamp) {
+      if (!hasBegun && (readRound(command) ?? 0) < fromRound) return undefined;
+      return remember({ hasBegun: true, own }, speak?.(own, command, copy, stamp));
+    },
+  };
+  return delayed as unknown as AdversaryDefinition;
+}
+
+/** A result of a task with some of its fields changed. */
+export function changedResult(event: InputEvent, fields: ValueMap): InputEvent {
+  return { ...event, result: { ...(event['result'] as ValueMap), ...fields } };
+}

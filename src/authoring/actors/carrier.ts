@@ -1,0 +1,92 @@
+/**
+ * What a role promises if other nodes' frames may travel over it (`carry` in a scenario).
+ *
+ * A carrier moves *pieces* between its nodes, and may lose, repeat or reorder them: host/carriage repairs that. It
+ * answers two operations, of which at most one each is under way:
+ *
+ * - `carry.send { to, content }`: `to` is another node of the carrier. The answer, null, comes when there is room for
+ *   the next piece, and should wait while there is no way at all. A decline loses the piece.
+ * - `carry.receive {}`: the answer, `{ contents }`, comes when at least one piece has arrived.
+ *
+ * If the role has a vault, `content` is a private field, and `contents` may be private references.
+ */
+import type { ValueMap } from '../../kernel/codec.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+
+export interface CarrierDefinition {
+  /** What `over` calls it. Roles of one name carry to each other, and state the same figures. */
+  readonly name: string;
+  /** `sections` are those of the scenario, by key. */
+  readonly figures: (sections: Readonly<Record<string, ValueMap>>, network: CarrierNetwork) => CarrierFigures;
+  /**
+   * The role that lets an invited machine reach the registrar, which shares its machine. Without one, the carrier's
+   * nodes cannot be invited.
+   *
+   * @internal A site can start only a built-in carrier.
+   */
+  readonly entrance?: string;
+  /** The roles that never pass on the pieces of other machines. Any other may have to outlast its own passengers. */
+  readonly leaves?: readonly string[];
+  /** Why it cannot carry in a scenario with so many nodes of each role, and what to do. */
+  readonly whyUnfit?: (
+    sections: Readonly<Record<string, ValueMap>>,
+    counts: CarrierNetwork['counts'],
+  ) => string | undefined;
+  /**
+   * Why `orrery deploy` refuses this node of the carrier as the passenger of another.
+   *
+   * @internal Only a built-in carrier opens sockets of its own.
+   */
+  readonly whyNotDeployedAsPassenger?: (
+    sections: Readonly<Record<string, ValueMap>>,
+    node: NodeId,
+  ) => string | undefined;
+  /** Gives a function that says why no piece can ever pass between two of its nodes, and what to do. */
+  readonly checkReach?: (
+    sections: Readonly<Record<string, ValueMap>>,
+    layout: CarrierLayout,
+  ) => (from: NodeId, to: NodeId) => string | undefined;
+}
+
+/** Where the nodes of a scenario are. */
+export interface CarrierLayout {
+  /** In id order. */
+  readonly nodesOf: (role: string) => readonly NodeId[];
+  /** The carrier's nodes within the radio's range of each; undefined without a radio, or if devices walk. */
+  readonly inRange: ReadonlyMap<NodeId, readonly NodeId[]> | undefined;
+}
+
+/** What a scenario says about the links below a carrier. */
+export interface CarrierNetwork {
+  readonly bandwidthBitsPerSecond: number;
+  /** The scenario's edition; 1 if left out. */
+  readonly draws?: number | undefined;
+  /** The time from one scan for links to the next, where the scenario has a radio. */
+  readonly scanEveryUs?: Micros | undefined;
+  /** The number of nodes of each role. */
+  readonly counts: Readonly<Record<string, number>>;
+}
+
+export interface CarrierFigures {
+  /** The most bytes of one `content`; at least 256. */
+  readonly pieceBytesMax: number;
+  /** How fast one node can send at best, in the long run. */
+  readonly bytesPerSecond: number;
+  /** The usual time until the acknowledgement of a piece arrives. No piece is repeated within twice this time. */
+  readonly roundTripUs: Micros;
+  /** How long passengers wait for a silent peer until they get `linkDown`. */
+  readonly patienceUs: Micros;
+  /** How long its nodes may need, after their start, to find each other; 0 if left out. */
+  readonly startUs?: Micros;
+  /** Set for a carrier that queues pieces: each link then sends only as much as waits about this long in them. */
+  readonly queueUsMax?: Micros;
+  /** How many lines of the network a piece usually crosses; 1 if left out. Time-outs allow for their latency. */
+  readonly hops?: number;
+}
+
+export const carrySend = 'carry.send';
+export const carryReceive = 'carry.receive';
+
+/** Whether a scenario's `carry` uses the carrier of a node with this configuration. */
+export const isCarrying = (config: ValueMap): boolean => config['carrying'] === true;

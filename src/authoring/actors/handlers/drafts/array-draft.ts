@@ -1,0 +1,210 @@
+/**
+ * The draft or view of an array. Most methods are those of Array itself, which work through the traps.
+ *
+ * A slot is a position: the index that the item had when the draft was opened. So `shift` moves nothing.
+ */
+import { isObject } from '../../../../kernel/user-code/user-calls.ts';
+import { statePart, statePartOf } from '../../../../kernel/values/rich-values.ts';
+import { Cursor, exhausted } from './cursor.ts';
+import { Draft, draftOf, shownAs, type Access, type Changes } from './draft.ts';
+import { fieldWith } from './object-draft.ts';
+import { editedList, elementAt, lengthOf, type StoredList } from './stored-lists.ts';
+
+const target = shownAs<unknown[]>([], (proxy: unknown[]) => [...proxy]);
+
+/** The index that a key spells, or −1. */
+function indexIn(key: string | symbol): number {
+  if (typeof key === 'symbol' || key.charCodeAt(0) > 57) return -1;
+  const index = Number(key) >>> 0;
+  return String(index) === key ? index : -1;
+}
+
+const integerOf = (given: unknown): number => Math.trunc(Number(given)) || 0;
+
+/** An argument of `slice` as an index. */
+function boundOf(given: unknown, length: number): number {
+  const index = integerOf(given);
+  return index < 0 ? Math.max(0, length + index) : Math.min(index, length);
+}
+
+export class ArrayDraft extends Draft<number, StoredList> implements ProxyHandler<unknown[]> {
+  readonly proxy: unknown[] = new Proxy<unknown[]>(target, this);
+  /** The items lie at the positions in [start, end). */
+  private start = 0;
+  private end: number;
+  /** The position of the first item of `current`, and the one up to which `current` is still valid. */
+  private storedStart = 0;
+  private storedEnd: number;
+
+  constructor(access: Access, stored: StoredList) {
+    super(access, stored);
+    this.end = this.storedEnd = lengthOf(stored);
+  }
+
+  get length(): number {
+    return this.end - this.start;
+  }
+
+  protected edited(changes: Changes<number>): StoredList {
+    const { start, end, storedStart, storedEnd, current } = this;
+    for (let position = Math.max(start, storedEnd); position < end; position += 1) {
+      if (this.held?.has(position)) continue;
+      throw new Error(`"${this.fieldAt()}" has a gap at index ${position - start}: fill it with null, or use a Map`);
+    }
+    if (changes.length === 0 && end - start === lengthOf(current)) return current;
+    this.storedStart = start;
+    this.storedEnd = end;
+    const byIndex = start === 0 ? changes : changes.map(([position, item]) => [position - start, item] as const);
+    return editedList(current, start - storedStart, storedEnd - storedStart, byIndex);
+  }
+
+  item(index: number): unknown {
+    if (index < 0) return undefined;
+    const position = this.start + index;
+    if (this.held?.has(position)) return this.readHeld(position);
+    if (position >= this.storedEnd) return undefined;
+    return this.readStored(position, elementAt(this.current, position - this.storedStart));
+  }
+
+  slice(from: number, to: number): unknown[] {
+    const items: unknown[] = [];
+    for (let index = from; index < to; index += 1) items.push(this.item(index));
+    return items;
+  }
+
+  write(index: number, item: unknown): void {
+    this.change();
+    this.assign(this.start + index, item);
+    this.end = Math.max(this.end, this.start + index + 1);
+  }
+
+  splice(from: number, count: number, items: readonly unknown[]): unknown[] {
+    this.change();
+    const removed = this.slice(from, from + count);
+    let written = items;
+    if (from === 0 && items.length <= count) {
+      this.forgetRange(this.start, this.start + count);
+      this.start += count - items.length;
+    } else if (items.length !== count) {
+      written = [...items, ...this.slice(from + count, this.length)];
+      this.resize(from);
+    }
+    written.forEach((item, offset) => this.write(from + offset, item));
+    return removed;
+  }
+
+  /** The item that a search for a value means: the draft of a part of a message or of `node.state`. */
+  standInFor(wanted: unknown): unknown {
+    const { scope } = this.access;
+    if (scope === undefined || !isObject(wanted)) return wanted;
+    for (const [position, item] of this.held ?? []) {
+      if (item === wanted || draftOf(item)?.origin === wanted) return this.readHeld(position);
+    }
+    const draft = draftOf(wanted);
+    const stored = draft?.first ?? statePartOf(wanted)?.stored() ?? wanted;
+    for (let index = 0; index < this.length; index += 1) {
+      const item = this.item(index);
+      if (!this.wasStoredAs(this.start + index, stored)) continue;
+      if (draft?.access !== this.access) return item;
+      scope.reliesOnIdentity(draft.first, draft);
+    }
+    return wanted;
+  }
+
+  private resize(length: number): void {
+    if (length !== length >>> 0) throw new RangeError('Invalid array length');
+    this.change();
+    this.forgetRange(this.start + length, this.end);
+    this.end = this.start + length;
+    this.storedEnd = Math.min(this.storedEnd, this.end);
+  }
+
+  private forgetRange(from: number, to: number): void {
+    if (this.held === undefined) return;
+    if (to - from < this.held.size) {
+      for (let position = from; position < to; position += 1) this.forget(position);
+    } else {
+      for (const position of this.held.keys()) if (position >= from && position < to) this.forget(position);
+    }
+  }
+
+  get(_target: object, key: string | symbol): unknown {
+    if (key === 'length') return this.length;
+    if (key === statePart) return this;
+    const index = indexIn(key);
+    return index < 0 ? Reflect.get(methods, key) : this.item(index);
+  }
+
+  set(_target: object, key: string | symbol, value: unknown): boolean {
+    const index = indexIn(key);
+    if (key === 'length') this.resize(Number(value));
+    else if (index >= 0) this.write(index, value);
+    else throw new Error(`"${this.fieldAt()}" is an array, and "${String(key)}" is no index: use an object or a Map`);
+    return true;
+  }
+
+  deleteProperty(_target: object, key: string | symbol): boolean {
+    if (this.hasIndex(key)) this.write(indexIn(key), undefined);
+    return key !== 'length';
+  }
+
+  private hasIndex(key: string | symbol): boolean {
+    const index = indexIn(key);
+    return index >= 0 && index < this.length;
+  }
+
+  has(_target: object, key: string | symbol): boolean {
+    return this.hasIndex(key) || key in Array.prototype;
+  }
+
+  ownKeys(): string[] {
+    return [...Array.from({ length: this.length }, (_, index) => String(index)), 'length'];
+  }
+
+  getOwnPropertyDescriptor(_target: object, key: string | symbol): PropertyDescriptor | undefined {
+    if (key === 'length') return { value: this.length, writable: true };
+    return this.hasIndex(key) ? fieldWith(this.item(indexIn(key))) : undefined;
+  }
+}
+
+type Drafted = unknown[] & { readonly [statePart]: ArrayDraft };
+
+const searching = (name: 'includes' | 'indexOf' | 'lastIndexOf') =>
+  function search(this: Drafted, wanted: unknown, ...from: unknown[]): unknown {
+    return Reflect.apply(Array.prototype[name], this, [this[statePart].standInFor(wanted), ...from]);
+  };
+
+/** The frequent methods, which skip the traps, and those that would move every item. */
+const methods = {
+  __proto__: Array.prototype,
+  includes: searching('includes'),
+  indexOf: searching('indexOf'),
+  lastIndexOf: searching('lastIndexOf'),
+  at(this: Drafted, given: unknown): unknown {
+    const [draft, index] = [this[statePart], integerOf(given)];
+    return draft.item(index < 0 ? draft.length + index : index);
+  },
+  push(this: Drafted, ...items: unknown[]): number {
+    const draft = this[statePart];
+    for (const item of items) draft.write(draft.length, item);
+    return draft.length;
+  },
+  shift(this: Drafted): unknown {
+    return this.splice(0, 1)[0];
+  },
+  slice(this: Drafted, from: unknown, to: unknown = Infinity): unknown[] {
+    const draft = this[statePart];
+    return draft.slice(boundOf(from, draft.length), boundOf(to, draft.length));
+  },
+  splice(this: Drafted, ...given: unknown[]): unknown[] {
+    const draft = this[statePart];
+    const from = boundOf(given[0], draft.length);
+    const count = given.length === 1 ? Infinity : Math.max(0, integerOf(given[1]));
+    return draft.splice(from, Math.min(count, draft.length - from), given.slice(2));
+  },
+  [Symbol.iterator](this: Drafted): Iterator<unknown> {
+    const draft = this[statePart];
+    let index = 0;
+    return new Cursor(() => (index < draft.length ? draft.item(index++) : exhausted));
+  },
+};

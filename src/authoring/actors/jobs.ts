@@ -1,0 +1,170 @@
+/**
+ * Jobs: work of several steps that a library does within a user's role, such as the trainings of `orrery/ml`.
+ *
+ * A protocol brings the library with it. The keys of the library's tasks and records begin with `jobPrefix`, so the
+ * answers of the host go to the library, and never to the role's own code. When a job ends, the chart raises an event
+ * with the job's own name, such as `trained`, which the role handles like any other event.
+ */
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import type { HostEvent } from '../../kernel/contract.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { TaskDefinition } from '../../kernel/node/tasks.ts';
+import { Step, type BaseStep } from '../../kernel/step.ts';
+import type { AdversaryDefinition, FileAdversaryMaker } from './adversaries/define.ts';
+import { raise, type RoleAction } from './define.ts';
+import { stepActions } from './step-actions.ts';
+
+/** The beginning of the key of each task and record that belongs to a job. */
+export const jobPrefix = 'orrery-job/';
+
+/** The id and the event of the one timer that jobs have. */
+export const jobTimer: string = `${jobPrefix}timer`;
+
+/** The event that is raised when a job has gone on to its next stage, and so has nothing to tell the role. */
+const jobContinued = `${jobPrefix}continued`;
+
+/** The event with which a job ends. */
+export type JobEnd = { readonly type: string } & ValueMap;
+
+/** The part of a chart's context that jobs use. */
+export interface JobContext {
+  readonly self: NodeId;
+  readonly options: ValueMap;
+  /** What the library remembers. Only the library reads it. */
+  jobs?: Value;
+  /** The event that is about to be raised. It is set only between two actions of one transition. */
+  jobEnd?: JobEnd;
+}
+
+/** A step as the library sees it. The library may replace `state.jobs`. */
+export type JobStep = BaseStep<JobContext>;
+
+/** The event of the host that a job has waited for. */
+export type JobInput =
+  | Extract<HostEvent, { readonly type: 'computed' | 'computeFailed' | 'saved' | 'saveFailed' }>
+  | { readonly type: 'timer' };
+
+/**
+ * The library that runs a protocol's jobs. `Events` has the data of each event with which a job ends, and `Restored`
+ * is what the library adds to the records that a role gets at its start.
+ */
+export interface Jobs<Events = Record<string, ValueMap>, Restored = ValueMap> {
+  readonly tasks: readonly TaskDefinition[];
+  readonly adversaries: readonly AdversaryDefinition[];
+  /** @internal */
+  readonly makeFileAdversary?: FileAdversaryMaker;
+  readonly events: readonly (keyof Events & string)[];
+  readonly restoredNames: readonly (keyof Restored & string)[];
+  /** Takes the next step of a job, and returns its event if the job has ended. */
+  advance(step: JobStep, input: JobInput): JobEnd | undefined;
+  /** Is called with each event of a job for which the role has no handler. */
+  ignore(step: JobStep, end: JobEnd): void;
+  /** Reads the library's own records, whose keys are given without `jobPrefix`. */
+  restore(context: JobContext, records: ValueMap): Restored;
+  /** Names a job that must end before the node may finish; undefined if there is none. */
+  describeUnfinished(context: JobContext): string | undefined;
+  /** It only carries the type. */
+  readonly Events?: Events;
+}
+
+type JobsIn<P> = Extract<P extends readonly (infer One)[] ? One : P, { readonly jobs: object }>['jobs'];
+type NoFields = Record<never, never>;
+
+/** By event, the data with which the jobs of one protocol, or of a list of protocols, end. */
+export type JobEventsIn<P> = [JobsIn<P>] extends [never]
+  ? NoFields
+  : JobsIn<P> extends { readonly Events?: infer Events }
+    ? Events
+    : NoFields;
+
+/** What the jobs of one protocol, or of a list of protocols, add to the records that a role gets at its start. */
+export type JobRecordsIn<P> = [JobsIn<P>] extends [never]
+  ? NoFields
+  : JobsIn<P> extends { restore(...given: never[]): infer Restored }
+    ? Restored
+    : NoFields;
+
+/** The key under which the `node` of a handler, and the `step` of a chart, give the library its `JobStep`. */
+export const jobStepKey: unique symbol = Symbol.for('orrery.jobStep');
+
+/**
+ * The library among a role's protocols, if there is one. Throws if the role's `disk` uses a name that the library
+ * needs. `owner` is `the role "NAME"`.
+ */
+export function findJobs(owner: string, protocols: readonly object[], disk: object = {}): Jobs | undefined {
+  const { jobs } = (protocols.find((protocol) => 'jobs' in protocol) ?? {}) as { readonly jobs?: Jobs };
+  const taken = jobs?.restoredNames.find((name) => Object.hasOwn(disk, name));
+  if (taken !== undefined) {
+    throw new Error(`${owner} has a record "${taken}", and so has its protocol: rename the record under \`disk\``);
+  }
+  return jobs;
+}
+
+/** Separates the records of the role itself from those that the library makes of its own. */
+export function splitRecords(
+  jobs: Jobs | undefined,
+  context: JobContext,
+  records: ValueMap,
+): { readonly ofRole: ValueMap; readonly ofJobs: ValueMap } {
+  if (jobs === undefined) return { ofRole: records, ofJobs: {} };
+  const entries = Object.entries(records);
+  const ofRole = entries.filter(([key]) => !key.startsWith(jobPrefix));
+  const ofLibrary = entries
+    .filter(([key]) => key.startsWith(jobPrefix))
+    .map(([key, value]) => [key.slice(jobPrefix.length), value]);
+  return { ofRole: Object.fromEntries(ofRole), ofJobs: jobs.restore(context, Object.fromEntries(ofLibrary)) };
+}
+
+type AnyEvent = { readonly type: string; readonly key?: unknown };
+
+/** A transition in xstate's form. It stays in its state. */
+export interface JobTransition {
+  readonly guard?: (given: { readonly event: AnyEvent }) => boolean;
+  readonly actions: readonly RoleAction<JobContext, AnyEvent>[];
+}
+
+/** The transitions that a chart needs for jobs, by the type of their event. */
+export interface JobTransitions {
+  /** These must come before the role's own transitions on the same event, in every state that has any. */
+  readonly first: Readonly<Record<string, JobTransition>>;
+  /** These must come after all of the role's own, so that they are taken only if no other one is. */
+  readonly last: Readonly<Record<string, JobTransition>>;
+}
+
+function belongsToJob({ event }: { readonly event: AnyEvent }): boolean {
+  return typeof event.key === 'string' && event.key.startsWith(jobPrefix);
+}
+
+/** Makes the transitions that pass events between a chart and a library. */
+export function makeJobTransitions(jobs: Jobs): JobTransitions {
+  const { action } = stepActions((context: JobContext, event: AnyEvent) => new Step({ ...context }, event as object));
+  const actions = [
+    action((step, event) => {
+      const input = event.type === jobTimer ? { type: 'timer' } : event;
+      step.state.jobEnd = jobs.advance(step, input as JobInput) ?? { type: jobContinued };
+    }),
+    raise<JobContext, AnyEvent>(({ context }) => context.jobEnd!),
+    action((step) => void delete step.state.jobEnd),
+  ];
+  const answer = { guard: belongsToJob, actions };
+  const unhandled = { actions: [action((step, event) => jobs.ignore(step, event as JobEnd))] };
+  return {
+    first: {
+      computed: answer,
+      computeFailed: answer,
+      saved: answer,
+      saveFailed: answer,
+      [jobTimer]: { actions },
+      [jobContinued]: { actions: [] },
+    },
+    last: Object.fromEntries(jobs.events.map((type) => [type, unhandled])),
+  };
+}
+
+const stampFields: ReadonlySet<string> = new Set(['type', 'at', 'mono', 'dice']);
+
+/** The data of a job's event, without its type and its stamp. The checker forbids reading the stamp's clocks. */
+export function dataOfJobEnd(event: JobEnd): ValueMap {
+  const fields = Object.keys(event).filter((field) => !stampFields.has(field));
+  return Object.fromEntries(fields.map((field) => [field, event[field]!]));
+}

@@ -1,0 +1,223 @@
+/** What a role declares about itself. */
+import type * as Schema from 'effect/Schema';
+import type { AnyStateMachine } from 'xstate';
+import type { AnyAct, SessionCipher } from '../../crypto/acts.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { TaskDefinition } from '../../kernel/node/tasks.ts';
+import type { Property } from '../../kernel/properties.ts';
+import type { RecoveryRule } from '../../kernel/storage/recovery.ts';
+import type { FileDamage } from '../../kernel/storage/saves.ts';
+import type { RestartPolicy } from '../../kernel/user-code/program-chart.ts';
+import type { Measure, ProtocolDefinition, SectionDefinition } from '../protocols/define.ts';
+import type { HttpTraits } from '../protocols/http-callers.ts';
+import type { AdversaryDefinition, FileAdversaryMaker } from './adversaries/define.ts';
+import type { CarrierDefinition } from './carrier.ts';
+
+/** Who decides in a committee, as one of its nodes knows it. */
+export type CommitteeView = {
+  readonly commitIndex: number;
+  /** The committed members, and those of each change that is under way. */
+  readonly configurations: readonly { readonly members: readonly NodeId[]; readonly quorum: number }[];
+};
+
+/** A kind of node, as scenarios, the checker and live nodes run it. `role` and `defineRole` make one. */
+export interface RoleDefinition {
+  readonly name: string;
+  readonly about: string;
+  readonly machine: AnyStateMachine;
+  /** Protocols that it speaks; their sections become its configuration, under their keys. */
+  readonly protocols: readonly ProtocolDefinition[];
+  /**
+   * Those of `protocols` that it speaks only in a network with nodes of `role`. Other scenarios lack their sections and
+   * properties.
+   */
+  readonly onlyBeside?: { readonly role: string; readonly protocols: readonly ProtocolDefinition[] };
+  /** Roles whose addresses are in its configuration, as `config.known[role]`. */
+  readonly knows: readonly string[];
+  /** Set on an ordinary Node program (src/programs). It knows the nodes of all roles. */
+  readonly isProgram?: true;
+  /** @internal Of a program that is restarted when it ends. */
+  readonly restartPolicy?: RestartPolicy;
+  /** What no run with this role can show, as a noun. Verdicts state it. */
+  readonly unexplored?: string;
+  /** @internal Replaces `unexplored` in an edition without `transactionsInterleave`. */
+  readonly unexploredWithoutInterleaving?: string;
+  /** Of a program: stops an attached debugger when this node next runs the program's own code. */
+  readonly stopInside?: (node: NodeId) => void;
+  /** Set on a program, whose records hold files. */
+  readonly fileDamage?: FileDamage;
+  /** What a program may observe without declaring it. */
+  readonly printedKinds?: PrintedKinds;
+  /** Roles whose public keys are in its configuration, as `config.publicKeys[node]`: 64 hexadecimal digits. */
+  readonly knowsKeysOf?: readonly string[];
+  /** Whether it gets the event `rosterChanged`. Its configuration names only the nodes that the network began with. */
+  readonly followsRoster?: boolean;
+  /** @internal Whether it needs that event only in a network with invitations. Other runs keep their traces. */
+  readonly followsOnlySignedRoster?: boolean;
+  /** What a node with this context tells the registrar before one of its role is removed; null while it may not vote. */
+  readonly committeeView?: (context: unknown) => CommitteeView | null;
+  /** @internal Without how many nodes of this role the others can still do submitted work. */
+  readonly absentMax?: (config: ValueMap) => number;
+  /**
+   * Says for whom a node with this context waits, as in "round 3 waits for worker-01". A stalled run shows it, and so do
+   * the log and status of a live node whose steps have not changed it for five seconds.
+   */
+  readonly describeWait?: (context: unknown) => string | undefined;
+  readonly tasks: readonly TaskDefinition[];
+  /** What its `vault` commands may call. A role without `acts` and `ciphers` has no vault. */
+  readonly acts?: readonly AnyAct[];
+  /** The ciphers of its sessions. */
+  readonly ciphers?: readonly SessionCipher[];
+  /**
+   * Whether a sealed message travels on its own protocol, as with `role`. Otherwise all travel on the first protocol,
+   * and keep one order.
+   */
+  readonly sealsByProtocol?: boolean;
+  /** Whether a node of this configuration calls any of those; by default it does. */
+  readonly needsVault?: (config: ValueMap) => boolean;
+  /** How a node is restored from a backup. A role without a rule is neither backed up nor restored. */
+  readonly recovery?: RecoveryRule;
+  /** Whether a node of this configuration gets the event `deviceRead`. The model checker gives none. */
+  readonly sensesDevice?: (config: ValueMap) => boolean;
+  /** Why a node of this configuration cannot work with so much memory, or null. `orrery node` then refuses to start. */
+  readonly whyUnfit?: (config: ValueMap, self: NodeId, memoryBytes: number | null) => string | null;
+  /** Why the limits of a deployed node's owner, or those in its vault, forbid this configuration; else null. */
+  readonly whyUnwilling?: (config: ValueMap, vault: { get(handle: string): Value | undefined }) => string | null;
+  /** Further sentences about that refusal for the node's owner. Other nodes hear only `whyUnwilling`. */
+  readonly notesIfUnwilling?: (
+    config: ValueMap,
+    vault: { get(handle: string): Value | undefined },
+  ) => readonly string[];
+  /**
+   * Whether its steps show who talks to whom. A deployed node then keeps no journal, and logs observations only at the
+   * level `debug`.
+   */
+  readonly confidential?: boolean;
+  /** The observation kinds of a confidential role that its operator needs, and that are logged as usual. */
+  readonly logged?: readonly string[];
+  /**
+   * What the owner of a deployed node may ask of it, as `POST /v1/operations/NAME`. Each arrives as the event
+   * `operation`.
+   */
+  readonly operations?: OperationDefinitions;
+  /** Whether a built-in role takes inputs as large as a user's role does, from callers with the token. */
+  readonly takesLarge?: boolean;
+  /** Whether `deploy` keeps the network's token from its nodes, which make their own for its `operations`. */
+  readonly hasOwnToken?: boolean;
+  /** Those of `operations` that any visitor of an open network may call, without a token. */
+  readonly publicOperations?: readonly string[];
+  /** The kinds of messages that it takes from strangers in an open network; none by default. */
+  readonly kindsOfStrangers?: readonly string[];
+  /** Operations that a program of the role's own serves, such as `orrery peer`. Scenarios and `orrery node` can too. */
+  readonly hostedOperations?: Readonly<Record<string, HostedOperation>>;
+  /** Lets a scenario's `carry` send the frames of other nodes on its machine over it. */
+  readonly carrier?: CarrierDefinition;
+  /**
+   * Makes its node a proxy in the simulator: all connections of the clients lead through it
+   * (simulator/network/proxying).
+   */
+  readonly proxies?: (config: ValueMap) => {
+    readonly clients: readonly NodeId[];
+    readonly fallback: 'none' | 'direct';
+  };
+  /** @internal Set on a role that exists only in the simulator. Live worlds and deployments refuse it with this. */
+  readonly whyNotLive?: string;
+  /** @internal Why a scenario is refused whose faults stop such a node, or fail its tasks. */
+  readonly whyNotStopped?: string;
+  /** Whether a scenario with these sections lifts that refusal. */
+  readonly mayBeStopped?: (sections: ValueMap) => boolean;
+  /** Whether a run is over once every living node of this role has reached a final state. */
+  readonly concludes?: boolean;
+  /** Whether a node of a role that concludes stays to serve calls instead. A run with calls does not await its end. */
+  readonly staysForCalls?: (config: ValueMap) => boolean;
+  /**
+   * Whether it reads clocks (`at`, `mono`). The model checker has no time: a role that declares this reads 0, and a
+   * clock read by any other role is an error.
+   */
+  readonly ticks?: boolean;
+  /** Promises that its code changes no message, record or observation in place, which saves copying them. */
+  readonly immutable?: boolean;
+  /** Its buggify points (kernel/node/buggify) by name, each with what the role does there when it fires. */
+  readonly buggifyPoints?: Readonly<Record<string, string>>;
+  /** Invariants between its chart's states and its context; a step that violates one is a crash. */
+  readonly agreements?: readonly ChartAgreement[];
+  /** The names of the labels that `role` gives its nodes. Faults select by them as by states. */
+  readonly labels?: readonly string[];
+  /** What a scenario may set for this role alone. */
+  readonly section?: SectionDefinition;
+  /** Observation kinds of its own. */
+  readonly records?: Readonly<Record<string, string>>;
+  readonly invariants?: readonly Property[];
+  readonly phrases?: readonly Property[];
+  readonly measures?: readonly Measure[];
+  /** Adversaries that a scenario with this role may name under `wrap`. */
+  readonly adversaries?: readonly AdversaryDefinition[];
+  /** @internal The forms in which adversaries of other roles wrap this one, under the same names. */
+  readonly adaptedAdversaries?: readonly AdversaryDefinition[];
+  /** @internal Set on a role that a user's attack from a file can wrap. */
+  readonly makeFileAdversary?: FileAdversaryMaker;
+  /** Set on a built-in role if a scenario's own roles use some of its names (scenario/beside-own). */
+  readonly goesBy?: OtherNames;
+  /** Set on a role that the fault `upgrade` brings: the path of its file, as the scenario writes it. */
+  readonly versionFile?: string;
+}
+
+export interface PrintedKinds {
+  has(kind: string): boolean;
+  /** Those that may be meant by a kind that it does not have. */
+  near(kind: string): readonly string[];
+}
+
+export interface OperationDefinition {
+  readonly about: string;
+  /** Whether it needs the owner's token even where reading does not. */
+  readonly changes: boolean;
+  /** It only validates: the actor gets the input as it was sent. */
+  readonly input: Schema.Struct<Schema.Struct.Fields>;
+  /**
+   * What the actor answers. The API's description shows it, and clients check it. Without it, a result may be any
+   * value.
+   */
+  readonly result?: Schema.Top;
+  /**
+   * Set by `role` where there is `serve` or a short form. Inputs then have finite numbers and at most 16 levels, and
+   * the ids of live calls are unique among all nodes.
+   */
+  readonly isTyped?: boolean;
+  /** Fields of the input, texts or bytes, that go into the node's vault. The actor gets a `PrivateRef` for each. */
+  readonly privateFields?: readonly string[];
+  /** @internal Why a call that is answered with an empty list had no effect. A run's summary says it. */
+  readonly whyEmpty?: string;
+}
+
+export interface HostedOperation extends OperationDefinition {
+  /** @internal Present if it is a request to a program. */
+  readonly http?: HttpTraits;
+  /** Whether a call that was declined for this reason may have taken effect. Its outcome is then `unknown`. */
+  readonly isInDoubt?: (reason: string) => boolean;
+  /** Turns a live result, whose private values are bytes, into what the control API of a node answers. */
+  readonly shown?: (result: Value) => Value;
+}
+
+export type OperationDefinitions = Readonly<Record<string, OperationDefinition>>;
+
+/** Maps the names in the role's code to the names that the rest of the run uses. */
+export interface OtherNames {
+  readonly observations: ReadonlyMap<string, string>;
+  readonly tasks: ReadonlyMap<string, string>;
+}
+
+/**
+ * An invariant between a chart's active states and its context, checked after every step. It detects a chart that is
+ * out of sync with its actions.
+ */
+export interface ChartAgreement {
+  /** As a sentence: `the seat is the one that the committee's protocol says`. */
+  readonly name: string;
+  /** `states` is the value of the chart, by region; `context` is the role's own. */
+  readonly holds: (states: ChartStates, context: never) => boolean;
+}
+
+/** The value of a chart: of a parallel one the value of each region, of any other the name of its state. */
+export type ChartStates = string | { readonly [region: string]: ChartStates };

@@ -1,0 +1,207 @@
+/**
+ * The step of a steward, and the shape of its parts.
+ *
+ * A steward waits for four things: a peer's answer, an order, an act and a save. Each request names a `Callback`, which
+ * the steward calls with the result. After every input, each part looks at the state and begins what is due.
+ */
+import { assert, present } from '../../../kernel/assert.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { Message, Stamp } from '../../../kernel/contract.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { Step } from '../../../kernel/step.ts';
+import { backOff, type Micros } from '../../../kernel/time.ts';
+import type { VaultCall } from '../../../kernel/vault.ts';
+import type { Declined } from '../../protocols/roster/acts.ts';
+import { answerKindOf, questionKindOf, stewardOf, type Failure } from '../../protocols/roster/messages.ts';
+import type { RosterData } from '../../protocols/roster/observations.ts';
+import { entryOf, isMember, type SignedRoster } from '../../protocols/roster/signed-roster.ts';
+import type { InputOf, RosterOrders, StewardConfig } from '../../protocols/roster/supervision.ts';
+import { timerId } from '../alarms.ts';
+import type { RosterChange } from './changes.ts';
+import type { Contact } from './gossip.ts';
+import type { Joining } from './joining.ts';
+
+/** The name of one of the parts' `callbacks`, and its last argument. */
+export type Callback = readonly [name: string, argument?: Value];
+
+export type Request = {
+  readonly serial: number;
+  readonly callback: Callback;
+  /** Set for a question. */
+  readonly asked?: { readonly peer: NodeId; readonly deadline: Micros };
+};
+
+/** A question that this steward has yet to answer. `from` is a steward, and `peer` the node that has the `key`. */
+export type Asker = {
+  readonly topic: string;
+  readonly serial: number;
+  readonly from: NodeId;
+  readonly key: string;
+  readonly peer: NodeId;
+};
+
+/** What the callback of a question gets. */
+export type Reply = { readonly peer: NodeId; readonly body: Value; readonly failure: Failure | null };
+
+export interface Steward {
+  readonly config: StewardConfig;
+  /** The public keys of its node and of the registrar; empty until the supervisor has opened it. */
+  key: string;
+  networkKey: string;
+  /** Whether its node had never run before this incarnation. */
+  isNew: boolean;
+  isRemoved: boolean;
+  roster: SignedRoster | null;
+  /** When it tries again to save a roster that it has only in memory; null if the roster is on its disk. */
+  saveRosterAt: Micros | null;
+  /** The first one is under way. */
+  rosterChanges: readonly RosterChange[];
+  contacts: readonly Contact[];
+  joining: Joining | null;
+  requests: readonly Request[];
+  lastSerial: number;
+  alarmAt: Micros | null;
+  /** The latest lines of `warnOnce`. */
+  warnings: readonly string[];
+}
+
+/** One concern of a steward. The types of inputs and results are those of the operation, order or act. */
+export interface StewardPart<PartStep = StewardStep> {
+  readonly restore?: (step: PartStep, records: ValueMap) => void;
+  /** By the names of operations. */
+  readonly operations?: Readonly<Record<string, (step: PartStep, input: never, call: string) => void>>;
+  /** By topic. Only the topic `roster` gets questions of others than members. */
+  readonly questions?: Readonly<Record<string, (step: PartStep, body: Value, asker: Asker) => void>>;
+  readonly callbacks?: Readonly<Record<string, (step: PartStep, result: never, argument: never) => void>>;
+  readonly linkChanged?: (step: PartStep, peer: NodeId, isUp: boolean) => void;
+  /** Runs after every input, once the steward is open. */
+  readonly advance?: (step: PartStep) => void;
+}
+
+export const alarmTimer = timerId('steward', 'alarm');
+
+/** A live transport gives a question as long. */
+const answerUsMax = 60_000_000;
+const firstRetryUs = 250_000;
+const warningsMax = 1_000;
+
+export class StewardStep<State extends Steward = Steward, Orders extends RosterOrders = RosterOrders> extends Step<
+  State,
+  Message
+> {
+  readonly parts: readonly StewardPart[];
+
+  constructor(state: State, stamp: Stamp, parts: readonly StewardPart[]) {
+    super(state, stamp);
+    this.parts = parts;
+  }
+
+  get isRegistrar(): boolean {
+    return this.state.config.node === this.state.config.registrar;
+  }
+
+  /** Whether the roster has this steward's node, with its key. */
+  get hasJoined(): boolean {
+    const { roster, config, key } = this.state;
+    return this.isMember(config.node) && entryOf(roster!, config.node)!.publicKey === key;
+  }
+
+  isMember(node: NodeId): boolean {
+    const entry = this.state.roster === null ? undefined : entryOf(this.state.roster, node);
+    return entry !== undefined && isMember(entry);
+  }
+
+  #request(request: Omit<Request, 'serial'>): number {
+    const { state } = this;
+    state.lastSerial += 1;
+    state.requests = [...state.requests, { ...request, serial: state.lastSerial }];
+    return state.lastSerial;
+  }
+
+  callBack([name, argument]: Callback, result: unknown): void {
+    const part = present(
+      this.parts.find(({ callbacks }) => callbacks?.[name]),
+      `a part with the callback ${name}`,
+    );
+    part.callbacks![name]!(this as StewardStep, result as never, argument as never);
+  }
+
+  /** Whether a request with a callback of this name is under way. */
+  awaits(name: string): boolean {
+    assert(
+      this.parts.some(({ callbacks }) => callbacks?.[name]),
+      () => `no part has the callback ${name}`,
+    );
+    return this.state.requests.some(({ callback }) => callback[0] === name);
+  }
+
+  /** Asks the steward of a peer. The callback gets a `Reply`, also if the peer is silent. */
+  ask(peer: NodeId, topic: string, body: Value, callback: Callback, key: string = this.state.key): void {
+    const serial = this.#request({ callback, asked: { peer, deadline: this.mono + answerUsMax } });
+    this.send(stewardOf(peer, this.state.config.registrar), { kind: questionKindOf(topic), serial, key, body });
+  }
+
+  reply({ from, topic, serial }: Asker, body: Value): void {
+    this.send(from, { kind: answerKindOf(topic), serial, body });
+  }
+
+  /** Replies unless the asker has been removed since it asked. */
+  replyToMember(asker: Asker, body: Value): void {
+    if (this.isMember(asker.peer)) this.reply(asker, body);
+    else this.refuse(asker);
+  }
+
+  refuse({ from, topic, serial }: Omit<Asker, 'peer'>): void {
+    this.send(from, { kind: answerKindOf(topic), serial, body: null, failure: 'refused' });
+  }
+
+  /** Gives the supervisor an order. The callback gets its result. */
+  order<Name extends keyof Orders & string>(
+    name: Name,
+    input: InputOf<Orders[Name]>,
+    callback: Callback = ['ignore'],
+  ): void {
+    this.compute(name, String(this.#request({ callback })), input as Value);
+  }
+
+  /** Runs an act. The callback gets its result, before any message or operation arrives. */
+  act(call: VaultCall, callback: Callback): void {
+    this.vault(this.#request({ callback }), call);
+  }
+
+  /** Saves a record. The callback gets why that has failed, or null. */
+  store(record: string, value: Value, callback: Callback): void {
+    this.save(record, value, String(this.#request({ callback })));
+  }
+
+  declineWith(call: string, { reason, message }: Declined): void {
+    this.issue({ type: 'decline', id: call, reason, message });
+  }
+
+  /** Whether a time has come. If it has not, the steward takes a step then. */
+  isDueElseWake(deadline: Micros): boolean {
+    if (deadline <= this.mono) return true;
+    if (deadline >= (this.state.alarmAt ?? Infinity)) return false;
+
+    this.state.alarmAt = deadline;
+    this.arm(alarmTimer, deadline - this.mono);
+    return false;
+  }
+
+  /** When to try again after so many earlier failures: in 250 ms at first, and by default in 2 s at most. */
+  retryAt(failures: number, doublingsMax: number = 3): Micros {
+    return this.mono + backOff(firstRetryUs, failures, doublingsMax);
+  }
+
+  log(level: RosterData['steward-logged']['level'], line: string): void {
+    this.observe('steward-logged', { level, line });
+  }
+
+  /** Logs a warning that peers can cause again and again. */
+  warnOnce(line: string): void {
+    const { state } = this;
+    if (state.warnings.includes(line)) return;
+    state.warnings = [...state.warnings, line].slice(-warningsMax);
+    this.log('warn', line);
+  }
+}

@@ -1,0 +1,325 @@
+/**
+ * How a system is described to the framework.
+ *
+ * A system is a network of roles that belong together, with its adversaries. The framework runs, breaks, judges and
+ * deploys roles, and knows no system by name: what it has to know of one is in this definition, as data. Systems that
+ * ship are listed in systems.ts; a scenario's own roles need none.
+ *
+ * What a definition says of observation kinds holds for every role that emits them, a user's own included.
+ */
+import type { VaultEntry } from '../../crypto/vault.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
+import type { Message } from '../../kernel/contract.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { SeenObservation } from '../../kernel/properties.ts';
+import type { Table } from '../../kernel/text/table.ts';
+import type { Micros } from '../../kernel/time.ts';
+import type { ProjectGuess } from '../protocols/sections/project-guess.ts';
+import type { AdversaryDefinition } from './adversaries/define.ts';
+import type { OptionValues } from './adversaries/options.ts';
+import type { BaselineLearner } from './baseline-learner.ts';
+import type { RoleDefinition } from './define.ts';
+import type { ViewDefinition } from './system-view.ts';
+
+export interface SystemDefinition extends SystemOutline {
+  readonly roles: readonly RoleDefinition[];
+  readonly adversaries?: readonly AdversaryDefinition[];
+  /** Its own tab in the explorer. */
+  readonly view?: ViewDefinition;
+  readonly gauges?: readonly GaugeDefinition[];
+  /** What its hunts learn from a first run without faults. */
+  readonly baseline?: BaselineLearner;
+  /** Required with `projectKind`. */
+  readonly projectDefaults?: ProjectDefaults;
+  /**
+   * An observation as a line of `why`; undefined for one that is not worth a line. These lines replace the steps of the
+   * system's roles, which mean nothing to a user whose own code runs in their tasks. `memory` lasts for one run.
+   */
+  readonly narrate?: (observation: SeenObservation, memory?: Map<number, string>) => Narrated | undefined;
+}
+
+/** What a node did, in the terms of the user's code. */
+export interface Narrated {
+  readonly words: string;
+  /** Whether a run without faults has no such line. These are the last to be left out. */
+  readonly isUnusual?: boolean;
+  /** The round that it is about. A failure may be noticed many rounds later. */
+  readonly round?: number;
+}
+
+/** The projects of another framework that a system runs (scenario/subprocesses/projects.ts). */
+export interface ProjectKind {
+  /** The TOML file at the top of a project, and a text that it contains. */
+  readonly file: string;
+  readonly mark: string;
+  /** The section whose key `project` names the folder, and whose `timeout` limits a call into it. */
+  readonly section: string;
+  /** The observation kind whose `files` lists what the project wrote, each with a `path` and a blob as `content`. */
+  readonly wrote: string;
+  /** A folder without that file is a project too if a file with one of these suffixes contains `mark`. */
+  readonly sources?: { readonly suffixes: readonly string[]; readonly mark: string };
+}
+
+/** What a scenario that names a project need not write. All values are written as in a scenario file. */
+export interface ProjectDefaults {
+  readonly words: ValueMap;
+  /** What `chaos: true` means, which a hunt assumes. */
+  readonly chaos: ValueMap;
+  /** Given a scenario's own keys, the call that finds out the missing ones; undefined if none is needed. */
+  readonly guess?: (words: ValueMap, hasProjectFile: boolean) => ProjectGuess | undefined;
+  /** A file of the user's own settings, in the folder that `variable` names, or else in `folder` of the home folder. */
+  readonly userFile?: { readonly variable: string; readonly folder: string; readonly name: string };
+  /** Given the text of the project's file, the paths of the other files that `read` needs. */
+  readonly listFiles: (text: string) => readonly string[];
+  /** Reads the project's file, and the texts of those others in their order. A missing one is empty. */
+  readonly read: (
+    text: string,
+    others: readonly string[],
+    userText?: string,
+  ) => {
+    readonly name: string | undefined;
+    readonly nodes: Readonly<Record<string, number>>;
+    /** The role whose number the project does not state. */
+    readonly assumedRole?: string;
+  };
+}
+
+/** A metric of live nodes that only grows: the largest value of a field in some kinds of observation. */
+export interface GaugeDefinition {
+  readonly name: string;
+  readonly about: string;
+  readonly kinds: readonly string[];
+  readonly field: string;
+  /** Its value before any observation; undefined where the node has none. */
+  readonly initial?: (node: NodeAtRest) => number | undefined;
+}
+
+export interface NodeAtRest {
+  readonly role: string;
+  readonly config: ValueMap;
+  /** Reads the durable entries of its vault. */
+  readonly vault: () => readonly VaultEntry[];
+}
+
+/** The part of a system that applies to any run. Every command loads it, so it must import little. */
+export interface SystemOutline {
+  readonly name: string;
+  readonly about: string;
+  readonly progress?: ProgressDefinition;
+  readonly leadership?: LeadershipDefinition;
+  readonly report?: ReportDefinition;
+  readonly work?: WorkDefinition;
+  readonly duties?: RoleDuties;
+  readonly foundings?: readonly Founding[];
+  readonly projectKind?: ProjectKind;
+  readonly ladder?: AttackLadder;
+  /**
+   * For a control run: the same sections with the usual rule against so many attackers in the place of their own rule.
+   * The result is undefined if the sections have no rule.
+   */
+  readonly findReferenceRule?: (
+    sections: Readonly<Record<string, ValueMap>>,
+    attackers: number,
+  ) => ReferenceRule | undefined;
+}
+
+/** The attacks among which `as: any` chooses, those that break most rules first (scenario/faults/attack-ladder.ts). */
+export interface AttackLadder {
+  readonly rungs: readonly Rung[];
+  /** By attack. The others have no strength, or search for it themselves. */
+  readonly strengths: ReadonlyMap<string, Strength>;
+}
+
+/** Which nodes of a role attack, in the order of their ids. A flawed rule may trust a position, or merge neighbours. */
+export type Placement = 'first' | 'last' | 'spread' | 'neighbours' | 'drawn';
+
+/** One attack, with the options in which it differs from its defaults. */
+export interface Rung {
+  readonly as: string;
+  readonly options?: OptionValues;
+  readonly placement: Placement;
+  /** Whether the attackers are honest in the first half of the rounds. */
+  readonly isLate?: boolean;
+}
+
+/** The option that says how strong an attack is, and the range from which it is drawn. */
+export interface Strength {
+  readonly option: 'factor' | 'deviation' | 'deviations';
+  readonly min: number;
+  readonly max: number;
+}
+
+/** The sections of a scenario with another rule of aggregation, and the name of that rule. */
+export interface ReferenceRule {
+  readonly name: string;
+  readonly sections: Readonly<Record<string, ValueMap>>;
+}
+
+/** A network with invitations that takes submitted work, although it lacks the role that asks for it. */
+export interface Founding {
+  /** The first node of this role signs the roster and the list of work. It needs no invitation. */
+  readonly founder: string;
+  readonly invited: string;
+  /** Whether a scenario with these sections, as written or resolved, makes such a network; by default it does. */
+  readonly appliesTo?: (sections: Readonly<Record<string, ValueMap | undefined>>) => boolean;
+}
+
+/** How a network shows its progress: by rounds, which a scenario can name (`at: round 5`). */
+export interface ProgressDefinition {
+  /** The observation kinds with which a round begins and ends. */
+  readonly opened: string;
+  readonly closed: string;
+  /** The field of both that counts rounds, from 1. */
+  readonly field: string;
+  /** The key for the total number of rounds, in the section of the protocol that emits these observations. */
+  readonly count: string;
+  /** The measure that says how good the result is so far. */
+  readonly quality?: string;
+  /** Every report shows that measure beside the bytes sent. For which sections of a scenario the terminal does too. */
+  readonly isTrafficInSummary?: (sections: Readonly<Record<string, ValueMap>>) => boolean;
+}
+
+/**
+ * The observation kinds with which a node begins and ceases to lead the others; `term` is a field of the first one, new
+ * each time.
+ */
+export interface LeadershipDefinition {
+  readonly begun: string;
+  readonly ended: string;
+  readonly term: string;
+}
+
+/** Values of a section shown in the report's header, under the section's name. */
+export interface ReportFacts {
+  readonly section: string;
+  readonly keys: readonly string[];
+  /** The keys among them that have no effect with these values. */
+  readonly idleKeys?: (section: Readonly<Record<string, unknown>>) => readonly string[];
+}
+
+/** What the report of a run shows of a system beside what it shows of every run. */
+export interface ReportDefinition {
+  readonly facts?: ReportFacts | readonly ReportFacts[];
+  readonly charts: readonly ReportChart[];
+  /** Begins to read the observations of a run. */
+  readonly read: () => ReportReader;
+  /**
+   * Sections that show the reader's table `data` as text, where it has rows. `isInSummary` also puts a short one on the
+   * terminal.
+   */
+  readonly listings?: readonly {
+    readonly title: string;
+    readonly lead: string;
+    readonly data: string;
+    readonly isInSummary?: boolean;
+  }[];
+  readonly nodeMetrics?: NodeMetricsDefinition;
+}
+
+/**
+ * Numbers that each node reports in each round. They get a section of the report, and go into the exports `csv` and
+ * `tensorboard`.
+ */
+export interface NodeMetricsDefinition {
+  /** What such a node is called; the plural adds an s. */
+  readonly noun: string;
+  /** The observation kind. Each of its numbers but the round is a metric. */
+  readonly kind: string;
+  readonly roundField: string;
+  /** The setting with which a run records them, as `--set` takes it. */
+  readonly setting: string;
+  /** The metrics that get charts. The first one that a run has orders its nodes. */
+  readonly shown: readonly { readonly field: string; readonly title: string; readonly better: 'higher' | 'lower' }[];
+}
+
+export interface ReportReader {
+  observation(observation: SeenObservation): void;
+  /** What the charts show, by their names; one without rows is left out. `siteUpdates` gives each site's share. */
+  tables(): Readonly<Record<string, Table>>;
+  /** A row of the timeline, in the order of time. */
+  spans(endUs: Micros): readonly TimelineSpan[];
+}
+
+export type { SeenObservation };
+
+export interface RoundValue {
+  readonly round: number;
+  readonly value: number;
+}
+
+/** A chart of half a page's width: the specification reports/charts/NAME.json over the table of its name. */
+export interface ReportChart {
+  readonly name: string;
+  readonly title: string;
+  readonly caption: string;
+  /** What the specification calls its data. */
+  readonly data: string;
+  /** The measures that it shows, which then need no curves of their own. */
+  readonly measure?: string | readonly string[];
+  /** One value per round, by which two runs are compared. */
+  readonly comparison?: { readonly caption: string; readonly values: (table: Table) => readonly RoundValue[] };
+}
+
+export interface TimelineSpan {
+  readonly lane: string;
+  /** Decides the colour: `round`, `next round` or `overdue round`. */
+  readonly what: string;
+  readonly beginUs: Micros;
+  readonly endUs: Micros;
+  readonly label: string;
+  readonly detail: string;
+}
+
+/** Work that a live network does on request, such as a training, and how its progress is read from one node. */
+export interface WorkDefinition {
+  /** Its name in the control API of live nodes: `/v1/training`. */
+  readonly name: string;
+  /** The role that requests the work, the key of its section, and the section values that make it stop the work. */
+  readonly asker: { readonly role: string; readonly section: string; readonly stopping: ValueMap };
+  /** What the API calls the figure that says how good the result is, and which values it has. */
+  readonly quality: { readonly name: string; readonly about: string };
+  /** Metrics of live nodes, by name. */
+  readonly gauges: Readonly<Record<string, { readonly about: string; readonly figure: 'round' | 'quality' }>>;
+  /** The files that the work leaves in the asker's folder, the main one first. Every site gets them. */
+  readonly results?: readonly string[];
+  /** The kind of observation with which a node leaves the work early. The registrar is told its `reason`. */
+  readonly leaving?: string;
+  /** The observation by which an actor says what leaves its site. A live node logs each for its owner. */
+  readonly releasing?: string;
+  /** Begins to follow one node. */
+  readonly follow: () => WorkView;
+}
+
+/**
+ * Receives what one node observes, and the messages that it sends and gets. Messages may be forged, so a view trusts
+ * only those that the node's actor trusts.
+ */
+export interface WorkView {
+  observed(kind: string, data: ValueMap): void;
+  sent(message: Message): void;
+  heard(from: NodeId, message: Message): void;
+  readonly state: WorkState;
+}
+
+export interface WorkState {
+  readonly phase: 'unknown' | 'running' | 'finished' | 'stopped';
+  readonly round: number | null;
+  readonly quality: number | null;
+  /** Why it has stopped, where the node knows. */
+  readonly reason?: string;
+  /** Further figures of the result by name, where the work has any. */
+  readonly metrics?: Readonly<Record<string, number>>;
+}
+
+/** Roles that a deployment treats specially, by name. */
+export interface RoleDuties {
+  /** The role that all nodes ask for the addresses of others: started first, at known addresses. */
+  readonly entrance?: string;
+  /** The role of which a majority has to stay up: its nodes are replaced one by one. */
+  readonly committee: string;
+  /**
+   * The role that users connect to: its control servers are reached from outside, like those of roles with
+   * `operations`.
+   */
+  readonly front?: string;
+}

@@ -1,0 +1,529 @@
+/**
+ * What a protocol is made of.
+ *
+ * A protocol has a folder: `messages.ts` (schemas, and the types derived from them), `rules.ts` (pure arithmetic),
+ * `invariants.ts` (properties), `observations.ts` (the fields of what they read), `options.ts` (what a scenario may
+ * set), each if needed, and `protocol.ts`, which ties them into the definition below. protocols/raft has no definition
+ * of its own: it is a part of protocols that replicate a log.
+ */
+import * as Schema from 'effect/Schema';
+import { assert, InvariantViolation } from '../../kernel/assert.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { utf8Length } from '../../kernel/encoding/encoded-size.ts';
+import { hashOfText } from '../../kernel/hashing/short-hash.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { limits } from '../../kernel/limits.ts';
+import type { Property, Scorer } from '../../kernel/properties.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
+import type { OwnModule } from '../../kernel/user-code/modules.ts';
+import { digitsOf } from '../../kernel/values/rich-values.ts';
+import type { RadioUse } from './radio-use.ts';
+import type { ArtifactDefinition } from './results/artifacts.ts';
+import type { CheckpointDefinition } from './results/checkpoints.ts';
+import type { DeliveryDefinition } from './results/delivery.ts';
+import type { OrderedWork, ResultDefinition } from './results/result.ts';
+import type { StatisticsDefinition } from './results/statistics.ts';
+import { acceptanceOf } from './schemas/acceptance.ts';
+import type { BlobSize } from './schemas/sized-blobs.ts';
+import type { CarriedTimeout } from './sections/carried-timeouts.ts';
+import type { IdleKeys } from './sections/idle-keys.ts';
+import type { CastStandIns, PlaceSection } from './sections/placed-sections.ts';
+import type { DefaultsInput } from './sections/section-defaults.ts';
+import type { DeployedShares, NetworkOpening, ProgramDefinition, SummaryUse } from './sections/section-supplies.ts';
+import type { SiteDefinition, SiteRead, SiteRules } from './sections/sites.ts';
+import type { Thief } from './thief.ts';
+
+const messageKindPattern = /^[A-Z][A-Za-z0-9]*$/u;
+
+/** One kind of message. */
+export interface MessageDefinition {
+  readonly kind: string;
+  /** Names of all fields, `kind` included; a message with any other field is refused. */
+  readonly fields: ReadonlySet<string>;
+  /** The schema of the whole message, from which tests generate messages. */
+  readonly schema: Schema.Struct<Schema.Struct.Fields>;
+  /** Whether a plain value is such a message. Everything that arrives is checked by it. */
+  readonly accepts: (value: unknown) => boolean;
+  /** Fields that identify one use of the message (round, term, attempt); never tensors or times. */
+  readonly key: readonly string[];
+  /** Whether the sender's host signs its frames, so that a receiver can prove what it was told. */
+  readonly signed: boolean;
+  /** Whether it travels only under a session; in the clear it is refused as `notSealed`. */
+  readonly sealed?: boolean;
+  /**
+   * Whether nested structs refuse undeclared fields too, as they do when sealed. Set it where a role hashes or passes
+   * on parts.
+   */
+  readonly exact?: boolean;
+  /**
+   * Of a sealed kind: a field that holds a `PrivateRef`. The content travels in its place, and the receiver gets a
+   * reference that lasts until the commands of its step have run.
+   */
+  readonly private?: string | undefined;
+  /**
+   * Whether it may have 256 MiB over a stream, and not only the 64 KiB of a frame. All kinds of `protocol` may. Unless
+   * it has a `largestBlob`, a value that looks like a reference to a blob is data if the sender has no such blob.
+   */
+  readonly large?: boolean;
+  /** The size limit of the blobs that it references; undefined if only the global limit applies. */
+  readonly largestBlob: LargestBlob | undefined;
+  /** Set if every blob that it references has one exact size. A message with any other blob is refused as `wrongSize`. */
+  readonly blobBytes?: BlobSize | undefined;
+  /**
+   * The maximum number of blobs that it references, for messages that embed other nodes' frames and so have no bound in
+   * their schema.
+   */
+  readonly blobsMax: number;
+  /**
+   * Whether a message overtakes earlier frames of its protocol that are waiting for their blobs: a heartbeat must not
+   * wait for a model. A message that references blobs never overtakes, and urgent messages stay in order among
+   * themselves.
+   */
+  readonly isUrgent: (message: ValueMap) => boolean;
+}
+
+/**
+ * Bytes of the largest blob that an honest message names, by the configuration of the receiver. A
+ * live node fetches nothing larger, even if a peer names it.
+ */
+export type LargestBlob = (config: ValueMap) => number;
+
+type MessageOptions = Partial<
+  Pick<
+    MessageDefinition,
+    'signed' | 'sealed' | 'private' | 'largestBlob' | 'blobBytes' | 'blobsMax' | 'isUrgent' | 'exact' | 'large'
+  >
+>;
+
+const neverUrgent = (): boolean => false;
+
+/** A kind of message whose fields the compiler knows. */
+export interface TypedMessage<Kind extends string, Fields extends Schema.Struct.Fields> extends MessageDefinition {
+  /** The type of such a message, for use as `typeof definition.Type`. It has no value at run time. */
+  readonly Type: Schema.Struct.Type<{ readonly kind: Schema.Literal<Kind> } & Fields>;
+}
+
+/** The union of the messages in a list of definitions: `MessageIn<typeof gossipMessages>`. */
+export type MessageIn<Definitions extends readonly { readonly Type: unknown }[]> = Definitions[number]['Type'];
+
+/** The data of each kind of observation, from the schemas of its fields. `observing` and `Step` take it. */
+export type DataByKind<Fields extends Record<keyof Fields, Schema.Struct.Fields>> = {
+  [Kind in keyof Fields]: Schema.Struct.Type<Fields[Kind]>;
+};
+
+/** Keeps the fields of a published type assignable, as programs may rely on that. A new message does not need it. */
+export type Writable<Shape> = { -readonly [Field in keyof Shape]: Shape[Field] };
+
+/**
+ * Defines a kind of message from the schemas of its fields. `key` names the fields that identify one use of it.
+ *
+ * @example
+ * ```ts
+ * import { Count, defineMessage } from 'orrery';
+ *
+ * const vote = defineMessage('Vote', { round: Count }, ['round']);
+ * export type Vote = typeof vote.Type; // { kind: 'Vote'; round: number }
+ * ```
+ */
+export function defineMessage<Kind extends string, Fields extends Schema.Struct.Fields>(
+  kind: Kind,
+  fields: Fields,
+  key?: readonly string[],
+  options?: MessageOptions,
+): TypedMessage<Kind, Fields>;
+export function defineMessage(
+  kind: string,
+  fields: Schema.Struct.Fields,
+  key: readonly string[] = [],
+  options: MessageOptions = {},
+): MessageDefinition {
+  const {
+    signed = false,
+    sealed = false,
+    private: privateField,
+    blobBytes,
+    largestBlob = blobBytes && ((config: ValueMap) => blobBytes(config) ?? limits.blobBytesMax),
+    blobsMax = Infinity,
+    isUrgent = neverUrgent,
+  } = options;
+  assert(messageKindPattern.test(kind), `message "${kind}" is not in PascalCase`);
+  assert(
+    !(signed && sealed),
+    `message ${kind} is both signed and sealed: seal it, and put a signed statement into a field`,
+  );
+  assert(
+    privateField === undefined || (sealed && privateField in fields),
+    `\`private\` of ${kind} must name a field of a sealed message`,
+  );
+  for (const field of key) assert(field in fields, `key field "${field}" of ${kind} is not one of its fields`);
+  const schema: MessageDefinition['schema'] = Schema.Struct({ kind: Schema.Literal(kind), ...fields });
+  const names = new Set(['kind', ...Object.keys(fields)]);
+  // Roles pass parts of a message on to tasks and acts, where an undeclared field could break a limit of size or depth.
+  const exact = sealed || options.exact === true;
+  const accepts = acceptanceOf(schema, exact ? 'refused' : 'ignored');
+  return Object.freeze({
+    kind,
+    fields: names,
+    schema,
+    accepts,
+    key,
+    signed,
+    sealed,
+    exact,
+    large: options.large === true,
+    private: privateField,
+    largestBlob,
+    ...(blobBytes && { blobBytes }),
+    blobsMax,
+    isUrgent,
+  });
+}
+
+/** A node id on the wire. */
+export const NodeIdSchema = Schema.String.check(Schema.isPattern(/^[a-z][a-z0-9-]{0,40}-[0-9]{2,6}$/u));
+
+/** A reference to a blob on the wire. */
+export const BlobRefSchema = Schema.Struct({
+  blob: Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u)),
+  bytes: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limits.modelBlobBytesMax })),
+});
+
+/** The field that a message declares as `private`. */
+export const PrivateRefSchema = Schema.Struct({
+  private: Schema.String.check(Schema.isMaxLength(limits.handleLengthMax)),
+});
+
+/** A SHA-256 on the wire, in lower-case hexadecimal. */
+export const DigestSchema = Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u));
+
+/** A count on the wire: a whole number from 0 to 2^53 − 1. */
+export const CountSchema = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
+
+/** Any plain value. It needs no check, because a frame decodes to nothing else. */
+export const AnyValueSchema = Schema.make<Schema.Codec<Value>>(Schema.Unknown.ast);
+
+/** A whole number within bounds, both included. */
+export const between = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
+
+export const listOf = <Item extends Schema.Constraint>(item: Item, most: number) =>
+  Schema.Array(item).check(Schema.isMaxLength(most));
+
+/** A named number that scenarios may put bounds on: `accuracy: ">= 0.90"`. */
+export interface Measure {
+  readonly name: string;
+  readonly about: string;
+  /** The unit for tables and chart axes; omitted for a dimensionless number. */
+  readonly unit?: string;
+  /** The range of possible values, to which a study clamps its intervals; an omitted end is unbounded. */
+  readonly bounds?: { readonly min?: number; readonly max?: number };
+  /** The observation kind that carries it, and the field of its data. */
+  readonly kind: string;
+  readonly field: string;
+  /** Where that field is a map: the key of the number in it. */
+  readonly entry?: string;
+  /** Another field of that observation: a map of further numbers, each of which is the measure `FIELD.KEY`. */
+  readonly namedBeside?: string;
+  /** The field that counts rounds, where `within: 20 rounds` makes sense. */
+  readonly roundField?: string;
+  /** Which value a run's progress and summary show, where nodes report their own; the latest by default. */
+  readonly summary?: 'largest';
+  /**
+   * Whether a run reports it once, at its end, and the tables of its system's report show it. It then has no curve and
+   * no progress.
+   */
+  readonly isFinal?: boolean;
+  /**
+   * Of a measure that no node can observe: `field` names one of this scorer's figures, and `kind` is `world-run-ended`.
+   */
+  readonly scorer?: Scorer;
+  /** @internal The adversary that computes it from the delivered model. No observation carries such a measure. */
+  readonly ofAdversary?: string;
+  /** The task that measures it, and the observation kind of its failures. A run fails if it is only ever refused. */
+  readonly measuredBy?: { readonly task: string; readonly failed: string };
+}
+
+/** Nodes that a key of a scenario makes misbehave on purpose. */
+export interface Misbehaviour {
+  /** The path of that key, within its section. */
+  readonly path: readonly string[];
+  readonly nodes: readonly NodeId[];
+  /** What the nodes will do, as it follows "will": `play the dishonest strategy lazy`. */
+  readonly conduct: string;
+}
+
+/** What a protocol or role lets a scenario set, under one key of the scenario file. */
+export interface SectionDefinition {
+  readonly key: string;
+  /** The key under which roles find it in their configuration; `key` where it is left out. */
+  readonly configures?: string;
+  readonly about: string;
+  /** Decodes the section and fills in defaults for missing keys. */
+  readonly schema: Schema.Codec<unknown, unknown>;
+  /**
+   * Adds the defaults that depend on other keys to the decoded section. A run's own file states them. Throws
+   * `SectionRefused` if written keys exclude each other.
+   */
+  readonly withDefaults?: (section: ValueMap, input: DefaultsInput) => ValueMap;
+  /** Set if the section deals data to the nodes of a role, and can leave out those that `wrap` gives none. */
+  readonly dealsData?: {
+    readonly role: string;
+    /** Why it cannot leave out any node beside the other keys of the decoded section; undefined if it can. */
+    readonly whyAllHoldData: (section: ValueMap) => string | undefined;
+  };
+  /** Whether the section describes work between real sites, so that a run keeps to the time-outs of its deployment. */
+  readonly isBetweenSites?: (section: ValueMap) => boolean;
+  /** Names of the data files that the decoded section asks for; the caller reads them. */
+  readonly files?: (section: ValueMap) => readonly string[];
+  /**
+   * The names in `files` that a deployed node reads if it starts with none of their attached blobs; undefined if it
+   * needs all.
+   */
+  readonly filesOfNode?: (
+    section: ValueMap,
+    node: NodeId,
+    indices: NonNullable<PrepareInput['indices']>,
+  ) => readonly string[] | undefined;
+  /** Set for a deployed node that can take the prepared section from `orrery deploy`, in place of reading `files`. */
+  readonly summaryFor?: (
+    section: ValueMap,
+    node: NodeId,
+    indices: NonNullable<PrepareInput['indices']>,
+  ) => SummaryUse | undefined;
+  /** Set if `orrery deploy` must give each node only its own part of the prepared section, and none of `files`. */
+  readonly shares?: (section: ValueMap, indices: NonNullable<PrepareInput['indices']>) => DeployedShares | undefined;
+  /** Set for a deployed node that has data of its own. */
+  readonly siteOf?: (section: ValueMap, node: NodeId) => SiteDefinition | undefined;
+  /** For a role's own section: applies the policy of a deployed node that has personal rows, but no site. */
+  readonly followPolicy?: (policy: ValueMap) => SiteRead;
+  /** Whether the scenario's `siteRules` concern this section. */
+  readonly takesSiteRules?: (section: ValueMap) => boolean;
+  /** The blobs, of those attached to the files (kernel/storage/attached-blobs), that a live node has at every start. */
+  readonly startsWith?: (prepared: ValueMap, node: NodeId) => readonly BlobRef[];
+  /** The names in `files` that may be missing; `prepare` reports any resulting error. */
+  readonly optionalFiles?: (section: ValueMap) => readonly string[];
+  /** Keys of the section that a file may also write at its top, beside `roles`, with their schemas. */
+  readonly topLevel?: Readonly<Record<string, Schema.Codec<unknown, unknown>>>;
+  /** Paths of the modules that the decoded section names. They are imported, stored and trusted as role files are. */
+  readonly modules?: (section: ValueMap) => readonly string[];
+  /**
+   * The process that tasks call, where the decoded section names one. `prepare` finds its first reply among the files.
+   */
+  readonly program?: (section: ValueMap) => ProgramDefinition | undefined;
+  /** Notes for the user on the files that `files` named, one sentence each. `prepare` reports errors in them. */
+  readonly notesOnFiles?: (
+    section: ValueMap,
+    input: Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRules'>,
+  ) => readonly string[];
+  /** What a run does without those `optionalFiles` that are missing. A deployed node does not ask. */
+  readonly notesOnMissingFiles?: NonNullable<SectionDefinition['notesOnFiles']>;
+  /**
+   * Turns the decoded section and its files into what actors are configured with. May write blobs. Throws
+   * `SectionRefused` if the section is unusable. Options under `ofNodes`, by node, go to that node alone.
+   */
+  readonly prepare?: (section: ValueMap, input: PrepareInput) => ValueMap;
+  /** Options that are counts (integers from 1), which shrinking may reduce. */
+  readonly sizes?: readonly string[];
+  /**
+   * By environment variable, the path of a key that the value 1 sets to true, where the scenario has the map that holds
+   * the key.
+   */
+  readonly switches?: Readonly<Record<string, readonly string[]>>;
+  /** Why a valid section is unsafe outside of a test. `orrery node` and `orrery deploy` then refuse it. */
+  readonly undeployable?: (section: ValueMap, counts: PrepareInput['counts']) => string | undefined;
+  /** Why deployed nodes will not do what they do in a run. `carriers` are the names under `carry`. */
+  readonly deploymentWarning?: (section: ValueMap, carriers: readonly string[]) => string | undefined;
+  /** The nodes that this section makes misbehave on purpose. `orrery deploy` names them, and each of them logs it. */
+  readonly misbehaviours?: (section: ValueMap, nodes: Readonly<Record<string, readonly NodeId[]>>) => Misbehaviour[];
+  /** Why one of these nodes cannot make its key only when it redeems an invitation. */
+  readonly whyNotInvited?: (
+    section: ValueMap,
+    counts: PrepareInput['counts'],
+    nodes: readonly NodeId[],
+  ) => string | undefined;
+  /** Set where the section opens a deployed network to nodes outside its roster. */
+  readonly opening?: (section: ValueMap) => NetworkOpening | undefined;
+  /** Keys that live nodes do not apply, each with the words that follow "because" in the warning. */
+  readonly simulatedKeys?: Readonly<Record<string, string>>;
+  /** Why WebGPU cannot do the training of a prepared section, although it could train its `model`. */
+  readonly whyNotAccelerated?: (prepared: ValueMap) => string | undefined;
+  /** The least memory that a simulation of a prepared section takes. `orrery run` refuses it on a smaller machine. */
+  readonly simulationBytesMin?: (prepared: ValueMap, counts: PrepareInput['counts']) => number;
+  /** The time-outs whose defaults follow from the carrier, in a scenario with `carry`. */
+  readonly timeouts?: readonly CarriedTimeout[];
+  readonly place?: PlaceSection;
+  readonly castStandIns?: CastStandIns;
+  /** The keys that have no effect beside certain other values. */
+  readonly idleKeys?: readonly IdleKeys[];
+  /** Other warnings about a valid section, one sentence each. One that begins with a key's path gets its line. */
+  readonly advise?: (
+    section: ValueMap,
+    counts: PrepareInput['counts'],
+    beside?: PrepareInput['beside'],
+    siteRules?: PrepareInput['siteRules'],
+  ) => readonly string[];
+}
+
+export type { NetworkOpening, ProgramDefinition, SummaryUse };
+
+export interface PrepareInput {
+  /** Bytes of each file that `files` named. */
+  readonly files: ReadonlyMap<string, Uint8Array>;
+  /** How many nodes of each role the scenario has. */
+  readonly counts: Readonly<Record<string, number>>;
+  /** The ascending indices of each role's nodes. Where they are left out, they count from 0. */
+  readonly indices?: Readonly<Record<string, readonly number[]>>;
+  /** All sections of the scenario by key, decoded but not prepared, where the caller has them. */
+  readonly beside?: Readonly<Record<string, ValueMap>>;
+  /** The attackers that hold no data, of the role that the section's `dealsData` names. */
+  readonly withoutData?: readonly NodeId[];
+  /** The scenario's `siteRules`; `protected` if left out. */
+  readonly siteRules?: SiteRules | undefined;
+  readonly gunzip: (bytes: Uint8Array) => Uint8Array;
+  write(bytes: Uint8Array): BlobRef;
+  /** A module that `modules` named. Tasks find it by its id: `moduleOf` of kernel/user-code/modules. */
+  module(path: string): OwnModule;
+}
+
+/** The error for an unusable section; `path` is the offending key within it. */
+export class SectionRefused extends Error {
+  static override readonly name = 'SectionRefused';
+  override readonly name = 'SectionRefused';
+  readonly path: readonly string[];
+
+  constructor(message: string, path: readonly string[]) {
+    super(message);
+    this.path = path;
+  }
+}
+
+/** `PrepareInput.module` where no file can be imported, as in a web page. */
+export function withoutModules(path: string): never {
+  throw new SectionRefused(`${path} cannot be imported here: run the scenario with \`orrery run\``, []);
+}
+
+export type { ArtifactDefinition, ArtifactWords, RunArtifact, RunWithModel } from './results/artifacts.ts';
+
+/** Where a run's final model is reported, for verdict.json and the run folder. */
+export interface RunOutcome {
+  /** The observation kind that reports a finished round, with its round number and model. */
+  readonly kind: string;
+  readonly roundField: string;
+  /** Holds the name of the model's blob. */
+  readonly modelField: string;
+  /** The model as a file that other tools read; `section` is the protocol's prepared section. */
+  readonly modelFile?: (section: ValueMap, model: Uint8Array) => Uint8Array;
+  /** Whether an observation of that kind reports the best model so far, which live nodes then keep. */
+  readonly isBest?: (data: ValueMap) => boolean;
+  /** A kind with the same fields, which reports a model again where it is evaluated after its round. */
+  readonly evaluatedKind?: string;
+  /** Whether the first node in id order gives the run its model, where several report one in the highest round. */
+  readonly prefersFirstNode?: boolean;
+  /** A kind with the same fields and a `name`. The last model of each name becomes a further file. */
+  readonly namedKind?: string;
+  readonly delivery?: DeliveryDefinition;
+  /** What a run states of its final model, also in metrics.json. */
+  readonly result?: ResultDefinition;
+  /** What a run's folder gets as artifact.json, beside the model. */
+  readonly artifact?: ArtifactDefinition;
+  /** What a run or a node gets in place of a model, where the rounds only compute statistics. */
+  readonly statistics?: StatisticsDefinition;
+  /** How a run's folder gets checkpoints, from which another run can continue. */
+  readonly checkpoints?: CheckpointDefinition;
+  /** Whether a scenario is refused if another of its protocols also has an outcome. */
+  readonly isExclusive?: boolean;
+  /** The observation kind that reports an early stop, its description, and whether a user asked for it. */
+  readonly stopped?: { readonly kind: string; words(data: ValueMap): string; isRequested?(data: ValueMap): boolean };
+  /** An observation kind whose field `warning` the summary of a run repeats, because the run may pass in spite of it. */
+  readonly warned?: string;
+}
+
+export interface ProtocolDefinition {
+  readonly name: string;
+  readonly about: string;
+  readonly version: number;
+  /** The version that a network of this configuration speaks, where some need a later one than `version`. */
+  readonly versionFor?: (config: ValueMap) => number;
+  /**
+   * Of a protocol that roles speak only on request: whether these sections ask for it. Its invariants are checked only
+   * then.
+   */
+  readonly isUsed?: (sections: Readonly<Record<string, ValueMap>>) => boolean;
+  /** Ordered and reliable up to a break, or best effort within an MTU. */
+  readonly transport: 'stream' | 'datagram';
+  /** Set if its datagrams travel over a short-range radio, also where other nodes have the internet. */
+  readonly radio?: RadioUse;
+  /** Which failures it survives, in words; a scenario with worse ones must expect a broken property. */
+  readonly tolerates: {
+    readonly crash: string;
+    readonly byzantine: string;
+    /** Roles that may be Byzantine without breaking a property of this protocol. */
+    readonly liars?: readonly string[];
+  };
+  readonly messages: readonly MessageDefinition[];
+  /** The observation kinds that its roles emit, each with a description. */
+  readonly records: Readonly<Record<string, string>>;
+  /** The fields of those that have a schema. The catalogue of events is made from them. */
+  readonly recordFields?: Readonly<Record<string, Schema.Struct.Fields>>;
+  /** The kinds that a live node logs at another level than `info`. */
+  readonly logLevels?: Readonly<Record<string, 'debug' | 'warn' | 'error'>>;
+  readonly section?: SectionDefinition;
+  /** Properties that hold in every scenario that uses the protocol. */
+  readonly invariants: readonly Property[];
+  /** Properties that a scenario may ask for by name. */
+  readonly phrases: readonly Property[];
+  readonly measures: readonly Measure[];
+  readonly outcome?: RunOutcome;
+  /** Gives a run its model and metrics.json, if none of its protocols has an `outcome`. */
+  readonly orderedWork?: OrderedWork;
+  /** What the fault `steal` does with the secrets of a node. */
+  readonly thief?: Thief;
+}
+
+/**
+ * Defines a protocol with all its parts, and checks their shape. `protocol` is the short form.
+ *
+ * @example
+ * ```ts
+ * import { Count, defineMessage, defineProtocol } from 'orrery';
+ *
+ * export const votes = defineProtocol({
+ *   name: 'votes',
+ *   about: 'Nodes elect a leader.',
+ *   version: 1,
+ *   transport: 'datagram',
+ *   tolerates: { crash: 'a minority', byzantine: 'none' },
+ *   messages: [defineMessage('Vote', { round: Count }, ['round'])],
+ *   records: { elected: 'a node has won a round' },
+ *   invariants: [],
+ *   phrases: [],
+ *   measures: [],
+ * });
+ * ```
+ */
+export function defineProtocol(definition: ProtocolDefinition): ProtocolDefinition {
+  const kinds = definition.messages.map((message) => message.kind);
+  assert(new Set(kinds).size === kinds.length, `${definition.name} names a message kind twice`);
+  const names = [...definition.invariants, ...definition.phrases].map((property) => property.name);
+  assert(new Set(names).size === names.length, `${definition.name} names an expectation twice`);
+  return Object.freeze(definition);
+}
+
+/** A key travels in the envelope of its frame, so a long text is replaced by its hash. */
+function keyText(text: string): string {
+  const { inlineValueBytesMax } = limits;
+  if (3 * text.length <= inlineValueBytesMax || utf8Length(text) <= inlineValueBytesMax) return text;
+  return `#${hashOfText(text)}`;
+}
+
+/** The declared key of a message, as one text: `round=5`. */
+export function declaredKey(definition: MessageDefinition, message: ValueMap): string {
+  let text = '';
+  for (const field of definition.key) {
+    const value: Value | undefined = digitsOf(message[field]) ?? message[field];
+    if (typeof value !== 'string' && typeof value !== 'number') {
+      throw new InvariantViolation(`key field "${field}" needs text or a number`);
+    }
+    text += `${text === '' ? '' : ' '}${field}=${typeof value === 'string' ? keyText(value) : value}`;
+  }
+  return text;
+}

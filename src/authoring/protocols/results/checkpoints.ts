@@ -1,0 +1,37 @@
+/**
+ * How a protocol makes checkpoints of a run from its observations. The run writes them into its folder
+ * (docs/learning/checkpoints.md).
+ */
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { Observation } from '../../../kernel/properties.ts';
+
+/** The newest checkpoint in a run's folder, and the folder of the earlier ones. */
+export const checkpointFile = 'checkpoint';
+export const checkpointsFolder = 'checkpoints';
+
+/** The bytes of a blob by its name; undefined where they are gone. */
+export type BlobsByName = (name: string) => Uint8Array | undefined;
+
+export interface CheckpointDefinition {
+  /** The key of the protocol's section that names the folder to continue from. */
+  readonly key: string;
+  /** Starts observing a run. `section` is the protocol's prepared section. */
+  readonly watch: (section: ValueMap, blobs: BlobsByName) => CheckpointWatch;
+}
+
+export interface CheckpointWatch {
+  /** Whether this observation completes a checkpoint that is to be kept beside the newest one. */
+  observe(observation: Observation): boolean;
+  /** The checkpoint of the last finished round; undefined where there is none, or where some of its blobs are gone. */
+  latest(): StoredCheckpoint | undefined;
+}
+
+export interface StoredCheckpoint {
+  readonly round: number;
+  /** The content of the file, in chunks. */
+  readonly pieces: readonly Uint8Array[];
+  /** The model of that round, as a file that other tools read. */
+  readonly modelFile: Uint8Array;
+  /** With early stopping, the model of the best round so far. */
+  readonly bestModelFile?: Uint8Array;
+}

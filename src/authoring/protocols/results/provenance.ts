@@ -1,0 +1,49 @@
+/**
+ * Provenance: the settings that made a stored result. It is stored with the result, because a scenario can be edited.
+ *
+ * A protocol decides what it records and which changes it allows. A deployed node keeps it among its records.
+ */
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobStore } from '../../../kernel/storage/blobs.ts';
+
+export interface NodeAtStart {
+  readonly role: string;
+  /** The prepared section, and the blobs that it names. */
+  readonly section: ValueMap;
+  readonly shared: BlobStore;
+  /** The node's records, and the blobs that they name. */
+  readonly records: ValueMap;
+  readonly blobs: BlobStore;
+  /** The last result of `NodeProvenance.stored`; undefined in a new folder, and in one of an earlier Orrery. */
+  readonly stored: Value | undefined;
+}
+
+export interface NodeProvenance {
+  /** The section with which the node runs. It is adapted to the records where they need that. */
+  readonly section: ValueMap;
+  readonly warnings: readonly string[];
+  /** Whether a peer has stated other privacy settings since the node began. */
+  readonly hasOtherSettings?: boolean;
+  stored(): Value;
+  /** What the node tells its peers. */
+  statement(): Value;
+  /** Takes a peer's statement, before any of its messages. A peer of an earlier Orrery makes none. */
+  hear(peer: NodeId, statement: Value | undefined): Hearing;
+  /** The node reported the model of a round, by the name of its blob. */
+  advance(round: number, model: string): void;
+  /** Undefined for weights of another model. */
+  modelFile(model: string, weights: Uint8Array): Uint8Array | undefined;
+  /** Whether a model file in the node's folder is of the training that the node continues. */
+  continues(file: Uint8Array): boolean;
+}
+
+export interface Hearing {
+  readonly isAccepted: boolean;
+  readonly warnings: readonly string[];
+  /** Whether the other peers must hear this node's statement again. */
+  readonly isNews?: boolean;
+}
+
+/** Gives the reason if the node must not start on these records. */
+export type OpenProvenance = (node: NodeAtStart) => NodeProvenance | string;

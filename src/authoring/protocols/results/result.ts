@@ -1,0 +1,64 @@
+/** How a protocol states what its work has delivered, for a run's summary, its report and its metrics.json. */
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { Observation, Property } from '../../../kernel/properties.ts';
+import type { Table } from '../../../kernel/text/table.ts';
+
+/** A result for a reader. All texts are safe to print. */
+export interface ResultWords {
+  readonly sentences: readonly string[];
+  readonly tables: readonly Table[];
+  readonly warnings: readonly string[];
+}
+
+type Measures = Readonly<Record<string, number>>;
+
+/** What a run has delivered. */
+export interface DeliveredResult {
+  /** The content of metrics.json, and the same as lines of a terminal. */
+  readonly stated?: { readonly document: object; readonly lines: readonly string[] };
+  /** The delivered model, where the protocol has no `outcome` that names it. */
+  readonly modelFile?: Uint8Array;
+  /** The run's measures, of which those of a model describe the delivered one. */
+  readonly measures: Measures;
+  /** For an earlier scenario, the values that its studies and tests have always read. */
+  readonly legacyMeasures?: Measures;
+  /** For a measure that was observed but is left out of `measures`: why, and what to do. */
+  readonly whyOmitted?: Readonly<Record<string, string>>;
+  /** Lines for the end of the run's summary. */
+  readonly warnings?: readonly string[];
+  /** Set if nothing was learned, so that the run must not pass. */
+  readonly whyFruitless?: string;
+}
+
+/** Follows one training of a run. It also gets the observations of adversaries. */
+export interface ResultWatch {
+  observe(observation: Observation): void;
+  /** `model` is the SHA-256 of the run's model, and `latest` has the last value of each measure. */
+  end(model: string | null, latest: Measures, read: ReadBlob): DeliveredResult;
+}
+
+/** `section` is the protocol's prepared section. */
+export interface ResultDefinition {
+  /** Undefined if the section has no such result. */
+  readonly watch: (section: ValueMap, draws: number) => ResultWatch | undefined;
+  /** Undefined for a document that is damaged, or another protocol's. */
+  readonly describe: (document: unknown) => ResultWords | undefined;
+}
+
+/** Gives the bytes with this SHA-256, if the run still has them. */
+export type ReadBlob = (name: string) => Uint8Array | undefined;
+
+/** Follows the trainings that users order during a run. */
+export interface OrderedWorkWatch extends Pick<ResultWatch, 'observe'> {
+  /** The SHA-256 of the model that was delivered last. */
+  readonly model: string | null;
+  end(latest: Measures, read: ReadBlob): DeliveredResult;
+}
+
+/** The result of a protocol whose nodes train on request, and go on running afterwards. */
+export interface OrderedWork extends Pick<ResultDefinition, 'describe'> {
+  /** Takes all prepared sections. Undefined if no node can order work. */
+  readonly watch: (sections: Readonly<Record<string, ValueMap>>) => OrderedWorkWatch | undefined;
+  /** The phrases by which a scenario expects an order to fail. */
+  readonly failures?: readonly Pick<Property, 'name'>[];
+}

@@ -1,0 +1,176 @@
+/** What a steward does with secrets and signatures: the key of its node, invitations, and changes of the roster. */
+import { defineAct, type ActContext } from '../../../crypto/acts.ts';
+import { secretBytes, type SignatureScheme, type Signer } from '../../../crypto/identity.ts';
+import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { privateHandle, type PrivateRef } from '../../../kernel/vault.ts';
+import {
+  invitationText,
+  invitedEntries,
+  newInvitation,
+  parseInvitation,
+  publicKeyOf,
+  secretOfMate,
+  type Invitation,
+} from './invitation.ts';
+import { OperationDeclined } from './operation-declined.ts';
+import { idsToInvite, reconciled, redeemed, withEntries, without, type Application } from './roster-changes.ts';
+import type { Route } from './route.ts';
+import {
+  applicationOf,
+  entryOf,
+  forgottenBy,
+  isSignatureOf,
+  networkKeyOf,
+  parseSignedRoster,
+  removalOf,
+  signDocument,
+  type SignedRoster,
+} from './signed-roster.ts';
+
+const keyHandle = 'steward/key';
+
+/** Ed25519 as a vault computes it. */
+export const schemeOf = ({ primitives }: Pick<ActContext, 'primitives'>): SignatureScheme => ({
+  signerOf: (secret) => ({
+    publicKey: primitives.verifyingKey(secret),
+    sign: (bytes) => primitives.sign(secret, bytes),
+  }),
+  verify: (signature, bytes, key) => primitives.verify(key, bytes, signature),
+});
+
+const secretOf = (vault: ActContext): Uint8Array => vault.get(keyHandle) as Uint8Array;
+
+/** Signs with the key of the steward's node. */
+export const signerOf = (vault: ActContext): Signer => schemeOf(vault).signerOf(secretOf(vault));
+
+/** Keeps the node's secret for this incarnation, and gives its public key. */
+export const takeKey = defineAct('roster/take-key', ({ secret }: { readonly secret: PrivateRef }, vault): string => {
+  vault.put(keyHandle, vault.get(secret.private)!, 'memory');
+  return toHex(signerOf(vault).publicKey);
+});
+
+/** Whether the registrar has signed the removal of a node. */
+export const verifyRemoval = defineAct(
+  'roster/verify-removal',
+  (input: { readonly networkKey: string; readonly node: NodeId; readonly signature: string }, vault): boolean =>
+    isSignatureOf(input.networkKey, removalOf(input.node), input.signature, schemeOf(vault).verify),
+);
+
+/** An invitation without its secret, and what the site proves to redeem it. */
+export type OpenedInvitation = Pick<Invitation, 'node' | 'expires' | 'registrar'> & {
+  /** The invitation's public key. */
+  readonly key: string;
+  readonly keys: Pick<Application, 'publicKey' | 'proof' | 'mates'>;
+};
+
+/** Null if the text is no invitation. */
+export const openInvitation = defineAct(
+  'roster/open-invitation',
+  ({ text }: { readonly text: PrivateRef }, vault): OpenedInvitation | null => {
+    const invitation = parseInvitation(new TextDecoder().decode(vault.get(text.private) as Uint8Array));
+    if (typeof invitation === 'string') return null;
+
+    const { node, expires, registrar, mates, secret } = invitation;
+    const scheme = schemeOf(vault);
+    const keyOfMate = (id: NodeId): string => publicKeyOf(secretOfMate(secretOf(vault), id), scheme);
+    const keys = {
+      publicKey: publicKeyOf(secretOf(vault), scheme),
+      proof: signDocument(signerOf(vault), applicationOf(registrar.publicKey, node)),
+      ...(mates && { mates: Object.fromEntries(mates.map((id) => [id, keyOfMate(id)])) }),
+    };
+    return { node, expires, registrar, key: publicKeyOf(fromHex(secret), scheme), keys };
+  },
+);
+
+/** A reason to change the roster. Followers get only offers. `call` is the id of an operation. */
+export type Proposal =
+  | { readonly kind: 'offer'; readonly peer: NodeId; readonly text: string }
+  | {
+      readonly kind: 'invite';
+      readonly call: string;
+      readonly role: string;
+      readonly validMs: number;
+      readonly isDirect: boolean;
+      readonly route: Route | null;
+    }
+  | { readonly kind: 'redeem'; readonly key: string; readonly application: Application }
+  | { readonly kind: 'remove'; readonly node: NodeId };
+
+export type Declined = { readonly reason: string; readonly message: string };
+
+export type Decision = {
+  /** The next roster, if there is one. */
+  readonly roster?: SignedRoster;
+  readonly declined?: Declined;
+  readonly invited?: { readonly node: NodeId; readonly expires: string; readonly invitation: PrivateRef };
+};
+
+type Deciding = {
+  readonly proposal: Proposal;
+  /** Null at a site that has yet to join. */
+  readonly roster: SignedRoster | null;
+  readonly networkKey: string;
+  readonly nowMs: number;
+};
+
+/** Applies a proposal to the roster, and signs the result where that is new. */
+export const decideProposal = defineAct('roster/decide', (input: Deciding, vault): Decision => {
+  try {
+    return decide(input, vault);
+  } catch (error) {
+    if (!(error instanceof OperationDeclined)) throw error;
+    return { declined: { reason: error.declined, message: error.message } };
+  }
+});
+
+function decide(input: Deciding, vault: ActContext): Decision {
+  const { proposal, nowMs } = input;
+  if (proposal.kind === 'offer') return decideOffer(proposal.text, input, vault);
+
+  const roster = input.roster!;
+  const signer = signerOf(vault);
+  if (proposal.kind === 'remove') {
+    const next = without(roster, proposal.node, signer);
+    return next === roster ? {} : { roster: next };
+  }
+
+  if (proposal.kind === 'redeem') {
+    const entry = roster.nodes.find(({ invitation }) => invitation?.key === proposal.key);
+    if (entry === undefined) throw new OperationDeclined('invitation', 'the invitation was replaced: use the new one');
+
+    const entries = redeemed(roster, entry, proposal.application, nowMs, schemeOf(vault).verify);
+    return entries.length === 0 ? {} : { roster: withEntries(roster, entries, signer) };
+  }
+
+  const [node, ...mates] = idsToInvite(roster, proposal.role, proposal.isDirect);
+  const registrar = entryOf(roster, roster.registrar)!;
+  const terms = { node: node!, mates, route: proposal.route, registrar, expiresMs: nowMs + proposal.validMs };
+  const invitation = newInvitation(terms, vault.random(secretBytes));
+  // The host erases the entries of an operation when that is answered.
+  const handle = privateHandle(`operation/${proposal.call}/invitation`);
+  vault.put(handle, new TextEncoder().encode(invitationText(invitation)), 'memory');
+  return {
+    roster: withEntries(roster, invitedEntries(invitation, schemeOf(vault)), signer),
+    invited: { node: invitation.node, expires: invitation.expires, invitation: { private: handle } },
+  };
+}
+
+/** A peer's roster is taken if it continues the node's own. A refusal's message follows "the roster …". */
+function decideOffer(text: string, { roster: own, networkKey }: Deciding, vault: ActContext): Decision {
+  const refusal = (message: string): Decision => ({ declined: { reason: 'badRoster', message } });
+  const offered = parseSignedRoster(text, schemeOf(vault).verify);
+  if (typeof offered === 'string') return refusal(offered);
+  if (networkKeyOf(offered) !== networkKey) return refusal('is that of another network');
+  if (own === null) return { roster: offered };
+
+  if (offered.signature === own.signature) return {};
+  if (offered.version > own.version && forgottenBy(offered, own).length === 0) return { roster: offered };
+  if (offered.version < own.version && forgottenBy(own, offered).length === 0) {
+    return refusal(`would be rolled back from version ${own.version} to ${offered.version}`);
+  }
+
+  const signer = signerOf(vault);
+  if (toHex(signer.publicKey) === networkKey) return { roster: reconciled(own, offered, signer) };
+  return refusal(`contradicts version ${own.version}: the registrar was rolled back, and will join the two`);
+}

@@ -1,0 +1,75 @@
+/**
+ * An invitation: a secret file with which one site joins a network, once.
+ *
+ * Its secret is an Ed25519 key whose public half is in the roster. The site proves that key in the handshake with the
+ * registrar, so the secret never travels, and strangers stay locked out.
+ */
+import * as Schema from 'effect/Schema';
+import { sha256Pure } from '../../../crypto/digest.ts';
+import type { SignatureScheme } from '../../../crypto/identity.ts';
+import { encode } from '../../../kernel/codec.ts';
+import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { isoTextOf } from '../../../kernel/time.ts';
+import { Route } from './route.ts';
+import { Addresses, decodeJson, Id, Key, Moment, type Entry } from './signed-roster.ts';
+
+export const invitationSecondsDefault = 7 * 24 * 3_600;
+
+const Invitation = Schema.Struct({
+  format: Schema.Literal(1),
+  node: Id,
+  expires: Moment,
+  secret: Key,
+  registrar: Schema.Struct({ id: Id, publicKey: Key, addresses: Addresses }),
+  /** The other nodes of the site's machine. */
+  mates: Schema.optionalKey(Schema.Array(Id)),
+  /** What that machine needs to start, and to reach the registrar over a carrier. Only supervisors read it. */
+  route: Schema.optionalKey(Route),
+});
+export type Invitation = typeof Invitation.Type;
+
+export const invitationFileOf = (node: NodeId): string => `${node}.invitation`;
+
+export interface InvitationTerms extends Pick<Invitation, 'node' | 'mates'> {
+  readonly route?: Route | null;
+  readonly registrar: Entry;
+  readonly expiresMs: number;
+}
+
+/** `secret` is 32 random bytes. */
+export function newInvitation(terms: InvitationTerms, secret: Uint8Array): Invitation {
+  const { node, mates = [], route = null, expiresMs } = terms;
+  const { id, publicKey, addresses = [] } = terms.registrar;
+  return {
+    format: 1,
+    node,
+    expires: isoTextOf(expiresMs),
+    secret: toHex(secret),
+    registrar: { id, publicKey: publicKey!, addresses: mates.length > 0 ? [] : addresses },
+    ...(mates.length > 0 && { mates }),
+    ...(mates.length > 0 && route !== null && { route }),
+  };
+}
+
+/** A mate's secret follows from that of the invited node, both for the invitation's key and for the site's own. */
+export const secretOfMate = (secret: Uint8Array, mate: NodeId): Uint8Array =>
+  sha256Pure(encode(['orrery key of a mate v1', mate, secret]));
+
+export const publicKeyOf = (secret: Uint8Array, scheme: SignatureScheme): string =>
+  toHex(scheme.signerOf(secret).publicKey);
+
+/** The roster's entries for an open invitation, beginning with that of its node. */
+export function invitedEntries({ node, mates = [], secret, expires }: Invitation, scheme: SignatureScheme): Entry[] {
+  const entryOf = (id: NodeId, own: Uint8Array): Entry => ({
+    id,
+    invitation: { key: publicKeyOf(own, scheme), expires },
+  });
+  const ofNode = fromHex(secret);
+  return [entryOf(node, ofNode), ...mates.map((id) => ({ ...entryOf(id, secretOfMate(ofNode, id)), beside: node }))];
+}
+
+export const invitationText = (invitation: Invitation): string => `${JSON.stringify(invitation, null, 2)}\n`;
+
+/** The invitation, or what is wrong with the text. */
+export const parseInvitation = (text: string): Invitation | string => decodeJson(Invitation, text);

@@ -1,0 +1,225 @@
+/**
+ * The roster of format 2, which has a version and the signature of one node, the registrar.
+ *
+ * The registrar's public key names the network. An entry is invited, then a member, then removed, and never goes back.
+ * Entries stay for ever, so no id and no key is used twice.
+ */
+import * as Result from 'effect/Result';
+import * as Schema from 'effect/Schema';
+import * as Parser from 'effect/SchemaParser';
+import type { Signer, VerifySignature } from '../../../crypto/identity.ts';
+import { statementBytes } from '../../../crypto/statements.ts';
+import type { Value } from '../../../kernel/codec.ts';
+import type { RosterState } from '../../../kernel/contract.ts';
+import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
+import { compareNodeIds, compareText, parseNodeId, type NodeId, type NodeKey } from '../../../kernel/ids.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
+import { formatMisfits } from '../schemas/json-form.ts';
+
+export const signedRosterFormat = 2;
+/** The most members and open invitations at one time. */
+export const membersMax = 400;
+/** The most entries, with the removed ones. */
+export const entriesMax = 800;
+
+const hexOf = (digits: number) =>
+  Schema.String.check(
+    Schema.isPattern(new RegExp(`^[\\da-f]{${digits}}$`, 'u'), {
+      expected: `${digits} hexadecimal digits in lower case`,
+    }),
+  );
+export const Key = hexOf(64);
+export const Signature = hexOf(128);
+export const Id = Schema.String.check(
+  Schema.makeFilter((text) => parseNodeId(text) !== undefined, { expected: 'a node such as worker-03' }),
+);
+export const Moment = Schema.String.check(
+  Schema.isPattern(/^\d{4}-(?:0[1-9]|1[0-2])-[0-3]\dT[0-2]\d:[0-5]\d:[0-5]\d\.\d{3}Z$/u, {
+    expected: 'a time such as 2030-01-31T12:00:00.000Z',
+  }),
+);
+/** The outline of a multiaddr over TCP. A live node also has libp2p parse each one, before the registrar signs it. */
+const addressPattern = /^(?=.{1,300}$)\/+(?:ip[46]|dns[46]?)\/[\w.:-]+\/tcp\/[\w./:-]+$/u;
+export const Addresses = Schema.Array(
+  Schema.String.check(Schema.isPattern(addressPattern, { expected: 'an address such as /ip4/192.0.2.1/tcp/4001' })),
+).check(Schema.isMaxLength(4, { expected: 'at most 4 addresses' }));
+
+const Entry = Schema.Struct({
+  id: Id,
+  /** Absent until the node has joined. */
+  publicKey: Schema.optionalKey(Key),
+  addresses: Schema.optionalKey(Addresses),
+  /** The public half of its invitation; absent for a node whose key `orrery deploy` made. */
+  invitation: Schema.optionalKey(Schema.Struct({ key: Key, expires: Moment })),
+  /** Of a *mate*: the node whose machine it shares. The two join and are removed together. */
+  beside: Schema.optionalKey(Id),
+  /** The registrar's signature of the removal, which tells the node without showing it the roster. */
+  removed: Schema.optionalKey(Signature),
+});
+export type Entry = typeof Entry.Type;
+
+const RoleTerms = Schema.Struct({
+  /** The roles that would not learn of a further node of this one. */
+  unnoticedBy: Schema.Array(Schema.String),
+  /** Whether its nodes dial each other. */
+  needsAddress: Schema.Boolean,
+  needsMajority: Schema.Boolean,
+  /** The roles of the mates that a further node of this role gets, such as its carrier. */
+  mates: Schema.optionalKey(Schema.Array(Schema.String)),
+  /** Whether its nodes run the deployed scenario for good, while the others take submitted work. */
+  keepsScenario: Schema.optionalKey(Schema.Boolean),
+  /** Whether its nodes take submitted work from a registrar that is not of the role that asks for work. */
+  takesWork: Schema.optionalKey(Schema.Boolean),
+  /** Why no further node of this role could do its work. */
+  whyFixed: Schema.optionalKey(Schema.String),
+});
+export type RoleTerms = typeof RoleTerms.Type;
+
+const SignedRoster = Schema.Struct({
+  format: Schema.Literal(signedRosterFormat),
+  version: Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)),
+  registrar: Id,
+  roles: Schema.Record(Schema.String, RoleTerms),
+  nodes: Schema.Array(Entry).check(Schema.isMaxLength(entriesMax)),
+  signature: Signature,
+});
+export type SignedRoster = typeof SignedRoster.Type;
+
+/** What a signature covers. A signature for one `kind` is void for every other. */
+export interface Document {
+  readonly kind: string;
+  readonly version: number;
+  readonly body: Value;
+}
+
+const bytesOf = ({ kind, version, body }: Document): Uint8Array =>
+  statementBytes({ domain: `network/${kind}`, slot: version, value: body });
+
+export const signDocument = (signer: Signer, document: Document): string => toHex(signer.sign(bytesOf(document)));
+
+export const isSignatureOf = (key: string, document: Document, signature: unknown, verify: VerifySignature): boolean =>
+  Schema.is(Signature)(signature) && verify(fromHex(signature), bytesOf(document), fromHex(key));
+
+export const removalOf = (id: NodeId): Document => ({ kind: 'removal', version: 1, body: id });
+
+/** A site signs this with its new key, to prove that it has it. */
+export const applicationOf = (networkKey: string, id: NodeId): Document => ({
+  kind: 'application',
+  version: 1,
+  body: [networkKey, id],
+});
+
+type UnsignedRoster = Omit<SignedRoster, 'format' | 'signature'>;
+
+const documentOf = ({ version, registrar, roles, nodes }: UnsignedRoster): Document => ({
+  kind: 'roster',
+  version,
+  body: { registrar, roles, nodes },
+});
+
+export function signRoster(signer: Signer, { version, registrar, roles, nodes }: UnsignedRoster): SignedRoster {
+  const roster = { version, registrar, roles, nodes: nodes.toSorted((a, b) => compareNodeIds(a.id, b.id)) };
+  return { format: signedRosterFormat, ...roster, signature: signDocument(signer, documentOf(roster)) };
+}
+
+/** Decodes a JSON text, or says what is wrong in words that follow the name of its source. */
+export function decodeJson<Type>(schema: Schema.Codec<Type>, text: string): Type | string {
+  let value: unknown;
+  try {
+    value = JSON.parse(text.trim());
+  } catch {
+    return 'is no JSON, or is cut short'; // The parser's message would quote the text, which may hold a secret.
+  }
+  const decoded = Parser.decodeUnknownResult(schema, { onExcessProperty: 'error' })(value);
+  if (Result.isSuccess(decoded)) return decoded.success;
+
+  const path = formatMisfits(decoded.failure).issues[0]?.path ?? [];
+  const field = printable(path.join('.').slice(0, 80));
+  return field === '' ? 'is no JSON object' : `has a wrong, missing or unknown field "${field}"`;
+}
+
+/** A roster that its own registrar has signed, or what is wrong. The caller checks which network it belongs to. */
+export function parseSignedRoster(text: string, verify: VerifySignature): SignedRoster | string {
+  const roster = decodeJson(SignedRoster, text);
+  if (typeof roster === 'string') return roster;
+  const key = entryOf(roster, roster.registrar)?.publicKey;
+  if (key !== undefined && isSignatureOf(key, documentOf(roster), roster.signature, verify)) return roster;
+  return `was edited or forged: its signature is not that of the registrar ${roster.registrar}`;
+}
+
+/** Whether a text claims to be a signed roster. */
+export const isSignedFormat = (text: string): boolean =>
+  Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({ format: Schema.Literal(signedRosterFormat) })))(
+    text.trim(),
+  )._tag === 'Some';
+
+/** Orders the keys of an object in JSON. A record or a trace does not keep their order. */
+function withSortedKeys(_: string, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => compareText(a, b)));
+}
+
+/** One line for each node. Equal rosters give equal texts. */
+export function signedRosterText({ format, version, registrar, roles, signature, nodes }: SignedRoster): string {
+  const head = Object.entries({ format, version, registrar, roles, signature }).map(
+    ([key, value]) => `  "${key}": ${JSON.stringify(value, withSortedKeys)},\n`,
+  );
+  const lines = nodes.map(({ id, publicKey, addresses, invitation: terms, beside, removed }) => {
+    const invitation = terms && { key: terms.key, expires: terms.expires };
+    return `    ${JSON.stringify({ id, publicKey, addresses, invitation, beside, removed })}`;
+  });
+  return `{\n${head.join('')}  "nodes": [\n${lines.join(',\n')}\n  ]\n}\n`;
+}
+
+export const entryOf = ({ nodes }: SignedRoster, id: NodeId): Entry | undefined =>
+  nodes.find((entry) => entry.id === id);
+
+export const networkKeyOf = (roster: SignedRoster): string => entryOf(roster, roster.registrar)!.publicKey!;
+
+export const roleOf = ({ id }: Pick<Entry, 'id'>): string => parseNodeId(id)!.role;
+
+/** The role that takes submitted work in a network without the role that asks for it. */
+export const workingRoleOf = ({ roles }: Pick<SignedRoster, 'roles'>): string | undefined =>
+  Object.keys(roles).find((role) => roles[role]!.takesWork === true);
+
+export const isMember = ({ publicKey, removed }: Entry): boolean => publicKey !== undefined && removed === undefined;
+
+type Peer = NodeKey & { readonly addresses: readonly string[] };
+
+/** The entry must have a key. */
+export const peerOf = ({ id, publicKey, addresses = [] }: Entry): Peer => ({
+  id,
+  publicKey: fromHex(publicKey!),
+  addresses,
+});
+
+export const membersOf = ({ nodes }: SignedRoster): Peer[] => nodes.filter(isMember).map(peerOf);
+
+export const memberIdsOf = ({ nodes }: SignedRoster): NodeId[] => nodes.filter(isMember).map(({ id }) => id);
+
+/** The members and the invited nodes. */
+export const listedIdsOf = ({ nodes }: SignedRoster): NodeId[] =>
+  nodes.filter(({ removed }) => removed === undefined).map(({ id }) => id);
+
+export const matesOf = ({ nodes }: SignedRoster, id: NodeId): Entry[] => nodes.filter(({ beside }) => beside === id);
+
+/** The roster as the event `rosterChanged` has it. */
+export function rosterStateOf(roster: SignedRoster): RosterState {
+  const removed = roster.nodes.filter((entry) => entry.removed !== undefined).map(({ id }) => id);
+  return { version: roster.version, nodes: memberIdsOf(roster), removed };
+}
+
+/** The members of version 1, which are the same in every version. */
+export const foundersOf = ({ nodes }: SignedRoster): Peer[] =>
+  nodes.filter(({ invitation }) => invitation === undefined).map(peerOf);
+
+/** The entries of `earlier` whose invitation, key or removal `later` lacks. */
+export function forgottenBy(later: SignedRoster, earlier: SignedRoster): Entry[] {
+  const entries = new Map(later.nodes.map((entry) => [entry.id, entry]));
+  return earlier.nodes.filter(({ id, publicKey, removed }) => {
+    const entry = entries.get(id);
+    if (entry === undefined) return true;
+    if (entry.removed !== undefined) return false;
+    return removed !== undefined || (publicKey !== undefined && publicKey !== entry.publicKey);
+  });
+}

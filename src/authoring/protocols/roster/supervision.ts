@@ -1,0 +1,49 @@
+/**
+ * The contract between a steward and the supervisor of its machine. The simulator and live nodes both implement it.
+ *
+ * Each node of a network with invitations has a *steward* beside it: the registrar, or a follower. The steward decides.
+ * The supervisor does what an actor cannot, such as starting a node or admitting a key. A steward gives it an *order*
+ * by the command `compute`, and gets `computed` when the order is carried out.
+ */
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Route } from './route.ts';
+import type { SignedRoster } from './signed-roster.ts';
+
+/** A steward's configuration, under the key `steward`. */
+export type StewardConfig = {
+  /** The node beside it. */
+  readonly node: NodeId;
+  readonly registrar: NodeId;
+  /** The node that it follows: the registrar, or for a carrier, a passenger of its machine. */
+  readonly upstream: NodeId;
+  /** The build of Orrery, where all nodes need the same. It is null in a network that sends its sites no scenario. */
+  readonly build: string | null;
+  /** The `route` of the invitations that it writes. */
+  readonly route?: Route;
+};
+
+/** The operation that the supervisor calls after each start of a steward, before any other. */
+export const openOperation = { name: 'steward.open', privateFields: ['secret'] } as const;
+
+export type OpenInput = {
+  /** The seed of the node's key. */
+  readonly secret: Uint8Array;
+  readonly networkKey: string;
+  /** The roster that the node was deployed with; null for a site that has yet to join. A newer saved one counts. */
+  readonly roster: SignedRoster | null;
+  /** Whether the node has never run before. */
+  readonly isNew: boolean;
+};
+
+/** The record that holds the newest roster. */
+export const rosterRecord = 'roster';
+
+export interface RosterOrders {
+  /** Lets the node talk to these members only, and gives its actor `rosterChanged`. The node is one of them. */
+  'roster/admit'(input: { readonly roster: SignedRoster }): null;
+  /** The node was removed: stops it for good. */
+  'roster/leave'(input: null): null;
+}
+
+export type InputOf<Order> = Order extends (input: infer Input) => unknown ? Input : never;
+export type ResultOf<Order> = Order extends (input: never) => infer Result ? Result : never;

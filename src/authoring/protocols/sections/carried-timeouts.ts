@@ -1,0 +1,70 @@
+/** How a section declares the time-outs that follow from a line or a carrier (scenario/machines/carrier-timeouts.ts). */
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { Micros } from '../../../kernel/time.ts';
+
+/** What defaults allow for where the real line is unknown. The latency is that of one way. */
+export const slowestLine = { bandwidthBitsPerSecond: 100_000, latencyUs: 600_000 } as const;
+
+/** The most that an unknown line adds to a wait in which a slow peer cannot be told from a dead one. */
+export const blindWaitUsMax = 300_000_000;
+
+/** Bytes that must pass a carrier one after another before a time-out. */
+export interface TimedTransfer {
+  /** As the plural subject of a sentence: `models of 9,000 bytes for 3 workers`. */
+  readonly what: string;
+  readonly bytes: number;
+  /** The size of its largest message. */
+  readonly largestBytes: number;
+  /** What the protocol itself adds to the time-out for this transfer. */
+  readonly allowanceUs?: Micros;
+}
+
+/** What the size of a transfer may depend on. */
+export interface TransferInput {
+  /** All prepared sections, by key. */
+  readonly sections: Readonly<Record<string, ValueMap>>;
+  /** The numbers of nodes, by role. */
+  readonly counts: Readonly<Record<string, number>>;
+  /** How many nodes of the roles `to` one node of the role `from` reaches over the carrier; at least 1. */
+  readonly peers: number;
+}
+
+/** A time-out or period whose default is raised where messages between some roles are carried, or slow. */
+export interface CarriedTimeout {
+  /** Its path in the section, with dots. */
+  readonly key: string;
+  /** Its path in the prepared section, if that differs. */
+  readonly preparedKey?: string;
+  /** Set for an optional key in whole seconds: its value where it is left out. */
+  readonly defaultSeconds?: number;
+  /** The role that waits. */
+  readonly from: string;
+  /** The roles that it waits for; all that it may talk to, if left out. */
+  readonly to?: readonly string[];
+  /** How many round trips to all peers the default allows. */
+  readonly roundTrips: number;
+  /** Whether it may begin to run while the carrier still starts. */
+  readonly includesStart?: boolean;
+  /** Set where only some prepared sections use it. */
+  readonly isUsed?: (section: ValueMap) => boolean;
+  readonly transfer?: (input: TransferInput) => TimedTransfer;
+  /** How many times the default allows that transfer; 3 if left out. */
+  readonly transfers?: number;
+  /** Set where the awaited messages are sent ahead of `transfer`. They wait for it only in a carrier's long queues. */
+  readonly overtakes?: boolean;
+  /** Set where the default allows for the latency of `slowestLine` if the line is unknown. */
+  readonly allowsFarLine?: boolean;
+  /** The same for its bandwidth, up to `blindWaitUsMax`. This is for a role that gets no signs of life. */
+  readonly allowsSlowLine?: boolean;
+  /** Set for the period of messages that would fill a narrow line. A carrier raises it only with `queueUsMax`. */
+  readonly sparesLine?: boolean;
+  /**
+   * A key of the prepared section for the *grace*: what this wait needs on a slow line, or on `slowestLine` if the line
+   * is unknown. That can be hours, so a role grants it only to peers that show signs of life.
+   */
+  readonly graceKey?: string;
+  /** Another key of the section. Where a scenario states that one, this entry does not apply. */
+  readonly unlessStated?: string;
+  /** What a stated value gets that is shorter than one round trip and the transfer. A mere period gets nothing. */
+  readonly ifTooShort?: 'refusal' | 'warning';
+}

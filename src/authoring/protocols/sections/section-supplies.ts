@@ -1,0 +1,88 @@
+/** What a section takes from outside beside its files: a program, the summary or shares of a deployment, or strangers. */
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { KeptAnswers, ProgramRequest } from '../../../kernel/user-code/programs.ts';
+
+interface DataFiles {
+  readonly files: ReadonlyMap<string, Uint8Array>;
+  readonly gunzip: (bytes: Uint8Array) => Uint8Array;
+}
+
+/** What a node needs of a section whose files it does not read. */
+export interface SummaryUse {
+  readonly callsProgram: boolean;
+  /** Whether the node takes the summary even if its own files or program differ. */
+  readonly isBinding?: boolean;
+  /** The options of the prepared section whose blobs it reads. */
+  readonly blobsUnder: readonly string[];
+  /** A key of the section that a summary from another party does not keep. Throws `SectionRefused`. */
+  readonly contradictedKey?: (prepared: ValueMap, counts: Readonly<Record<string, number>>) => string | undefined;
+}
+
+/** What one node needs of a section whose rows `orrery deploy` deals out. */
+export type ShareUse = Pick<SummaryUse, 'callsProgram' | 'blobsUnder'>;
+
+/**
+ * How `orrery deploy` gives each node a summary of its own. A node gets its entry of the prepared `ofNodes`, and only
+ * the blobs that its use names. That also holds for a user's role and for an adversary.
+ */
+export interface DeployedShares {
+  useOf(node: string): ShareUse;
+  /** Sentences that say who gets which rows. */
+  describe(prepared: ValueMap): readonly string[];
+}
+
+/** A user's process (kernel/user-code/programs). */
+export interface ProgramDefinition {
+  /** The key of the section that holds the command. */
+  readonly key: string;
+  readonly command: string;
+  /** The wall-clock limit of one call. */
+  readonly timeoutMs: number;
+  /** What the user is told once if an answer takes so long. */
+  readonly slowWarning?: { readonly afterMs: number; readonly words: string };
+  readonly processes: number;
+  /** Whether each simulated node has a process of its own from the start of each run. */
+  readonly isOfEachNode?: boolean;
+  /**
+   * Whether it is the code under test, and must give the same answers in every process. `--twice` and hunts then ask it
+   * again, and so may the variants of a run that this user has made (scenario/subprocesses/own-runs.ts).
+   */
+  readonly isRepeatable?: boolean;
+  /** The folder of the Python project that it runs. The command then finds that project's Python in ORRERY_PYTHON. */
+  readonly pythonProject?: string;
+  /** What a run folder keeps of its replies; by their size if left out. */
+  readonly keeps?: KeptAnswers | undefined;
+  /** Set where the program reads a site for each node of a role. In a run, `folder` has those sites. */
+  readonly sites?: {
+    readonly role: string;
+    readonly folder: string | undefined;
+    /** The field in which a request names its node; by default, the name of the role. */
+    readonly nodeField?: string;
+  };
+  /**
+   * The first request, from the files or from a section that was prepared elsewhere; undefined if only tasks know what to
+   * ask. Throws `SectionRefused`.
+   */
+  opening(
+    input: DataFiles & { readonly counts?: Readonly<Record<string, number>> },
+    prepared?: ValueMap,
+  ): ProgramRequest | undefined;
+  /** Further keys that name code which the program of this node loads. Without a summary, it loads all. */
+  readonly otherCode?: (
+    node: string,
+    hasSummary: boolean,
+  ) => readonly { readonly key: string; readonly name: string }[];
+  /** Why no run can begin, if the head of the first reply says so. `lines` are shown below the message. */
+  readonly refuse?: (
+    head: Readonly<Record<string, unknown>>,
+  ) => { readonly message: string; readonly lines: readonly string[] } | undefined;
+  /** Warnings about the head of the first reply, one sentence each. */
+  readonly advise?: (head: Readonly<Record<string, unknown>>) => readonly string[];
+}
+
+export interface NetworkOpening {
+  /** The roles that strangers may take. */
+  readonly roles: readonly string[];
+  /** A public value that no other network has. */
+  readonly identity: Value;
+}

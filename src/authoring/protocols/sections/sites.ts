@@ -1,0 +1,53 @@
+/** How a section uses a site: the file or folder that only one deployed node reads, and that its key `site` names. */
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+
+/**
+ * How a run treats sites of which none has a policy. With `protected` they follow the default one, as deployed sites
+ * always do. `strict` is the way of Orrery 0.1, which had no policies, and refused a site for one value that does not
+ * fit. `lenient` is the same, but reads such a site as `protected` does.
+ */
+export type SiteRules = 'protected' | 'lenient' | 'strict';
+
+/** What is said to the site's owner alone. A note may begin with `warning: `. */
+interface Noted {
+  readonly notes: readonly string[];
+}
+
+/** `options` are added to the node's section. Other nodes may hear `refused`. */
+export type SiteRead = Noted & ({ readonly options: ValueMap } | { readonly refused: string });
+
+/** What a site's owner has written and installed. */
+export interface SiteOwner {
+  /** Its policy.yaml, decoded; undefined if it has none. */
+  readonly written: ValueMap | undefined;
+  /** The node key `trainer`. */
+  readonly installed: readonly string[];
+}
+
+interface SitePorts {
+  /** The ids of the persons whom the site's owner has erased. */
+  readonly erased?: readonly string[];
+  /** The time of the node's clock, such as 2030-01-31T12:00:00Z. Consents that have ended by then do not count. */
+  readonly at?: string;
+  readonly gunzip: (bytes: Uint8Array) => Uint8Array;
+  readonly write: (bytes: Uint8Array) => BlobRef;
+}
+
+export interface SiteDefinition {
+  /** The data files with the policies that a run of the section reads. They may be missing. */
+  readonly simulatedPolicies: readonly string[];
+  /** Applies the owner's policy to a prepared section, before any data are read or a program is started. */
+  readonly admit: (prepared: ValueMap, owner: SiteOwner) => SiteRead;
+  /** The options with which a node only tells the others why it takes no part. */
+  readonly refusing: (reason: string) => ValueMap;
+  /** Left out where the section's program reads the site. */
+  readonly data?: {
+    /** The name of the data file that stands for a site of this name. */
+    readonly fileOf: (name: string) => string;
+    /** `prepared` has the options of `admit`. */
+    readonly read: (prepared: ValueMap, bytes: Uint8Array, ports: SitePorts) => SiteRead;
+  };
+  /** Why the node's program, by the head of its first reply, does not fit a section that was prepared elsewhere. */
+  readonly whyOtherProgram: (prepared: ValueMap, head: Readonly<Record<string, unknown>>) => string | undefined;
+}

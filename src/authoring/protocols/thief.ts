@@ -1,0 +1,44 @@
+/**
+ * How a protocol takes part in the fault `steal`: its thief tries stolen keys on overheard messages, and reports each
+ * attempt.
+ */
+import type { Primitives } from '../../crypto/primitives.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import type { Message } from '../../kernel/contract.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Handle } from '../../kernel/vault.ts';
+
+/** A node at one moment: its vault, and the other values in its memory and on its disk. */
+export type Loot = {
+  readonly victim: NodeId;
+  readonly entries: Readonly<Record<Handle, Value>>;
+  readonly values: readonly Value[];
+};
+
+/**
+ * A message is `earlier` if the victim was done with it before the theft, and `healed` if it was written after a round
+ * trip. Both must stay secret. Nothing is promised for one that was `underWay` at the theft, or `later` than it but not
+ * healed.
+ */
+export type Period = 'earlier' | 'underWay' | 'later' | 'healed';
+
+export type Attempt = {
+  readonly victim: NodeId;
+  readonly from: NodeId;
+  /** The recipient's static key, in hexadecimal. */
+  readonly toKey: string;
+  /** Names the message among those of its author. */
+  readonly what: string;
+  readonly period: Period;
+  readonly read: boolean;
+};
+
+/** Its state is a plain value, which it changes in place. */
+export interface Thief<State = unknown> {
+  start(): State;
+  /** Every observation of a node. They say what is promised for a message, and give no keys. */
+  observed(state: State, node: NodeId, kind: string, data: ValueMap): void;
+  /** Every message of the run, without the encryption of its session. */
+  heard(state: State, primitives: Primitives, from: NodeId, to: NodeId, message: Message): readonly Attempt[];
+  steal(state: State, primitives: Primitives, loot: Loot): readonly Attempt[];
+}

@@ -1,9 +1,0 @@
-import { expect, it } from 'vitest';
-import { leafStatesOf } from '../../../src/actors/chart/leaf-states.ts';
-import { client } from '../../../src/actors/learning/client.ts';
-
-it('a node is in the innermost states of its chart, and not in their groups', () => {
-  const leaves = leafStatesOf(client);
-  expect([...leaves]).toEqual(expect.arrayContaining(['seeking', 'requesting', 'following', 'stopping', 'done']));
-  for (const group of ['client', 'asking', 'presence']) expect(leaves).not.toContain(group);
-});
