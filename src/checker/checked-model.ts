@@ -115,7 +115,8 @@ type Watch<State> = <Rest extends unknown[], Answer>(
 
 /** Adds to `reordering` each function that has reordered an array of a state. */
 function watcherOf<State>(model: Model<State, unknown>, reordering: Set<string>): Watch<State> {
-  const [before, after] = [new WordWriter(), new WordWriter()];
+  const before = new WordWriter();
+  const after = new WordWriter();
   const write = (state: State, words: WordWriter): boolean => {
     words.clear();
     try {

@@ -79,7 +79,8 @@ function saysTheSame<State>(
   renamed: State,
 ): boolean {
   if (symmetry.fingerprintRenamed === undefined) return true;
-  const [quick, whole] = [new WordWriter(), new WordWriter()];
+  const quick = new WordWriter();
+  const whole = new WordWriter();
   symmetry.fingerprintRenamed(state, renaming, quick);
   writeState(model, renamed, whole);
   return compareWords(quick, whole) === 0;

@@ -9,7 +9,8 @@ import { StatusBlock } from './progress.ts';
 
 const redrawMs = 100;
 /** The time between two lines of a log doubles from the first of these to the second. */
-const [intervalMsMin, intervalMsMax] = [5_000, 60_000];
+const intervalMsMin = 5_000;
+const intervalMsMax = 60_000;
 
 type Output = Pick<Terminal, 'nowMs' | 'words' | 'screen'>;
 

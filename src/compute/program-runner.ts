@@ -309,7 +309,8 @@ function attempt(
   given: ReadonlyMap<string, Uint8Array>,
   answers: readonly ProgramAnswer[],
 ): Computed | (() => ProgramRequest) {
-  const [left, known] = [[...answers], new Map(given)];
+  const left = [...answers];
+  const known = new Map(given);
   const made: [BlobRef, Uint8Array][] = [];
   let wanted: (() => ProgramRequest) | undefined;
   const call: ProgramCall = (request) => {

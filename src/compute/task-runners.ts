@@ -97,7 +97,9 @@ export const inlineRunnerOfOneNode = (blobs: BlobStore): TaskRunner =>
 export function runnersOfOneNode(pool: ThreadPool): (blobs: BlobStore) => TaskRunner {
   const cachedOver = cachedRunners(pool);
   return (blobs) => {
-    const [inline, direct, cached] = [inlineRunnerOfOneNode(blobs), pool.runner(blobs), cachedOver(blobs)];
+    const inline = inlineRunnerOfOneNode(blobs);
+    const direct = pool.runner(blobs);
+    const cached = cachedOver(blobs);
     return {
       begin: (task, input, caller) =>
         (task.small(input) ? inline : task.isResident === true ? direct : cached).begin(task, input, caller),

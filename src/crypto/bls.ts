@@ -20,7 +20,8 @@ export interface Bls {
   readonly verifyAggregate: (keys: readonly Uint8Array[], bytes: Uint8Array, signature: Uint8Array) => boolean;
 }
 
-const [publicKeyBytes, signatureBytes] = [48, 96];
+const publicKeyBytes = 48;
+const signatureBytes = 96;
 const ciphersuite = 'BLS_SIG_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_';
 const { G1, G2, fields, longSignatures } = bls12_381;
 
@@ -145,7 +146,8 @@ const standIn: Bls = {
     return sum && standInBytes(sum, signatureBytes);
   },
   verifyAggregate(keys, bytes, signature) {
-    const [key, given] = [standInSum(keys, publicKeyBytes), standInSum([signature], signatureBytes)];
+    const key = standInSum(keys, publicKeyBytes);
+    const given = standInSum([signature], signatureBytes);
     return (
       key !== undefined &&
       given !== undefined &&

@@ -29,7 +29,8 @@ export function merkleTree(sha256: Sha256, leaves: readonly Uint8Array[]): Merkl
     const below = levels.at(-1)!;
     levels.push(
       Array.from({ length: Math.ceil(below.length / 2) }, (_, index) => {
-        const [left, right] = [below[2 * index]!, below[2 * index + 1]];
+        const left = below[2 * index]!;
+        const right = below[2 * index + 1];
         return right === undefined ? left : nodeHash(sha256, left, right);
       }),
     );

@@ -31,7 +31,9 @@ type RecipeFunction = readonly [
 ];
 
 const nothing = new Uint8Array(0);
-const [lettersMax, depthMax, bytesMax] = [16_384, 32, 65_536];
+const lettersMax = 16_384;
+const depthMax = 32;
+const bytesMax = 65_536;
 
 function ownBytes({ primitives }: RecipeScope, name: string, length: number): Bytes {
   const blocks = primitives.deriveKeys(

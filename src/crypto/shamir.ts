@@ -65,7 +65,8 @@ export function splitSecret(
 export function joinShares(shares: ReadonlyMap<number, Uint8Array>): Uint8Array {
   const secret = new Uint8Array([...shares.values()][0]?.length ?? 0);
   for (const [index, share] of shares) {
-    let [numerator, denominator] = [1, 1];
+    let numerator = 1;
+    let denominator = 1;
     for (const other of shares.keys()) {
       if (other === index) continue;
       numerator = multiply(numerator, other + 1);

@@ -12,7 +12,8 @@ import { keyBytes, nonceBytes, tagBytes, type CipherName, type Primitives } from
 
 /** The state of the hash: 128 bits. */
 const lanes = new Int32Array(4);
-const [prime1, prime2] = [0x9e37_79b1 | 0, 0x85eb_ca77 | 0];
+const prime1 = 0x9e37_79b1 | 0;
+const prime2 = 0x85eb_ca77 | 0;
 
 const domains = {
   SHA256: 1,
@@ -231,7 +232,8 @@ export const standInPrimitives: Primitives = {
     return isValid ? wrapped(modulus, key, digest(keyBytes, 'RSA', 3, entropy)) : undefined;
   },
   rsaUnwrap(secret, bytes) {
-    const [modulus, salt] = [modulusOf(secret), bytes.slice(0, keyBytes)];
+    const modulus = modulusOf(secret);
+    const salt = bytes.slice(0, keyBytes);
     const key = masked(modulus, bytes.slice(keyBytes, 2 * keyBytes), salt);
     return equalBytes(wrapped(modulus, key, salt), bytes) ? key : undefined;
   },

@@ -83,7 +83,8 @@ export function versionOf(name: string, content: Content): Version {
 
 /** `versions` has several entries after an interrupted command: the file may then be any of them. */
 export function decide(name: string, found: Content, wanted: Content, versions: readonly Version[]): Decision {
-  const [ofFound, ofWanted] = [digestOf(found), digestOf(wanted)];
+  const ofFound = digestOf(found);
+  const ofWanted = digestOf(wanted);
   const isUnedited = ofFound === ofWanted || versions.some(({ digest }) => digest === ofFound);
   if (isUnedited) return { content: wanted, kept: [] };
   if (versions.length === 0) return { content: wanted, kept: [], conflict: 'was not written by orrery deploy' };

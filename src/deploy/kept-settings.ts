@@ -33,12 +33,14 @@ export function withKeptSettings(
   folder: string,
   textOf: (file: string) => string | undefined,
 ): { files: DeploymentFiles; words: string[] } {
-  const [merged, notes] = [new Map(files), [] as { what: string; file: string }[]];
+  const merged = new Map(files);
+  const notes = [] as { what: string; file: string }[];
   for (const [name, text] of files) {
     const file = `${folder.replace(/\/$/u, '')}/${name}`;
     const old = name.split('/').at(-1) === 'node.yaml' ? textOf(file) : undefined;
     if (old === undefined) continue;
-    const [before, written] = [settingsIn(old), settingsIn(text)!];
+    const before = settingsIn(old);
+    const written = settingsIn(text)!;
     if (before === undefined) notes.push({ what: 'Replaced invalid YAML', file });
     const differing = Object.entries(before ?? {}).filter(
       ([key, value]) => stringify(value) !== stringify(written[key]),

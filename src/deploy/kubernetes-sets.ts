@@ -23,7 +23,8 @@ export const componentLettersMore = '-from999999'.length;
 export function podSetsOf(plan: Pick<NetworkPlan, 'nodes' | 'machines' | 'shares'>): readonly PodSet[] {
   const sets: (PodSet & { readonly pods: Machine[] })[] = [];
   for (const first of processesOf(plan)) {
-    const [members, { role, index }] = [processOf(plan, first), parseNodeId(first)!];
+    const members = processOf(plan, first);
+    const { role, index } = parseNodeId(first)!;
     const roles = members.map((member) => parseNodeId(member)!.role);
     const before = sets.findLast((set) => set.roles[0] === role);
     const continues = before?.roles.join() === roles.join() && before.firstIndex + before.pods.length === index;

@@ -55,7 +55,8 @@ export function nodePlaces(plan: Placing): ReadonlyMap<NodeId, NodePlace> {
   const freePorts = hosts.map(() => firstPort);
   const places = new Map<NodeId, NodePlace>();
   for (const [position, first] of processesOf(plan).entries()) {
-    const [turn, members] = [position % hosts.length, processOf(plan, first)];
+    const turn = position % hosts.length;
+    const members = processOf(plan, first);
     for (const [offset, id] of members.entries()) {
       places.set(id, { host: hosts[turn]!, port: freePorts[turn]! + offset });
     }

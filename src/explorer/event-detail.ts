@@ -106,7 +106,8 @@ function commandOf(value: Value): Value {
   return { type, id: first, generation: second, delayUs: third, event: fourth };
 }
 
-const [payloadsMax, payloadLettersMax] = [8, 8_192];
+const payloadsMax = 8;
+const payloadLettersMax = 8_192;
 
 /** The texts in the messages of an input and its commands. */
 function payloadsOf(holders: readonly object[], traffic: Traffic | undefined): Pick<EventDetail, 'payloads'> {

@@ -102,6 +102,7 @@ function groupWords(nodes: readonly NodeId[]): string {
 }
 
 function isSuccessor(node: NodeId, previous: NodeId): boolean {
-  const [next, last] = [parseNodeId(node), parseNodeId(previous)];
+  const next = parseNodeId(node);
+  const last = parseNodeId(previous);
   return last !== undefined && next?.role === last.role && next.index === last.index + 1;
 }

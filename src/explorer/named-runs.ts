@@ -42,7 +42,8 @@ function scenarioOf({ scenarioText: text, standing: { trace } }: ShownRun, { edi
 }
 
 async function differenceOf(runs: NamedRuns, name: string, other: string): Promise<Difference> {
-  const [left, right] = [await runs.open(name), await runs.open(other)];
+  const left = await runs.open(name);
+  const right = await runs.open(other);
   if (left.nodes.join(' ') !== right.nodes.join(' ')) {
     throw new RequestRefused(422, 'only runs of the same nodes can be compared');
   }

@@ -17,7 +17,9 @@ const logs = new WeakMap<ShownRun, Promise<{ readonly lines: readonly Line[]; re
 
 async function read(run: ShownRun): Promise<{ lines: Line[]; dropped: number }> {
   const lines: Line[] = [];
-  let [count, characters, dropped] = [0, 0, 0];
+  let count = 0;
+  let characters = 0;
+  let dropped = 0;
   for (const { at, node, sequence, value } of run.observations?.reader.records(true) ?? []) {
     count += 1;
     if (count % observationsPerBatch === 0) await new Promise((done) => setTimeout(done));
@@ -36,7 +38,8 @@ async function read(run: ShownRun): Promise<{ lines: Line[]; dropped: number }> 
 
 /** The last lines that match. */
 export async function answerLog(run: ShownRun, query: Query): Promise<ProgramLog> {
-  const [node, text] = [query.text('node'), query.text('text')?.toLowerCase() ?? ''];
+  const node = query.text('node');
+  const text = query.text('text')?.toLowerCase() ?? '';
   const limit = query.number('limit', { max: answerLinesMax, otherwise: answerLinesMax });
   if (!logs.has(run)) logs.set(run, read(run));
   const { lines, dropped } = await logs.get(run)!;

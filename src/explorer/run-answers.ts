@@ -79,7 +79,8 @@ function eventNamed({ events }: ShownRun, text: string): StoredEvent {
 
 function answerDensity(run: ShownRun, query: Query): Promise<Uint8Array<ArrayBuffer>> {
   const lastUs = run.events.length === 0 ? 0 : run.events.at(run.events.length - 1).at;
-  const [fromUs, toUs] = [query.number('fromUs', { otherwise: 0 }), query.number('toUs', { otherwise: lastUs })];
+  const fromUs = query.number('fromUs', { otherwise: 0 });
+  const toUs = query.number('toUs', { otherwise: lastUs });
   if (toUs < fromUs) throw new RequestRefused(400, 'toUs is before fromUs');
   const buckets = query.number('buckets', { max: Math.floor(densityCountsMax / run.nodes.length) });
   if (buckets === 0) throw new RequestRefused(400, 'buckets must be at least 1');
@@ -88,7 +89,8 @@ function answerDensity(run: ShownRun, query: Query): Promise<Uint8Array<ArrayBuf
 
 function answerCausality({ events }: ShownRun, event: StoredEvent, query: Query): Causality {
   const limit = query.number('limit', { max: relatedMax, otherwise: relatedMax });
-  const [past, future] = [pastOf(events, event, limit), futureOf(events, event, limit)];
+  const past = pastOf(events, event, limit);
+  const future = futureOf(events, event, limit);
   return { past: past.events, future: future.events, isWhole: past.isWhole && future.isWhole };
 }
 
@@ -107,7 +109,9 @@ function answerNext(run: ShownRun, query: Query): NextEvent {
 }
 
 async function answerSearch(run: ShownRun, query: Query): Promise<Found> {
-  const [role, node, kind] = [query.text('role'), query.text('node'), query.text('kind')];
+  const role = query.text('role');
+  const node = query.text('node');
+  const kind = query.text('kind');
   const { found, until } = searchRun(run.events, run.records, {
     traffic: await trafficOfRun(run),
     text: query.text('text') ?? '',

@@ -257,7 +257,8 @@ export class FaultEngine {
     const word = drawWord(childKey(this.#standingRoot, `fault ${id}`), purposes.rule);
     const ways = this.#ways;
     if (ways !== undefined && messages === undefined) {
-      const [senders, receivers] = [ways.withMates(from), ways.withMates(to)];
+      const senders = ways.withMates(from);
+      const receivers = ways.withMates(to);
       const machineOf = new Map([...senders, ...receivers].map((node) => [node, ways.firstOf(node)]));
       return { fault: id, word, from: new Set(senders), to: new Set(receivers), link, machineOf };
     }

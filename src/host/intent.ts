@@ -146,7 +146,8 @@ class RoleCounts {
   }
 
   add({ taken, answers, points, saves }: RoleSeen): void {
-    const [takenBits, answerBits] = [fromHex(taken), fromHex(answers)];
+    const takenBits = fromHex(taken);
+    const answerBits = fromHex(answers);
     const { transitions, states, first } = this.#places;
     this.#runs += 1;
     const entered = new Set(first);

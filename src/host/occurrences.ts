@@ -27,7 +27,8 @@ const listedUsesMax = 40;
 
 /** Digits of a number that is counted in stretches; a longer number is a name like any other. */
 const digitsMax = 15;
-const [zero, nine] = [0x30, 0x39]; // "0" and "9" in ASCII
+const zero = 0x30;
+const nine = 0x39; // "0" and "9" in ASCII
 
 /**
  * The counts of one group.
@@ -131,11 +132,10 @@ export class KeyCounts {
   save(): SavedCounts {
     const table = (counts: ReadonlyMap<Key, number> | undefined) =>
       [...(counts ?? [])].map(([key, count]) => ({ key, count }));
-    const [young, old] = [table(this.#young), table(this.#old)];
-    const [stretches, hashes] = [
-      this.#end === 0 ? [] : [...(this.#stretches ?? []), this.#from, this.#end],
-      this.#hashes?.slice() ?? [],
-    ];
+    const young = table(this.#young);
+    const old = table(this.#old);
+    const stretches = this.#end === 0 ? [] : [...(this.#stretches ?? []), this.#from, this.#end];
+    const hashes = this.#hashes?.slice() ?? [];
     return { withoutKey: this.#withoutKey, young, old, field: this.#field, stretches, hashes };
   }
 

@@ -54,7 +54,8 @@ export class PeerAllowance {
 
   /** The milliseconds until a request for a blob is answered; undefined if it is declined. */
   requested(blob: string, bytes: number): number | undefined {
-    const [earlier, nowMs] = [this.#requests.get(blob), this.#now()];
+    const earlier = this.#requests.get(blob);
+    const nowMs = this.#now();
     const isCounted = earlier !== undefined && nowMs - earlier.sinceMs < countedForMs;
     const count = isCounted ? earlier.count + 1 : 1;
     this.#requests.delete(blob);

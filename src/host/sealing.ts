@@ -37,7 +37,8 @@ export interface Plain {
  * Room in a frame for the session's name, a blob key and what the cipher adds; and for the reference to each encrypted
  * blob.
  */
-const [reservedBytes, blobRefBytes] = [512, 84];
+const reservedBytes = 512;
+const blobRefBytes = 84;
 const receivedHandle = privateHandle('received');
 const nothing = new Uint8Array(0);
 

@@ -12,7 +12,8 @@ export function nothingAroundCarrier(placing: Placing): Property<null> {
     watches: ['world-link-used'],
     start: () => null,
     observe(_, observation) {
-      const [from, to] = [observation.node, observation.data.to];
+      const from = observation.node;
+      const to = observation.data.to;
       const over = ways.carrierOver(from) ?? ways.carrierOver(to);
       if (over === undefined || ways.areTogether(from, to)) return satisfied;
       const fact = factOf(observation, `${from} sent a ${observation.data.kind} to ${to} over a link`);

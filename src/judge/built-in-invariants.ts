@@ -76,7 +76,8 @@ function checkRestored(
 ): Outcome {
   const restored = observation.data;
   const keys = Object.keys(promises).sort(compareText);
-  const [lost, damaged] = [new Set(restored.lost), new Set(restored.damaged)];
+  const lost = new Set(restored.lost);
+  const damaged = new Set(restored.damaged);
   let outcome: Outcome = keys.length === 0 ? irrelevant : satisfied;
   for (const key of keys) {
     const promise = promises[key]!;

@@ -27,7 +27,8 @@ const noCause = -1;
 
 /** Sequence number, time, cause, node and event of each of `chunkInputs` inputs. */
 type Chunk = (number | string)[];
-const [chunkInputs, fields] = [256, 5];
+const chunkInputs = 256;
+const fields = 5;
 const emptyChunk: Readonly<Chunk> = Array.from({ length: chunkInputs * fields }, () => '');
 
 const withOwnLast = (chunks: readonly Chunk[]): Chunk[] =>

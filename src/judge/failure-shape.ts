@@ -118,7 +118,8 @@ export function isFoundAgain({ message, facts = [], ...recorded }: RecordedFindi
   if (recorded.class !== finding.class || recorded.property !== finding.property) return false;
   if (message === undefined || finding.timeline !== undefined) return true;
   if (finding.signature !== undefined) return message.startsWith(finding.signature);
-  const [was, is] = [nodePatterns({ ...finding, message, facts }), nodePatterns(finding)];
+  const was = nodePatterns({ ...finding, message, facts });
+  const is = nodePatterns(finding);
   return was.named === is.named && was.facts === is.facts;
 }
 

@@ -74,7 +74,8 @@ const segmentRecords = recordsPerSegment;
 
 /** The buffers of finished chains, for the next run: growing new ones took 2 % of a hunt. */
 const spareWriters: CanonicalWriter[] = [];
-const [spareWritersMax, spareBytesMax] = [2, 4 * 1_048_576];
+const spareWritersMax = 2;
+const spareBytesMax = 4 * 1_048_576;
 const noWriter = new CanonicalWriter();
 
 /** One hash chain with its unfinished segment. */
@@ -149,7 +150,8 @@ class SegmentChain {
   }
 
   #share(): void {
-    const [segment, start] = [this.#records.view(), this.#end + valueAt];
+    const segment = this.#records.view();
+    const start = this.#end + valueAt;
     const read = (offset: number, length: number): Uint8Array => segment.subarray(offset, offset + length);
     this.#records.cutTo(start + shareParts(segment.subarray(start), start, this.#parts, read));
   }
@@ -310,7 +312,8 @@ export class TraceWriter {
   /** The state that later hashes depend on, also within a segment, for a checkpoint. */
   save(): Value {
     assert(!this.#finished, 'a finished trace has nothing to continue');
-    const [trace, observations] = [this.#trace.save(), this.#observations.save()];
+    const trace = this.#trace.save();
+    const observations = this.#observations.save();
     return { trace, observations };
   }
 

@@ -37,7 +37,8 @@ export async function fetchOutside(url: string | URL, request: OutsideRequest): 
   const proxies = { httpProxy: addressOf(http), httpsProxy: addressOf(https), noProxy, proxyTunnel: false };
   const settings = JSON.stringify(proxies);
   if (kept?.settings !== settings) {
-    const [direct, isExempt] = [new undici.Agent(), inRangesOf(noProxy)];
+    const direct = new undici.Agent();
+    const isExempt = inRangesOf(noProxy);
     const dispatcher = new undici.EnvHttpProxyAgent(proxies).compose(
       (dispatch) => (options, handler) =>
         isExempt(new URL(options.origin!).hostname) ? direct.dispatch(options, handler) : dispatch(options, handler),

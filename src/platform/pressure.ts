@@ -10,7 +10,8 @@ const measuredEveryMs = 500;
  * The larger of two shares: of the memory that the machine or the container leaves to this process, and of V8's heap.
  */
 function memoryShare(): number {
-  const [resident, heap] = [process.memoryUsage.rss(), getHeapStatistics()];
+  const resident = process.memoryUsage.rss();
+  const heap = getHeapStatistics();
   return Math.max(resident / (resident + availableMemoryBytes()), heap.used_heap_size / heap.heap_size_limit);
 }
 
@@ -19,7 +20,8 @@ function memoryShare(): number {
  * loop.
  */
 export function pressureGauge(begins: Load): () => Pressure | undefined {
-  let [measuredMs, loop] = [performance.now(), performance.eventLoopUtilization()];
+  let measuredMs = performance.now();
+  let loop = performance.eventLoopUtilization();
   let pressure: Pressure | undefined;
   return () => {
     if (performance.now() - measuredMs < measuredEveryMs) return pressure;

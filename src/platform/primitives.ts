@@ -190,7 +190,8 @@ function streamOf(cipher: Cipheriv, length: number): Uint8Array {
   return new Uint8Array(stream.buffer, stream.byteOffset, stream.length);
 }
 
-const [keySpace, counterSpace] = [scratch.subarray(0, keyBytes), scratch.subarray(keyBytes, keyBytes + 16)];
+const keySpace = scratch.subarray(0, keyBytes);
+const counterSpace = scratch.subarray(keyBytes, keyBytes + 16);
 
 /** Its keys are used once, so the imported key is not kept. */
 function counterStream(key: Uint8Array, counter: Uint8Array, length: number): Uint8Array {

@@ -21,7 +21,9 @@ interface Sodium {
  */
 const scratch = new Uint8Array(3 * keyBytes);
 const slot = (index: number): Uint8Array => scratch.subarray(index * keyBytes, (index + 1) * keyBytes);
-const [secretSpace, pointSpace, productSpace] = [slot(0), slot(1), slot(2)];
+const secretSpace = slot(0);
+const pointSpace = slot(1);
+const productSpace = slot(2);
 const nonce = new Uint8Array(12);
 
 function withSecret<Result>(secret: Uint8Array, work: () => Result): Result {

@@ -34,7 +34,8 @@ export interface ComparedRun {
 
 /** The page that compares two runs. Throws `FolderRefused` for a folder whose trace cannot be read. */
 export async function comparisonOf(left: ComparedRun, right: ComparedRun): Promise<string> {
-  const [a, b] = [left.material, right.material];
+  const a = left.material;
+  const b = right.material;
   const charts = await comparisonCharts(a, b);
   const names = [a, b].map(({ scenario, verdict }) => `${scenario.name}, seed ${verdict.seed}`);
   return pageOf({
@@ -143,9 +144,11 @@ export interface ScenarioDifference {
 
 /** Compares two scenarios as YAML texts. An invalid text counts as having no keys. */
 export function scenarioDifferences(left: string, right: string): ScenarioDifference[] {
-  const [a, b] = [valuesOf(left), valuesOf(right)];
+  const a = valuesOf(left);
+  const b = valuesOf(right);
   const keys = [...new Set([...a.keys(), ...b.keys()])].sort(compareText);
-  const [ofLeft, ofRight] = [maskerOfText(left), maskerOfText(right)];
+  const ofLeft = maskerOfText(left);
+  const ofRight = maskerOfText(right);
   const show = (text: string | undefined, masker: Masker | undefined): string | undefined =>
     masker?.maskValue(text) ?? text;
   return keys

@@ -8,7 +8,8 @@ import { numberIn } from './run-tables/reading.ts';
 import { csvOf } from './table.ts';
 
 const rowsMax = 50;
-const [worstShown, bestShown] = [15, 5];
+const worstShown = 15;
+const bestShown = 5;
 
 export const nodeMetricsFile = ({ definition }: NodeMetrics): string => `${slugOf(definition.noun)}s.csv`;
 

@@ -91,7 +91,8 @@ function materialOf(run: OpenRun, folder: string, registry: Registry, verifies: 
   const { verdict, scenario: scenarioText } = run;
   const stored = storedRunOf(run, folder, verifies);
   const tables = runTablesOf({ verdict, ...stored }, registry);
-  const [artifact, statistics] = [artifactWordsIn(folder, registry), statisticsWordsIn(folder, registry)];
+  const artifact = artifactWordsIn(folder, registry);
+  const statistics = statisticsWordsIn(folder, registry);
   return {
     verdict,
     scenarioText,

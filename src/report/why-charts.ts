@@ -29,7 +29,8 @@ const seconds = (at: Micros): number => at / microsPerSecond;
 /** The space-time diagram as an SVG document. */
 export async function drawWhy(cut: CausalSlice, faults: readonly Fault[]): Promise<string> {
   const times = cut.steps.map(({ step }) => step.at);
-  const [first, last] = [Math.min(...times), Math.max(...times)];
+  const first = Math.min(...times);
+  const last = Math.max(...times);
   const margin = Math.max(1_000, (last - first) * 0.04);
   const parameters = { begin_s: seconds(first - 4 * margin), end_s: seconds(last + margin) };
   const chart = withParameters(await readChart('why'), parameters);
@@ -78,7 +79,8 @@ function arrowsOf(
   const bySequence = new Map(steps.map(({ step }) => [step.sequence, step]));
   const ends: ArrowEnd[][] = [];
   for (const edge of edges) {
-    const [from, to] = [bySequence.get(edge.from), bySequence.get(edge.to)];
+    const from = bySequence.get(edge.from);
+    const to = bySequence.get(edge.to);
     if (from === undefined || to === undefined) continue;
     ends.push(
       [from, to].map(({ at, node }, end) => ({

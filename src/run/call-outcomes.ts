@@ -129,7 +129,8 @@ export function countCalls({ answered, declined, open }: PhaseCounts[FaultPhase]
 
 /** The operations of which no call was answered, and the others that were called after the faults, but in vain. */
 export function findUnanswered(operations: OperationCounts): { ever: string[]; afterFaults: string[] } {
-  const [ever, afterFaults]: [string[], string[]] = [[], []];
+  const ever: string[] = [];
+  const afterFaults: string[] = [];
   for (const [name, counts] of Object.entries(operations)) {
     if (faultPhases.every((phase) => counts[phase].answered === 0)) ever.push(name);
     else if (counts.after.answered === 0 && countCalls(counts.after) > 0) afterFaults.push(name);

@@ -228,7 +228,8 @@ function artifactOf(
 /** Notes on what happened to an earlier run at this path. */
 function notesOf({ path, fate, earlier }: Settled, named: (path: string) => string): string[] {
   if (earlier === undefined) return [];
-  const [here, there] = [named(path), named(earlier)];
+  const here = named(path);
+  const there = named(earlier);
   switch (fate) {
     case 'stays':
       return [`This run was cut short, so the whole one before it stays: ${there}.`];

@@ -337,7 +337,8 @@ class RunningScenario {
   }
 
   #begin(): void {
-    const [{ start: slot, coverage }, { warm }] = [this.#ports, this.#scenario];
+    const { start: slot, coverage } = this.#ports;
+    const { warm } = this.#scenario;
     const saved = slot?.saved;
     if (saved === undefined) {
       if (slot !== undefined && warm !== undefined) this.#saving = { slot, untilUs: warm.untilUs, observations: [] };
@@ -371,7 +372,8 @@ class RunningScenario {
     const size = { inputs: world.counters.inputs, blobBytes: this.#blobs.residentBytesPeak };
     if (!slot.fits(size)) this.#saving = undefined;
     else if (progress.kind === 'budget' && (world.nextAt ?? Infinity) >= untilUs) {
-      const [judged, coverage] = [this.#judged.save(observations), this.#ports.coverage?.save()];
+      const judged = this.#judged.save(observations);
+      const coverage = this.#ports.coverage?.save();
       slot.keep({ prepared: this.#prepared, signer: this.#signer, world: world.save(), judged, coverage }, size);
       this.#saving = undefined;
     }

@@ -108,7 +108,8 @@ export class RunFolder implements RunRecorder {
    */
   show({ virtualUs, events: inputs, findings = () => [] }: RunProgress): void {
     const beganMs = performance.now();
-    const [trace, observations] = [this.#traces.get('trace'), this.#traces.get('observations')];
+    const trace = this.#traces.get('trace');
+    const observations = this.#traces.get('observations');
     if (
       beganMs < this.#nextShownMs ||
       trace === undefined ||

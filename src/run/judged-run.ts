@@ -209,7 +209,8 @@ export class JudgedRun {
   }
 
   #makeWatcher(): Watcher {
-    const [writer, { recorder }] = [this.#writer, this.#ports];
+    const writer = this.#writer;
+    const { recorder } = this.#ports;
     const witness = this.#witness();
     const watcher: Watcher = {
       trace: writer,
@@ -400,7 +401,8 @@ export class JudgedRun {
 
   /** `missing` are the findings on what the calls and the restarted programs did not show. */
   #collectEvidence({ complete }: JudgedEnd, missing: readonly Finding[]): RunEvidence {
-    const [before, atEnd] = [this.#appliedBeforeFault, this.#evaluation.timesApplied()];
+    const before = this.#appliedBeforeFault;
+    const atEnd = this.#evaluation.timesApplied();
     const ofProperties = this.#evaluation
       .listJudgements(complete)
       .map((judgement) => {

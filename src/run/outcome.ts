@@ -275,7 +275,8 @@ export class OutcomeWatch {
     const bytes = this.#model === null ? undefined : blobs.named(this.#model);
     const write = this.#statistics === undefined ? this.#protocol?.outcome?.modelFile : undefined;
     const statistics = bytes && this.#statistics?.make(this.#section, bytes);
-    const [artifact, section] = [this.#artifact, this.#section];
+    const artifact = this.#artifact;
+    const section = this.#section;
     const counted = { round: this.#finished ?? 0, mostOfOneNode: Math.max(0, ...this.#counts.values()) };
     const files = this.#files.flatMap(({ path, content }) => {
       const kept = blobs.named(content.blob);

@@ -154,7 +154,8 @@ function newCrash(first: VerdictFile, second: VerdictFile): Finding | undefined 
 
 function differingChain(left: OpenRun, right: OpenRun): Finding | undefined {
   for (const chain of ['trace', 'observations'] as const) {
-    const [first, second] = [left[chain], right[chain]];
+    const first = left[chain];
+    const second = right[chain];
     if (first === null && second === null) continue;
     if (first === null || second === null) return differs('one of the two runs has no trace');
     const difference = firstDifference(first.reader, second.reader);
@@ -183,7 +184,8 @@ function resultOf(verdict: VerdictFile): ValueMap {
 }
 
 function differingResult(first: VerdictFile, second: VerdictFile): Finding | undefined {
-  const [left, right] = [resultOf(first), resultOf(second)];
+  const left = resultOf(first);
+  const right = resultOf(second);
   const path = firstDifferingPath(left, right);
   if (path === undefined) return undefined;
   const key = path.split('.')[0]!;

@@ -14,7 +14,8 @@ export interface Switched {
 
 /** A variable counts only for a scenario that has the map in which its key would stand. */
 export function switchedIn(root: SourceNode, { sections }: Pick<Registry, 'sections'>, variables: Variables): Switched {
-  const [keys, problems]: [Switched['keys'][number][], Problem[]] = [[], []];
+  const keys: Switched['keys'][number][] = [];
+  const problems: Problem[] = [];
   for (const [section, { switches = {} }] of sections) {
     for (const [variable, steps] of Object.entries(switches)) {
       const [value = '', path] = [variables[variable], [section, ...steps].join('.')];

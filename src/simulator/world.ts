@@ -103,8 +103,13 @@ export class SimWorld {
     const versionOf = (id: NodeId): string | undefined => this.#node(id).hosted.role.versionFile;
     const { device } = options.environment;
     this.#compute = new SimCompute(device, this.#chance, options.tasks, options.runner, versionOf, ways);
-    const [timeline, nodes, byIndex, recorder] = [this.#timeline, this.#nodes, this.#byIndex, this.#recorder];
-    const [playback, chance, compute] = [this.#playback, this.#chance, this.#compute];
+    const timeline = this.#timeline;
+    const nodes = this.#nodes;
+    const byIndex = this.#byIndex;
+    const recorder = this.#recorder;
+    const playback = this.#playback;
+    const chance = this.#chance;
+    const compute = this.#compute;
     const { serviceUs } = device;
     const { wire } = options;
     const onFinished = (node: SimNode): void => this.#lifecycle.leave(node);
@@ -133,7 +138,8 @@ export class SimWorld {
     this.#lifecycle = supervisor ?? new Lifecycle(ofLifecycle);
     this.#faults = this.#makeFaults();
     this.#proxying = Proxying.of(specifications, { nodes, recorder, faults: this.#faults, ways });
-    const [faults, lifecycle] = [this.#faults, this.#lifecycle];
+    const faults = this.#faults;
+    const lifecycle = this.#lifecycle;
     const cutBy: FaultEngine['cutBy'] = (a, b) => faults.cutBy(a, b);
     const aroundRadio = { timeline, chance, byIndex, recorder, intake, devices, powerOff, cutBy, ways };
     this.#radio = Radio.of(options, specifications, aroundRadio);
@@ -162,7 +168,10 @@ export class SimWorld {
   #makeFaults(): FaultEngine {
     const { faults } = this.#supervisor ?? this.#options;
     const { branch, seed, salt, healAtUs } = this.#options;
-    const [timeline, chance, recorder, lifecycle] = [this.#timeline, this.#chance, this.#recorder, this.#lifecycle];
+    const timeline = this.#timeline;
+    const chance = this.#chance;
+    const recorder = this.#recorder;
+    const lifecycle = this.#lifecycle;
     const world = faultWorldOf({ timeline, chance, recorder, lifecycle, playback: this.#playback }, () => {
       return { network: this.#network, proxying: this.#proxying, attackers: this.#attackers, floods: this.#floods };
     });
@@ -473,7 +482,10 @@ export class SimWorld {
   }
 
   #parts(): WorldParts {
-    const [timeline, network, compute, faults] = [this.#timeline, this.#network, this.#compute, this.#faults];
+    const timeline = this.#timeline;
+    const network = this.#network;
+    const compute = this.#compute;
+    const faults = this.#faults;
     const own = { timeline, network, compute, faults, lifecycle: this.#lifecycle, recorder: this.#recorder };
     const links = { proxying: this.#proxying, radio: this.#radio, devices: this.#devices, floods: this.#floods };
     const others = { attackers: this.#attackers, playback: this.#playback, standstill: this.#standstill };

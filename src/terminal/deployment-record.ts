@@ -142,7 +142,8 @@ export function changeFolder(
   writeSecrets: () => void = () => {},
 ): string[] {
   const changes = [...files].map(([name, wanted]) => changeOf(folder, record, name, wanted));
-  const [during, after] = [{ ...record.files }, { ...record.files }];
+  const during = { ...record.files };
+  const after = { ...record.files };
   for (const { name, content, isUnrecorded, conflict } of changes) {
     const version = versionOf(name, files.get(name) ?? content);
     after[name] = [version];

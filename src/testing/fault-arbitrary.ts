@@ -93,7 +93,8 @@ export function keepFittingFaults(
   { nodes }: ResolvedScenario,
   settings: Words,
 ): readonly FaultInWords[] {
-  const [removed, remaining]: [NodeId[], NodeId[]] = [[], []];
+  const removed: NodeId[] = [];
+  const remaining: NodeId[] = [];
   for (const [role, indices] of Object.entries(nodes)) {
     const count = settings[`nodes.${role}`] ?? (settings['nodes'] as Words | undefined)?.[role];
     for (const index of indices) {

@@ -134,7 +134,8 @@ class Compiler {
     if (collection?.kind === 'TypedArray') return typedArrays(collection.Class, ast);
     if (collection === undefined || ast.checks !== undefined) return drawnByEffect(ast);
     if (collection.kind === 'Set') return this.#list(collection.item, { minLength: 0 }).map((items) => new Set(items));
-    const [keys, values] = [fc.array(this.compile(collection.key)), this.#list(collection.value, { minLength: 0 })];
+    const keys = fc.array(this.compile(collection.key));
+    const values = this.#list(collection.value, { minLength: 0 });
     return fc
       .tuple(keys, values)
       .map(([names, items]) => new Map(names.slice(0, items.length).map((name, index) => [name, items[index]])));

@@ -74,7 +74,8 @@ function spoiling(
       };
     },
     notice(memory, event) {
-      const [held, rested] = [memory.held!, { ...memory, held: null }];
+      const held = memory.held!;
+      const rested = { ...memory, held: null };
       if (event.type !== 'computed') return { memory: rested, give: [{ copy: 0, event: held }] };
       return {
         memory: rested,

@@ -162,7 +162,8 @@ function assign(step: ServerStep): void {
     .filter((worker) => !hasHadItsTurn(state, worker))
     .slice(0, options.concurrency - Object.keys(training).length);
   if (chosen.length === 0) return;
-  const [{ version, weights }, latest] = [model!, { ...state.latest }];
+  const { version, weights } = model!;
+  const latest = { ...state.latest };
   for (const worker of chosen) {
     const number = Math.max(latest[worker]?.number ?? 0, assignmentsAbove(incarnation)) + 1;
     latest[worker] = { number, version, isOpen: true };
@@ -266,7 +267,8 @@ function submissionOf(source: Submission): Submission {
 export function receive(step: ServerStep, { from, message }: EventOf<'ResultSubmitted'>): void {
   const { state } = step;
   const { assignment, version } = message;
-  const [submission, latest] = [submissionOf({ ...message, worker: from }), state.latest[from]];
+  const submission = submissionOf({ ...message, worker: from });
+  const latest = state.latest[from];
   sites.noteSpending(step, message);
   if (!awaits(state, from, assignment)) {
     const isRepeated = assignment === state.counted[from] || assignment === latest?.number;
@@ -444,7 +446,8 @@ export function saveModel(step: ServerStep): void {
 /** Workers see a version only once it is on the disk, so that no restart takes one back. */
 export function publish(step: ServerStep): void {
   const { state } = step;
-  const [{ stalenessMax, aggregate }, round] = [state.options, state.next!.version];
+  const { stalenessMax, aggregate } = state.options;
+  const round = state.next!.version;
   const updates = fullBuffer(state).map(({ worker, assignment, version }) => ({ worker, assignment, version }));
   const staleness = updates.reduce((sum, { version }) => sum + round - 1 - version, 0) / updates.length;
   const applied: BufferApplied = { round, updates, staleness, stalenessMax, takesOneEach: takesOneEach(aggregate) };
@@ -461,7 +464,9 @@ export function publish(step: ServerStep): void {
 
 /** A version that is made during an evaluation may be passed over for a later one. */
 export function isEvaluationDue(server: Server): boolean {
-  const [{ version }, { evaluateEvery }, last] = [server.model!, server.options, server.evaluated?.version ?? 0];
+  const { version } = server.model!;
+  const { evaluateEvery } = server.options;
+  const last = server.evaluated?.version ?? 0;
   return (
     version > last && (isComplete(server) || Math.floor(version / evaluateEvery) > Math.floor(last / evaluateEvery))
   );

@@ -48,7 +48,8 @@ function giveUpdate(step: Step, own: Own<State>, { round, update }: Trained): vo
 function work(step: Step, own: Own<State>): void {
   const { job, share, weights, wanted, working, failed, trained, sponsor, contributors: workers } = own.state;
   const { model, train, seed, partition, localEpochs: epochs, batch, rate, momentum } = optionsOf(own.state);
-  const [worker, { ticks }] = [step.profile.self, step.context];
+  const worker = step.profile.self;
+  const { ticks } = step.context;
   if (working !== null) return;
   if (share === null) {
     if (failed === 0) return;
@@ -61,7 +62,8 @@ function work(step: Step, own: Own<State>): void {
     own.set({ wanted: { model: job.model, at: ticks } });
     return step.send(sponsor, { kind: 'ModelWanted', model: job.model });
   }
-  const [round, { shard }] = [job.round + 1, share];
+  const round = job.round + 1;
+  const { shard } = share;
   own.set({ working: { round, base: job.model } });
   const input = { model, weights, shard, seed, worker, round, epochs, batch, rate, momentum };
   step.compute(trainTask.name, `round-${round}`, input);

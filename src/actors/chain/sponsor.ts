@@ -33,14 +33,16 @@ import {
 
 /** The update of a contributor, if the chain names it for the open round and its bytes are here. */
 function updateOf({ named, given }: State, worker: NodeId): Update | undefined {
-  const [contribution, update] = [named[worker], given[worker]?.update];
+  const contribution = named[worker];
+  const update = given[worker]?.update;
   return contribution && update?.blob === contribution.update
     ? { worker, update, samples: contribution.samples }
     : undefined;
 }
 
 function poll(step: Step, { state }: Own<State>): void {
-  const [id, { job, contributors, keys, named }] = [jobIdOf(step), state];
+  const id = jobIdOf(step);
+  const { job, contributors, keys, named } = state;
   if (id === null || (job !== null && job.status !== 'open')) return;
   read(step, jobKey(id));
   if (job === null || state.making !== null) return;
@@ -59,13 +61,15 @@ function takeJob(step: Step, own: Own<State>, id: string, job: JobEntry): void {
   const absent = before.job === null ? [] : before.contributors.filter((node) => before.named[node] === undefined);
   // A contributor that has the new model already has seen the proof first.
   own.set({ named: {}, openedAt: step.now, absent: absent.filter((node) => before.served[node]?.round !== job.round) });
-  const [current, { round, model }] = [currentOf(own.state), job];
+  const current = currentOf(own.state);
+  const { round, model } = job;
   if (current === undefined) step.observe('model-lost', { job: id, round, model });
   else step.observe('model-current', { job: id, round, model, accuracy: current.accuracy });
 }
 
 function proved(step: Step, own: Own<State>, key: string, value: Value): void {
-  const [id, { job, contributors, keys, shares, named }] = [jobIdOf(step), own.state];
+  const id = jobIdOf(step);
+  const { job, contributors, keys, shares, named } = own.state;
   if (id === null || value === null) return;
   if (key === jobKey(id)) return takeJob(step, own, id, value as JobEntry);
   const node = contributors[keys.findIndex((one) => contributionsKey(one) === key)];
@@ -83,8 +87,10 @@ function proved(step: Step, own: Own<State>, key: string, value: Value): void {
  */
 function order(step: Step, own: Own<State>, { round, updates, weights }: Making): void {
   const { job, contributors, keys } = own.state;
-  const [name, { rounds, reward, deadlineBlocks }] = [step.profile.self, optionsOf(own.state)];
-  const [id, model] = [jobIdOf(step), weights!.blob];
+  const name = step.profile.self;
+  const { rounds, reward, deadlineBlocks } = optionsOf(own.state);
+  const id = jobIdOf(step);
+  const model = weights!.blob;
   own.set({ making: null });
   if (id === null) {
     const deadline = step.height + deadlineBlocks;
@@ -115,7 +121,8 @@ function advance(step: Step, own: Own<State>): void {
 }
 
 function giveModel(step: Step, own: Own<State>, from: NodeId, { model }: ModelWanted): void {
-  const [{ job, models, contributors, served, absent }, { ticks }] = [own.state, step.context];
+  const { job, models, contributors, served, absent } = own.state;
+  const { ticks } = step.context;
   const held = models.find(({ weights }) => weights.blob === model);
   if (held === undefined || !contributors.includes(from)) {
     return step.reject(held ? 'notContributor' : 'unknownModel', { from });

@@ -205,7 +205,9 @@ const running = {
 
 function openingContext({ self, config }: StartInput): Opening {
   const peers = (config['known'] as ByNode<readonly NodeId[]>)['validator']!.filter((node) => node !== self);
-  const [plan, simplex, options] = [genesisPlanOf(config), simplexOptionsOf(config), chainOptionsOf(config)];
+  const plan = genesisPlanOf(config);
+  const simplex = simplexOptionsOf(config);
+  const options = chainOptionsOf(config);
   return { self, peers, plan, simplex, options, records: {}, hasRun: false };
 }
 

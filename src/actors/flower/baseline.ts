@@ -43,7 +43,8 @@ function fitClientTime(run: ObservedRun): Adjustment | undefined {
   const fittedUs = Math.max(1, Math.floor(waitUs / waitFactor / microsPerMs)) * microsPerMs;
   if (fittedUs > fittedShareMax * clientTime) return undefined;
 
-  const [fitted, assumed] = [writeDuration(fittedUs), writeDuration(clientTime)];
+  const fitted = writeDuration(fittedUs);
+  const assumed = writeDuration(clientTime);
   const note = `The app does not wait for clients of ${assumed}, so it runs again with flower.clientTime=${fitted}.`;
   return { settings: { 'flower.clientTime': fitted }, notes: [note] };
 }
@@ -152,7 +153,8 @@ function learn(run: ObservedBaseline): Lesson | 'failed' {
   if (run.failed.some((property) => property === '' || isImplied(property))) return 'failed';
 
   const rounds = listData(run, 'flower-round-opened').map(({ round }) => round);
-  const [chaos, rules] = [fitChaos(run, rounds.length), learnRules(run)];
+  const chaos = fitChaos(run, rounds.length);
+  const rules = learnRules(run);
   const kills = planServerKills(run);
   return {
     settings: { ...chaos.settings, ...kills.settings },

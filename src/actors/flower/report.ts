@@ -7,7 +7,8 @@ import type { FlowerData } from '../../protocols/flower/observations.ts';
 
 /** Counts the replies to `train` that carry no error. */
 export function readSiteUpdates(): ReportReader {
-  const [orders, updates] = [new Set<string>(), new Map<string, number>()];
+  const orders = new Set<string>();
+  const updates = new Map<string, number>();
   return {
     observation(observation) {
       const { kind, data } = observation as ObservationOf<FlowerData, keyof FlowerData>;

@@ -74,7 +74,8 @@ const operations: Readonly<Record<string, (step: ClientStep, id: string, input: 
 function answerReaders(step: ClientStep): void {
   const { state } = step;
   const readers = state.readers.filter(({ operation, request: name, from }) => {
-    const [request, ended] = [ownRequest(state, name), state.ended.find(({ id }) => id === name)];
+    const request = ownRequest(state, name);
+    const ended = state.ended.find(({ id }) => id === name);
     if (request !== undefined && request.settled - request.promptTokens <= from) return true;
     const tokens = (request === undefined ? ended?.tokens : releasedOf(request))?.slice(from);
     if (tokens === undefined) step.decline(operation, 'unknownRequest');

@@ -92,7 +92,8 @@ function release(step: ClientStep, request: Request, end: number): void {
     isHurried: false,
   });
   if (isPrivate) return;
-  const [key, index] = [`text ${id} ${settled}`, settled - promptTokens];
+  const key = `text ${id} ${settled}`;
+  const index = settled - promptTokens;
   step.set({ decodings: [...step.state.decodings, { key, request: id, index }] });
   const input = { tokenizer: step.state.options.tokenizer, tokens: request.tokens.slice(0, end), from: settled };
   step.compute('inference/decode', key, input);

@@ -167,7 +167,8 @@ function endBatch(step: ServerStep, key: string, steps: ForwardResult['steps'] |
   const { state } = step;
   if (key !== batchKey(state)) return;
   for (const [index, job] of state.batch.entries()) {
-    const [session, result] = [sessionOf(state, job.client, job.step.session), steps?.[index]];
+    const session = sessionOf(state, job.client, job.step.session);
+    const result = steps?.[index];
     // The client may have closed the session or rolled it back meanwhile.
     if (session?.step !== job.step.step) continue;
     if (result === undefined || 'refused' in result) {

@@ -61,7 +61,8 @@ class Rounds implements ReportReader {
   }
 
   #failed(node: string, data: ValueMap): void {
-    let [task, reason] = [textIn(data, 'task'), textIn(data, 'reason')];
+    let task = textIn(data, 'task');
+    let reason = textIn(data, 'reason');
     if (this.#failures.size >= reasonsMax && !this.#failures.has(`${task} ${reason}`)) {
       [task, reason] = ['', 'other reasons'];
     }

@@ -27,13 +27,15 @@ function secretOf(step: Step, state: State): Wish | undefined {
   if (beacon === null || member === null || !owesSecret(beacon, account) || step.height >= beacon.open!.deadline) {
     return undefined;
   }
-  const [{ round }, shownAt] = [beacon, Math.min(beaconAt, memberAt)];
+  const { round } = beacon;
+  const shownAt = Math.min(beaconAt, memberAt);
   return { name: `beacon ${round}`, deadline: 0, shownAt, sign: committing(state, { type: 'beacon', round }) };
 }
 
 /** A return commits to a new secret, since a late call may have shown the old one. */
 function standingOf(step: Step, state: State): Wish | undefined {
-  const [{ member, stake }, settings] = [state, { slots: 0, priceMin: 0 }];
+  const { member, stake } = state;
+  const settings = { slots: 0, priceMin: 0 };
   if (mayJoin(state)) {
     const call = { type: 'join', role: 'auditor', node: step.profile.self, stake, ticket: null, ...settings } as const;
     return memberWish(state, 'join', committing(state, call));

@@ -36,7 +36,8 @@ export class OpenJobs {
   /** `kind` is one of `openJobKinds`. */
   take(kind: string, data: ValueMap): void {
     if (!isFirstReport(this.#booked, data)) return;
-    const [job, account] = [String(data['job']), String(data['account'])];
+    const job = String(data['job']);
+    const account = String(data['account']);
     if (kind === 'market-opened') this.#panel = Number(data['panel']);
     else if (kind === 'member-joined') this.#members.set(account, { role: String(data['role']), isActive: true });
     else if (kind === 'member-moved') {

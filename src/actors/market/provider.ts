@@ -77,7 +77,8 @@ export const provider = memberRole<State>('Stakes, trains the leases that the ma
     }
     // The next worker, or a sponsor that was away, may need the model that it made.
     memberProved(step, own, key, value, (held) => isHolder(held, step.profile.self));
-    const [id, job] = [folderAt(own.state, key), value as MarketJob | null];
+    const id = folderAt(own.state, key);
+    const job = value as MarketJob | null;
     if (id !== undefined && job !== null && hasEnded(job.status)) {
       dropItems(step, own, id, (label) => label !== stateLabel(job.artifact));
     }

@@ -55,7 +55,10 @@ function leaseRow(profits: Profits, { job, lease, worker, outcome }: ValueMap): 
 }
 
 function read(): ReportReader {
-  const [profits, open, ended, leases] = [noProfits(), new OpenJobs(), new Tally(), new Tally()];
+  const profits = noProfits();
+  const open = new OpenJobs();
+  const ended = new Tally();
+  const leases = new Tally();
   let isReadable = true;
   const take = (kind: string, data: ValueMap): void => {
     if (openJobKinds.has(kind)) open.take(kind, data);
@@ -78,7 +81,8 @@ function read(): ReportReader {
       const statements = statementsOf(profits).filter(({ side }) => isReadable && sides.includes(side));
       if (statements.length === 0) return {};
       const bySide = statements.toSorted((a, b) => sides.indexOf(a.side) - sides.indexOf(b.side));
-      const [waiting, columns] = [new Tally(), ['end', 'reason', 'jobs']];
+      const waiting = new Tally();
+      const columns = ['end', 'reason', 'jobs'];
       for (const reason of open.reasons()) waiting.add(['open', reason]);
       return {
         strategies: tableOf(['side', 'strategy', 'heads', ...sums], perHead(bySide).map(signed)),

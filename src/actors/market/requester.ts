@@ -57,7 +57,8 @@ function takeSponsor(step: Step, own: Own<State>, sponsor: Sponsor): void {
 
 /** The ledger has no such job: it is not drafted yet, or its entry is deleted. */
 function takeAbsence(step: Step, own: Own<State>, id: Digest): void {
-  const [{ sponsor, folders }, number] = [own.state, numberIn(own.state, id)];
+  const { sponsor, folders } = own.state;
+  const number = numberIn(own.state, id);
   if (sponsor === null || sponsor.jobs.includes(id) || planIn(folders[id]) !== undefined) return;
   if (isOwners(own.state, id)) return number! < sponsor.drafted ? putItem(own, id, deletedLabel, 0, true) : undefined;
   if (number === undefined || (number >= sponsor.drafted && isRevokingAll(step, own.state))) {
@@ -72,7 +73,8 @@ function takeAbsence(step: Step, own: Own<State>, id: Digest): void {
 }
 
 function proved(step: Step, own: Own<State>, key: string, value: Value): void {
-  const [{ account, consents, folders }, id] = [own.state, folderAt(own.state, key)];
+  const { account, consents, folders } = own.state;
+  const id = folderAt(own.state, key);
   collectProof(own, key, value);
   outcomeProved(own, key, value);
   if (key === sponsorKey(account)) return takeSponsor(step, own, (value as Sponsor | null) ?? { drafted: 0, jobs: [] });
@@ -97,7 +99,8 @@ function tendJobs(step: Step, own: Own<State>): void {
       tendPost(step, own, id);
       continue;
     }
-    const [{ job, items }, number] = [own.state.folders[id]!, numberIn(own.state, id)];
+    const { job, items } = own.state.folders[id]!;
+    const number = numberIn(own.state, id);
     if (job === null || number === undefined) continue;
     if (!(bundleLabel in items)) madeJobOf(step, own, id, number);
     if (hasEnded(job.status)) concludeEnded({ step, own, job });
@@ -118,7 +121,8 @@ const requesting = partyRole<State>(
     beside: leasing,
     initial({ config, self }, party) {
       const nodes = nodesOf(config, 'requester');
-      const [index, requesters] = [nodes.indexOf(self), nodes.length];
+      const index = nodes.indexOf(self);
+      const requesters = nodes.length;
       return {
         ...party,
         ...noPosts,

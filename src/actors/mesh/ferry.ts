@@ -151,7 +151,8 @@ export function receivePiece(step: PhoneStep, from: NodeId, bytes: Uint8Array): 
   if (packet.recipient === null) return step.reject('badHeader');
   const { self, options } = step.state;
   if (packet.sender === addressOf(self)) return;
-  const [key, ttl] = [filterKey(packetId(packet)), Math.min(packet.ttl, options.ttl) - 1];
+  const key = filterKey(packetId(packet));
+  const ttl = Math.min(packet.ttl, options.ttl) - 1;
   const reach = packet.isResponse ? ttl : ttlMax + ttl;
   const isOwn = packet.recipient === addressOf(self);
   const before = ferryOf(step).seen.findLast((one) => one.key === key);

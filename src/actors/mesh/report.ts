@@ -34,7 +34,8 @@ function read(): ReportReader {
           const group = fates.filter(({ reach }) => reaches.includes(reach));
           const delays = delaysOf(group);
           const median_s = delays.length === 0 ? null : seconds(delays[delays.length >> 1]!);
-          const [count, delivered] = [group.length, delays.length];
+          const count = group.length;
+          const delivered = delays.length;
           return count === 0
             ? []
             : [{ kind, recipients, count, delivered, percent: percent(delivered, count), median_s }];

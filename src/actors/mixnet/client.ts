@@ -83,7 +83,8 @@ function write(step: ClientStep): void {
   const { state } = step;
   step.set({ written: state.written + 1 });
   if (Object.keys(state.outbox).length >= state.options.queueMax) return step.reject('outboxFull');
-  const [id, text] = [drawId(step.dice), drawBytes(step.dice, 'text', textBytes)];
+  const id = drawId(step.dice);
+  const text = drawBytes(step.dice, 'text', textBytes);
   const to = state.contacts[choose(step.dice, 'receiver', state.contacts.length)]!;
   step.set({ outbox: { ...state.outbox, [id]: { to, text, born: 0, attempts: 0 } } });
   step.observe('mix-message-written', { id, to, text: toHex(text) });

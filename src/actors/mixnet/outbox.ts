@@ -34,7 +34,8 @@ function attempt(step: ClientStep, id: string): boolean {
   const { self, geometry } = state;
   const { patience, sendEvery } = state.options;
   const before = state.outbox[id]!;
-  const [route, back] = [routeTo(step, before.to, `${id} out`), routeTo(step, self, `${id} back`)];
+  const route = routeTo(step, before.to, `${id} out`);
+  const back = routeTo(step, self, `${id} back`);
   if (route === undefined || back === undefined) {
     startProbe(step, id, [], 0);
     return false;

@@ -12,14 +12,16 @@ import { close, enqueue } from './outbox.ts';
 import type { EventOf } from './step.ts';
 
 export function beginSend(step: ClientStep, { id: operation, input }: EventOf<'operation'>): void {
-  const [to, text] = [input['to'] as NodeId, input['text'] as PrivateRef];
+  const to = input['to'] as NodeId;
+  const text = input['text'] as PrivateRef;
   if (!step.state.clients.includes(to)) return step.decline(operation, 'unknownReceiver');
   askAsClient(step, { for: 'measuring', operation, to, text }, measureText.call({ text }));
 }
 
 export function textMeasured(step: ClientStep, { operation, to, text }: TicketFor<'measuring'>, bytes: number): void {
   const { options, outbox, sends, epoch } = step.state;
-  const [bytesMax, parts] = [messageBytesMax(options.size, options.queueMax), partCount(bytes, options.size)];
+  const bytesMax = messageBytesMax(options.size, options.queueMax);
+  const parts = partCount(bytes, options.size);
   if (bytes > bytesMax) return step.decline(operation, tooLong(bytesMax));
   // A message keeps the room of all its parts, since it may have to be sent again.
   const madeUp = Object.values(outbox).filter((letter) => 'text' in letter).length;

@@ -109,7 +109,8 @@ function carryOut(node: ChatNode, { chat, effects }: Report, sender: PeerName = 
 }
 
 function answerOf(node: ChatNode, readings: readonly Reading[]): ValueMap {
-  const [chats, messages]: [Value[], Value[]] = [[], []];
+  const chats: Value[] = [];
+  const messages: Value[] = [];
   for (const reading of readings) {
     const { chat, summary } = reading;
     if (summary === null) continue;
@@ -146,7 +147,8 @@ function vaultRefused(node: ChatNode, [purpose, subject]: Ticket, reason: string
 }
 
 function wakeChat(node: ChatNode, chat: string, before: Tracked): void {
-  const [due, silent]: [number[], number[]] = [[], []];
+  const due: number[] = [];
+  const silent: number[] = [];
   const waits = before.waits.map((wait, member) => {
     if (wait !== null && wait.due > node.now) node.wakeAt(wait.due);
     if (wait === null || wait.due > node.now) return wait;

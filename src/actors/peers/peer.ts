@@ -102,7 +102,8 @@ function askForIdentity(step: Step): void {
 function begin(parts: readonly Part[], step: Step, { results }: Happened<'vaultDone'>): void {
   const { self, options, restored } = step.profile;
   const { records, damaged } = restored as Happened<'restored'>;
-  const [key, keys] = [toHex(results[0] as Uint8Array), results[1] as readonly Uint8Array[]];
+  const key = toHex(results[0] as Uint8Array);
+  const keys = results[1] as readonly Uint8Array[];
   step.set({ key, restored: null });
   restoreContacts(
     step,

@@ -84,7 +84,8 @@ export function restoreContacts(step: Step, ofScenario: readonly Contact[], reco
     else if (isContact(value)) found.push(value as Contact);
     else step.reject('damagedRecord', { key });
   }
-  const [names, keys] = [new Set<string>(), new Set([step.profile.key])];
+  const names = new Set<string>();
+  const keys = new Set([step.profile.key]);
   const contacts: Contact[] = [];
   for (const contact of found) {
     if (names.has(contact.name) || keys.has(contact.key)) continue;

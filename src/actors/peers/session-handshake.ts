@@ -54,7 +54,8 @@ export type HandshakeTicket = {
   readonly deferred?: true;
 };
 
-const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
 const isAddress = Schema.is(AddressSchema);
 
 const handshakeOf = ({ profile }: Step): keyof typeof handshakeKinds =>
@@ -95,7 +96,8 @@ export function dial(step: Step, peer: PeerName): void {
   const { address, metIn } = search === undefined ? contact : takeNextRoute(step, peer, search);
   if (address === null) return dialFailed(step, peer, 'noAddress');
 
-  const [{ key }, link] = [contact, linkTo(address, metIn)];
+  const { key } = contact;
+  const link = linkTo(address, metIn);
   if (isListed(step, 'bans', key)) return dialFailed(step, peer, 'keyBanned');
   const { self, incarnation, options } = step.profile;
   let dialled = step.profile.dialled + 1;

@@ -72,7 +72,8 @@ export const falseShares = defineAdversary<Memory>({
     }
     if (message.kind === 'CheckpointsOffered') {
       // Until it has forged one, as after a restart, it offers a checkpoint that does not exist.
-      const [step, id] = [forged?.step ?? stepsAhead, forged?.manifest.blob ?? '0'.repeat(64)];
+      const step = forged?.step ?? stepsAhead;
+      const id = forged?.manifest.blob ?? '0'.repeat(64);
       const offer: Offer = { step, id, holders: liars.length, isComplete: true };
       return instead(
         command.to,

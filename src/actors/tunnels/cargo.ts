@@ -52,7 +52,8 @@ export const tunnelCarrier: CarrierDefinition = {
   whyUnfit: (sections, counts) => whyNoCarrier(sections['tunnels']!, counts),
   whyNotDeployedAsPassenger: (sections, end) => whyNotDeployedAsPassenger(sections['tunnels'] as TunnelOptions, end),
   checkReach(sections, { nodesOf }) {
-    const [options, gateways] = [sections['tunnels'] as TunnelOptions, nodesOf('gateway')];
+    const options = sections['tunnels'] as TunnelOptions;
+    const gateways = nodesOf('gateway');
     const reasons = new Map(nodesOf('tunnel-client').map((client) => [client, whyNoRoute(options, client, gateways)]));
     return (from, to) => reasons.get(from) ?? reasons.get(to);
   },

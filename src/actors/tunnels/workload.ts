@@ -84,7 +84,8 @@ export class Workload {
     const next = (): Job | undefined => this.#jobs.find(({ reading }) => reading === 'ready');
     for (let job = next(); job !== undefined; job = next()) {
       this.#put({ ...job, reading: 'waiting' });
-      const [session, id] = [this.#step.session(job.key), `read ${flowName(job.key, job.flow)}`];
+      const session = this.#step.session(job.key);
+      const id = `read ${flowName(job.key, job.flow)}`;
       if (session?.state.flows[job.flow] === undefined) this.declined(id);
       else session.read(job.flow, id);
     }

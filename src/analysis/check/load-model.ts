@@ -86,7 +86,8 @@ function setValue(
 ): readonly string[] {
   const equals = set.indexOf('=');
   if (equals < 1) return [`--set ${set}: expected NAME=VALUE`];
-  const [name, text] = [set.slice(0, equals), set.slice(equals + 1)];
+  const name = set.slice(0, equals);
+  const text = set.slice(equals + 1);
   const parameter = Object.hasOwn(parameters, name) ? parameters[name] : undefined;
   if (parameter === undefined) {
     const nearest = nearestWord(name, Object.keys(parameters));

@@ -172,7 +172,8 @@ export class StepLog {
   #at(index: number): Step {
     const chunk = this.#chunks[Math.floor((index - this.#forgotten) / chunkSteps)]!;
     const place = index % chunkSteps;
-    const [cause, previous] = [chunk.causes[place]!, chunk.previous[place]!];
+    const cause = chunk.causes[place]!;
+    const previous = chunk.previous[place]!;
     return {
       sequence: chunk.sequences[place]!,
       at: chunk.times[place]!,

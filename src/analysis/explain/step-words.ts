@@ -130,7 +130,8 @@ export function inputWords(event: InputEvent, fields: ReadonlySet<string>, traff
 
 /** The input of a program, as a clause in the terms of its author: `an fsync ended`. */
 export function programInputWords(event: InputEvent, traffic?: Traffic): string {
-  const [happening, given] = [happeningOf(event.type), inputWords(event, new Set(), traffic)];
+  const happening = happeningOf(event.type);
+  const given = inputWords(event, new Set(), traffic);
   if (event.type === 'operation') return short(`${happening}: ${given}`);
   if (!('message' in event)) return happening;
   const hasPayload = payloadOf(event['message'] as ValueMap) !== undefined;

@@ -45,7 +45,8 @@ export function lockPgliteFolder({ folder, shown }: PgliteAddress): LockedFolder
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     throw inUse(shown, 'another process, which came first');
   }
-  const [path, unfinished] = [join(folder, databaseName), join(folder, unfinishedName)];
+  const path = join(folder, databaseName);
+  const unfinished = join(folder, unfinishedName);
   if (existsSync(unfinished)) rmSync(path, { recursive: true, force: true });
   if (!existsSync(path)) writeFileSync(unfinished, '');
   return {

@@ -53,7 +53,8 @@ function originOf({ choices, schedule: { path } }: MoverParts): Origin {
 
 /** Ends some of the faults in force, and lets some delayed messages arrive soon. */
 function easeFaults({ choices, schedule, timeoutUs }: MoverParts): void {
-  const [endChance, releaseChance] = [choices.pick(tuning.endChances), choices.pick(tuning.releaseChances)];
+  const endChance = choices.pick(tuning.endChances);
+  const releaseChance = choices.pick(tuning.releaseChances);
   for (const move of schedule.inForce()) {
     const onlyDelays = delayOf(move.fault) > 0 && endOf(move.fault) < schedule.soonUs;
     if (!choices.chance(onlyDelays ? releaseChance : endChance)) continue;
@@ -145,7 +146,8 @@ export class Ambush implements Mover {
   #withhold(frame: Frame, attack: Attack): void {
     // A node that misses one message of the ambush misses the others too.
     const ofReceiver = new Choices(this.#origin.salt, 4, hashOfName(frame.to) >>> 1);
-    const [fate, cover] = [ofReceiver.pick(this.#plan.fates), ofReceiver.pick(this.#plan.covers)];
+    const fate = ofReceiver.pick(this.#plan.fates);
+    const cover = ofReceiver.pick(this.#plan.covers);
     if (fate === 'prompt') return;
     const forUs = cover === 'step' ? 2 : attack.forUs;
     // The longest delay is as good as a loss, and a later run can cut it short.

@@ -174,7 +174,8 @@ export class Brancher {
 
   /** Goes on for a few time-outs at most, until properties have had something to judge. */
   *#awaitProgress(fromUs: Micros): Working {
-    const [stage, timeoutUs] = [this.#stage!, this.#timeoutUs];
+    const stage = this.#stage!;
+    const timeoutUs = this.#timeoutUs;
     const enough = stage.observations.length + settlingTuning.observations;
     for (let part = 1; part <= 12; part += 1) {
       yield* this.#advance(fromUs + Math.ceil(0.4 * part * timeoutUs), false);

@@ -174,7 +174,8 @@ export class Schedule {
     const { fault } = move;
     const { effect } = fault;
     const { untilUs, lastingUs, strikeUsMin, delayUsMax } = this.#bounds;
-    const [wantedUs, leftUs] = [atUs - beginOf(move), untilUs - beginOf(move)];
+    const wantedUs = atUs - beginOf(move);
+    const leftUs = untilUs - beginOf(move);
     let changes: object;
     if (effect.kind !== 'link') {
       const spanUs = Math.min(Math.max(wantedUs, strikeUsMin), lastingUs.max, leftUs);

@@ -43,7 +43,8 @@ function drawKinds({ choices, kinds }: MoverParts): MoverParts['kinds'] {
 /** Spreads about `count` moves over a span. It may prefer a few occasions, so that one trick is tried again and again. */
 function createPace({ choices, schedule, timeoutUs }: MoverParts, count: number, spanUs: Micros): Pace {
   const fromUs = schedule.soonUs;
-  const [salt, preferredShare] = [choices.salt(), choices.pick(tuning.preferredShares)];
+  const salt = choices.salt();
+  const preferredShare = choices.pick(tuning.preferredShares);
   let weights = 0;
   let moves = 0;
 

@@ -119,8 +119,11 @@ function fitted(kept: Fault, other: Fault, messages: readonly SentMessage[]): Me
   const hit = messages.filter(({ faults }) => faults.has(kept.id) || faults.has(other.id));
   if (effect.kind !== 'link' || hit.length === 0) return undefined;
   const valuesOf = (field: 'from' | 'to' | 'kind'): Set<string> => new Set(hit.map((message) => message[field]));
-  const [senders, receivers, kinds] = [valuesOf('from'), valuesOf('to'), valuesOf('kind')];
-  const [fromUs, toUs] = [Math.max(0, hit[0]!.atUs - marginUs), hit.at(-1)!.atUs + marginUs];
+  const senders = valuesOf('from');
+  const receivers = valuesOf('to');
+  const kinds = valuesOf('kind');
+  const fromUs = Math.max(0, hit[0]!.atUs - marginUs);
+  const toUs = hit.at(-1)!.atUs + marginUs;
   const covered = messages.filter(
     ({ atUs, from, to, kind }) =>
       atUs >= fromUs && atUs <= toUs && senders.has(from) && receivers.has(to) && kinds.has(kind),

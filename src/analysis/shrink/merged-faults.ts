@@ -31,7 +31,8 @@ function merged(kept: Fault, other: Fault): Fault | undefined {
 
 /** A fault that also lasts through the time of another; undefined unless both have a start and an end. */
 export function covering(kept: Fault, other: Fault): Fault | undefined {
-  const [keptUs, otherUs] = [startOf(kept), startOf(other)];
+  const keptUs = startOf(kept);
+  const otherUs = startOf(other);
   if (keptUs === undefined || otherUs === undefined) return undefined;
   const toUs = Math.max(keptUs + (lengthOf(kept) ?? Infinity), otherUs + (lengthOf(other) ?? Infinity));
   return toUs === Infinity ? undefined : spanning(kept, Math.min(keptUs, otherUs), toUs);

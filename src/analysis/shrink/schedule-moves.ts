@@ -48,7 +48,8 @@ const cover: Move = ({ scenario }, fault, choices) => {
 /** Removes a reseed. The draws before it take its salt, or those after it take theirs. */
 const removeReseed: Move = ({ scenario }, _fault, choices) => {
   const place = choices.between(0, scenario.reseed.length - 1);
-  const [earlier, removed] = [scenario.reseed[place - 1], scenario.reseed[place]];
+  const earlier = scenario.reseed[place - 1];
+  const removed = scenario.reseed[place];
   if (removed === undefined) return undefined;
   const reseed = scenario.reseed.toSpliced(place, 1);
   if (choices.chance(0.5)) return { ...scenario, reseed };
@@ -80,7 +81,8 @@ function swapped(fault: Fault, one: NodeId, other: NodeId): Fault {
 
 const widen: Move = (run, fault, choices) => {
   const { scenario } = run;
-  const [startUs, lengthUs] = [startOf(fault), lengthOf(fault)];
+  const startUs = startOf(fault);
+  const lengthUs = lengthOf(fault);
   if (lengthUs === undefined) return undefined;
   const moreUs = someSpanOf(run, choices);
   if (startUs === undefined || choices.chance(0.5)) return replaced(scenario, lasting(fault, lengthUs + moreUs));

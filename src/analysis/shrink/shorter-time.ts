@@ -21,7 +21,8 @@ const longEndUs = 60_000_000;
 export async function closeGaps(smallest: Smallest): Promise<void> {
   const moments = momentsOf(smallest.scenario);
   for (let place = moments.length - 1; place > 0; place -= 1) {
-    const [fromUs, toUs] = [moments[place - 1]!, moments[place]!];
+    const fromUs = moments[place - 1]!;
+    const toUs = moments[place]!;
     if (toUs - fromUs < gapShareMin * moments.at(-1)!) continue;
     for (const earlierUs of timesWithin(fromUs, toUs)) {
       if (await offerIfSooner(smallest, withoutSpan(smallest.scenario, earlierUs, toUs))) break;

@@ -185,7 +185,9 @@ class Shrinking {
 
   /** Sets the rules for smaller scenarios, and writes out the calls. */
   async #prepare(): Promise<Fairness> {
-    const [smallest, trials, { scenario, finding, notes }] = [this.#smallest, this.#trials, this.#found];
+    const smallest = this.#smallest;
+    const trials = this.#trials;
+    const { scenario, finding, notes } = this.#found;
     this.#begin('the run without faults');
     await cutLongEnd(smallest, this.#found);
     await letFaultsMiss(smallest);

@@ -69,7 +69,8 @@ export class Figures {
 
   /** The series of the candidates that the cell has, and then that of the divisor, if there is one. */
   #seriesOf(cell: Cell, contrast: ContrastWords): Series[] {
-    const [{ minus, over, baseline, relative }, base] = [contrast, this.#baselineOf(cell, contrast)];
+    const { minus, over, baseline, relative } = contrast;
+    const base = this.#baselineOf(cell, contrast);
     const figureOf =
       (column: string) =>
       (at: Cell): Series =>

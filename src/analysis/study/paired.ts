@@ -6,7 +6,9 @@ export const meanOf = (values: readonly number[]): number =>
 
 /** The covariance of the means of two paired samples. */
 function covarianceOf(first: readonly number[], second: readonly number[]): number {
-  const [a, b, { length: n }] = [meanOf(first), meanOf(second), first];
+  const a = meanOf(first);
+  const b = meanOf(second);
+  const { length: n } = first;
   return first.reduce((sum, value, index) => sum + (value - a) * (second[index]! - b), 0) / (n - 1) / n;
 }
 
@@ -15,13 +17,16 @@ function covarianceOf(first: readonly number[], second: readonly number[]): numb
  * mean 0. There is no interval if the mean of `below` may be 0, and no ratio if it is.
  */
 export function estimateOfRatio(above: readonly number[], below: readonly number[]): Estimate {
-  const [{ length: n }, a, b] = [above, meanOf(above), meanOf(below)];
+  const { length: n } = above;
+  const a = meanOf(above);
+  const b = meanOf(below);
   const point = { n, mean: n === 0 || b === 0 ? null : a / b, low: null, high: null, min: null, max: null };
   if (n < 2) return point;
   const t2 = studentQuantile(n - 1) * studentQuantile(n - 1);
   const square = b * b - t2 * covarianceOf(below, below);
   if (square <= 0) return point;
-  const [linear, constant] = [a * b - t2 * covarianceOf(above, below), a * a - t2 * covarianceOf(above, above)];
+  const linear = a * b - t2 * covarianceOf(above, below);
+  const constant = a * a - t2 * covarianceOf(above, above);
   const root = Math.sqrt(Math.max(0, linear * linear - square * constant));
   return { ...point, low: (linear - root) / square, high: (linear + root) / square };
 }
@@ -48,9 +53,7 @@ export function estimateOfBest(candidates: readonly (readonly number[])[]): Esti
   if (candidates.length === 1 || chosen.n < 2) return chosen;
   const endOf = (quantile: number): number =>
     Math.max(...candidates.map((values) => meanOf(values) + quantile * Math.sqrt(covarianceOf(values, values))));
-  const [low, high] = [
-    endOf(-studentQuantileAt(chosen.n - 1, 0.025 / candidates.length)),
-    endOf(studentQuantile(chosen.n - 1)),
-  ];
+  const low = endOf(-studentQuantileAt(chosen.n - 1, 0.025 / candidates.length));
+  const high = endOf(studentQuantile(chosen.n - 1));
   return { ...chosen, mean: Math.min(high, Math.max(low, chosen.mean!)), low, high };
 }

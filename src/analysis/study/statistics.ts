@@ -53,9 +53,11 @@ export function studentQuantile(degrees: number): number {
 
 /** The chance that Student's t lies within ±`t`, by the finite series for whole degrees of freedom. */
 function studentWithin(degrees: number, t: number): number {
-  const [sine, cosineSquared] = [t / Math.sqrt(degrees + t * t), degrees / (degrees + t * t)];
+  const sine = t / Math.sqrt(degrees + t * t);
+  const cosineSquared = degrees / (degrees + t * t);
   const isOdd = degrees % 2 === 1;
-  let [sum, term] = [0, isOdd ? Math.sqrt(cosineSquared) : 1];
+  let sum = 0;
+  let term = isOdd ? Math.sqrt(cosineSquared) : 1;
   for (let power = degrees % 2; power <= degrees - 2; power += 2) {
     sum += term;
     term *= (cosineSquared * (power + 1)) / (power + 2);
@@ -68,7 +70,8 @@ function studentWithin(degrees: number, t: number): number {
  * agree on it.
  */
 export function studentQuantileAt(degrees: number, tail: number): number {
-  let [low, high] = [0, 1 / tail];
+  let low = 0;
+  let high = 1 / tail;
   while (high - low > 1e-7) {
     const middle = (low + high) / 2;
     if (studentWithin(degrees, middle) < 1 - 2 * tail) low = middle;

@@ -124,9 +124,12 @@ function checkPublished(words: StudyWords, axes: readonly Axis[], report: Report
 }
 
 function checkContrasts(words: StudyWords, axes: readonly Axis[], report: ReportProblem): void {
-  const [{ contrasts = [], sensitivity = [] }, measures, columns] = [words, measuresIn(words), columnsIn(words)];
+  const { contrasts = [], sensitivity = [] } = words;
+  const measures = measuresIn(words);
+  const columns = columnsIn(words);
   contrasts.forEach((contrast, index) => {
-    const [{ as, minus, over, baseline, relative }, path] = [contrast, ['contrasts', index]];
+    const { as, minus, over, baseline, relative } = contrast;
+    const path = ['contrasts', index];
     if (columns.indexOf(as) < measures.length + index) {
       report([...path, 'as'], `two columns are called "${as}": give one another name`);
     }

@@ -54,7 +54,8 @@ export function frameOfEvent(
   if (definition === undefined) return undefined;
   const arrived = encode(records.input(event.sequence).event['message'] as Value);
   const counts = new KeyCounts();
-  const [same, altered]: [string[], string[]] = [[], []];
+  const same: string[] = [];
+  const altered: string[] = [];
   for (const step of steps) {
     for (const { to, message } of sentBy(records, step)) {
       if (to !== event.node || message['kind'] !== event.kind) continue;

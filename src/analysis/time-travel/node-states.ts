@@ -106,7 +106,8 @@ export class NodeStates {
     const places: number[] = [];
     if (origin === 'start') return { state: undefined, places };
     const number = this.#events.tail.nodes.indexOf(node);
-    const [start, lost] = [eventOrigins.indexOf('start'), eventOrigins.indexOf('lost')];
+    const start = eventOrigins.indexOf('start');
+    const lost = eventOrigins.indexOf('lost');
     let block = this.#events.block(Math.floor(until / eventsPerBlock));
     for (let place = until - 1; place >= 0; place -= 1) {
       const row = place % eventsPerBlock;

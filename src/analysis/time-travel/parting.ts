@@ -22,7 +22,8 @@ export interface Parting {
 
 /** Undefined where every record is the same. */
 export function partingOf(left: TracedRun, right: TracedRun): Parting | undefined {
-  const [a, b] = [left.trace.table.segments, right.trace.table.segments];
+  const a = left.trace.table.segments;
+  const b = right.trace.table.segments;
   const segment = a.findIndex(({ hash }, index) => hash !== b[index]?.hash);
   const first = segment < 0 ? a.length : segment;
   if (first === a.length && a.length === b.length) return undefined;

@@ -89,6 +89,7 @@ function excerptOf({ kind, value }: TraceRecord, text: string, traffic: Traffic 
   const whole = plain(payloads + valueToJson(traffic?.masker.maskValue(told) ?? told));
   const at = whole.indexOf(text);
   if (at < 0) return undefined;
-  const [from, to] = [Math.max(0, at - aroundMax), Math.min(whole.length, at + text.length + aroundMax)];
+  const from = Math.max(0, at - aroundMax);
+  const to = Math.min(whole.length, at + text.length + aroundMax);
   return `${from === 0 ? '' : '…'}${whole.slice(from, to)}${to === whole.length ? '' : '…'}`;
 }

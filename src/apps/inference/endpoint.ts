@@ -118,7 +118,8 @@ class Api {
   }
 
   callerOf(request: IncomingMessage): Caller {
-    const [{ key }, path] = [this.#options, pathOf(request)];
+    const { key } = this.#options;
+    const path = pathOf(request);
     return key !== undefined && (path.startsWith('/v1/') || path === '/metrics')
       ? callerByToken(bearerOf(request), key)
       : 'guest';

@@ -19,7 +19,9 @@ export interface CompletionRequest extends Generation {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-const [stopsMax, stopLengthMax, messagesMax] = [4, 256, 1_024];
+const stopsMax = 4;
+const stopLengthMax = 256;
+const messagesMax = 1_024;
 /**
  * Longer text is refused before the tokenizer spends time on it. A token of ordinary text has about four characters.
  */

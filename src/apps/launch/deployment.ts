@@ -209,11 +209,9 @@ export async function readDeployment(
       : 'name a folder that `orrery deploy` wrote, or the files of nodes';
     throw new CommandRefused(`${place} holds no configuration of a node: ${advice}`);
   });
-  const [nodes, problems, networks] = [
-    new Map<string, DeployedNode>(),
-    [] as string[],
-    new Map<string, Network | readonly Problem[]>(),
-  ];
+  const nodes = new Map<string, DeployedNode>();
+  const problems = [] as string[];
+  const networks = new Map<string, Network | readonly Problem[]>();
   let first: { readonly file: string; readonly network: Network } | undefined;
   for (const candidate of candidates) {
     const node = await nodeOf(candidate);

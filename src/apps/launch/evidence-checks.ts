@@ -43,8 +43,10 @@ export async function checkSimulation(
   { seeds, set: given }: { seeds: number; set: readonly string[] },
   { engine, terminal }: Surroundings,
 ): Promise<Outcome> {
-  const [[node], set] = [deployment.nodes, [...additionsTo(deployment.loaded), ...given]];
-  const [{ scenario: file, set: own }, { systems, executeScenario }] = [node!.configuration, await engine()];
+  const [node] = deployment.nodes;
+  const set = [...additionsTo(deployment.loaded), ...given];
+  const { scenario: file, set: own } = node!.configuration;
+  const { systems, executeScenario } = await engine();
   const run = ['orrery run', shellWord(file), ...[...own, ...set].map((one) => `--set ${shellWord(one)}`)].join(' ');
   const remedy = `find the cause with \`${run}\`; --set gives the rehearsal other users, limits or expectations`;
   for (let seed = 1; seed <= seeds; seed += 1) {

@@ -91,7 +91,8 @@ export async function survey({ nodes, peers, run, loaded }: Deployment, further:
       places.set(address, nodes.find(({ tokenFile }) => tokenFile !== undefined)?.tokenFile);
     }
   }
-  const [waiting, answers] = [[...places], [] as (Asked | string)[]];
+  const waiting = [...places];
+  const answers = [] as (Asked | string)[];
   while (waiting.length > 0) {
     answers.push(...(await Promise.all(waiting.splice(0, askedAtOnce).map((place) => ask(...place)))));
   }

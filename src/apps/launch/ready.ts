@@ -50,7 +50,8 @@ function timeOf(flag: string, text: string): number {
 
 /** In the order of the output. The simulator comes last, because it takes longest. */
 function checksOf(flags: ReadyFlags, surroundings: Surroundings): Readonly<Record<string, Check>> {
-  const [backupAgeUs, soakTimeUs] = [timeOf('--backup-age', flags.backupAge), timeOf('--soak-time', flags.soakTime)];
+  const backupAgeUs = timeOf('--backup-age', flags.backupAge);
+  const soakTimeUs = timeOf('--soak-time', flags.soakTime);
   let surveyed: ReturnType<typeof survey> | undefined;
   const asked = (deployment: Deployment): ReturnType<typeof survey> => (surveyed ??= survey(deployment, flags.control));
   return {

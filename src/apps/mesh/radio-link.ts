@@ -44,7 +44,8 @@ export interface Beacon {
 
 /** The beacon that a datagram claims to be; undefined if it has another form. */
 export function readBeacon(datagram: Uint8Array): Beacon | undefined {
-  const [body, signature] = [datagram.subarray(1, -signatureBytes), datagram.subarray(-signatureBytes)];
+  const body = datagram.subarray(1, -signatureBytes);
+  const signature = datagram.subarray(-signatureBytes);
   const list = body.length === 0 ? undefined : decode(body);
   if (!Array.isArray(list) || list.length !== 6) return undefined;
   const [from, to, key, echo, number, isLast] = list as readonly Value[];
@@ -140,7 +141,9 @@ export class RadioLink {
     const keyOf = (from: Uint8Array, to: Uint8Array): Uint8Array =>
       primitives.deriveKeys('SHA256', concatBytes(from, to), shared, encode('orrery radio link'), 1)[0]!;
     if (this.#session !== undefined) this.#end('replaced');
-    const [sealing, opening, received] = [keyOf(own, theirs), keyOf(theirs, own), new Float64Array(windowFrames)];
+    const sealing = keyOf(own, theirs);
+    const opening = keyOf(theirs, own);
+    const received = new Float64Array(windowFrames);
     this.#session = { own, theirs, sealing, opening, heard, silentBeacons: 0, sent: 0, received };
     this.#unused = this.#freshKeys();
     this.#beacon(own, theirs);
@@ -172,7 +175,8 @@ export class RadioLink {
   /** The content of a frame that names this link, or why it is dropped. */
   open(datagram: Uint8Array): Uint8Array | 'notAuthentic' | 'stale' {
     const { opening, received } = this.#session!;
-    const [head, sealed] = [datagram.subarray(0, headBytes), datagram.subarray(headBytes)];
+    const head = datagram.subarray(0, headBytes);
+    const sealed = datagram.subarray(headBytes);
     const frame = this.#ports.primitives.open('ChaChaPoly', opening, nonceOf(head), head, sealed);
     if (frame === undefined) return 'notAuthentic';
     const number = readNumber(head, 1 + tagBytes, numberBytes);

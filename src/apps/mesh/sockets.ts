@@ -123,7 +123,8 @@ class UdpSocket implements DatagramSocket {
   }
 
   send(neighbour: NodeId, datagram: Uint8Array): void {
-    const [host, { port }] = [this.#hosts.get(neighbour), this.#places.get(neighbour)!];
+    const host = this.#hosts.get(neighbour);
+    const { port } = this.#places.get(neighbour)!;
     if (host !== undefined) this.#socket.send(datagram, port, host, (error) => error && this.#warn(neighbour, error));
   }
 

@@ -38,7 +38,8 @@ type JsonSession = CompatibleSession & {
   readonly miner?: string;
 };
 
-const [rememberedMax, idLengthMax] = [256, 64];
+const rememberedMax = 256;
+const idLengthMax = 64;
 /** Leaves room in a frame for nonce, tag and the session's name. */
 const jsonBytesMax = limits.frameBytesMax - 1_024;
 const ownType = 'orrery';
@@ -209,11 +210,9 @@ function plaintextOf(state: JsonSession, { id, type, payload, replyTo }: JsonObj
 export const jsonCipher: SessionCipher<JsonSession> = {
   name: compatibleCipher.name,
   seal(state, plaintext, vault) {
-    const [uuid, from, message] = [
-      uuidOf(vault.random(16)),
-      idOf(state.ownKey),
-      decodeMessage(plaintext) ?? { kind: '' },
-    ];
+    const uuid = uuidOf(vault.random(16));
+    const from = idOf(state.ownKey);
+    const message = decodeMessage(plaintext) ?? { kind: '' };
     const translation = translations.find(({ kind }) => kind === message.kind);
     const content =
       translation === undefined

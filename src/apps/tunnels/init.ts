@@ -66,7 +66,8 @@ function writeDraft(folder: string, files: Readonly<Record<string, string>>): vo
 
 /** Makes `server` and `client` in the folder. */
 export async function initTunnel(folder: string, options: InitOptions): Promise<void> {
-  const [server, client] = [join(folder, 'server'), join(folder, 'client')];
+  const server = join(folder, 'server');
+  const client = join(folder, 'client');
   if (existsSync(draftOf(server)) && existsSync(client) && !existsSync(server)) return publish(server);
   for (const end of [server, client]) refuseExisting(end, 'name another folder');
   const { cert, key } = await makeCertificate([options.host]);

@@ -91,7 +91,8 @@ async function acceptFlows(
 export async function serveTunnel(configuration: ServerConfiguration, log: Log): Promise<RunningEnd<ServerView>> {
   const { folder, clients } = configuration;
   const target = endpointOf(configuration.target)!;
-  const [secret, ticketSecret] = [readKey(folder, configuration.keyFile), readKey(folder, configuration.ticketKeyFile)];
+  const secret = readKey(folder, configuration.keyFile);
+  const ticketSecret = readKey(folder, configuration.ticketKeyFile);
   const certificate = await readCertificate(configuration);
   const end = await startEnd({ role: tunnelServer, configuration, routes: [] });
   const connections = new Connections(end.operate, (reason) => end.transport.turnAway(reason));

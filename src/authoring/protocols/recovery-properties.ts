@@ -72,7 +72,8 @@ function nothingLost(
         return violated(`${left.fact.node} did not get ${words.record} ${left.owed} back`, left.fact);
       }
       if (kind !== words.acknowledged) return irrelevant;
-      const [position, identity] = [Number(data[words.position]), data[words.identity]!];
+      const position = Number(data[words.position]);
+      const identity = data[words.identity]!;
       const place = `${words.record} ${position}`;
       const fact = factOf(observation, `decided ${place} with the ${words.identity} ${String(identity)}`);
       const first = (state.decided[place] ??= { identity, fact });

@@ -71,7 +71,8 @@ export class NodeVault {
   /** The event that the actor gets for an input: a sealed frame is opened first. */
   opened(state: VaultState, event: InputEvent): readonly [InputEvent, VaultState] {
     if (event.type !== sealedKind || this.#node.role.ciphers === undefined) return [event, state];
-    const [from, sealed] = [event['from'] as string, event['message'] as SealedMessage];
+    const from = event['from'] as string;
+    const sealed = event['message'] as SealedMessage;
     const kinds = this.#vocabulary;
     return this.#transact(
       state,

@@ -33,7 +33,8 @@ export function callWordsOf(
       (step) => step.index > index && step.move?.kind === 'call' && step.move.about === move.about,
     );
     const timeoutUs = timedOut === undefined ? times.at(-1)! + stepGapUs : times[timedOut.index]! - times[index]!;
-    const [at, timeout] = [duration(times[index]!), duration(timeoutUs)];
+    const at = duration(times[index]!);
+    const timeout = duration(timeoutUs);
     const { name, input } = move.asked;
     return [{ id: move.about, at, node: system.nodes[move.node]!.id, name, input: writtenInput(input), timeout }];
   });

@@ -195,7 +195,8 @@ function applyMove(
 
 function identityOf({ frames, system }: ActorSystem, number: number, counter: OccurrenceCounter): string {
   const { from, incarnation, to, message } = frames.frameOf(number);
-  const [sender, receiver] = [system.nodes[from]!, system.nodes[to]!];
+  const sender = system.nodes[from]!;
+  const receiver = system.nodes[to]!;
   const vocabulary = new Vocabulary(sender.role);
   const key = vocabulary.keyOf(vocabulary.requireMessageType(message), message);
   const { kind } = message;

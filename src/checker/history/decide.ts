@@ -23,7 +23,8 @@ export function operationsOf(machine: Machine, calls: readonly Call[]): Operatio
   const effective = calls.filter(({ end }) => end?.isDeclined !== true);
   return machine.behavioursOf(effective).map(({ effect, likeness, lastReadAt, apply }, index) => {
     const call = effective[index]!;
-    const [ended, result] = [call.end?.rank ?? Infinity, call.end?.result ?? null];
+    const ended = call.end?.rank ?? Infinity;
+    const result = call.end?.result ?? null;
     return { effect, likeness, lastReadAt, apply, call, begun: call.begun, ended, result, isOptional: false };
   });
 }

@@ -104,7 +104,8 @@ export class Items {
   #piecesOf(leaf: Leaf): Leaf[] {
     if (typeof leaf !== 'string' || this.#adders.has(leaf)) return [leaf];
     const pieces: string[] = [];
-    let [at, itemEnd] = [0, 0];
+    let at = 0;
+    let itemEnd = 0;
     while (at < leaf.length && at - itemEnd <= joinedLettersMax) {
       const length = this.#lengths.find((letters) => this.#adders.has(leaf.slice(at, at + letters)));
       pieces.push(leaf.slice(at, at + (length ?? 1)));

@@ -47,7 +47,8 @@ function itemsIn(model: HistoryModel, calls: readonly Call[]): Items | undefined
 /** The call from whose end on no order is guessed. */
 function firstUnguessed(machine: Machine, calls: readonly Call[], items: Items): Call {
   const ended = calls.filter(({ end }) => end !== null).sort((a, b) => a.end!.rank - b.end!.rank);
-  let [low, high] = [0, ended.length - 1];
+  let low = 0;
+  let high = ended.length - 1;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (hasGuessedOrder(machine, callsUpTo(calls, ended[middle]!.end!.rank), items)) low = middle + 1;

@@ -138,7 +138,8 @@ class OwnMachine implements Machine {
     const what = applyWords(name);
     const draft = copied(this.#states.get(before));
     const returned = applyTo(draft, this.#model, call);
-    const [state, result] = [this.#keep(draft), tokenOf(unchecked.includes(name) ? null : returned)];
+    const state = this.#keep(draft);
+    const result = tokenOf(unchecked.includes(name) ? null : returned);
     if (state !== before && !this.#offered.get(name)!.changes) {
       throw new UserMistake(`${what} changed the state, but the role declares ${name} with changes: false`);
     }

@@ -115,7 +115,8 @@ export async function restore(
     return [];
   });
   if (chosen.length === 0) throw new CommandRefused(`${folder} has none of these nodes`);
-  const [nowMs, rewinds] = [Date.now(), flags.rewind === true];
+  const nowMs = Date.now();
+  const rewinds = flags.rewind === true;
   check(chosen, rewinds, nowMs);
   const warnings = rewinds ? checkRewind(configured, chosen) : [];
   const passphrase = await refusingFiles(() => passphraseFor('VAULT'));
@@ -137,7 +138,8 @@ export async function restore(
       }
       for (const { data } of chosen) endRestore(data);
       for (const { node, data, rule, backedUp } of chosen) {
-        const [takenAt, { about }] = [new Date(backedUp.takenAtMs).toISOString(), rule!];
+        const takenAt = new Date(backedUp.takenAtMs).toISOString();
+        const { about } = rule!;
         const words = `${node} is restored in ${data} as of ${takenAt}. It ${about}.`;
         terminal.result(flags.json === true ? printableJson({ node, data, takenAt, rewinds, about }) : words);
       }

@@ -6,9 +6,12 @@ import { verdictStyle, type StyledLine } from '../styled-lines.ts';
 export type ComparedRun = Pick<RunResult, 'verdict' | 'measures'>;
 
 export function changeLines(before: ComparedRun, after: ComparedRun): StyledLine[] {
-  const [was, is] = [before.verdict, after.verdict];
-  const [wasFound, isFound] = [was.findings.map(findingTitle), is.findings.map(findingTitle)];
-  const [old, now] = [figuresOf(before), figuresOf(after)];
+  const was = before.verdict;
+  const is = after.verdict;
+  const wasFound = was.findings.map(findingTitle);
+  const isFound = is.findings.map(findingTitle);
+  const old = figuresOf(before);
+  const now = figuresOf(after);
   const changed = [...new Set([...old.keys(), ...now.keys()])].filter(
     (name) => !Object.is(old.get(name), now.get(name)),
   );

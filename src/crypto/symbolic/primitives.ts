@@ -16,7 +16,8 @@ export interface HoleWatcher {
   computed(digest: Term): void;
 }
 
-const [signatureBytes, rsaBytes] = [64, 256];
+const signatureBytes = 64;
+const rsaBytes = 256;
 const utf8 = new TextDecoder();
 
 export class SymbolicPrimitives implements Primitives {
@@ -84,7 +85,8 @@ export class SymbolicPrimitives implements Primitives {
 
   /** A constant stands for a point of low order. */
   agree(secret: Uint8Array, publicKey: Uint8Array): Uint8Array | undefined {
-    const [own, other] = [this.terms.read(secret), this.terms.read(publicKey)];
+    const own = this.terms.read(secret);
+    const other = this.terms.read(publicKey);
     if (publicKey.length !== keyBytes || other.is === 'bytes') return undefined;
     // Both ends must get one term, so the secret with the smaller number goes first.
     const isSwapped = other.is === 'publicKey' && other.parts[0]!.number < own.number;

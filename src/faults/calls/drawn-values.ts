@@ -128,7 +128,8 @@ function* texts(ast: AST, drawing: Drawing): Generator<string | Uint8Array> {
 function* numbers(ast: AST, { number, isKey, random }: Drawing): Generator<number> {
   const constraints = constraintsOf(ast);
   const { min, max } = integerRange(constraints);
-  const [lowest, highest] = [Number(constraints.minimum), Number(constraints.maximum)];
+  const lowest = Number(constraints.minimum);
+  const highest = Number(constraints.maximum);
   if (constraints.number !== 'integer' && max - min < 10) {
     yield lowest + (highest - lowest) * (isKey ? 1 / (number + 2) : random());
   }

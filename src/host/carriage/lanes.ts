@@ -102,7 +102,8 @@ function takeBytes(parts: Uint8Array[], bytesMax: number): Uint8Array {
   let length = 0;
   for (let index = 0; index < parts.length && length < bytesMax; index += 1) length += parts[index]!.length;
   const taken = new Uint8Array(Math.min(length, bytesMax));
-  let [at, whole] = [0, 0];
+  let at = 0;
+  let whole = 0;
   while (whole < parts.length && parts[whole]!.length <= taken.length - at) {
     taken.set(parts[whole]!, at);
     at += parts[whole++]!.length;

@@ -103,7 +103,8 @@ function timerAction(
       ? (machine.implementations.delays as Readonly<Record<string, Delay>>)[delay]
       : (delay as Delay);
   if (typeof named !== 'number' && typeof named !== 'function') return undefined;
-  const [timer, eventType] = [interned(id), interned((event as RaisedEvent).type)];
+  const timer = interned(id);
+  const eventType = interned((event as RaisedEvent).type);
   return (progress) => {
     const delayMs = typeof named === 'number' ? named : named(progress.given, undefined);
     // A non-numeric delay means no delay: the event is raised at once, as in xstate.

@@ -22,7 +22,8 @@ export const spanAt = (height: number): number => 1 << (digitBits * height);
 const digitAt = (position: number, height: number): number => (position >>> (digitBits * height)) & (width - 1);
 
 export function treeOf(items: readonly Value[]): Tree {
-  let [root, height] = [items, 0];
+  let root = items;
+  let height = 0;
   for (; root.length > width; height += 1) {
     const parents: Value[] = [];
     for (let from = 0; from < root.length; from += width) parents.push(root.slice(from, from + width));

@@ -255,7 +255,8 @@ export class CanonicalWriter implements EncoderTarget {
 
 /** Ids, digests and names of timers recur. Shorter texts are spelled out as fast as they are found. */
 const knownTexts = new Map<string, EncodedText>();
-const [knownTextsMax, knownLengthMin] = [1_024, 8];
+const knownTextsMax = 1_024;
+const knownLengthMin = 8;
 
 /**
  * Only every so many unknown short texts are learned: one that recurs soon has its turn, and the ids of a large network

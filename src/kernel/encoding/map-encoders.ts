@@ -36,7 +36,9 @@ interface Shape {
 }
 
 /** Peers choose the keys of some maps, so the number of encoders is bounded, in all and for each hash. */
-const [slots, shapesMax, shapesPerSlotMax] = [2_048, 1_024, 8];
+const slots = 2_048;
+const shapesMax = 1_024;
+const shapesPerSlotMax = 8;
 
 export class MapEncoders {
   readonly #shapes = Array.from({ length: slots }, (): Shape | undefined => undefined);

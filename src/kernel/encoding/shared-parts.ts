@@ -10,8 +10,12 @@ import { toHex } from './bytes.ts';
 
 export const partBytesMin = 4_096;
 
-const [referenceHead, referenceBytes] = [0xdc, 13];
-const [bytesMajor, textMajor, arrayMajor, mapMajor] = [2, 3, 4, 5];
+const referenceHead = 0xdc;
+const referenceBytes = 13;
+const bytesMajor = 2;
+const textMajor = 3;
+const arrayMajor = 4;
+const mapMajor = 5;
 const rememberedPartsMax = 65_536;
 
 /** The bytes of the file at an offset; fewer than `length` where it has none that a reference may name. */
@@ -29,7 +33,8 @@ class Heads {
   /** Passes a head and the content of a string. Returns how many items the item holds. */
   pass(): number {
     const head = this.#bytes[this.at]!;
-    const [major, additional] = [head >>> 5, head & 31];
+    const major = head >>> 5;
+    const additional = head & 31;
     const width = additional < 24 ? 0 : 1 << (additional - 24);
     let argument = width === 0 ? additional : 0;
     for (let index = 1; index <= width; index += 1) argument = argument * 256 + (this.#bytes[this.at + index] ?? 0);
@@ -48,7 +53,8 @@ export function hasMoreItems(bytes: Uint8Array, itemsMax: number): boolean {
 }
 
 function addParts(heads: Heads, parts: [start: number, end: number][]): void {
-  const [start, partsBefore] = [heads.at, parts.length];
+  const start = heads.at;
+  const partsBefore = parts.length;
   for (let items = heads.pass(); items > 0; items -= 1) addParts(heads, parts);
   if (heads.at - start >= partBytesMin && parts.length === partsBefore) parts.push([start, heads.at]);
 }
@@ -58,7 +64,9 @@ const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes
 /** Compares four bytes at a time. */
 function isSamePart(left: Uint8Array, right: Uint8Array): boolean {
   if (left.length !== right.length) return false;
-  const [a, b, last] = [viewOf(left), viewOf(right), left.length - 4];
+  const a = viewOf(left);
+  const b = viewOf(right);
+  const last = left.length - 4;
   for (let at = 0; at < last; at += 4) if (a.getInt32(at, true) !== b.getInt32(at, true)) return false;
   return a.getInt32(last) === b.getInt32(last);
 }
@@ -77,7 +85,8 @@ export function shareParts(
 ): number {
   const parts: [number, number][] = [];
   addParts(new Heads(bytes), parts);
-  let [keptFrom, savedBytes] = [0, 0];
+  let keptFrom = 0;
+  let savedBytes = 0;
   for (const [start, end] of parts) {
     const part = bytes.subarray(start, end);
     const hash = toHex(murmur128(part));
@@ -101,7 +110,9 @@ export function shareParts(
 
 /** The value at `offset` of a file with its parts in place of their references; no bytes if one of these is wrong. */
 export function withSharedParts(bytes: Uint8Array, offset: number, bytesMax: number, read: ReadEarlier): Uint8Array {
-  const [heads, view, refused] = [new Heads(bytes), viewOf(bytes), new Uint8Array(0)];
+  const heads = new Heads(bytes);
+  const view = viewOf(bytes);
+  const refused = new Uint8Array(0);
   const references: { at: number; earlier: number; length: number }[] = [];
   let wholeBytes = bytes.length;
   while (heads.at + referenceBytes <= bytes.length) {
@@ -110,7 +121,8 @@ export function withSharedParts(bytes: Uint8Array, offset: number, bytesMax: num
       heads.pass();
       continue;
     }
-    const [earlier, length] = [view.getFloat64(at + 1), view.getUint32(at + 9)];
+    const earlier = view.getFloat64(at + 1);
+    const length = view.getUint32(at + 9);
     if (!Number.isInteger(earlier) || earlier < 0 || length < partBytesMin || earlier + length > offset) return refused;
     wholeBytes += length - referenceBytes;
     if (wholeBytes > bytesMax) return refused;
@@ -118,7 +130,8 @@ export function withSharedParts(bytes: Uint8Array, offset: number, bytesMax: num
     heads.at += referenceBytes;
   }
   const whole = new Uint8Array(wholeBytes);
-  let [from, to] = [0, 0];
+  let from = 0;
+  let to = 0;
   for (const { at, earlier, length } of references) {
     whole.set(bytes.subarray(from, at), to);
     whole.set(read(earlier, length), to + at - from);

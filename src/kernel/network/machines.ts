@@ -30,7 +30,9 @@ export type Way =
   | { readonly kind: 'direct' | 'local' | 'none' }
   | { readonly kind: 'carried'; readonly over: string; readonly entry: NodeId; readonly exit: NodeId };
 
-const [direct, local, none]: readonly [Way, Way, Way] = [{ kind: 'direct' }, { kind: 'local' }, { kind: 'none' }];
+const direct: Way = { kind: 'direct' };
+const local: Way = { kind: 'local' };
+const none: Way = { kind: 'none' };
 
 export class Ways {
   readonly #machines = new Map<NodeId, Machine>();
@@ -84,11 +86,13 @@ export class Ways {
 
   between(from: NodeId, to: NodeId): Way {
     if (this.areTogether(from, to)) return local;
-    const [ofSender, ofReceiver] = [this.#over.get(from), this.#over.get(to)];
+    const ofSender = this.#over.get(from);
+    const ofReceiver = this.#over.get(to);
     const over = ofSender ?? ofReceiver;
     if (over === undefined) return direct;
     if ((ofReceiver ?? over) !== over) return none;
-    const [entry, exit] = [this.carrierBeside(from, over), this.carrierBeside(to, over)];
+    const entry = this.carrierBeside(from, over);
+    const exit = this.carrierBeside(to, over);
     return entry === undefined || exit === undefined ? none : { kind: 'carried', over, entry, exit };
   }
 }

@@ -5,7 +5,8 @@ import { toHex } from '../encoding/bytes.ts';
 import { murmur128 } from '../hashing/murmur.ts';
 import { grouped, truncated } from './plain-words.ts';
 
-const [wholeLengthMax, keptLength] = [4_096, 64];
+const wholeLengthMax = 4_096;
+const keptLength = 64;
 
 /** Tells apart values that begin alike. */
 const hashOf = (bytes: Uint8Array): string => toHex(murmur128(bytes).subarray(0, 8));

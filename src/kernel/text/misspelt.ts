@@ -46,10 +46,12 @@ export function mayMean(wrong: string, right: string): boolean {
 
 function isNear(name: string, right: string, isSlip: (part: string, rightPart: string) => boolean): boolean {
   if (Math.max(name.length, right.length) > comparedLengthMax) return false;
-  const [parts, rightParts] = [name.split('-'), right.split('-')];
+  const parts = name.split('-');
+  const rightParts = right.split('-');
   const differing = rightParts.flatMap((part, index) => (part === parts[index] ? [] : [index]));
   if (parts.length !== rightParts.length || differing.length !== 1) return false;
-  const [part, rightPart] = [parts[differing[0]!]!, rightParts[differing[0]!]!];
+  const part = parts[differing[0]!]!;
+  const rightPart = rightParts[differing[0]!]!;
   const [shorter, longer] = part.length < rightPart.length ? [part, rightPart] : [rightPart, part];
   const isFamily =
     /\d/u.test(part + rightPart) || part[0] !== rightPart[0] || longer.startsWith(shorter) || longer.endsWith(shorter);

@@ -72,7 +72,9 @@ function copyOfEncoded(value: unknown): unknown {
 }
 
 /** Bits for bytes, which cannot be frozen, for BigInts, and for the other rich values (rich-values.ts). */
-const [bytesBit, bigIntBit, richBit] = [1, 2, 4];
+const bytesBit = 1;
+const bigIntBit = 2;
+const richBit = 4;
 
 function bitOfTag(tag: unknown): number {
   if (tag === undefined) return 0;

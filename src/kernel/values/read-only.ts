@@ -15,7 +15,8 @@ function refusing({ name, prototype }: MapConstructor | SetConstructor): object 
   return Object.create(prototype, Object.fromEntries(descriptors));
 }
 
-const [frozenMapPrototype, frozenSetPrototype] = [refusing(Map), refusing(Set)];
+const frozenMapPrototype = refusing(Map);
+const frozenSetPrototype = refusing(Set);
 
 /** Whether a frozen value differs from its plain form. */
 export function isRich(value: unknown): boolean {

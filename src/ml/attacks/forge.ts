@@ -141,7 +141,8 @@ function searched(attack: Searching, knowledge: Knowledge): Forged {
 }
 
 function sendable(lie: Float32Array, weakenings: readonly Weakening[] = []): Forged {
-  let [beyond, largest] = [0, 0];
+  let beyond = 0;
+  let largest = 0;
   for (let index = 0; index < lie.length; index += 1) {
     const size = Math.abs(lie[index]!);
     if (size > largestCoordinate) beyond += 1;

@@ -42,7 +42,8 @@ export function optimised(
     return { tau, forged, harm: squaredDistancesFrom(mean, [rehearse(forged)])[0]! };
   };
   let best = attempt(0);
-  let [step, isExpanding] = [10, true];
+  let step = 10;
+  let isExpanding = true;
   for (let evaluation = 1; evaluation < evaluations; evaluation += 1) {
     const next = attempt(best.tau + step);
     if (next.harm > best.harm) best = next;

@@ -27,12 +27,14 @@ export function withinDistances(
   const length = normOf(direction);
   if (length === 0) return new Float32Array(mean);
   const unit = direction.map((value) => value / length);
-  const [rows, fromMean] = [distanceRows(honest), squaredDistancesFrom(mean, honest)];
+  const rows = distanceRows(honest);
+  const fromMean = squaredDistancesFrom(mean, honest);
   let gamma: number;
   if (name === 'min-sum') {
     gamma = Math.sqrt(Math.max(0, Math.max(...rows.map(sumOf)) - sumOf(fromMean)) / honest.length);
   } else {
-    const [diameter, meanAlong] = [Math.max(...rows.map((row) => Math.max(...row))), dot(mean, unit)];
+    const diameter = Math.max(...rows.map((row) => Math.max(...row)));
+    const meanAlong = dot(mean, unit);
     gamma = Math.min(
       ...honest.map((update, place) => {
         const along = meanAlong - dot(update, unit);

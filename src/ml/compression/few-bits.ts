@@ -19,7 +19,8 @@ interface Quantiser {
 /** Packs as many digits into a byte as fit, the first one lowest: eight signs, or five trits (3^5 = 243). */
 function codecOf({ blockLength, levels, quantise }: Quantiser): Codec {
   const base = levels.length;
-  let [perByte, byteLimit] = [1, base];
+  let perByte = 1;
+  let byteLimit = base;
   for (; byteLimit * base <= 256; byteLimit *= base) perByte += 1;
   const blockBytes = (count: number): number => (count === 0 ? 0 : 4 + Math.ceil(count / perByte));
   return {
@@ -27,7 +28,8 @@ function codecOf({ blockLength, levels, quantise }: Quantiser): Codec {
 
     encode(vector, counter, into) {
       refuseUnfit(vector);
-      const [view, digits] = [viewOf(into), new Uint8Array(blockLength + perByte)];
+      const view = viewOf(into);
+      const digits = new Uint8Array(blockLength + perByte);
       for (let first = 0, offset = 0; first < vector.length; first += blockLength) {
         const values = vector.subarray(first, first + blockLength);
         view.setFloat32(offset, quantise(values, (counter + first) | 0, digits.fill(0, values.length)), true);
@@ -43,7 +45,8 @@ function codecOf({ blockLength, levels, quantise }: Quantiser): Codec {
     addDecoded(bytes, factor, into) {
       const view = viewOf(bytes);
       for (let first = 0, offset = 0; first < into.length; first += blockLength) {
-        const [scale, end] = [factor * scaleAt(view, offset, 1), Math.min(into.length, first + blockLength)];
+        const scale = factor * scaleAt(view, offset, 1);
+        const end = Math.min(into.length, first + blockLength);
         offset += 4;
         for (let at = first; at < end; offset += 1) {
           let rest = bytes[offset]!;
@@ -110,7 +113,8 @@ export function qsgd(steps: number, isContractive: boolean): Codec {
       for (let index = 0; index < values.length; index += 1) squares += values[index]! * values[index]!;
       const norm = Math.sqrt(squares);
       const factor = norm === 0 ? 0 : steps / norm;
-      let [alongValues, levelSquares] = [0, 0];
+      let alongValues = 0;
+      let levelSquares = 0;
       for (let index = 0; index < values.length; index += 1) {
         const level = Math.max(
           -steps,

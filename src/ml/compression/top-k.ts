@@ -41,7 +41,8 @@ const counts = new Int32Array(1 << (31 - firstShift));
 
 /** The digit of the `rank`-th greatest of what `counts` has counted, and how many have a greater one. */
 function digitOfRank(rank: number): { digit: number; above: number } {
-  let [digit, above] = [counts.length - 1, 0];
+  let digit = counts.length - 1;
+  let above = 0;
   for (; above + counts[digit]! < rank; digit -= 1) above += counts[digit]!;
   return { digit, above };
 }
@@ -73,7 +74,8 @@ function estimate(vector: Float32Array, k: number): { least: number; count: numb
 /** The coordinates whose magnitudes have at least the bits `least`; undefined if they are more than `room`. */
 function coordinatesFrom(vector: Float32Array, least: number, room: number): Coordinates | undefined {
   const space = workspace();
-  const [indices, words] = [new Int32Array(room), new Int32Array(room)];
+  const indices = new Int32Array(room);
+  const words = new Int32Array(room);
   let found = 0;
   for (let first = 0; first < vector.length; first += blockLength) {
     const block = vector.subarray(first, first + blockLength);
@@ -123,7 +125,8 @@ function keepGreatest({ indices, words }: Coordinates, k: number, threshold: num
 /** The first k of the result are the coordinates of greatest magnitude. */
 function greatest(vector: Float32Array, k: number): Coordinates {
   const candidates = candidatesOf(vector, k);
-  let [threshold, ties] = [0, k];
+  let threshold = 0;
+  let ties = k;
   for (const [shift, width] of [
     [firstShift, 11],
     [10, 10],
@@ -162,13 +165,16 @@ function lowAt(bytes: Uint8Array, { lows, lowBits }: Layout, rank: number): numb
 }
 
 function read(bytes: Uint8Array, layout: Layout, factor: 1 | -1, into: Float32Array): void {
-  const [{ k, lowBits, highs }, view] = [layout, viewOf(bytes)];
-  let [rank, previous] = [0, -1];
+  const { k, lowBits, highs } = layout;
+  const view = viewOf(bytes);
+  let rank = 0;
+  let previous = -1;
   for (let at = highs; at < bytes.length; at += 1) {
     for (let rest = bytes[at]!; rest !== 0; rest &= rest - 1, rank += 1) {
       if (rank === k) throw new CompressionRefused(`there are more indices than the ${k} values`);
       const high = 8 * (at - highs) + 31 - Math.clz32(rest & -rest) - rank;
-      const [index, value] = [high * (1 << lowBits) + lowAt(bytes, layout, rank), view.getFloat32(4 * rank, true)];
+      const index = high * (1 << lowBits) + lowAt(bytes, layout, rank);
+      const value = view.getFloat32(4 * rank, true);
       if (index <= previous || index >= into.length) {
         throw new CompressionRefused(
           `index ${index} follows ${previous}; expected ascending indices below ${into.length}`,

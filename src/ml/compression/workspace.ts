@@ -37,7 +37,8 @@ let kept: Workspace | undefined;
 export function workspace(): Workspace {
   if (kept !== undefined) return kept;
   const memory = new WebAssembly.Memory({ initial: 3, maximum: 3 });
-  const [{ buffer }, blockBytes] = [memory, 4 * blockLength];
+  const { buffer } = memory;
+  const blockBytes = 4 * blockLength;
   kept = {
     kernels: loadWasm<Kernels>(compressionKernels, memory),
     values: new Float32Array(buffer, 0, blockLength),

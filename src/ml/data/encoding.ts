@@ -174,7 +174,8 @@ function whyColumnsUnmatched(data: readonly FeatureReading[], model: readonly Fe
 
 /** The model's names, where the data's new names take the places of those that are gone. */
 function withNewNames(data: readonly string[], model: readonly string[], what: string, notes: string[]): string[] {
-  const [added, gone] = [lacking(data, model), lacking(model, data)];
+  const added = lacking(data, model);
+  const gone = lacking(model, data);
   if (added.length === 0 || added.length > gone.length) return [...model];
   const successors = new Map(added.map((name, at) => [gone[at]!, name]));
   const replaced = fewOf([...successors.keys()]);
@@ -211,7 +212,8 @@ function scaledNames(encoding: Encoding, part: 'features' | 'targets'): readonly
 
 /** The model's scaling, but the data's own for values that are new to the model, or were constant in its data. */
 function fittedScaling(data: Encoding, model: Encoding, fitted: Encoding, part: 'features' | 'targets'): Scaling {
-  const [own, earlier] = [data[part], model[part]];
+  const own = data[part];
+  const earlier = model[part];
   if (own === null) return null;
   const places = new Map(scaledNames(data, part).map((name, at) => [name, at]));
   const earlierNames = scaledNames(model, part);

@@ -115,7 +115,8 @@ function drawnSplit(samples: OwnSamples, seed: number): Split {
     const split = stratified(labels, samples.classes, seed);
     const { clients } = samples;
     if (clients === undefined) return split;
-    const [train, test] = [[...split.train], [] as number[]];
+    const train = [...split.train];
+    const test = [] as number[];
     const served = new Set(train.map((row) => clients[row]));
     for (const row of split.test) {
       (served.has(clients[row]) ? test : train).push(row);
@@ -215,7 +216,8 @@ function numbersOf(
 function pooled({ means, deviations }: Scale, plane: number): Scale {
   const scale = { means: means.slice(), deviations: deviations.slice() };
   for (let begin = 0; begin < means.length; begin += plane) {
-    const [centres, spreads] = [means.subarray(begin, begin + plane), deviations.subarray(begin, begin + plane)];
+    const centres = means.subarray(begin, begin + plane);
+    const spreads = deviations.subarray(begin, begin + plane);
     // Sum offsets from the first value, so that a constant plane gets an exact mean and a deviation of 0.
     const mean = centres[0]! + centres.reduce((sum, one) => sum + (one - centres[0]!), 0) / plane;
     const variance =

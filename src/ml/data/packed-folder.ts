@@ -55,7 +55,8 @@ export function unpackFolder({ name, bytes }: NamedFile): readonly FolderEntry[]
   let at = indexAt + new DataView(bytes.buffer, bytes.byteOffset).getUint32(lengthAt, true);
   const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
   const size = Schema.optionalKey(Schema.Struct({ height: Count, width: Count }));
-  const [bits, problem] = [Schema.optionalKey(Schema.Literal(16)), Schema.optionalKey(Schema.String)];
+  const bits = Schema.optionalKey(Schema.Literal(16));
+  const problem = Schema.optionalKey(Schema.String);
   const Entry = Schema.Struct({ name: Schema.String, bytes: Count, size, bits, problem, aside: problem });
   let index: readonly (typeof Entry.Type)[];
   try {

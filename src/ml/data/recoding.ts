@@ -44,7 +44,9 @@ function converted(
   from: Scaling,
   to: Scaling,
 ): Float32Array {
-  const [before, after, rows] = [scaleOf(from, width), scaleOf(to, sources.length), values.length / width];
+  const before = scaleOf(from, width);
+  const after = scaleOf(to, sources.length);
+  const rows = values.length / width;
   const result = new Float32Array(rows * sources.length);
   for (const [at, source] of sources.entries()) {
     if (after.deviations[at] === 0) continue;
@@ -52,7 +54,8 @@ function converted(
     let [mean, deviation] = source === null ? [0, 0] : [before.means[slot]!, before.deviations[slot]!];
     if (source?.isInverted === true) [mean, deviation] = [1 - mean, -deviation];
     // Under equal scaling these are 1 and 0, so the values keep their bits.
-    const [factor, offset] = [deviation / after.deviations[at]!, (mean - after.means[at]!) / after.deviations[at]!];
+    const factor = deviation / after.deviations[at]!;
+    const offset = (mean - after.means[at]!) / after.deviations[at]!;
     for (let row = 0; row < rows; row += 1) {
       result[row * sources.length + at] = values[row * width + slot]! * factor + offset;
     }

@@ -220,11 +220,9 @@ function scalingOf(rope: typeof Rope.Type): (frequency: number) => number {
   ): number => rope[key] ?? refuse(`${file}: rope scaling of the type ${type} needs the key ${key}`);
   const factor = needed('factor');
   if (type === 'linear') return (frequency) => frequency / factor;
-  const [low, high, trainedTokens] = [
-    needed('low_freq_factor'),
-    needed('high_freq_factor'),
-    needed('original_max_position_embeddings'),
-  ];
+  const low = needed('low_freq_factor');
+  const high = needed('high_freq_factor');
+  const trainedTokens = needed('original_max_position_embeddings');
   return (frequency) => {
     const turns = (trainedTokens * frequency) / twoPi;
     const kept = Math.min(1, Math.max(0, (turns - low) / (high - low)));

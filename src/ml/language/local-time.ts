@@ -28,7 +28,8 @@ function fieldsOf({ year, month, day, weekday, hour, minute, second }: LocalTime
   const isLeapYear = year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0);
   const dayOfYear = daysBeforeMonth[month - 1]! + day + (isLeapYear && month > 2 ? 1 : 0);
   const week = (daysSinceItsStart: number): string => padded(Math.floor((dayOfYear + 6 - daysSinceItsStart) / 7));
-  const [monthName, dayName] = [months[month - 1]!, weekdays[weekday]!];
+  const monthName = months[month - 1]!;
+  const dayName = weekdays[weekday]!;
   return {
     Y: String(year),
     y: padded(year % 100),

@@ -71,7 +71,8 @@ interface Place {
 
 /** GPT-2's blocks store a column for each output, and the queries, keys and values side by side in one matrix. */
 function placesOf({ shape, biased }: ModelConfig, layer: number): Map<TensorName, Place> {
-  const [isGpt2, isBlock] = [shape.family === 'gpt2', layer >= 1 && layer <= shape.blocks];
+  const isGpt2 = shape.family === 'gpt2';
+  const isBlock = layer >= 1 && layer <= shape.blocks;
   const places = new Map<TensorName, Place>();
   for (const { name: part, rows, columns } of sectionsOf(shape, 'float32', layer).flat()) {
     const name = `${isBlock ? `${isGpt2 ? 'h' : 'layers'}.${layer - 1}.` : ''}${(isGpt2 ? gpt2Names : llamaNames)[part]}`;
@@ -124,7 +125,8 @@ export function tensorSources(config: ModelConfig, tensors: readonly StoredTenso
   for (const { name, shape } of layers.flatMap((places) => Array.from(places.values()))) {
     const found =
       stored.get(name) ?? refuse(`the weights lack the tensor ${quotedName(name)}, which config.json implies`);
-    const [is, wanted] = [found.shape.slice(0, 8).join(', '), shape.join(', ')];
+    const is = found.shape.slice(0, 8).join(', ');
+    const wanted = shape.join(', ');
     if (is !== wanted) {
       refuse(`the tensor ${quotedName(found.name)} has the shape [${is}], and config.json implies [${wanted}]`);
     }
@@ -141,11 +143,13 @@ export function tensorSources(config: ModelConfig, tensors: readonly StoredTenso
 
 /** A tied table may be stored under either name, or under both. */
 function tieHead(stored: Map<string, StoredTensor>, tableName: string): void {
-  const [head, table] = [stored.get('lm_head.weight'), stored.get(tableName)];
+  const head = stored.get('lm_head.weight');
+  const table = stored.get(tableName);
   if (head === undefined) return;
   stored.delete('lm_head.weight');
   const readEqual = (): Uint8Array => {
-    const [bytes, copy] = [table!.read(), head.read()];
+    const bytes = table!.read();
+    const copy = head.read();
     return equalBytes(bytes, copy)
       ? bytes
       : refuse('lm_head.weight is not the embedding: set tie_word_embeddings to false in config.json');
@@ -166,7 +170,9 @@ function valuesOf({ type, read }: StoredTensor): Float32Array {
 
 /** The bits of binary32 for those of binary16 (IEEE 754, §3.4). */
 function widened(half: number): number {
-  const [sign, exponent, fraction] = [(half & 0x8000) << 16, (half >> 10) & 31, half & 0x3ff];
+  const sign = (half & 0x8000) << 16;
+  const exponent = (half >> 10) & 31;
+  const fraction = half & 0x3ff;
   if (exponent > 0) return sign | ((exponent === 31 ? 255 : exponent + 112) << 23) | (fraction << 13);
   const shift = Math.clz32(fraction) - 21;
   return fraction === 0 ? sign : sign | ((113 - shift) << 23) | (((fraction << shift) & 0x3ff) << 13);

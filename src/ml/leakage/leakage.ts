@@ -57,7 +57,8 @@ function pairsOf(
   test: Dataset,
   unused: ReadonlyMap<number, number[]>,
 ): { members: Row[]; strangers: Row[] } {
-  const [members, strangers]: [number[], number[]] = [[], []];
+  const members: number[] = [];
+  const strangers: number[] = [];
   for (let row = 0; row < shard.labels.length && members.length < rowsPerVictim; row += 1) {
     const stranger = unused.get(shard.labels[row]!)?.pop();
     if (stranger === undefined) continue;
@@ -89,7 +90,8 @@ export function measureLeakage(network: Network, victims: readonly Victim[], tes
     const guesses = views.flatMap(({ update }) => reconstruct(network, update));
     const matches = bestMatches(guesses, inputsOf(candidates));
     const baseline = bestMatches(inputsOf(publicRows.slice(0, guesses.length)), inputsOf(members));
-    const [ofStrangers, control] = [scores.splice(members.length), matches.splice(members.length)];
+    const ofStrangers = scores.splice(members.length);
+    const control = matches.splice(members.length);
     return { members: scores, strangers: ofStrangers, matches, control, baseline };
   });
   const all = (key: keyof (typeof results)[number]): number[] => results.flatMap((result) => result[key]);

@@ -46,7 +46,8 @@ export function membershipScores(
   const own = candidates.map(({ inputs }) => normalise(withoutBasis(inputs, common)));
   const scores = candidates.map(() => 0);
   for (const { weights, update } of views) {
-    const [errorsOf, units] = [errorsUnder(network, weights), unitsOf(network.dense[0]!, update)];
+    const errorsOf = errorsUnder(network, weights);
+    const units = unitsOf(network.dense[0]!, update);
     const norm = Math.sqrt(units.reduce((sum, unit) => sum + dot(unit.weights, unit.weights), 0));
     if (norm === 0) continue;
     for (const [index, candidate] of candidates.entries()) {
@@ -85,7 +86,13 @@ export function membershipLeak(members: readonly number[], strangers: readonly n
     ...members.map((score) => ({ score, isMember: true })),
     ...strangers.map((score) => ({ score, isMember: false })),
   ].sort((a, b) => b.score - a.score);
-  let [found, accused, foundBefore, accusedBefore, area, tpr, advantage] = [0, 0, 0, 0, 0, 0, 0];
+  let found = 0;
+  let accused = 0;
+  let foundBefore = 0;
+  let accusedBefore = 0;
+  let area = 0;
+  let tpr = 0;
+  let advantage = 0;
   for (const [index, { score, isMember }] of ranked.entries()) {
     if (isMember) found += 1;
     else accused += 1;

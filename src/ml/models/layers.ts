@@ -51,7 +51,9 @@ function weighted(words: LayerWords, shape: Shape, output: Shape): Partial<Layer
 }
 
 function slidingLayer(words: LayerWords, input: Shape): Partial<Layer> {
-  const [channels, sides, pools] = [input[0]!, input.slice(1), words.kind !== 'conv'];
+  const channels = input[0]!;
+  const sides = input.slice(1);
+  const pools = words.kind !== 'conv';
   if (sides.length === 0) {
     refuse(
       `it needs an image or a sequence, and gets a vector of ${shapeText(input)}; "reshape 1x${channels}" makes a sequence of it`,
@@ -96,7 +98,8 @@ function normalisation(words: LayerWords, input: Shape): Partial<Layer> {
     first,
     normalisation: true,
   });
-  const [tensors, operations] = [[tensor('weight', 1), tensor('bias', 0)], 8 * sizeOf(input)];
+  const tensors = [tensor('weight', 1), tensor('bias', 0)];
+  const operations = 8 * sizeOf(input);
   if (words.kind === 'batchnorm') {
     const statistics = [
       { ...tensor('running_mean', 0), trainable: false, kind: 'statistic' },
@@ -117,7 +120,8 @@ function embedding(words: LayerWords, input: Shape, index: number, vocabulary: n
   if (vocabulary === undefined) {
     refuse('an embedding needs token ids, and these data have none; set training.features: tokens');
   }
-  const [size, tokens] = [words.count('size'), words.count('tokens', vocabulary)];
+  const size = words.count('size');
+  const tokens = words.count('tokens', vocabulary);
   if (tokens < vocabulary) {
     refuse(`it has ${counted(tokens, 'token')}, and the data have ids up to ${vocabulary - 1}; leave tokens out`);
   }

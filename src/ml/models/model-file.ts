@@ -97,7 +97,8 @@ function requireSameNames(inFile: readonly string[], inModel: readonly string[])
 
 function advice(inFile: readonly string[], inModel: readonly string[]): string {
   // DataParallel, torch.compile and Lightning put "module.", "_orig_mod." or "model." before every name.
-  const [given, wanted] = [inFile.toSorted(), inModel.toSorted()];
+  const given = inFile.toSorted();
+  const wanted = inModel.toSorted();
   const prefix = given[0]?.slice(0, -(wanted[0] ?? '').length) ?? '';
   if (
     given.length === wanted.length &&

@@ -254,7 +254,8 @@ export function fileModelOf(source: Source, seed: number): FileModel {
 }
 
 export function ownFirstWeights(model: FileModel, seed: number): Float32Array {
-  const [given, weights] = [firstTensors(model, seed), new Float32Array(parameterCount(model))];
+  const given = firstTensors(model, seed);
+  const weights = new Float32Array(parameterCount(model));
   for (const { name, offset, length } of tensorsOf(model)) {
     weights.set(
       numbersOf(model, fieldsOf(given[name])['values'], length, `firstWeights: the values of "${name}"`),
@@ -267,7 +268,8 @@ export function ownFirstWeights(model: FileModel, seed: number): Float32Array {
 function batchOf(model: FileModel, data: Dataset, samples: Uint32Array): Batch {
   const { inputs } = model;
   const width = data.targets === undefined ? 1 : model.classes;
-  const [x, y] = [new Float32Array(samples.length * inputs), new Float32Array(samples.length * width)];
+  const x = new Float32Array(samples.length * inputs);
+  const y = new Float32Array(samples.length * width);
   for (const [row, sample] of samples.entries()) {
     x.set(
       ('values' in data ? data.values : data.pixels).subarray(sample * inputs, (sample + 1) * inputs),
@@ -294,7 +296,8 @@ function lossOf(
     refuseFile(model, `${name}: the loss must be a finite number, and is ${String(loss)}`);
   }
   const predictions = numbersOf(model, answer['predictions'], samples.length * classes, `${name}: the predictions`);
-  let [correct, squaredError] = [0, 0];
+  let correct = 0;
+  let squaredError = 0;
   for (const [row, sample] of samples.entries()) {
     let best = 0;
     for (let output = 0; output < classes; output += 1) {
@@ -362,7 +365,8 @@ export function ownObjective(model: FileModel, data: Dataset): OwnObjective {
     gradient(weights, samples, into, random) {
       const answer = callWith('gradients', weights, batchOf(model, data, samples), random);
       const loss = lossOf(model, 'gradients', answer, data, samples);
-      const [gradients, statistics] = [fieldsOf(answer['gradients']), fieldsOf(answer['statistics'])];
+      const gradients = fieldsOf(answer['gradients']);
+      const statistics = fieldsOf(answer['statistics']);
       for (const { name, offset, length, trainable, kind } of tensors) {
         if (kind === 'frozen' && Object.hasOwn(statistics, name)) {
           refuseFile(model, `gradients returns statistics of "${name}", which is frozen; give it the kind statistic`);

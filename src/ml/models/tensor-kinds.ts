@@ -56,7 +56,8 @@ export function clearRanges<Values extends Float32Array | Float64Array>(
 /** Turns the difference of two models into an update, in place. */
 export function encodeDifference(untrained: readonly PlacedTensor[], difference: Float32Array): Float32Array {
   for (const tensor of untrained) {
-    const [{ offset, length }, unit] = [tensor, unitOf(tensor)];
+    const { offset, length } = tensor;
+    const unit = unitOf(tensor);
     if (unit !== 1) for (let at = offset; at < offset + length; at += 1) difference[at]! *= unit;
   }
   return clearRanges(difference, untrained.filter(isNeverSent));

@@ -98,12 +98,11 @@ export function loadClippedSum(
 /** Every person has the worker's gradient. */
 function quadraticSum(weights: Float32Array, options: TrainingOptions, clip: number): ClippedSum {
   const memory = new KernelMemory();
-  const [{ kernels }, count] = [memory, weights.length];
-  const [parameters, gradients, sums] = [
-    memory.copyOf(weights),
-    memory.allocate(weights.byteLength),
-    memory.allocate(count * doubleBytes),
-  ];
+  const { kernels } = memory;
+  const count = weights.length;
+  const parameters = memory.copyOf(weights);
+  const gradients = memory.allocate(weights.byteLength);
+  const sums = memory.allocate(count * doubleBytes);
   const sumOf: ClippedSum['sumOf'] = (persons) => {
     const view = memory.doublesAt(sums, count).fill(0);
     quadraticGradient(memory.floatsAt(parameters, count), options, memory.floatsAt(gradients, count));

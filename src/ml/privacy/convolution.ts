@@ -66,7 +66,8 @@ export function cyclicSums(size: number, count: number): (masses: Float64Array) 
     roots.imaginary[index] = sin((twoPi * index) / size);
   }
   return (masses) => {
-    const [real, imaginary] = [masses.slice(), new Float64Array(size)];
+    const real = masses.slice();
+    const imaginary = new Float64Array(size);
     transform({ real, imaginary }, roots);
     raise({ real, imaginary }, count);
     // Exchanging the two parts inverts the transform.

@@ -23,7 +23,8 @@ import { dpSgdFailures } from '../training/public-failures.ts';
 /** The most rows that are computed at once. */
 export const chunkRows = 128;
 /** Sizes of tools/assembly/clipping.ts. */
-const [entryBytes, stripBytes] = [16, 128];
+const entryBytes = 16;
+const stripBytes = 128;
 
 /** The factor of a row's gradient. If the squared norm is not finite, it throws or gives 0. */
 export type FactorOf = (row: number, squaredNorm: number) => number;
@@ -58,7 +59,8 @@ export function loadExampleGradients(
  * noise.
  */
 function forgetfulObjective(model: FileModel, data: Dataset, start: Float32Array): Objective {
-  const [objective, untrained] = [ownObjective(model, data), untrainedTensorsOf(model)];
+  const objective = ownObjective(model, data);
+  const untrained = untrainedTensorsOf(model);
   return {
     ...objective,
     gradient(weights, samples, into, random) {
@@ -112,19 +114,19 @@ function byOuterProducts(network: Network, weights: Float32Array, shard: Dataset
     gradient: matrix(layer.outputs),
     inputRows: index === 0 ? loaded.rows : matrix(layer.inputs),
   }));
-  const [gradients, sums] = [
-    memory.allocate(weights.byteLength),
-    memory.allocate(weights.length * doubleBytes + stripBytes),
-  ];
+  const gradients = memory.allocate(weights.byteLength);
+  const sums = memory.allocate(weights.length * doubleBytes + stripBytes);
   const lists = memory.allocate(Math.max(...layers.map(({ outputs }) => outputs)) * (batch + 1) * entryBytes);
-  const [strip, factorsAt] = [memory.allocate(batch * stripBytes), memory.allocate(batch * doubleBytes)];
+  const strip = memory.allocate(batch * stripBytes);
+  const factorsAt = memory.allocate(batch * doubleBytes);
   const convolutions = loaded.stages.length === 0 ? undefined : convolutionGradients(network, loaded, batch, gradients);
   const sumsOf = (tensor: number): number => sums + (tensor / floatBytes) * doubleBytes;
 
   const backward = (rows: Uint32Array, columns: number, line: number): void => {
     writeLossGradient(loaded, shard, rows, layers.at(-1)!.gradient);
     for (let index = layers.length - 1; index >= 0; index -= 1) {
-      const [{ weight, gradient, inputRows, inputs, outputs }, before] = [layers[index]!, layers[index - 1]];
+      const { weight, gradient, inputRows, inputs, outputs } = layers[index]!;
+      const before = layers[index - 1];
       const into = before?.gradient ?? convolutions?.outputGradient;
       if (into === undefined) break;
       kernels.multiply(parameters + weight, floatBytes, inputs * floatBytes, gradient, into, inputs, outputs, line);
@@ -136,7 +138,8 @@ function byOuterProducts(network: Network, weights: Float32Array, shard: Dataset
   };
 
   const add: ExampleGradients['add'] = (rows, factorOf) => {
-    const [count, columns] = [rows.length, columnsFor(rows.length)];
+    const count = rows.length;
+    const columns = columnsFor(rows.length);
     const line = columns * floatBytes;
     backward(rows, columns, line);
     // Each holds the squared norm of a row's gradient by the dense layers, until its factor is known.
@@ -210,10 +213,8 @@ function convolutionGradients(
   } = loaded;
   const { inputs } = loaded.layers[0]!;
   const count = network.convolutions.reduce((sum, { weight, bias }) => sum + weight.length + bias.length, 0);
-  const [outputGradient, rows] = [
-    memory.allocate(inputs * batch * floatBytes),
-    memory.allocate(inputs * batch * floatBytes),
-  ];
+  const outputGradient = memory.allocate(inputs * batch * floatBytes);
+  const rows = memory.allocate(inputs * batch * floatBytes);
   const inputGradients = stages.map(({ input }, index) => (index === 0 ? 0 : memory.allocate(bytesOf(input.shape))));
   return {
     count,

@@ -71,7 +71,8 @@ function stepLosses(mechanism: Mechanism, spacing: number, tail: number): readon
   const losses = new Float64Array(last - first + 1).map((_, index) => (first + index) * spacing);
   const ratios = losses.map(exp);
   const edges = losses.map((loss) => outputAt(mechanism, loss));
-  const [absent, present] = [cellMasses(edges, 0, sigma), cellMasses(edges, 1, sigma)];
+  const absent = cellMasses(edges, 0, sigma);
+  const present = cellMasses(edges, 1, sigma);
   const masses = new Float64Array(losses.length);
   const gap = 1 - exp(-spacing);
   for (let cell = 0; cell < absent.length; cell += 1) {

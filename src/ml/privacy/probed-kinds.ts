@@ -9,7 +9,8 @@ import { ownFirstWeights, ownObjective } from '../models/own-model.ts';
 import { isUndeclared, namesVariance } from '../models/tensor-kinds.ts';
 import { streamOf } from '../streams.ts';
 
-const [probedBatches, batchSize] = [4, 7];
+const probedBatches = 4;
+const batchSize = 7;
 
 function kindOf(name: string, first: Float32Array, previous: Float32Array, last: Float32Array): ListedTensor['kind'] {
   if (first.every((value, at) => value === last[at])) return undefined;
@@ -28,7 +29,8 @@ export function withProbedKinds(model: FileModel, data: Dataset, seed: number): 
   const undeclared = tensorsOf(model).filter(isUndeclared);
   if (undeclared.length === 0) return model;
   const first = ownFirstWeights(model, seed);
-  const [previous, last] = [first.slice(), first.slice()];
+  const previous = first.slice();
+  const last = first.slice();
   const random = streamOf(childKey(seedKey(seed, 0), 'kinds'));
   for (let batch = 0; batch < probedBatches; batch += 1) {
     const samples = Uint32Array.from({ length: batchSize }, () => random() * data.labels.length);

@@ -113,7 +113,8 @@ export function tryOwnRule(
         ? updates.map((_, place) => ({ worker: makeNodeId('worker', place), samples: 100 }))
         : [],
     });
-  const [first, second] = [run(), run()];
+  const first = run();
+  const second = run();
   if (first.every((value, index) => value === second[index])) return;
   throw new TaskRefused(
     `the rule of ${file} gave two results for the same updates, so the committee could not agree: ` +

@@ -21,7 +21,8 @@ const distances = (count: number): number => (3 * count * (count - 1)) / 2;
 
 /** Estimated floating-point operations that a rule, with its pre-aggregation, spends on `updates` vectors. */
 export function aggregationWork(rule: RobustRule, updates: number, dimensions: number): number {
-  let [count, work] = [updates, 0];
+  let count = updates;
+  let work = 0;
   for (const step of rule.preAggregate ?? []) {
     work += dimensions * (step.name === 'nnm' ? distances(count) + count * count : 3 * count);
     if (step.name === 'bucketing') count = Math.ceil(count / step.size);

@@ -11,7 +11,8 @@ import { middleOf } from './coordinate-median.ts';
 import { distanceRows, meanAt, normOf, ranked, sumOf } from './geometry.ts';
 
 /** L and R of the paper, as multiples of the median norm. */
-const [shortest, longest] = [0.1, 3];
+const shortest = 0.1;
+const longest = 3;
 export const shiftsMax: number = 30;
 
 /** The mean of the updates that pass both filters, each clipped to the median length; 0 if none passes. */

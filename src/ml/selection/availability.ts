@@ -117,7 +117,8 @@ export function parseAvailability(
   const traces: Span[][] = Array.from({ length: namesWorkers ? workers : 0 }, () => []);
   const devices = new Map<string, number>();
   const spellings = new Map<string, string>();
-  let [periodUs, spans] = [0, 0];
+  let periodUs = 0;
+  let spans = 0;
   for (const { line, fields } of rowsOf(file.name, text.pieces(), separator)) {
     if (line <= header.line || isBlank(fields) || (fields[0]!.startsWith('#') && isBlank(fields.slice(1)))) continue;
     if (columns.every((column) => nameOf(fields[column] ?? '') === names[column])) continue; // The header of a file that was appended.
@@ -132,7 +133,8 @@ export function parseAvailability(
     if (!devices.has(who)) {
       devices.set(who, namesWorkers ? workerIndexOf(where, who, workers) : deviceIndexOf(where, who, spellings));
     }
-    const [fromUs, toUs] = [timeOf(where, from, separator), timeOf(where, to, separator)];
+    const fromUs = timeOf(where, from, separator);
+    const toUs = timeOf(where, to, separator);
     if (toUs <= fromUs) {
       throw new DatasetRefused(
         where,

@@ -51,7 +51,8 @@ export function oortScores(
   penalty: number,
 ): ReadonlyMap<NodeId, number> {
   const utilities = trials.map(([, , utility]) => utility).filter((utility) => utility > 0);
-  const [lowest, highest] = [percentileOf(utilities, 0), percentileOf(utilities, clippingPercentile)];
+  const lowest = percentileOf(utilities, 0);
+  const highest = percentileOf(utilities, clippingPercentile);
   const preferredUs = Math.max(
     1,
     percentileOf(

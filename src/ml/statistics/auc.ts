@@ -101,7 +101,8 @@ export function boundedScoreTallies(rows: ScoredRows): BoundedTally[] {
   const length = binCounts.noised.scores;
 
   return scoredClasses(rows.classes).flatMap((chosen) => {
-    const [inside, outside] = [Array<number>(length).fill(0), Array<number>(length).fill(0)];
+    const inside = Array<number>(length).fill(0);
+    const outside = Array<number>(length).fill(0);
     for (const [row, logOdds] of logOddsOfRows(rows, chosen).entries()) {
       const bin = clamped(Math.floor(logOdds) + length / 2, 0, length - 1);
       (rows.labels[row] === chosen ? inside : outside)[bin]! += shares[row]!;
@@ -119,7 +120,8 @@ export const rowsIn = ({ cells }: Tally): number => Number(cells.reduce((sum, ce
 
 /** Null if a side has no rows. The second sum corrects it only if that has the rows of the first. */
 export function aucOf(inside: Tally, outside: Tally): { readonly auc: number | null; readonly isCorrected: boolean } {
-  const [positives, negatives] = [rowsIn(inside), rowsIn(outside)];
+  const positives = rowsIn(inside);
+  const negatives = rowsIn(outside);
   if (positives <= 0 || negatives <= 0) return { auc: null, isCorrected: false };
 
   const shareBelow = distributionOf(outside.cells);
@@ -151,7 +153,8 @@ export type RocPoint = readonly [falsePositiveRate: number, truePositiveRate: nu
 
 /** From (0, 0) to (1, 1). Noise does not make it turn back. Both sides have rows. */
 export function rocCurveOf(inside: Tally, outside: Tally): RocPoint[] {
-  const [insideBelow, outsideBelow] = [distributionOf(inside.cells), distributionOf(outside.cells)];
+  const insideBelow = distributionOf(inside.cells);
+  const outsideBelow = distributionOf(outside.cells);
   const points: RocPoint[] = [[0, 0]];
 
   for (let bin = inside.cells.length - 1; bin >= 0; bin -= 1) {

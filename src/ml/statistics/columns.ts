@@ -80,7 +80,8 @@ export interface Grid {
 
 /** The bins around the mean of all sites. Their width is a power of two, from a quarter to half of the deviation. */
 export function gridOf(pooled: Moments): Grid {
-  const [mean, deviation] = [meanOf(pooled) ?? 0, deviationOf(pooled) ?? 0];
+  const mean = meanOf(pooled) ?? 0;
+  const deviation = deviationOf(pooled) ?? 0;
 
   // The numbers of the bins must be exact.
   const widthMin = Math.abs(mean) / 1e15;

@@ -17,7 +17,8 @@ const bits = new DataView(new ArrayBuffer(8));
 function unitsOf(value: number): bigint {
   bits.setFloat64(0, Math.abs(value));
   const word = bits.getBigUint64(0);
-  const [exponent, fraction] = [word >> 52n, BigInt.asUintN(52, word)];
+  const exponent = word >> 52n;
+  const fraction = BigInt.asUintN(52, word);
   const units = exponent === 0n ? fraction : (fraction + (1n << 52n)) << (exponent - 1n);
   return value < 0 ? -units : units;
 }
@@ -56,7 +57,8 @@ export function momentsOf(values: Float64Array): Moments {
   const first = values[0]! / power;
   const centre = first + values.reduce((sum, value) => sum + (value / power - first), 0) / values.length;
 
-  let [distances, squaredDistances] = [0, 0];
+  let distances = 0;
+  let squaredDistances = 0;
   for (const value of values) {
     const distance = value / power - centre;
     distances += distance;

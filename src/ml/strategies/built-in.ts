@@ -60,7 +60,8 @@ const fedadagrad = adaptive({ beta1: fraction(0) }, 0.03, (v, square) => v + squ
  * al., "Tackling the Objective Inconsistency Problem in Heterogeneous Federated Optimization", NeurIPS 2020.
  */
 function effectiveSteps(steps: number, momentum: number): number {
-  let [velocity, sum] = [0, 0];
+  let velocity = 0;
+  let sum = 0;
   for (let step = 0; step < steps; step += 1) {
     velocity = momentum * velocity + 1;
     sum += velocity;

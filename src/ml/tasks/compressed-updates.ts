@@ -72,7 +72,9 @@ export function updateOrFault(
   }
   if (compression === undefined) return readJoined(model, ref, vectorsOf(form), what, context);
   if (ref.bytes !== updateBytes(form)) return `${ref.bytes} bytes, but a compressed update has ${updateBytes(form)}`;
-  const [bytes, length, pieces] = [context.read(ref), parameterCount(model), piecesOf(form, compression)];
+  const bytes = context.read(ref);
+  const length = parameterCount(model);
+  const pieces = piecesOf(form, compression);
   const joined = new Float32Array(vectorsOf(form) * length);
   try {
     for (let first = 0, at = 0; first < joined.length; first += length) {

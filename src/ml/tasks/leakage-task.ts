@@ -72,7 +72,8 @@ export const leakageTask: LearningTaskDefinition = defineLearningTask({
   work: () => 0,
   run(input, context) {
     const { model, test, victims } = input;
-    const [network, known] = [networkOf(model), new Map<string, Float64Array>()];
+    const network = networkOf(model);
+    const known = new Map<string, Float64Array>();
     const read = victims.map(({ shard, views }) => ({
       shard: readDataset(model, shard, 'shard', context),
       views: views.map((view) => ({

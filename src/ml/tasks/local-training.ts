@@ -238,7 +238,8 @@ function personalised(
       `personal layers: ${kept.personal.bytes} bytes were kept, but ${strategy.personal.join(', ')} have ${expected}`,
     );
   }
-  const [weights, values] = [shared.slice(), floatsOfBytes(context.read(kept.personal))];
+  const weights = shared.slice();
+  const values = floatsOfBytes(context.read(kept.personal));
   let first = 0;
   for (const { offset, length } of tensors) {
     weights.set(values.subarray(first, first + length), offset);

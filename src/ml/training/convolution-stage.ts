@@ -105,7 +105,9 @@ export function bytesOf(shape: ImageShape): number {
 function tapOffsets({ channels, height, width }: ImageShape): Uint32Array {
   const area = filterSide * filterSide;
   return Uint32Array.from({ length: channels * area }, (_, tap) => {
-    const [channel, row, column] = [Math.floor(tap / area), Math.floor((tap % area) / filterSide), tap % filterSide];
+    const channel = Math.floor(tap / area);
+    const row = Math.floor((tap % area) / filterSide);
+    const column = tap % filterSide;
     return ((channel * height + row) * width + column) * floatBytes;
   });
 }

@@ -28,7 +28,9 @@ export function passOver(
   lossOf: (samples: Uint32Array) => BatchLoss,
 ): PassResult {
   const count = data.labels.length;
-  let [lossSum, lossSquares, correct] = [0, 0, 0];
+  let lossSum = 0;
+  let lossSquares = 0;
+  let correct = 0;
   let squaredError: number | undefined;
   for (let first = 0; first < count; first += batch) {
     const samples = order.subarray(first, first + batch);

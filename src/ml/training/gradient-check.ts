@@ -13,7 +13,9 @@ import { between, streamOf, type Stream } from '../streams.ts';
 import type { Objective } from './objective.ts';
 
 const steps = [1e-3, 1e-2, 1e-4, 1e-5];
-const [points, batchSize, drawnCoordinates] = [3, 5, 6];
+const points = 3;
+const batchSize = 5;
+const drawnCoordinates = 6;
 const relativeTolerance = 0.02;
 /** The float32 rounding error of a difference quotient, for a loss of 1 and the longest step. */
 const roundingTolerance = 1e-5;
@@ -41,7 +43,8 @@ function pointNear(
   count: number,
   random: Stream,
 ): Point {
-  const [samples, weights] = [drawBatch(count, random), start.slice()];
+  const samples = drawBatch(count, random);
+  const weights = start.slice();
   for (const { offset, length } of trained) {
     for (let at = offset; at < offset + length; at += 1) weights[at]! += between(random, -0.02, 0.02);
   }
@@ -133,19 +136,23 @@ export function checkOwnModel(model: FileModel, data: Dataset, seed: number): vo
       model,
       `${name} gives two answers to the same arguments; keep no state, and draw only from the argument random`,
     );
-  const [start, objective, tensors] = [ownFirstWeights(model, seed), ownObjective(model, data), tensorsOf(model)];
+  const start = ownFirstWeights(model, seed);
+  const objective = ownObjective(model, data);
+  const tensors = tensorsOf(model);
   if (!areEqual(start, ownFirstWeights(model, seed))) impure('firstWeights');
   const samples = drawBatch(data.labels.length, streamFor('purity'));
   for (const name of ['gradients', 'evaluate']) {
     const answer = (): { readonly loss: string; readonly gradient: Float32Array } => {
-      const [weights, gradient] = [start.slice(), new Float32Array(start.length)];
+      const weights = start.slice();
+      const gradient = new Float32Array(start.length);
       const loss =
         name === 'evaluate'
           ? objective.evaluate(weights, samples)
           : objective.gradient(weights, samples, gradient, streamFor(name));
       return { loss: JSON.stringify(loss), gradient };
     };
-    const [one, other] = [answer(), answer()];
+    const one = answer();
+    const other = answer();
     if (one.loss !== other.loss || !areEqual(one.gradient, other.gradient)) impure(name);
   }
   const isDerived = exportOf(model)['hasAutomaticGradients'] === true;

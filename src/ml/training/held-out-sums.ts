@@ -73,7 +73,8 @@ function countCorrect({ classes, labels }: Dataset, outputs: Float32Array): numb
 
 function sumTargets({ classes, labels, targets }: Dataset, outputs: Float32Array): TargetSums {
   const sums = Array<number>(classes).fill(0);
-  let [squares, squaredError] = [0, 0];
+  let squares = 0;
+  let squaredError = 0;
   for (const [at, target] of targets!.entries()) {
     const error = outputs[at]! - target;
     sums[at % classes]! += target;

@@ -108,7 +108,8 @@ export class KernelDescent implements Descent {
       }
     }
     const { momentum } = this.#options;
-    const [weights, velocities] = [this.#moved + weight, this.#velocities + weight];
+    const weights = this.#moved + weight;
+    const velocities = this.#velocities + weight;
     if (index === 0 && this.#sparse !== undefined) {
       const { lists, strip } = this.#sparse;
       kernels.descendSparse(

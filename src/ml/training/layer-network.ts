@@ -88,7 +88,8 @@ export function loadLayers(model: LayersModel, weights: Float32Array, data: Data
   const sites = sitesOf(model, loaded, columnsFor(Math.min(batch, data.labels.length)));
   const stages = sites.map((site): Stage => stageMakers[site.layer.kind]!(site));
   const backwards = stages.slice(sites.findIndex(({ layer }) => layer.tensors.length > 0)).toReversed();
-  const [first, last] = [sites[0]!, sites.at(-1)!];
+  const first = sites[0]!;
+  const last = sites.at(-1)!;
   const forward = (samples: Uint32Array, random?: Stream): Pass => {
     const columns = columnsFor(samples.length);
     const pass = { samples: samples.length, columns, line: columns * floatBytes, random };

@@ -52,7 +52,8 @@ export interface Stage {
 function withBias({ memory: { kernels }, layer, output, gradient, tensor }: Site, stage: Stage): Stage {
   const [bias, byBias] = tensor('bias');
   if (bias === 0) return stage;
-  const [channels, places] = [layer.output[0]!, sizeOf(layer.output.slice(1))];
+  const channels = layer.output[0]!;
+  const places = sizeOf(layer.output.slice(1));
   return {
     forward(pass) {
       stage.forward(pass);
@@ -73,17 +74,14 @@ function dense(site: Site): Stage {
     gradient,
     columnsMax,
   } = site;
-  const [inputs, outputs] = [sizeOf(layer.input), sizeOf(layer.output)];
+  const inputs = sizeOf(layer.input);
+  const outputs = sizeOf(layer.output);
   const [weight, byWeight] = site.tensor('weight');
   const rows = site.sampleRows ?? site.matrix(inputs);
-  const [panel, spare] = [
-    memory.allocate(inputs * panelColumns * floatBytes),
-    memory.allocate(inputs * outputs * floatBytes),
-  ];
-  const [lists, strip] = [
-    memory.allocate(outputs * (columnsMax + 1) * entryBytes),
-    memory.allocate(stripBytesFor(columnsMax)),
-  ];
+  const panel = memory.allocate(inputs * panelColumns * floatBytes);
+  const spare = memory.allocate(inputs * outputs * floatBytes);
+  const lists = memory.allocate(outputs * (columnsMax + 1) * entryBytes);
+  const strip = memory.allocate(stripBytesFor(columnsMax));
   return withBias(site, {
     forward({ columns, line }) {
       if (site.sampleRows === undefined) kernels.turn(site.input, inputs, columns, rows);
@@ -111,15 +109,17 @@ export const planar = (sides: Shape, height: number): readonly [number, number] 
  */
 function windowsOf({ memory, layer }: Site): (line: number) => Windows {
   const sliding = present(layer.sliding, `the kernel of ${layer.kind}`);
-  const [[height, width], [rows, columns]] = [planar(layer.input.slice(1), 1), planar(layer.output.slice(1), 1)];
-  const [kernel, stride, padding] = [planar(sliding.kernel, 1), planar(sliding.stride, 1), planar(sliding.padding, 0)];
-  const [places, area] = [rows * columns, sizeOf(kernel)];
+  const [height, width] = planar(layer.input.slice(1), 1);
+  const [rows, columns] = planar(layer.output.slice(1), 1);
+  const kernel = planar(sliding.kernel, 1);
+  const stride = planar(sliding.stride, 1);
+  const padding = planar(sliding.padding, 0);
+  const places = rows * columns;
+  const area = sizeOf(kernel);
   const seen = new Int32Array(places * area);
   for (let place = 0, at = 0; place < places; place += 1) {
-    const [top, left] = [
-      Math.floor(place / columns) * stride[0] - padding[0],
-      (place % columns) * stride[1] - padding[1],
-    ];
+    const top = Math.floor(place / columns) * stride[0] - padding[0];
+    const left = (place % columns) * stride[1] - padding[1];
     for (let y = top; y < top + kernel[0]; y += 1) {
       for (let x = left; x < left + kernel[1]; x += 1, at += 1) {
         seen[at] = y >= 0 && y < height && x >= 0 && x < width ? y * width + x : -1;
@@ -138,11 +138,16 @@ function convolution(site: Site): Stage {
     input,
     matrix,
   } = site;
-  const [filters, taps] = [layer.output[0]!, layer.tensors[0]!.fanIn];
+  const filters = layer.output[0]!;
+  const taps = layer.tensors[0]!.fanIn;
   const [weight, byWeight] = site.tensor('weight');
-  const [windows, padded] = [windowsOf(site), columnsFor(filters)];
-  const [patch, slice, turned] = [matrix(taps), matrix(padded), matrix(padded)];
-  const [sums, turnedSums] = [memory.allocate(taps * padded * floatBytes), memory.allocate(taps * padded * floatBytes)];
+  const windows = windowsOf(site);
+  const padded = columnsFor(filters);
+  const patch = matrix(taps);
+  const slice = matrix(padded);
+  const turned = matrix(padded);
+  const sums = memory.allocate(taps * padded * floatBytes);
+  const turnedSums = memory.allocate(taps * padded * floatBytes);
   const inputGradient = site.passesBack ? site.inputGradient : 0;
   return withBias(site, {
     forward: ({ line }) => kernels.filter(input, ...windows(line), weight, filters, patch, slice, site.output),
@@ -192,20 +197,25 @@ function normalisation(site: Site): Stage {
     matrix,
     tensor,
   } = site;
-  const [size, groups, count] = [sizeOf(layer.input), layer.groups ?? 1, sizeOf(layer.tensors[0]!.shape)];
-  const [rows, span, overBatch] = [
-    size / groups,
-    layer.kind === 'layernorm' ? 1 : size / count,
-    layer.kind === 'batchnorm',
-  ];
-  const [[weight, byWeight], [bias, byBias]] = [tensor('weight'), tensor('bias')];
-  const [[runningMean], [runningVariance]] = [tensor('running_mean'), tensor('running_var')];
-  const [standard, moments, sums] = [matrix(size), matrix(2 * groups), matrix(2)];
+  const size = sizeOf(layer.input);
+  const groups = layer.groups ?? 1;
+  const count = sizeOf(layer.tensors[0]!.shape);
+  const rows = size / groups;
+  const span = layer.kind === 'layernorm' ? 1 : size / count;
+  const overBatch = layer.kind === 'batchnorm';
+  const [weight, byWeight] = tensor('weight');
+  const [bias, byBias] = tensor('bias');
+  const [runningMean] = tensor('running_mean');
+  const [runningVariance] = tensor('running_var');
+  const standard = matrix(size);
+  const moments = matrix(2 * groups);
+  const sums = matrix(2);
   // One value has no variance, and the last batch of a shard may be one sample: it is normalised as in evaluation.
   const measures = ({ random, samples }: Pass): boolean => !overBatch || (random !== undefined && samples * rows > 1);
   const exchangeStatistics = (pass: Pass): void => {
     const { columns, samples } = pass;
-    const [means, variances] = [memory.floatsAt(runningMean, groups), memory.floatsAt(runningVariance, groups)];
+    const means = memory.floatsAt(runningMean, groups);
+    const variances = memory.floatsAt(runningVariance, groups);
     const found = memory.floatsAt(moments, 2 * groups * columns);
     for (let group = 0, at = 0; group < groups; group += 1, at += 2 * columns) {
       if (measures(pass)) {
@@ -225,14 +235,16 @@ function normalisation(site: Site): Stage {
   };
   return {
     forward(pass) {
-      const [{ line }, pooled] = [pass, overBatch ? pass.samples : 0];
+      const { line } = pass;
+      const pooled = overBatch ? pass.samples : 0;
       if (measures(pass)) eachGroup(line, (at, own) => kernels.measure(input + at, rows, line, pooled, own));
       if (overBatch) exchangeStatistics(pass);
       eachGroup(line, (at, own) => kernels.standardise(input + at, rows, line, own, standard + at));
       kernels.rescale(standard, size * line, span * line, count, weight, bias, site.output);
     },
     backward(pass) {
-      const [{ line }, pooled] = [pass, overBatch ? pass.samples : 0];
+      const { line } = pass;
+      const pooled = overBatch ? pass.samples : 0;
       kernels.rescaleBack(standard, size * line, span * line, count, weight, gradient, byWeight, byBias);
       eachGroup(line, (at, own) =>
         kernels.standardiseBack(gradient + at, standard + at, rows, line, pooled, measures(pass), own, sums),
@@ -245,7 +257,8 @@ function normalisation(site: Site): Stage {
 /** A row of the table for each token, or the mean of these rows. */
 function embedding({ memory, layer, input, output, gradient, tensor }: Site): Stage {
   const [tokens, size] = layer.tensors[0]!.shape as [number, number];
-  const [length, outputs] = [sizeOf(layer.input), sizeOf(layer.output)];
+  const length = sizeOf(layer.input);
+  const outputs = sizeOf(layer.output);
   const [step, share] = layer.kind === 'embedding' ? [size, 1] : [0, 1 / length];
   const [weight, byWeight] = tensor('weight');
   const eachToken = (columns: number, act: (inTable: number, inBatch: number) => void): void => {
@@ -256,16 +269,15 @@ function embedding({ memory, layer, input, output, gradient, tensor }: Site): St
   };
   return {
     forward({ columns }) {
-      const [table, batch] = [
-        memory.floatsAt(weight, tokens * size),
-        memory.floatsAt(output, outputs * columns).fill(0),
-      ];
+      const table = memory.floatsAt(weight, tokens * size);
+      const batch = memory.floatsAt(output, outputs * columns).fill(0);
       eachToken(columns, (inTable, inBatch) => {
         for (let at = 0; at < size; at += 1) batch[inBatch + at * columns]! += share * table[inTable + at]!;
       });
     },
     backward({ columns }) {
-      const [table, batch] = [memory.floatsAt(byWeight, tokens * size), memory.floatsAt(gradient, outputs * columns)];
+      const table = memory.floatsAt(byWeight, tokens * size);
+      const batch = memory.floatsAt(gradient, outputs * columns);
       eachToken(columns, (inTable, inBatch) => {
         for (let at = 0; at < size; at += 1) table[inTable + at]! += share * batch[inBatch + at * columns]!;
       });
@@ -274,7 +286,8 @@ function embedding({ memory, layer, input, output, gradient, tensor }: Site): St
 }
 
 function rectifier({ memory: { kernels }, layer, input, output, gradient, inputGradient }: Site): Stage {
-  const [size, leak] = [sizeOf(layer.input), layer.fraction ?? 0];
+  const size = sizeOf(layer.input);
+  const leak = layer.fraction ?? 0;
   return {
     forward: ({ line }) => kernels.rectify(input, input, output, size * line, leak),
     backward: ({ line }) => kernels.rectify(input, gradient, inputGradient, size * line, leak),

@@ -72,7 +72,8 @@ export function outputsOf(model: DataModel, weights: Float32Array, data: Dataset
   if (model.name === 'process') return outputsByProcess(model, weights, data, seed);
 
   if (model.name === 'file') {
-    const [objective, copy] = [ownObjective(model, data), weights.slice()];
+    const objective = ownObjective(model, data);
+    const copy = weights.slice();
     const outputs = new Float32Array(data.labels.length * data.classes);
     for (const sample of data.labels.keys()) {
       outputs.set(objective.outputsOf(copy, sample) ?? [], sample * data.classes);
@@ -101,7 +102,8 @@ export function outputsOf(model: DataModel, weights: Float32Array, data: Dataset
 function optimizeQuadratic(start: Float32Array, options: TrainingOptions): TrainingResult {
   const memory = new KernelMemory();
   try {
-    const [parameters, gradients] = [memory.copyOf(start), memory.allocate(start.byteLength)];
+    const parameters = memory.copyOf(start);
+    const gradients = memory.allocate(start.byteLength);
     const move = optimizerOf({ memory, parameters, gradients }, [], start, options);
     const position = memory.floatsAt(parameters, start.length);
     let loss = 0;

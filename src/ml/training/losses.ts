@@ -53,7 +53,9 @@ export function batchLoss(
   }
   const targets = present(data.targets, `the targets of the loss ${name}`);
   const { value, slope } = ofNumbers[name];
-  let [lossSum, lossSquares, squaredError] = [0, 0, 0];
+  let lossSum = 0;
+  let lossSquares = 0;
+  let squaredError = 0;
   for (let column = 0; column < samples.length; column += 1) {
     let loss = 0;
     for (let row = 0; row < rows; row += 1) {

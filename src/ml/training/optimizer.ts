@@ -31,7 +31,8 @@ export interface OptimizerOptions {
   readonly carried?: OptimizerState | undefined;
 }
 
-export const [beta1, beta2] = [0.9, 0.999];
+export const beta1 = 0.9;
+export const beta2 = 0.999;
 const epsilon = 1e-8;
 
 /** From this step on, both of Adam's bias corrections are exactly 1 in float64. */
@@ -57,7 +58,8 @@ export function adamSchedule({
   rate,
   carried,
 }: OptimizerOptions): () => { readonly rate: number; readonly epsilon: number } {
-  let [power1, power2] = [1, 1];
+  let power1 = 1;
+  let power2 = 1;
   const taken = Math.min(carried?.steps ?? 0, correctedStepsMax);
   for (let step = taken; step > 0; step -= 1) [power1, power2] = [power1 * beta1, power2 * beta2];
   return () => {

@@ -30,7 +30,8 @@ export class SampleRows {
   }
 
   write(samples: Uint32Array, into: number): void {
-    const [memory, features] = [this.#memory, this.#features];
+    const memory = this.#memory;
+    const features = this.#features;
     const pixels = memory.bytesAt(this.#pixels, features);
     for (let row = 0; row < samples.length; row += 1) {
       const sample = samples[row]!;

@@ -53,7 +53,8 @@ function stepNesterov(
 function stepOptimizer(before: SharedState, gradient: Float32Array, options: OptimizerOptions): SharedState {
   const memory = new KernelMemory();
   try {
-    const [parameters, gradients] = [memory.copyOf(before.weights), memory.copyOf(gradient)];
+    const parameters = memory.copyOf(before.weights);
+    const gradients = memory.copyOf(gradient);
     const move = optimizerOf({ memory, parameters, gradients }, [], before.weights, { ...options, carried: before });
     move();
     return { ...move.carried().carried!, weights: memory.floatsAt(parameters, gradient.length).slice() };

@@ -243,7 +243,8 @@ function aboutData(data: TrainerData): ValueMap {
 /** Samples as the built-in models see them. */
 function featuresOf(data: Dataset): Float32Array {
   if ('values' in data) return data.values;
-  const [{ pixels }, table] = [data, normalisedPixels(data)];
+  const { pixels } = data;
+  const table = normalisedPixels(data);
   const features = new Float32Array(pixels.length);
   for (let at = 0; at < pixels.length; at += 1) features[at] = table[pixels[at]!]!;
   return features;

@@ -136,7 +136,8 @@ export function samplesOfSteps(samples: number, batch: number, steps: number, ke
   const chosen = new Uint32Array(steps * batch);
   const first = Math.max(0, key.round - 1) * chosen.length;
   for (let filled = 0; filled < chosen.length;) {
-    const [pass, from] = [Math.floor((first + filled) / samples), (first + filled) % samples];
+    const pass = Math.floor((first + filled) / samples);
+    const from = (first + filled) % samples;
     const part = sampleOrder(samples, { ...key, round: pass }, 0).subarray(from, from + chosen.length - filled);
     chosen.set(part, filled);
     filled += part.length;

@@ -84,10 +84,8 @@ export function requirePieces(
   layer: number,
   pieces: readonly Uint8Array[],
 ): void {
-  const [wanted, given] = [
-    pieceLengths(shape, precision, layer).join(' + '),
-    pieces.map(({ length }) => length).join(' + '),
-  ];
+  const wanted = pieceLengths(shape, precision, layer).join(' + ');
+  const given = pieces.map(({ length }) => length).join(' + ');
   if (wanted !== given) {
     throw new ModelRefused(`the weights of a layer have ${given || 0} bytes, and should have ${wanted}`);
   }

@@ -264,6 +264,7 @@ function joined(rows: readonly Float32Array[]): Uint8Array {
 }
 
 function digestOf(row: Float32Array, context: TaskContext): string {
-  const [sha256, bytes] = [present(context.sha256, 'the SHA-256 of the platform'), bytesOfFloats(row)];
+  const sha256 = present(context.sha256, 'the SHA-256 of the platform');
+  const bytes = bytesOfFloats(row);
   return sha256.hex?.(bytes) ?? toHex(sha256(bytes));
 }

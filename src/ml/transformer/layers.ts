@@ -140,7 +140,8 @@ export class Block {
 
   /** The output of a step's last token, as `forward` gives it. Of the others only keys and values are computed. */
   forwardLast({ cache, activations }: BlockStep): Float32Array {
-    const [at, { width }] = [this.#at, this.#shape];
+    const at = this.#at;
+    const { width } = this.#shape;
     this.#reserve([{ cache, activations }]);
     for (const tokens of this.#batchesOf([{ cache, activations: activations.subarray(0, -width) }])) {
       this.#loadNormalised(tokens);
@@ -180,7 +181,9 @@ export class Block {
 
   /** Copies the tokens to `stream`, and normalises them for attention into `narrow`. */
   #loadNormalised(tokens: readonly Token[]): void {
-    const [memory, at, line] = [this.#memory, this.#at, padded(this.#shape.width)];
+    const memory = this.#memory;
+    const at = this.#at;
+    const line = padded(this.#shape.width);
     for (const [index, { activations }] of tokens.entries()) {
       memory.floats.set(activations, at.stream / 4 + index * line);
     }
@@ -188,10 +191,13 @@ export class Block {
   }
 
   #pass(tokens: readonly Token[]): void {
-    const [memory, at, count] = [this.#memory, this.#at, tokens.length];
+    const memory = this.#memory;
+    const at = this.#at;
+    const count = tokens.length;
     const { kernels, floats } = memory;
     const { width, hiddenWidth, family } = this.#shape;
-    const [line, hiddenCount] = [padded(width), count * padded(hiddenWidth)];
+    const line = padded(width);
+    const hiddenCount = count * padded(hiddenWidth);
 
     this.#loadNormalised(tokens);
     memory.multiply(at.narrow, count, ['query', at.queries], ['key', at.keys], ['value', at.values]);
@@ -215,7 +221,9 @@ export class Block {
   }
 
   #addToStream(matrix: 'output' | 'down', from: number, count: number): void {
-    const [memory, { stream, narrow }, { width }] = [this.#memory, this.#at, this.#shape];
+    const memory = this.#memory;
+    const { stream, narrow } = this.#at;
+    const { width } = this.#shape;
     memory.multiply(from, count, [matrix, narrow]);
     memory.kernels.add(stream, narrow, count * padded(width));
     // An infinite input leaves NaN in the padding, which the next product would pass on to another token.
@@ -228,7 +236,9 @@ export class Block {
 
   /** Normalises and rotates the queries or keys of one token in place, as far as the model does so. */
   #encodeHeads(norm: 'queryNorm' | 'keyNorm', address: number, heads: number, position: number): void {
-    const [memory, { turns }, shape] = [this.#memory, this.#at, this.#shape];
+    const memory = this.#memory;
+    const { turns } = this.#at;
+    const shape = this.#shape;
     if (shape.normalisesHeads === true) memory.normaliseHeads(norm, address, heads);
     if (!this.#rotates) return;
     memory.floats.set(turnsAt(shape.rotaryFrequencies, position), turns / 4);
@@ -237,7 +247,9 @@ export class Block {
 
   /** Appends the keys and values of a token to its cache, and returns its position. */
   #remember(index: number, cache: KeyValueCache): number {
-    const [{ kernels }, at, { keyValueHeads, headWidth }] = [this.#memory, this.#at, this.#shape];
+    const { kernels } = this.#memory;
+    const at = this.#at;
+    const { keyValueHeads, headWidth } = this.#shape;
     const offset = 4 * index * padded(keyValueHeads * headWidth);
     const position = cache.advance();
     this.#encodeHeads('keyNorm', at.keys + offset, keyValueHeads, position);
@@ -247,7 +259,9 @@ export class Block {
   }
 
   #attend(index: number, cache: KeyValueCache): void {
-    const [{ kernels, words }, at, { heads, keyValueHeads, headWidth }] = [this.#memory, this.#at, this.#shape];
+    const { kernels, words } = this.#memory;
+    const at = this.#at;
+    const { heads, keyValueHeads, headWidth } = this.#shape;
     const wide = 4 * index * padded(heads * headWidth);
     const position = this.#remember(index, cache);
     this.#encodeHeads('queryNorm', at.queries + wide, heads, position);
@@ -299,7 +313,8 @@ export class Head {
 
   /** The logits of the token that follows each of `rows`, which are the activations of one token each. */
   logits(rows: readonly Float32Array[]): Float32Array[] {
-    const [memory, { width, vocabulary, isHeadTied }] = [this.#memory, this.#shape];
+    const memory = this.#memory;
+    const { width, vocabulary, isHeadTied } = this.#shape;
     const logits: Float32Array[] = [];
     for (let first = 0; first < rows.length; first += headTokensMax) {
       const some = rows.slice(first, first + headTokensMax);

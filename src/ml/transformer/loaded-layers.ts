@@ -122,10 +122,8 @@ function requireFitting(span: SpanWeights): void {
     throw new TaskRefused(`the model has layers 0 to ${layerCount(shape) - 1}, not ${nameOf(span)}`);
   }
   layers.forEach((pieces, at) => {
-    const [found, wanted] = [
-      pieces.map(({ bytes }) => bytes).join(' + '),
-      pieceLengths(shape, precision, from + at).join(' + '),
-    ];
+    const found = pieces.map(({ bytes }) => bytes).join(' + ');
+    const wanted = pieceLengths(shape, precision, from + at).join(' + ');
     if (found !== wanted) {
       throw new TaskRefused(`the weights of layer ${from + at} have ${found || 0} bytes, and should have ${wanted}`);
     }

@@ -87,7 +87,8 @@ function packPart(
 function packFloats({ rows, columns }: MatrixPart, weights: Float32Array, into: ArrayBuffer, at: number): void {
   const floats = new Float32Array(into, at);
   for (let row = 0; row < rows; row += 1) {
-    const [from, to] = [row * columns, floatIndex(row, columns)];
+    const from = row * columns;
+    const to = floatIndex(row, columns);
     for (let column = 0; column < columns; column += 1) floats[to + column * panelRows] = weights[from + column]!;
   }
 }
@@ -103,7 +104,8 @@ const scaleOffset = (row: number): number => panelRows * sideMultiple + 4 * (row
 
 /** Symmetric rounding to the nearest of 255 levels, by the greatest magnitude of each group: 8.5 bits a weight. */
 function packInt8({ rows, columns }: MatrixPart, weights: Float32Array, into: ArrayBuffer, at: number): void {
-  const [levels, scales] = [new Int8Array(into, at), new Float32Array(into, at)];
+  const levels = new Int8Array(into, at);
+  const scales = new Float32Array(into, at);
   for (let row = 0; row < rows; row += 1) {
     for (
       let first = 0, group = panelOffset(row, columns);
@@ -132,7 +134,9 @@ function packInt8({ rows, columns }: MatrixPart, weights: Float32Array, into: Ar
  * values.
  */
 function ternaryScale(weights: Float32Array): number {
-  let [total, most, least] = [0, 0, Infinity];
+  let total = 0;
+  let most = 0;
+  let least = Infinity;
   for (let at = 0; at < weights.length; at += 1) {
     const magnitude = Math.abs(weights[at]!);
     total += magnitude;

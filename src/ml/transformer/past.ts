@@ -44,10 +44,12 @@ export function copyRows(
   into: Uint8Array,
   context: TaskContext,
 ): void {
-  const [start, end] = [from * rowBytes, to * rowBytes];
+  const start = from * rowBytes;
+  const end = to * rowBytes;
   let offset = 0;
   for (const ref of blobs) {
-    const [low, high] = [Math.max(start, offset), Math.min(end, offset + ref.bytes)];
+    const low = Math.max(start, offset);
+    const high = Math.min(end, offset + ref.bytes);
     if (low < high) into.set(context.read(ref).subarray(low - offset, high - offset), low - start);
     offset += ref.bytes;
   }

@@ -49,7 +49,9 @@ export function sampleToken(
 }
 
 function mostLikely(logits: Float32Array): number {
-  let [best, most, sum] = [0, -Infinity, 0];
+  let best = 0;
+  let most = -Infinity;
+  let sum = 0;
   for (let token = 0; token < logits.length; token += 1) {
     const logit = logits[token]!;
     sum += logit;

@@ -90,7 +90,8 @@ export function sectionsOf(shape: TransformerShape, precision: Precision, layer:
   const positions = family === 'gpt2' ? [[matrix('positions', shape.contextTokens, width, 'float32')]] : [];
   if (layer === 0) return [table('embedding'), ...positions];
   if (layer > shape.blocks) return [table(shape.isHeadTied ? 'embedding' : 'head'), [norm('finalNorm')]];
-  const [queryWidth, keyWidth] = [shape.heads * headWidth, shape.keyValueHeads * headWidth];
+  const queryWidth = shape.heads * headWidth;
+  const keyWidth = shape.keyValueHeads * headWidth;
   return [
     [
       norm('attentionNorm'),

@@ -71,7 +71,8 @@ function stepFlops(span: SpanWeights, request: StepRequest): number {
   const { shape, from, layers } = span;
   const { past, position, draw } = request;
   const to = from + layers.length;
-  const [first, end] = [past?.to === to ? position : 0, position + newTokensOf(span, request)];
+  const first = past?.to === to ? position : 0;
+  const end = position + newTokensOf(span, request);
   const blocks = Math.min(to, shape.blocks + 1) - Math.max(from, 1);
   const embedding = from === 0 ? (end - first) * layerFlops(shape, 0) : 0;
   const head = to > shape.blocks + 1 ? (draw?.last ?? 0) * layerFlops(shape, to - 1) : 0;

@@ -48,15 +48,18 @@ function biasOf(site: Site): { readonly bias: string; readonly learnBias: Kernel
     gradient,
   } = site;
   if (tensors.length === 1) return { bias: '0.0', learnBias: [] };
-  const [[bias, byBias], places] = [site.tensor('bias'), sizeOf(output.slice(1))];
+  const [bias, byBias] = site.tensor('bias');
+  const places = sizeOf(output.slice(1));
   const add = loop('place', places, `sum += ${gradient(`at * ${places} + place`)};`);
   return { bias: bias(`at / ${places}`), learnBias: sumOverBatch(site, byBias, output[0]!, places, add) };
 }
 
 function dense(site: Site): Stage {
   const { layer, input, output, gradient, inputGradient } = site;
-  const [inputs, outputs] = [sizeOf(layer.input), sizeOf(layer.output)];
-  const [[weight, byWeight], { bias, learnBias }] = [site.tensor('weight'), biasOf(site)];
+  const inputs = sizeOf(layer.input);
+  const outputs = sizeOf(layer.output);
+  const [weight, byWeight] = site.tensor('weight');
+  const { bias, learnBias } = biasOf(site);
   const product = loop('column', inputs, `sum += ${weight(`at * ${inputs} + column`)} * ${input('column')};`);
   const transposed = loop('row', outputs, `sum += ${weight(`row * ${inputs} + at`)} * ${gradient('row')};`);
   const outer = `sum += ${gradient(`at / ${inputs}`)} * ${input(`at % ${inputs}`)};`;
@@ -73,8 +76,11 @@ function dense(site: Site): Stage {
  */
 function windowsOf({ input, output, sliding, kind }: Layer) {
   const { kernel, stride, padding } = present(sliding, `the kernel of ${kind}`);
-  const [[height, width], [rows, columns]] = [planar(input.slice(1), 1), planar(output.slice(1), 1)];
-  const [[, side], [down, across], [top, left]] = [planar(kernel, 1), planar(stride, 1), planar(padding, 0)];
+  const [height, width] = planar(input.slice(1), 1);
+  const [rows, columns] = planar(output.slice(1), 1);
+  const [, side] = planar(kernel, 1);
+  const [down, across] = planar(stride, 1);
+  const [top, left] = planar(padding, 0);
   return {
     pixels: height * width,
     places: rows * columns,
@@ -99,10 +105,13 @@ const split = (outer: string, inner: string, size: number): string =>
 function convolution(site: Site): Stage {
   const { layer } = site;
   const { pixels, places, area, withPixel, withPlace } = windowsOf(layer);
-  const [channels, maps] = [layer.input[0]!, layer.output[0]!];
-  const [[weights, byWeight], { bias, learnBias }] = [site.tensor('weight'), biasOf(site)];
+  const channels = layer.input[0]!;
+  const maps = layer.output[0]!;
+  const [weights, byWeight] = site.tensor('weight');
+  const { bias, learnBias } = biasOf(site);
   const weight = weights(`(map * ${channels} + channel) * ${area} + tap`);
-  const [input, gradient] = [site.input(`channel * ${pixels} + pixel`), site.gradient(`map * ${places} + place`)];
+  const input = site.input(`channel * ${pixels} + pixel`);
+  const gradient = site.gradient(`map * ${places} + place`);
   return {
     forward: [
       forEachValue(
@@ -137,7 +146,8 @@ function convolution(site: Site): Stage {
 function pooling(site: Site): Stage {
   const { layer, output, inputGradient } = site;
   const { pixels, places, area, withPixel, withPlace } = windowsOf(layer);
-  const [input, gradient] = [site.input(`channel * ${pixels} + pixel`), site.gradient(`channel * ${places} + place`)];
+  const input = site.input(`channel * ${pixels} + pixel`);
+  const gradient = site.gradient(`channel * ${places} + place`);
   const overWindow = (body: string): string => loop('tap', area, withPixel(body));
   const stage = (pool: string, add: string): Stage => ({
     forward: [forEachValue(sizeOf(layer.output), `${split('channel', 'place', places)} ${pool}`)],
@@ -166,7 +176,8 @@ function pooling(site: Site): Stage {
 
 /** Moves the running statistics of batch normalisation; a single value has no variance, and is normalised by them. */
 function runningStatistics(site: Site): string {
-  const [runningMean, runningVariance] = [site.tensor('running_mean')[0]('at'), site.tensor('running_var')[0]('at')];
+  const runningMean = site.tensor('running_mean')[0]('at');
+  const runningVariance = site.tensor('running_var')[0]('at');
   return `if (count > 1) {
     ${runningMean} += ${statisticsMomentum} * (mean - ${runningMean});
     ${runningVariance} += ${statisticsMomentum} * (variance * count / (count - 1) - ${runningVariance});
@@ -175,25 +186,22 @@ function runningStatistics(site: Site): string {
 
 function normalisation(site: Site): Stage {
   const { layer, input, output, gradient, inputGradient } = site;
-  const [size, groups, scales] = [sizeOf(layer.input), layer.groups ?? 1, sizeOf(layer.tensors[0]!.shape)];
-  const [rows, span, overBatch] = [
-    size / groups,
-    layer.kind === 'layernorm' ? 1 : size / scales,
-    layer.kind === 'batchnorm',
-  ];
-  const [[weight, byWeight], [bias, byBias]] = [site.tensor('weight'), site.tensor('bias')];
+  const size = sizeOf(layer.input);
+  const groups = layer.groups ?? 1;
+  const scales = sizeOf(layer.tensors[0]!.shape);
+  const rows = size / groups;
+  const span = layer.kind === 'layernorm' ? 1 : size / scales;
+  const overBatch = layer.kind === 'batchnorm';
+  const [weight, byWeight] = site.tensor('weight');
+  const [bias, byBias] = site.tensor('bias');
   const standard = site.allocate(size);
-  const [means, factors, sums, products] = [
-    site.allocate(groups),
-    site.allocate(groups),
-    site.allocate(groups),
-    site.allocate(groups),
-  ];
+  const means = site.allocate(groups);
+  const factors = site.allocate(groups);
+  const sums = site.allocate(groups);
+  const products = site.allocate(groups);
   const ofValue = (tensor: Values, value: string): string => tensor(`${value} / ${span} % ${scales}`);
-  const [ofGroup, scaled] = [
-    `at / ${rows}`,
-    (value: string): string => `${gradient(value)} * ${ofValue(weight, value)}`,
-  ];
+  const ofGroup = `at / ${rows}`;
+  const scaled = (value: string): string => `${gradient(value)} * ${ofValue(weight, value)}`;
   // Batch normalisation measures a group in all samples together, and stores the result with each.
   const inSamples = overBatch ? overSamples : (body: string): string => body;
   const forEachGroup = (body: string): Kernel =>
@@ -243,7 +251,8 @@ function normalisation(site: Site): Stage {
  */
 function embedding({ layer, input, output, gradient, tensor }: Site): Stage {
   const [tokens, size] = layer.tensors[0]!.shape as [number, number];
-  const [length, isBag] = [sizeOf(layer.input), layer.kind === 'embeddingbag'];
+  const length = sizeOf(layer.input);
+  const isBag = layer.kind === 'embeddingbag';
   const [weight, byWeight] = tensor('weight');
   const inTable = `u32(${input('word')}) * ${size} + at % ${size}`;
   const lookUp = isBag
@@ -265,7 +274,8 @@ const elementwise =
   (formula: (site: Site) => string) =>
   (site: Site): Stage => {
     const { layer, input, output, gradient, inputGradient } = site;
-    const [size, declared] = [sizeOf(layer.input), `let x = ${input('at')}; ${formula(site)}`];
+    const size = sizeOf(layer.input);
+    const declared = `let x = ${input('at')}; ${formula(site)}`;
     return {
       forward: [forEachValue(size, `${declared} ${output('at')} = y;`)],
       learn: [],

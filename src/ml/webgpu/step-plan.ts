@@ -59,7 +59,9 @@ function asLayers(
   if (model.name === 'layers') {
     return [model, (index, name) => tensorsOf(model).find((tensor) => tensor.name === `${index}.${name}`)];
   }
-  const [inputs, { classes }, { convolutions, dense }] = [inputsOf(model), model, networkOf(model)];
+  const inputs = inputsOf(model);
+  const { classes } = model;
+  const { convolutions, dense } = networkOf(model);
   const stages = filterCounts.flatMap((filters) => [`conv ${filters} ${filterSide}`, `maxpool ${poolSide}`, 'relu']);
   const layers = [
     ...(model.name === 'cnn' ? stages : model.name === 'mlp' ? [`dense ${model.hidden}`, 'relu'] : []),
@@ -77,12 +79,14 @@ function asLayers(
 export function planStep(given: DeviceModel, loss: LossName, batch: number, options: OptimizerOptions): StepPlan {
   const [model, tensorAt] = asLayers(given, loss);
   const targets = loss === 'cross-entropy' ? 1 : model.classes;
-  const [targetsAt, drawsAt] = [batch * model.inputs, batch * (model.inputs + targets)];
+  const targetsAt = batch * model.inputs;
+  const drawsAt = batch * (model.inputs + targets);
   const inRecord =
     (first: number, size: number): Values =>
     (index) =>
       `bitcast<f32>(now.words[${first} + sample * ${size} + ${index}])`;
-  let [batchFloats, draws] = [0, 0];
+  let batchFloats = 0;
+  let draws = 0;
   const allocate = (size: number): Values => {
     const first = batchFloats;
     batchFloats += batch * size;
@@ -92,7 +96,9 @@ export function planStep(given: DeviceModel, loss: LossName, batch: number, opti
   const layers = layersOf(model);
   // Gradients alternate between two matrices.
   const largest = Math.max(...layers.map(({ output }) => sizeOf(output)));
-  let [output, gradient, inputGradient] = [inRecord(0, model.inputs), allocate(largest), allocate(largest)];
+  let output = inRecord(0, model.inputs);
+  let gradient = allocate(largest);
+  let inputGradient = allocate(largest);
   const stages: Stage[] = [];
   for (const [index, layer] of layers.entries()) {
     const make = stageMakers[layer.kind];

@@ -27,13 +27,17 @@ export function* stepRecords(
 ): Generator<readonly number[]> {
   const { optimizer = 'sgd', rate, momentum, weightDecay = 0, proximal = 0 } = options;
   const [decay, shrink] = optimizer === 'adamw' ? [0, rate * weightDecay] : [weightDecay, 0];
-  const [recordWords, floats] = [recordWordsOf(plan), new Float32Array(records.buffer)];
-  const [random, nextOfAdam, writeSamples] = [dropoutDraws(options), adamSchedule(options), sampleWriter(plan, data)];
+  const recordWords = recordWordsOf(plan);
+  const floats = new Float32Array(records.buffer);
+  const random = dropoutDraws(options);
+  const nextOfAdam = adamSchedule(options);
+  const writeSamples = sampleWriter(plan, data);
   let sizes: number[] = [];
   for (let epoch = 0; epoch < options.epochs; epoch += 1) {
     const order = sampleOrder(data.labels.length, options, epoch);
     for (let firstLoss = 0; firstLoss < order.length; firstLoss += options.batch) {
-      const [samples, at] = [order.subarray(firstLoss, firstLoss + options.batch), sizes.length * recordWords];
+      const samples = order.subarray(firstLoss, firstLoss + options.batch);
+      const at = sizes.length * recordWords;
       const counts = { samples: samples.length, firstLoss };
       const factors = { rate, momentum, epsilon: 0, decay, shrink, proximal, ...(optimizer !== 'sgd' && nextOfAdam()) };
       records.set(
@@ -57,11 +61,13 @@ export function* stepRecords(
 }
 
 function sampleWriter({ targetsAt }: StepPlan, data: Dataset): (samples: Uint32Array, words: Float32Array) => void {
-  const [features, { labels, targets, classes }] = [featuresPerSample(data), data];
+  const features = featuresPerSample(data);
+  const { labels, targets, classes } = data;
   const table = 'values' in data ? new Float32Array() : normalisedPixels(data);
   return (samples, words) => {
     for (const [row, sample] of samples.entries()) {
-      const [from, into] = [sample * features, row * features];
+      const from = sample * features;
+      const into = row * features;
       if ('values' in data) words.set(data.values.subarray(from, from + features), into);
       else for (let at = 0; at < features; at += 1) words[into + at] = table[data.pixels[from + at]!]!;
       if (targets === undefined) words[targetsAt + row] = labels[sample]!;

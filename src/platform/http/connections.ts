@@ -89,7 +89,8 @@ export class Connections {
 
   /** The connection that should make room for `newest`, which is that one itself if the owner is using all others. */
   leastDeserving(newest: Connection): Connection {
-    let [found, foundRank] = [newest, Infinity];
+    let found = newest;
+    let foundRank = Infinity;
     for (const connection of this.#open.values()) {
       const rank = rankOf(connection, this.#ofAddress.get(connection.address)! > fairShare * this.#open.size);
       if (rank < foundRank && connection !== newest) [found, foundRank] = [connection, rank];

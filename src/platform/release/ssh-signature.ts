@@ -42,7 +42,8 @@ export function isSignedBy(key: Uint8Array, namespace: string, message: Uint8Arr
     /^-----BEGIN SSH SIGNATURE-----([A-Za-z0-9+/=\s]+)-----END SSH SIGNATURE-----$/u.exec(armored.trim()) ?? [];
   const blob = Buffer.from(body, 'base64');
   const signature = blob.subarray(-64);
-  const [magic, version] = [Buffer.from('SSHSIG'), Uint8Array.of(0, 0, 0, 1)];
+  const magic = Buffer.from('SSHSIG');
+  const version = Uint8Array.of(0, 0, 0, 1);
   return ['sha512', 'sha256'].some((algorithm) => {
     const scope = concatBytes(sshString(namespace), sshString(''), sshString(algorithm));
     const last = sshString(concatBytes(sshString(keyType), sshString(signature)));

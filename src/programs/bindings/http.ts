@@ -28,7 +28,8 @@ const nativeClass = (): NativeClass => realBinding<{ HTTPParser: NativeClass }>(
 function isIdleAtFirst(): boolean {
   const { ConnectionsList } = realBinding<{ ConnectionsList: new () => { idle(): unknown[] } }>('http_parser');
   const Native = nativeClass();
-  const [parser, list] = [new Native(), new ConnectionsList()];
+  const parser = new Native();
+  const list = new ConnectionsList();
   parser.initialize(Native.REQUEST, {}, 0, 0, list);
   const isIdle = list.idle().length > 0;
   parser.remove();

@@ -105,7 +105,8 @@ function wordsOf(error: Message): string {
 }
 
 async function makeScript(file: string, inputs: Set<string>): Promise<Bundle> {
-  const [root, main] = [projectRootOf(file), realpathSync(file)];
+  const root = projectRootOf(file);
+  const main = realpathSync(file);
   const isCommonJs = !(await isModule(main));
   let attempt: Attempt = { root, main, isCommonJs, format: isCommonJs ? 'cjs' : 'esm', absent: new Set() };
   for (;;) {

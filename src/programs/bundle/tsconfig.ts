@@ -84,7 +84,8 @@ export function findPathOption(config: string, name: string): string | undefined
 
 /** The `paths` and the `baseUrl` of a tsconfig.json, as pairs of a pattern and an absolute path. */
 export function findPathPatterns(config: string): (readonly [pattern: string, path: string])[] {
-  const [paths, baseUrl] = [findOption(config, 'paths'), findOption(config, 'baseUrl')];
+  const paths = findOption(config, 'paths');
+  const baseUrl = findOption(config, 'baseUrl');
   const base = baseUrl ? resolve(dirname(baseUrl.file), withSlashes(baseUrl.value)) : dirname(paths?.file ?? config);
   const entries = Object.entries({ ...(baseUrl && { '*': '*' }), ...(paths?.value as object) });
   return entries

@@ -146,7 +146,8 @@ export class UserCall {
 
   /** Whether logging in makes up for the lost answer of a sign-up. Otherwise each sign-up takes a new name. */
   #canRepeatSignUp(): boolean {
-    const [signUp, logIn] = [listLoginSteps(this.#http, 'signUp'), listLoginSteps(this.#http, 'logIn')];
+    const signUp = listLoginSteps(this.#http, 'signUp');
+    const logIn = listLoginSteps(this.#http, 'logIn');
     const regained = new Set(logIn.flatMap((step) => Object.keys(keptBy(step))));
     const isRegained = signUp.every((step) => Object.keys(keptBy(step)).every((name) => regained.has(name)));
     return logIn.length > 0 && isRegained && signUp.slice(0, -1).every(({ method }) => method === 'GET');

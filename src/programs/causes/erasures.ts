@@ -67,7 +67,8 @@ export class Erasures {
   }
 
   #noteChange(tree: Tree, change: Change): void {
-    const [call, node] = [this.#running, this.#follower.current?.node];
+    const call = this.#running;
+    const node = this.#follower.current?.node;
     if (node === undefined) return;
 
     if (change.type === 'write' && this.#writesValue(tree, change)) {

@@ -61,9 +61,11 @@ const settings = [
 ];
 
 /** The exit codes by which PGlite leaves `main` when it is ready, and its loop after an ERROR. */
-const [readyStatus, errorStatus] = [99, 100];
+const readyStatus = 99;
+const errorStatus = 100;
 /** PGC_BACKEND and PGC_S_OVERRIDE. */
-const [backendContext, overrideSource] = [4, 10];
+const backendContext = 4;
+const overrideSource = 10;
 /** A start has to name the database. So once that is renamed, this file of the data folder has its name. */
 const nameFile = 'database-name';
 

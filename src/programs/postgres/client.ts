@@ -9,7 +9,9 @@ import { isCopyIn, splitStatements } from './sql.ts';
 import { encodeError, encodeMessage, headerBytes, protocolVersion, readTexts, reply, request, typeOf } from './wire.ts';
 
 /** These codes stand in the place of a protocol version. */
-const [cancelRequest, tlsRequest, gssRequest] = [80_877_102, 80_877_103, 80_877_104];
+const cancelRequest = 80_877_102;
+const tlsRequest = 80_877_103;
+const gssRequest = 80_877_104;
 const loginBytesMax = 10_000;
 
 const knownTypes = new Set<string>(Object.values(request));

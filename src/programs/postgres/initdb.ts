@@ -9,7 +9,8 @@ import { readTree, type Image } from './memory-files.ts';
 
 const flags = ['--encoding=UTF8', '--locale=C.UTF-8', '--auth=trust', '--wal-segsize=1', '--no-sync'];
 const smallMemory = ['-c', 'shared_buffers=16MB', '-c', 'timezone=UTC', '-c', 'log_timezone=UTC'];
-const [inputFile, outputFile] = ['/pglite/pgstdin', '/pglite/pgstdout'];
+const inputFile = '/pglite/pgstdin';
+const outputFile = '/pglite/pgstdout';
 const tarBlockBytes = 512;
 
 /** Lets `initdb` run `postgres` by `system` and `popen`. Two files stand for the pipes, as in PGlite. */
@@ -27,7 +28,8 @@ function connectPrograms(initdb: Instance, postgres: Instance): void {
   const writing = initdb['_fopen']!(initdb.stringToNewUTF8(inputFile), initdb.stringToNewUTF8('w'));
 
   // A command that reads from `initdb` runs when its pipe is closed.
-  let [command, status] = ['', 0];
+  let command = '';
+  let status = 0;
   const system = (text: number): number => run(initdb.UTF8ToString(text));
   const pclose = (pipe: number): number => (pipe === writing ? run(command) : status);
   const popen = (text: number, mode: number): number => {

@@ -26,7 +26,9 @@ export interface TableLock {
 }
 
 /** The sizes of `FmgrInfo`, `NullableDatum` and `HASHCTL`. */
-const [functionInfoBytes, argumentBytes, hashOptionsBytes] = [32, 8, 48];
+const functionInfoBytes = 32;
+const argumentBytes = 8;
+const hashOptionsBytes = 48;
 /** Fields of `FunctionCallInfoBaseData`, `PlannedStmt`, `List`, `RangeTblEntry`, `PGPROC`, `SeqTableData` and `HASHCTL`. */
 const offsets = {
   call: { isNull: 16, args: 20 },
@@ -56,7 +58,9 @@ const variables = {
 export type Variable = keyof typeof variables;
 /** Where the exported `MyProc` lies in the build that has these addresses. */
 const knownProcessAddress = 2_804_284;
-const [errorLevel, nowOid, firstUserOid] = [21, 1_299, 16_384];
+const errorLevel = 21;
+const nowOid = 1_299;
+const firstUserOid = 16_384;
 /** PostgreSQL counts time from the year 2000. */
 const epochUs = 946_684_800_000_000;
 
@@ -112,7 +116,10 @@ export class Internals {
 
   /** As in `EnablePortalManager`. */
   #makePortalTable(): Uint8Array {
-    const [nameBytes, entryBytes, firstEntries, textKeysFlags] = [64, 68, 16, 0x18];
+    const nameBytes = 64;
+    const entryBytes = 68;
+    const firstEntries = 16;
+    const textKeysFlags = 0x18;
     const options = this.call('malloc', hashOptionsBytes);
     this.#instance.setValue(options + offsets.hash.keySize, nameBytes, 'i32');
     this.#instance.setValue(options + offsets.hash.entrySize, entryBytes, 'i32');

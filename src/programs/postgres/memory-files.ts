@@ -67,7 +67,8 @@ export interface FileWatcher {
   hasRoom(): boolean;
 }
 
-const [folderMode, fileMode] = [0o40700, 0o100600];
+const folderMode = 0o40700;
+const fileMode = 0o100600;
 /** ENOSPC, as Emscripten numbers it. */
 const noSpace = 51;
 /** So many unchanged bytes divide a write into two changes. */

@@ -111,9 +111,12 @@ function watchEnds(internals: Internals, current: Current): void {
 function watchSettings(backend: Backend, current: Current): void {
   const { internals } = backend;
   internals.replaceFunction(oids.setConfig, ({ text, int32, callOriginal }) => {
-    const [result, attempt] = [callOriginal(), current()];
+    const result = callOriginal();
+    const attempt = current();
     if (attempt === undefined) return result;
-    const [name, value, isLocal] = [text(0)!, text(1), int32(2) !== 0];
+    const name = text(0)!;
+    const value = text(1);
+    const isLocal = int32(2) !== 0;
     const sql = `select pg_catalog.set_config(${quoteText(name)}, ${value === null ? null : quoteText(value)}, ${isLocal})`;
     if (name.includes('.')) attempt.session.customNames.add(name.toLowerCase());
     if (!isLocal) attempt.nestedStatements.add(sql);

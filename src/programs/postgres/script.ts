@@ -19,7 +19,8 @@ function createRole(backend: Backend, name: string, statements: readonly Stateme
     const index = text.search(/\b(?:to(?<=owner\sto)|authorization)\s/i);
     return index >= 0 && readName(text.slice(index).replaceAll("'", '"')) === name;
   });
-  const [role, database] = [quoteName(name), quoteName(backend.databaseName)];
+  const role = quoteName(name);
+  const database = quoteName(backend.databaseName);
   const grants = `grant all on database ${database} to ${role}; grant all on schema public to ${role}`;
   for (const sql of [`create role ${role} login`, ...(isOwner ? [grants] : [])]) {
     backend.run(`set local session authorization postgres; ${sql}`);

@@ -84,7 +84,8 @@ export function splitStatements(sql: string): Statement[] {
   const statements: Statement[] = [];
   const tokens = new RegExp(tokenPattern, 'g');
   let offset: number | undefined;
-  let [depth, previous] = [0, ''];
+  let depth = 0;
+  let previous = '';
   let mayHaveRows: boolean = true;
 
   for (let match = tokens.exec(sql); match !== null; match = tokens.exec(sql)) {

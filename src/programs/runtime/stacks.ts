@@ -69,7 +69,8 @@ class CallSite {
   }
 
   toString(): string {
-    const [site, place] = [this.#site, this.#printedPlace];
+    const site = this.#site;
+    const place = this.#printedPlace;
     if (place === undefined) return String(site);
     return String(site).replace(`${site.getFileName()}:${site.getLineNumber()}:${site.getColumnNumber()}`, () =>
       wordsOf(place),

@@ -25,7 +25,8 @@ export function inputStream(runtime: Runtime): object {
       else loop.active.delete(stream);
       return stream;
     });
-  const [start, stop] = [setting({ isRead: true }), setting({ isRead: false })];
+  const start = setting({ isRead: true });
+  const stop = setting({ isRead: false });
   const { Readable } = library.require<typeof Stream>('stream');
   const stream: Stream.Readable = new Readable({ read: start });
   // A stream reads once after `resume`, also if it was paused again meanwhile.

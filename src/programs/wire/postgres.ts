@@ -21,7 +21,8 @@ const routine = (summary: string): Meaning => ({ summary, purpose: 'routine' });
 /** Whether the first packet of a client comes next. */
 export function isPostgres({ bytes, position }: Cursor): boolean {
   const ahead = new Cursor(bytes.subarray(position));
-  const [length, code] = [ahead.takeNumber(4), ahead.takeNumber(4)];
+  const length = ahead.takeNumber(4);
+  const code = ahead.takeNumber(4);
   return length >= 8 && length <= 10_000 && (code >>> 16 === 3 || Object.values(requestCodes).includes(code));
 }
 
@@ -53,7 +54,8 @@ function makeClientReader(masker: Masker): PacketReader {
       case 'Q':
         return describe(body.takeText(), []);
       case 'P': {
-        const [name, sql] = [body.takeText(), body.takeText()];
+        const name = body.takeText();
+        const sql = body.takeText();
         prepared.set(name, sql);
         return next.peek(1) === 'B' ? undefined : routine(`prepare ${describe(sql, []).summary}`);
       }

@@ -14,7 +14,8 @@ export type SqlParameters = readonly unknown[] | Readonly<Record<string, unknown
 export type Row = readonly (readonly [column: string, value: unknown])[];
 
 /** So many values of a statement or row, and so many rows of an answer, are shown. */
-export const [valuesMax, rowsMax] = [32, 3];
+export const valuesMax = 32;
+export const rowsMax = 3;
 const valueLettersMax = 80;
 
 const tokenPattern = new RegExp(
@@ -61,7 +62,8 @@ export function isChange(sql: string): boolean {
 function findColumns(tokens: readonly string[]): (string | undefined)[] {
   let listed: string[] = [];
   let isInValues = false;
-  let [depth, position] = [0, 0];
+  let depth = 0;
+  let position = 0;
 
   return tokens.map((token, index) => {
     if (token === '(' || token === '[') depth += 1;
@@ -84,8 +86,11 @@ function findColumns(tokens: readonly string[]): (string | undefined)[] {
 /** The statement with its secret literals masked, and the numbers or names of the parameters that may be shown. */
 function maskLiterals(sql: string, matches: readonly RegExpExecArray[]): { text: string; shown: Set<string> } {
   const columns = findColumns(matches.map(([token]) => token));
-  const [shown, hidden] = [new Set<string>(), new Set<string>()];
-  let [text, copied, highestNumber] = ['', 0, 0];
+  const shown = new Set<string>();
+  const hidden = new Set<string>();
+  let text = '';
+  let copied = 0;
+  let highestNumber = 0;
 
   for (const [place, { 0: token, index }] of matches.entries()) {
     const column = columns[place];

@@ -43,8 +43,10 @@ interface Conversation {
 }
 
 /** Later bytes are only counted. Each piece is charged for its bookkeeping too. */
-const [keptBytesMax, pieceCostBytes] = [256 * 1_048_576, 256];
-const [quotedMax, quoteLettersMax] = [3, 160];
+const keptBytesMax = 256 * 1_048_576;
+const pieceCostBytes = 256;
+const quotedMax = 3;
+const quoteLettersMax = 160;
 
 const newStream = (): Stream => ({ pieces: [], sizeBytes: 0, messages: [], rawFrom: 0 });
 
@@ -71,7 +73,8 @@ export function quote(text: string, lettersMax = quoteLettersMax): string {
 
 /** The messages that have a part in a span. `messages` are in the order of their stream. */
 function selectOverlapping(messages: readonly WireMessage[], { start, end }: Span): WireMessage[] {
-  let [low, high] = [0, messages.length];
+  let low = 0;
+  let high = messages.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (messages[middle]!.end <= start) low = middle + 1;
@@ -146,7 +149,8 @@ export class Traffic {
     if (stream === undefined) return [];
 
     const messages = selectOverlapping(stream.messages, span);
-    const [start, end] = [Math.max(span.start, stream.rawFrom), Math.min(span.end, stream.sizeBytes)];
+    const start = Math.max(span.start, stream.rawFrom);
+    const end = Math.min(span.end, stream.sizeBytes);
     if (start >= end) return messages;
 
     let summary: string | undefined;

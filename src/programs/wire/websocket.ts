@@ -60,7 +60,8 @@ function describeFrame({ start, end, opcode, isCompressed, pieces }: Frame, mask
 
 /** Moves messages from their places in the joined payloads to those of the frames that carry them. */
 function placeInFrames(messages: readonly WireMessage[], frames: readonly Frame[]): WireMessage[] {
-  let [index, passedBytes] = [-1, 0];
+  let index = -1;
+  let passedBytes = 0;
   const advanceTo = (offset: number): Frame => {
     while (passedBytes <= offset) {
       index += 1;
@@ -77,7 +78,8 @@ const joinBinary = (frames: readonly Frame[]): Cursor =>
 
 /** The messages of the client and those of the server. */
 export function decodeWebSocket(client: Cursor, server: Cursor, masker: Masker): [WireMessage[], WireMessage[]] {
-  const [sent, answered] = [takeFrames(client), takeFrames(server)];
+  const sent = takeFrames(client);
+  const answered = takeFrames(server);
   const inner = joinBinary(sent);
   if (!isMqtt(inner)) {
     return [sent.map((frame) => describeFrame(frame, masker)), answered.map((frame) => describeFrame(frame, masker))];

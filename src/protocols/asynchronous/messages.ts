@@ -22,7 +22,9 @@ import { FinishedModelSchema } from '../learning/training/site-messages.ts';
 import { asynchronousOptionsOf, formOf } from './options.ts';
 import { updateCounts } from './records.ts';
 
-const [assignment, version, copies] = [CountSchema, CountSchema, CountSchema];
+const assignment = CountSchema;
+const version = CountSchema;
+const copies = CountSchema;
 const largestModel = (config: ValueMap): number => 4 * lengthOf(asynchronousOptionsOf(config));
 const largestUpdate = (config: ValueMap): number => updateBytes(formOf(asynchronousOptionsOf(config)));
 

@@ -122,7 +122,8 @@ function refuseWhatCannotWork(words: LearnerOptions<Words>, workers: number, ser
   }
   const brief = (['patience', 'retryAfter'] as const).find((key) => words[key] < 1_000);
   if (brief !== undefined) throw new SectionRefused(`${brief} must be at least 1ms`, [brief]);
-  const [rule, { buffer }] = [ruleOf(words), words];
+  const rule = ruleOf(words);
+  const { buffer } = words;
   const refusal = refusalOf(rule, buffer, 'Byzantine worker');
   if (refusal !== undefined) {
     const remedy = `raise buffer to ${leastUpdates(rule)}, or lower byzantine`;

@@ -106,7 +106,9 @@ function guardOf<Struct extends Schema.Struct<Schema.Struct.Fields>>(
   return (value): value is Struct['Type'] => accepts(value);
 }
 
-const [isModel, isEntry, isResult] = [guardOf(SavedModel), guardOf(Entry), guardOf(SavedResult)];
+const isModel = guardOf(SavedModel);
+const isEntry = guardOf(Entry);
+const isResult = guardOf(SavedResult);
 
 /**
  * The newest model, or null before the first step, and the entries of its buffer. A record of another form counts as

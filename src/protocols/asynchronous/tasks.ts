@@ -35,7 +35,8 @@ export const checkUpdateTask = defineLearningTask({
   input: Schema.Struct({ ...form, update: Blob }),
   work: ({ model }) => (operationsOfCoding.decompress + 2) * parameterCount(model),
   run(input, context): Refusal | null {
-    const [{ bytes }, expected] = [input.update, updateBytes(input)];
+    const { bytes } = input.update;
+    const expected = updateBytes(input);
     if (bytes !== expected) {
       return { reason: 'wrongLength', words: `it has ${bytes} bytes, and an update of this model has ${expected}` };
     }

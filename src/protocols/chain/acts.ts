@@ -63,7 +63,8 @@ const geneses = new WeakMap<Primitives, Executed & { readonly plan: Digest }>();
 
 /** All simulated nodes have one genesis, so the last one is kept. */
 function genesisIn(vault: ActContext, plan: GenesisPlan): Executed {
-  const [digest, known] = [digestOf('plan', plan), geneses.get(vault.primitives)];
+  const digest = digestOf('plan', plan);
+  const known = geneses.get(vault.primitives);
   if (known?.plan === digest) return known;
   const keyOf =
     (use: KeyUse) =>

@@ -32,7 +32,8 @@ const noFinalBlockLost: Property<{ [node: NodeId]: Reached }> = property({
       if ([data.lost, data.damaged].some((keys) => Array.isArray(keys) && keys.length > 0)) delete reached[node];
       return irrelevant;
     }
-    const [before, height] = [reached[node], data.height];
+    const before = reached[node];
+    const height = data.height;
     reached[node] = { height, fact: factOf(observation, `${node} had the final block ${height}`) };
     if (kind !== 'chain-restored' || before === undefined) return irrelevant;
     if (height >= before.height) return satisfied;

@@ -34,7 +34,8 @@ export const sizeOf = (pool: Mempool): number => pool.size;
 
 function comparePrices(a: Price, b: Price): number {
   if (typeof a.fee === 'number' && typeof b.fee === 'number') {
-    const [left, right] = [a.fee * b.size, b.fee * a.size];
+    const left = a.fee * b.size;
+    const right = b.fee * a.size;
     if (left <= Number.MAX_SAFE_INTEGER && right <= Number.MAX_SAFE_INTEGER) return left - right;
   }
   return Number(toBigInt(a.fee) * BigInt(b.size) - toBigInt(b.fee) * BigInt(a.size));
@@ -48,7 +49,8 @@ const bestPrice = (prices: readonly Price[]): Price =>
   prices.reduce((best, price) => (comparePrices(price, best) > 0 ? price : best));
 
 function queueOf(account: string, nonce: number, entries: readonly Entry[]): Queue {
-  const [{ fee, size, transaction }, best] = [entries.at(-1)!, bestPrice(entries)];
+  const { fee, size, transaction } = entries.at(-1)!;
+  const best = bestPrice(entries);
   const tail = { account, fee, size, gapped: transaction.nonce - nonce >= entries.length };
   return { account, nonce, entries, best: { fee: best.fee, size: best.size }, tail };
 }
@@ -66,7 +68,8 @@ function pagesOf(queues: readonly Queue[]): Page[] {
 
 /** The index of the first item that `isBefore` denies. */
 function boundaryIn<Item>(items: readonly Item[], isBefore: (item: Item) => boolean): number {
-  let [low, high] = [0, items.length];
+  let low = 0;
+  let high = items.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (isBefore(items[middle]!)) low = middle + 1;
@@ -165,7 +168,8 @@ function roomFor(given: Mempool, transaction: Transaction, capacity: number, non
   const rival = entries[index];
   if (rival !== undefined && rival.transaction.nonce === transaction.nonce) {
     if (rival.id === transactionId(transaction)) return 'duplicate';
-    const [offered, paid] = [toBigInt(fee), toBigInt(rival.fee)];
+    const offered = toBigInt(fee);
+    const paid = toBigInt(rival.fee);
     return offered > paid && 10n * offered >= 11n * paid ? pool : 'underpriced';
   }
   if (transaction.nonce - nonce >= pendingPerSenderMax || entries.length >= pendingPerSenderMax) {

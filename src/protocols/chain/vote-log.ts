@@ -120,7 +120,8 @@ export const signVotes = defineAct('chain/sign-votes', (input: VotesToSign, vaul
  * A vote under this key that the log lacks shows that the vault is an old copy or a new one. Signing is then suspended.
  */
 export const compareVote = defineAct('chain/compare-vote', (input: OfCopy & SignedBallot, vault): Signer => {
-  const [{ ballot, signature }, signer] = [input, signerIn(vault, input)];
+  const { ballot, signature } = input;
+  const signer = signerIn(vault, input);
   const isKnown =
     slotNumber(ballot) <= signer.floor ||
     entryAt(vault, input, ballot).votes.some((one) => isSameBallot(one.ballot, ballot));
@@ -146,7 +147,8 @@ export const resumeAfter = defineAct(
 export const provePossession = defineAct(
   'chain/prove-possession',
   (input: OfCopy & { readonly account: string }, vault): Uint8Array => {
-    const [{ scheme, chain }, { secret, key }] = [trustIn(vault, input), keysIn(vault)];
+    const { scheme, chain } = trustIn(vault, input);
+    const { secret, key } = keysIn(vault);
     return scheme.sign(secret, possessionBytes(chain, input.account, toHex(key)));
   },
 );

@@ -39,7 +39,8 @@ export function drawNeighbours(dice: Dice, self: NodeId, nodes: readonly NodeId[
  * absent.
  */
 function known(nodes: readonly NodeId[], node: NodeId): NodeId | undefined {
-  let [from, to] = [0, nodes.length];
+  let from = 0;
+  let to = nodes.length;
   while (from < to) {
     const middle = (from + to) >> 1;
     const order = compareNodeIds(nodes[middle]!, node);

@@ -96,10 +96,8 @@ const typed = <Type extends keyof Calls, Fields extends Schema.Struct.Fields>(ty
   Schema.Struct({ type: Schema.Literal(type), ...fields });
 
 const job = DigestSchema;
-const [ofLease, ofMove] = [
-  { job, lease: CountSchema },
-  { job, move: CountSchema },
-];
+const ofLease = { job, lease: CountSchema };
+const ofMove = { job, move: CountSchema };
 const settings = {
   stake: AmountSchema,
   slots: between(0, slotsMax),

@@ -29,7 +29,8 @@ export function encodeGolombRice(sorted: ArrayLike<number>, widthBits: number): 
 /** Undefined if the bytes end too early. */
 export function decodeGolombRice(bytes: Uint8Array, count: number, widthBits: number): number[] | undefined {
   const values: number[] = [];
-  let [at, value] = [0, 0];
+  let at = 0;
+  let value = 0;
   const take = (): number => ((bytes[at >> 3] ?? 0) >> (7 - (at++ & 7))) & 1;
   while (values.length < count) {
     while (take() === 1) value += 1 << widthBits;
@@ -78,7 +79,8 @@ export function readFilter(filter: Uint8Array, salt: number): ((key: number) => 
 }
 
 function includesSorted(sorted: readonly number[], wanted: number): boolean {
-  let [low, high] = [0, sorted.length];
+  let low = 0;
+  let high = sorted.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (sorted[middle]! < wanted) low = middle + 1;

@@ -49,7 +49,9 @@ export interface Assembled {
 
 /** Adds a fragment to the assemblies of one link. Past their limit the oldest is given up. */
 export function assemble(before: readonly Assembly[], payload: Uint8Array, now: Micros): Assembled {
-  const [id, index, total] = [toHex(payload.subarray(0, 8)), readNumber(payload, 8, 2), readNumber(payload, 10, 2)];
+  const id = toHex(payload.subarray(0, 8));
+  const index = readNumber(payload, 8, 2);
+  const total = readNumber(payload, 10, 2);
   if (payload.length <= headBytes || index >= total || total > fragmentsMax) {
     return { assemblies: before, refusal: 'badFragment' };
   }

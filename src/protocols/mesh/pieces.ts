@@ -41,7 +41,8 @@ export const openPiece = defineAct(
   'mesh/open-piece',
   ({ from, to, payload, slot }: Between & { payload: Uint8Array; slot: number }, vault): PrivateRef => {
     if (payload.length < nonceBytes) throw new ActRefused('malformed');
-    const [nonce, sealed] = [payload.subarray(0, nonceBytes), payload.subarray(nonceBytes)];
+    const nonce = payload.subarray(0, nonceBytes);
+    const sealed = payload.subarray(nonceBytes);
     const bytes = vault.primitives.open('ChaChaPoly', keySharedWith(vault, from), nonce, encode([from, to]), sealed);
     if (bytes === undefined) throw new ActRefused('notAuthentic');
     const handle = privateHandle(`mesh/piece/${slot}`);

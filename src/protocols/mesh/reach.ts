@@ -42,7 +42,8 @@ export const historyKinds = [
 export const emptyHistory = (): History => ({ contacts: {}, sent: {}, adversaries: [] });
 
 function noteLink(history: History, a: NodeId, b: NodeId, at: Micros): void {
-  const [ofA, ofB] = [history.contacts[a], history.contacts[b]];
+  const ofA = history.contacts[a];
+  const ofB = history.contacts[b];
   if (ofA === undefined || ofB === undefined) return void (history.early ??= []).push([a, b]);
   ofA.push({ peer: b, from: at, until: null });
   ofB.push({ peer: a, from: at, until: null });
@@ -122,7 +123,8 @@ export function fatesOf(history: History, endAt: Micros): Fate[] {
     const { from, at: sentAt, deliveredAt } = sent;
     if (!(from in history.contacts)) return [];
     const until = Math.min(sent.until, endAt);
-    const [near, far] = [withinTtl(history, sent, until), byJourney(history, sent, until)];
+    const near = withinTtl(history, sent, until);
+    const far = byJourney(history, sent, until);
     return phones
       .filter((to) => to !== from && (sent.to ?? to) === to)
       .map((to): Fate => ({

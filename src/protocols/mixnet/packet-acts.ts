@@ -63,7 +63,8 @@ function letterIn(
   payload: Uint8Array,
 ): { readonly letter: Letter; readonly block: Pieces } {
   const view = new DataView(payload.buffer, payload.byteOffset);
-  const [kind, start] = [letterKinds[payload[0]!], letterHeadBytes + replyBlockBytes];
+  const kind = letterKinds[payload[0]!];
+  const start = letterHeadBytes + replyBlockBytes;
   const end = start + view.getUint16(13);
   if (kind === undefined || end > payload.length) throw new ActRefused('badLetter');
   const letter = { kind, id: toHex(payload.subarray(1, 9)), born: view.getUint32(9), text: payload.slice(start, end) };

@@ -45,7 +45,9 @@ export function cutPart(message: Uint8Array, index: number, size: number): Uint8
 export function readPart(text: Uint8Array, size: number): Part | undefined {
   if (text.length < headBytes) return undefined;
   const view = new DataView(text.buffer, text.byteOffset);
-  const [index, messageBytes, share] = [view.getUint16(0), view.getUint16(2), text.subarray(headBytes)];
+  const index = view.getUint16(0);
+  const messageBytes = view.getUint16(2);
+  const share = text.subarray(headBytes);
   if (messageBytes > textBytesMax || index >= partCount(messageBytes, size)) return undefined;
   const end = Math.min(messageBytes, startOfPart(index + 1, size));
   return startOfPart(index, size) + share.length === end ? { index, messageBytes, share } : undefined;

@@ -22,7 +22,8 @@ function daysBefore(year: number, month: number): number {
 export function timestampOf(atUs: Micros): string {
   const seconds = Math.floor(atUs / 1_000_000);
   const days = Math.floor(seconds / secondsPerDay);
-  let [year, month] = [1968 + Math.floor(days / 365.25), 1];
+  let year = 1968 + Math.floor(days / 365.25);
+  let month = 1;
   while (daysBefore(year + 1, 1) <= days) year += 1;
   while (daysBefore(year, month + 1) <= days) month += 1;
   const rest = seconds - days * secondsPerDay;

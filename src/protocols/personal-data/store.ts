@@ -165,7 +165,8 @@ export function sealRows(
   rows: Uint8Array,
 ): SealedRows | undefined {
   const person = { subject, dataProduct };
-  const [key, nonce] = [keyOf(vault, person), vault.random(nonceBytes.AESGCM)];
+  const key = keyOf(vault, person);
+  const nonce = vault.random(nonceBytes.AESGCM);
   return key && { ...person, nonce, sealed: vault.primitives.seal('AESGCM', key, nonce, boundTo(person), rows) };
 }
 
@@ -232,7 +233,8 @@ export function accountsOf(vault: ActContext, node: NodeId, at: string): Account
   return [...new Set(names)].sort(compareText).map((name): Account => {
     const [subject = '', dataProduct = ''] = name.split('/');
     const person = { subject, dataProduct };
-    const [stored, record] = [vault.get(personalHandles.consent(person)), vault.get(personalHandles.budget(person))];
+    const stored = vault.get(personalHandles.consent(person));
+    const record = vault.get(personalHandles.budget(person));
     const consent = isConsent(stored) ? stored : undefined;
     const ofConsent = faultOfConsent(stored, subject, { dataProduct, purpose: consent?.purpose ?? '', at }) ?? 'valid';
     const fault = faultOfBudget(vault.primitives, record, ownerOf(node, person));

@@ -92,7 +92,9 @@ function readState(
   }
   const bytes = context.read(state);
   const header = new DataView(bytes.buffer, bytes.byteOffset, headerBytes);
-  const [version, steps, samples] = [header.getUint32(0, true), header.getUint32(4, true), header.getFloat64(8, true)];
+  const version = header.getUint32(0, true);
+  const steps = header.getUint32(4, true);
+  const samples = header.getFloat64(8, true);
   const isByPerson = countsSteps === true && version === byPersonVersion;
   if (version !== formatVersion && !isByPerson) {
     throw new TaskRefused(`the state has format ${version}, and this release reads format ${formatVersion}`);
@@ -106,11 +108,13 @@ function readState(
   }
   const contributions = countedSites?.map((site, place) => {
     const offset = fixedBytes + contributionBytes * place;
-    const [rounds, weight] = [header.getFloat64(offset, true), header.getFloat64(offset + 8, true)];
+    const rounds = header.getFloat64(offset, true);
+    const weight = header.getFloat64(offset + 8, true);
     if (Number.isInteger(rounds) && rounds <= steps && weight >= 0 && weight <= rounds) return { site, rounds, weight };
     throw new TaskRefused(`the state claims that ${site} weighs ${weight} in ${rounds} of ${steps} rounds`);
   });
-  const [floats, length] = [floatsOfBytes(bytes.subarray(headerBytes)), parameterCount(model)];
+  const floats = floatsOfBytes(bytes.subarray(headerBytes));
+  const length = parameterCount(model);
   const vectorAt = (place: number): Float32Array => floats.subarray(place * length, (place + 1) * length);
   return {
     weights: vectorAt(0),

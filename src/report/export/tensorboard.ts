@@ -131,11 +131,9 @@ class EventFile {
     const writer = this.#writer;
     writer.double(eventFields.wallTime, seconds(this.#beginUnixUs + at));
     writer.natural(eventFields.step, step);
-    const [summary, value, name] = [
-      writer.open(eventFields.summary),
-      writer.open(summaryFields.value),
-      writer.open(valueFields.tag),
-    ];
+    const summary = writer.open(eventFields.summary);
+    const value = writer.open(summaryFields.value);
+    const name = writer.open(valueFields.tag);
     this.#output.text(tag);
     writer.close(name);
     writeValue(writer);

@@ -4,8 +4,12 @@ import type { ComponentChildren } from 'preact';
 import { grouped } from '../../kernel/text/plain-words.ts';
 import { amount, type ScenarioDigest } from './digest.ts';
 
-const [width, height] = [1_040, 280];
-const [left, right, top, bottom] = [72, width - 40, 12, height - 44];
+const width = 1_040;
+const height = 280;
+const left = 72;
+const right = width - 40;
+const top = 12;
+const bottom = height - 44;
 const ticksMax = 6;
 
 /** Round whole numbers from 0 up to `greatest`. */

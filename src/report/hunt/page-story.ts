@@ -20,7 +20,8 @@ export function completeHuntPage(path: string, told: FailureSketch): boolean {
   const found = existsSync(path) ? statSync(path) : undefined;
   if (found?.isFile() !== true || found.size > pageBytesMax) return false;
 
-  const [page, untested] = [readFileSync(path, 'utf8'), countUntested(told.story)];
+  const page = readFileSync(path, 'utf8');
+  const untested = countUntested(told.story);
   const marked = new RegExp(`<article data-failure="${told.key}" data-untested="(\\w+)">.*?</article>`, 'su');
   if (Number(marked.exec(page)?.[1] ?? 0) <= untested) return false;
 

@@ -96,7 +96,8 @@ export class FaultTimes implements RunReader {
 
   record({ kind, at, node, value }: Pick<TraceRecord, 'kind' | 'at' | 'node' | 'value'>): void {
     if (kind !== 'faultHit' || !Array.isArray(value)) return;
-    const [fault, what] = [String(value[0]), String(value[1])];
+    const fault = String(value[0]);
+    const what = String(value[1]);
     let hits = this.#hits.get(fault);
     if (hits === undefined) this.#hits.set(fault, (hits = { count: 0, firstUs: at, lastUs: at, nodes: new Set() }));
     hits.count += 1;

@@ -142,14 +142,16 @@ function sortedValues(records: Iterable<ValueMap>, field: string): Float64Array 
 /** Interpolates linearly between two values, as NumPy does. */
 function quantile(sorted: Float64Array, share: number): number {
   const place = (sorted.length - 1) * share;
-  const [below, above] = [sorted[Math.floor(place)]!, sorted[Math.ceil(place)]!];
+  const below = sorted[Math.floor(place)]!;
+  const above = sorted[Math.ceil(place)]!;
   return below + (above - below) * (place % 1);
 }
 
 /** Bins of equal width from the least value to the greatest; a single one where all values are equal. */
 export function binsOf(sorted: Float64Array): Bin[] {
   if (sorted.length === 0) return [];
-  const [min, max] = [sorted[0]!, sorted.at(-1)!];
+  const min = sorted[0]!;
+  const max = sorted.at(-1)!;
   const width = (max - min) / binCount;
   if (width === 0 || width === Infinity) return [{ from: min, to: max, nodes: sorted.length }];
   const counts = new Uint32Array(binCount);

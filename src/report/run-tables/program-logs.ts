@@ -14,7 +14,8 @@ export interface NodeLog {
 }
 
 /** All nodes share these lines, but each keeps a few. */
-const [linesMax, linesOfNodeMin] = [4_000, 10];
+const linesMax = 4_000;
+const linesOfNodeMin = 10;
 const lineLengthMax = 500;
 
 export class ProgramLogs implements RunReader {

@@ -38,7 +38,8 @@ class RoundCounter {
     const { at, node, kind, data } = observation;
     if (kind === 'world-assigned' && isMap(data['assignment'])) this.#assign(node, data['assignment'], at);
 
-    const [job, round] = [this.#jobOfNode.get(node), numberIn(data, 'round')];
+    const job = this.#jobOfNode.get(node);
+    const round = numberIn(data, 'round');
     if (job === undefined || round === undefined) return observation;
 
     job.rounds = Math.max(job.rounds, round);

@@ -68,7 +68,8 @@ export class Traffic implements FrameListener {
 
   /** The bytes of all frames that were sent up to a moment. */
   bytesUntil(atUs: Micros): number {
-    let [low, high] = [0, this.#sentUs.length];
+    let low = 0;
+    let high = this.#sentUs.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.#sentUs[middle]! <= atUs) low = middle + 1;

@@ -30,7 +30,8 @@ async function studyChart(summary: StudySummary, words: ChartWords, index: numbe
   const seeds = plan.seeds.length === 1 ? 'one seed' : `${plan.seeds.length} seeds`;
   const colour = words.colour === undefined || words.chart === 'study-heat' ? undefined : axis(words.colour);
   if (words.chart === 'study-trade-off') {
-    const [x, y] = [titleOf(summary, words.x), titleOf(summary, words.y)];
+    const x = titleOf(summary, words.x);
+    const y = titleOf(summary, words.y);
     return {
       name: `${index + 1}-${words.y}`,
       title: words.title ?? `${words.y} against ${words.x}`,
@@ -49,10 +50,8 @@ async function studyChart(summary: StudySummary, words: ChartWords, index: numbe
   const x = axis(words.x);
   if (words.chart === 'study-regions') {
     const y = axis(words.y);
-    const [xOrder, yOrder] = [
-      x.values.map(({ label }) => String(label)),
-      y.values.map(({ label }) => `${y.title}: ${label}`),
-    ];
+    const xOrder = x.values.map(({ label }) => String(label));
+    const yOrder = y.values.map(({ label }) => `${y.title}: ${label}`);
     return {
       name: `${index + 1}-regions`,
       title: words.title ?? `Regions by ${x.title} and ${y.title}`,
@@ -62,7 +61,8 @@ async function studyChart(summary: StudySummary, words: ChartWords, index: numbe
     };
   }
   if (words.chart === 'study-heat') {
-    const [y, column] = [axis(words.y), words.colour!];
+    const y = axis(words.y);
+    const column = words.colour!;
     return {
       name: `${index + 1}-${column}`,
       title: words.title ?? `${column} by ${x.title} and ${y.title}`,

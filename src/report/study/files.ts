@@ -52,7 +52,8 @@ function hasForeignContent(root: string, kind: ResultsKind, files: Files<string 
     if (entry.isDirectory()) {
       return kind.folders?.test(name) !== true || hasForeignContent(root, kind, files, `${name}/`);
     }
-    const [path, content] = [join(root, name), files.get(name)];
+    const path = join(root, name);
+    const content = files.get(name);
     if (content !== undefined && hasContent(path, content)) return false;
     return !kind.files.some(([names, file]) => names.test(name) && isReplaceable(path, file));
   });

@@ -22,7 +22,8 @@ import { runFiles } from './place.ts';
 export function writeCheckpointFiles(run: string, checkpoint: StoredCheckpoint, stays: boolean): void {
   const { round, pieces, modelFile, bestModelFile } = checkpoint;
   const all = join(run, checkpointsFolder);
-  const [ofRound, next] = [join(all, String(round)), join(all, 'next')];
+  const ofRound = join(all, String(round));
+  const next = join(all, 'next');
   orRefuse('write', all, () => {
     mkdirSync(stays ? ofRound : all, { recursive: true });
     for (const folder of stays ? [run, ofRound] : [run]) {

@@ -151,7 +151,8 @@ export class EventWriter implements Witness {
   }
 
   #append(sequence: number, at: Micros, node: NodeId, kind: string, origin: EventOrigin, cause: number): void {
-    const [block, place] = [this.#block, this.#used];
+    const block = this.#block;
+    const place = this.#used;
     block.sequence[place] = sequence;
     block.at[place] = at;
     block.cause[place] = cause;

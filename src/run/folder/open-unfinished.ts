@@ -45,7 +45,8 @@ export function openUnfinished(folder: string, sha256: Sha256): UnfinishedRun {
   try {
     const path = join(folder, runFiles.scenario);
     const scenario = orRefuse('read', path, () => readFileSync(path, 'utf8'));
-    const [trace, observations] = [traceOf('trace'), traceOf('observations')];
+    const trace = traceOf('trace');
+    const observations = traceOf('observations');
     const events = new EventReader(partOf(runFiles.events, progress.events, []));
     return { progress, scenario, trace, observations, events, close };
   } catch (error) {

@@ -391,7 +391,8 @@ function nameNewest(settled: Settled, newest: string): Settled {
  */
 export function recoverKilled(run: string): void {
   const path = resolve(run);
-  const [left, old] = [`${path}.tmp`, `${path}.old`];
+  const left = `${path}.tmp`;
+  const old = `${path}.old`;
   if (look(left)?.isDirectory() === true && livingOwner(left) !== undefined) return;
   if (look(left) === undefined || foreignIn(left) !== undefined) return;
   // It was killed between the two renamings of `putInPlace`.

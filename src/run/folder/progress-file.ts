@@ -45,7 +45,8 @@ export const nextProgress = 'progress.next';
 
 /** `pathOf` gives the path of a file of the run. Throws `FolderRefused`. */
 export function writeProgress(pathOf: (name: string) => string, name: string, progress: RunProgressFile): void {
-  const [path, next] = [pathOf(name), pathOf(nextProgress)];
+  const path = pathOf(name);
+  const next = pathOf(nextProgress);
   orRefuse('write', path, () => {
     // As private as the trace, of which it has the latest records.
     replaceThrough(

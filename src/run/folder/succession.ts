@@ -51,7 +51,8 @@ export function fateOf(earlier: StoredVerdict, now: StoredVerdict): Fate {
 
 /** The fate of the folder `earlier`. One that could be replaced is kept if it holds work of the user. */
 export function fateOfFolder(earlier: string, now: string): Fate {
-  const [before, after] = [storedVerdict(earlier), storedVerdict(now)];
+  const before = storedVerdict(earlier);
+  const after = storedVerdict(now);
   const isRepeated = typeof before === 'object' && isSame(before, after);
   if (before !== 'none' && !isRepeated) return fateOf(before, after);
   const isChanged = orRefuse('read', earlier, () => isChangedByUser(earlier, now));

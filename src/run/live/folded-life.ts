@@ -98,7 +98,8 @@ function differenceOf(what: string, stored: Value, folded: Value | undefined): s
   if (path === '') {
     return `${what} is ${valueText(stored)} in the journal, and ${valueText(folded)} when its inputs are folded`;
   }
-  const [left, right] = [partAt(stored, path), folded === undefined ? undefined : partAt(folded, path)];
+  const left = partAt(stored, path);
+  const right = folded === undefined ? undefined : partAt(folded, path);
   return `${what} differs in ${path}: the journal has ${valueText(left)}, and its inputs give ${valueText(right)}`;
 }
 

@@ -197,10 +197,12 @@ class LiveReplay {
     const { breakPoint } = this.#request;
     if (breakPoint !== undefined && record.sequence >= breakPoint.event) this.#stopBefore(record, input.event.type);
     if (record.node !== node) return withoutEvent(record);
-    const [journaled, traced] = [input as unknown as Value, this.#traced.of(record) as unknown as Value];
+    const journaled = input as unknown as Value;
+    const traced = this.#traced.of(record) as unknown as Value;
     const path = firstDifferingPath(journaled, traced);
     if (path === undefined) return undefined;
-    const [left, right] = [valueText(partAt(journaled, path)), valueText(partAt(traced, path))];
+    const left = valueText(partAt(journaled, path));
+    const right = valueText(partAt(traced, path));
     return `${where}: its input differs in ${path}: the journal has ${left}, and the run's trace ${right} (record ${record.sequence})`;
   }
 

@@ -126,7 +126,8 @@ export async function seriesOf(lines: AsyncIterable<SoakLine> | Iterable<SoakLin
   const processes = new Map<string, SampledProcess>();
   const reference: Line<'reference'>[] = [];
   const endedNetworks: Line<'network-ended'>[] = [];
-  let [begunAt, durationUs] = [Infinity, 0];
+  let begunAt = Infinity;
+  let durationUs = 0;
   for await (const line of lines) {
     if (line.kind === 'begun') begunAt = line.at;
     const at = Math.max(0, line.at - begunAt);

@@ -216,7 +216,8 @@ async function readDataFile(
   }
   const dataFolders = splitFolders(folders);
   const isOwn = !isPublishedFile(name);
-  const [first, last] = [isOwn && named !== undefined ? [named] : [], isOwn ? lastFoldersOf(beside) : []];
+  const first = isOwn && named !== undefined ? [named] : [];
+  const last = isOwn ? lastFoldersOf(beside) : [];
   for (const folder of [...first, ...dataFolders, ...last]) {
     const read = await readUnder(folder, name);
     if (typeof read === 'string') return read;

@@ -155,7 +155,8 @@ function ofRole(role: string, value: OfRoleWords, place: SelectorPlace, context:
     context.report(place.path, `"${value}" is not a range: ${expected}`);
     return [];
   }
-  const [first, last] = [Number(range[1]), Number(range[2])];
+  const first = Number(range[1]);
+  const last = Number(range[2]);
   const matched = nodes.filter((node) => isWithin(node, first, last));
   if (matched.length === 0) {
     const there = `${nodes[0]} to ${nodes.at(-1)}`;

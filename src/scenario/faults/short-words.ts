@@ -91,7 +91,8 @@ function rowOf(role: string, ids: readonly NodeId[], nodes: readonly NodeId[]): 
   const ofRole = nodes.filter((node) => roleOf(node) === role);
   if (ids.length === ofRole.length) return 'all';
   const indices = ids.map((id) => parseNodeId(id)!.index);
-  const [first, last] = [indices.reduce((a, b) => Math.min(a, b)), indices.reduce((a, b) => Math.max(a, b))];
+  const first = indices.reduce((a, b) => Math.min(a, b));
+  const last = indices.reduce((a, b) => Math.max(a, b));
   const within = ofRole.filter((node) => parseNodeId(node)!.index >= first && parseNodeId(node)!.index <= last);
   const isRow = ids.length >= rowMin && within.length === ids.length && ids.includes(makeNodeId(role, first));
   return isRow ? `${first}..${last}` : undefined;

@@ -97,7 +97,8 @@ function checkNewcomers(scenario: ResolvedScenario, plan: FirstRoster, report: R
       1,
     );
     const given = [role, ...(line!.input['direct'] === true ? [] : rolesOfMates)].map(nextOf);
-    const [expected, found] = [given.join(' with '), [node, ...mates].join(' with ')];
+    const expected = given.join(' with ');
+    const found = [node, ...mates].join(' with ');
     if (expected !== found) {
       const remedy = 'give newcomers the next ids, and a carrier or "direct: true" if others of their role have one';
       return report(['nodes', role], `roster.invite would admit ${expected}, and not ${found}: ${remedy}`);

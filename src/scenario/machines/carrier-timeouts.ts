@@ -288,7 +288,8 @@ function listWaits(
   return Object.keys(sections).flatMap((section) =>
     (registry.sections.get(section)?.timeouts ?? []).flatMap((timeout): Wait[] => {
       const { key, preparedKey = key, unlessStated } = timeout;
-      const [path, preparedPath] = [`${section}.${key}`, `${section}.${preparedKey}`];
+      const path = `${section}.${key}`;
+      const preparedPath = `${section}.${preparedKey}`;
       if (unlessStated !== undefined && keepTimeouts.includes(`${section}.${unlessStated}`)) return [];
 
       const { from, to = partnersOf(from, registry) } = timeout;

@@ -59,7 +59,8 @@ export function resolvePlacing(
   context: ResolveContext,
   isWritten: (path: KeyPath) => boolean,
 ): Pick<ResolvedScenario, 'machines' | 'carry'> {
-  const [machinesKey, carryKey] = [youngerKey('machines', registry), youngerKey('carry', registry)];
+  const machinesKey = youngerKey('machines', registry);
+  const carryKey = youngerKey('carry', registry);
   if (words[machinesKey] === undefined && words[carryKey] === undefined) return {};
   const machines = resolveMachines((words[machinesKey] ?? []) as MachinesWords, machinesKey, context);
 

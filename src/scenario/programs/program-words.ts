@@ -90,7 +90,8 @@ function programsIn(root: SourceNode): (readonly [string, SourceNode])[] {
 
 /** The arguments and variables of a program, each with its path in the program's words. */
 function textsIn(program: SourceNode): (readonly [KeyPath, SourceNode])[] {
-  const [args, env] = [nodeAt(program, ['args']), nodeAt(program, ['env'])];
+  const args = nodeAt(program, ['args']);
+  const env = nodeAt(program, ['env']);
   return [
     ...(args?.kind === 'list' ? args.items.map((node, index) => [['args', index], node] as const) : []),
     ...(env?.kind === 'map' ? [...env.entries].map(([key, { node }]) => [['env', key], node] as const) : []),

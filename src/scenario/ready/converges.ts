@@ -163,7 +163,8 @@ function noteFields(
       continue;
     }
 
-    const [before, value] = [values[node], partAt(state, field)];
+    const before = values[node];
+    const value = partAt(state, field);
     if (before !== undefined && before.value === value) continue;
     values[node] = { sequence, at, ...(value !== undefined && { value }) };
     if (before === undefined || run.hasFieldChanged) continue;
@@ -240,7 +241,8 @@ function findDisagreement(subject: string, values: readonly NodeValue[], toleran
   const first = values.find(({ outcome }) => outcome === 'answered');
   if (first === undefined) return undefined;
   for (const other of values) {
-    const [left, right] = [first.fact.node, other.fact.node];
+    const left = first.fact.node;
+    const right = other.fact.node;
     if (other.outcome === 'declined') {
       return failure(`${left} answers ${subject}, and ${right} declines it`, first, other);
     }

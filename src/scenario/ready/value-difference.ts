@@ -50,7 +50,8 @@ export function normalize(value: Value, { unordered = false, ignore = [] }: Tole
     if (isList(part)) return unordered ? sortValues(part.map(visit)) : part.map(visit);
     if (!isRecord(part)) return part;
 
-    const [items, entries] = [setItemsOf(part), mapEntriesOf(part)];
+    const items = setItemsOf(part);
+    const entries = mapEntriesOf(part);
     if (items !== undefined) return { $rich: 'Set', items: sortValues(items.map(visit)) };
     if (entries !== undefined) return { $rich: 'Map', entries: sortValues(entries.map((entry) => entry.map(visit))) };
     if (part['$rich'] !== undefined) return part;
@@ -76,7 +77,8 @@ export function findDifference(
   const missing = leftItems && rightItems && findMissingItem(leftItems, rightItems, path);
   if (missing !== undefined) return missing;
 
-  const [leftParts, rightParts] = [partsOf(left), partsOf(right)];
+  const leftParts = partsOf(left);
+  const rightParts = partsOf(right);
   if (leftParts !== undefined && rightParts !== undefined) {
     for (const step of new Set([...leftParts.keys(), ...rightParts.keys()])) {
       const below = findDifference(leftParts.get(step), rightParts.get(step), tolerance, path + step);
@@ -102,9 +104,11 @@ function partsOf(value: Value | undefined): Map<string, Value | undefined> | und
 }
 
 function findMissingItem(left: readonly Value[], right: readonly Value[], path: string): ValueDifference | undefined {
-  const [leftGroups, rightGroups] = [Map.groupBy(left, identityOf), Map.groupBy(right, identityOf)];
+  const leftGroups = Map.groupBy(left, identityOf);
+  const rightGroups = Map.groupBy(right, identityOf);
   for (const [identity, [item]] of [...leftGroups, ...rightGroups]) {
-    const [leftCount, rightCount] = [leftGroups.get(identity)?.length ?? 0, rightGroups.get(identity)?.length ?? 0];
+    const leftCount = leftGroups.get(identity)?.length ?? 0;
+    const rightCount = rightGroups.get(identity)?.length ?? 0;
     const describe = (count: number): string =>
       `${count === 0 ? 'lacks' : 'has'} ${valueText(item)}${count > 1 ? ` ${count} times` : ''}`;
     if (leftCount !== rightCount) return { path, left: describe(leftCount), right: describe(rightCount) };

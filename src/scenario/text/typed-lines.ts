@@ -160,7 +160,8 @@ const reserved = /^[>|%@`&*!?]/u;
 /** A value between braces or brackets: the piece that begins at the fault. */
 function* ofFlow(lines: readonly string[], index: number, { column }: LineFault): Generator<Mending> {
   const line = lines[index]!;
-  const [before, rest] = [line.slice(0, column - 1), line.slice(column - 1)];
+  const before = line.slice(0, column - 1);
+  const rest = line.slice(column - 1);
   if (!/[{[]/u.test(before)) return;
   // `0,5` is two pieces here.
   const decimal = /^(?<head>.*[ [{:]\d+),(?<tail>\d+)(?=[ %,}\]a-zA-Z])/u.exec(line)?.groups;

@@ -173,7 +173,8 @@ function withPlainNumbers(text: string): { readonly text: string; readonly sure:
   const plain = text.replaceAll(/(?<!\d)\d+(?:[.,'_ ]\d+)+/gu, (number) => {
     const signs = [...new Set(number.replaceAll(/\d/gu, ''))];
     const last = number.replaceAll(/\d/gu, '').at(-1)!;
-    const [whole, fraction] = [number.slice(0, number.lastIndexOf(last)), number.slice(number.lastIndexOf(last) + 1)];
+    const whole = number.slice(0, number.lastIndexOf(last));
+    const fraction = number.slice(number.lastIndexOf(last) + 1);
     const isGrouped = (digits: string): boolean => /^[1-9]\d{0,2}(?:[.,'_ ]\d{3})+$/u.test(digits);
     const digits = (grouped: string): string => grouped.replaceAll(/\D/gu, '');
     if (signs.length === 1 && number.replaceAll(/\d/gu, '').length === 1 && (last === ',' || last === '.')) {

@@ -116,7 +116,8 @@ export class Device {
 
   /** Accounts for the time since the last change, in which power and speed were constant. */
   #settle(now: Micros): void {
-    const [state, speed] = [this.#state, this.#speed];
+    const state = this.#state;
+    const speed = this.#speed;
     const { idleWatts, computeWatts, chargerWatts, batteryJoules } = this.model;
     const passedUs = now - state.settledAt;
     const seconds = passedUs / microsPerSecond;
@@ -133,7 +134,8 @@ export class Device {
   /** Updates the temperature by the mean power of the last `stepUs`. */
   step(now: Micros, stepUs: Micros): void {
     this.#settle(now);
-    const [state, { ambientCelsius, celsiusPerWatt, coolingUs }] = [this.#state, this.model];
+    const state = this.#state;
+    const { ambientCelsius, celsiusPerWatt, coolingUs } = this.model;
     const steadyCelsius =
       (this.#faulted('ambient') ?? ambientCelsius) + (celsiusPerWatt * state.heatJoules * microsPerSecond) / stepUs;
     state.celsius = steadyCelsius + (state.celsius - steadyCelsius) * exp(-stepUs / coolingUs);

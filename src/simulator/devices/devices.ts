@@ -60,7 +60,8 @@ export class Devices {
     this.#parts = parts;
     const made = new Map<NodeId, Device>();
     this.#devices = ids.map((id, index) => {
-      const [model, first] = [models.get(id), parts.ways?.firstOf(id) ?? id];
+      const model = models.get(id);
+      const first = parts.ways?.firstOf(id) ?? id;
       if (model === undefined) return undefined;
       const device =
         made.get(first) ?? new Device(model, drawUniform(parts.chance.standing(`${first} charge`), purposes.device));
@@ -125,7 +126,8 @@ export class Devices {
   tell(node: SimNode): void {
     if (!node.up) return;
     const device = this.#devices[node.index];
-    const [told, reading] = [this.#told[node.index] ?? null, device?.reading ?? plainDevice];
+    const told = this.#told[node.index] ?? null;
+    const reading = device?.reading ?? plainDevice;
     if (told !== null && isSameReading(told, reading)) return;
     this.#told[node.index] = reading;
     if (device !== undefined) this.#parts.recorder.observe(node.id, 'world-device-read', device.gauges, true);

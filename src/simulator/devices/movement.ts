@@ -33,7 +33,8 @@ function drawPoint({ widthMeters, heightMeters, places, strays }: RadioEnvironme
   }
   const { x, y, radius } = places[Math.floor(draw(key, draws.place) * places.length)]!;
   for (let index: number = draws.point; ; index += 2) {
-    const [across, up] = [2 * draw(key, index) - 1, 2 * draw(key, index + 1) - 1];
+    const across = 2 * draw(key, index) - 1;
+    const up = 2 * draw(key, index + 1) - 1;
     if (across * across + up * up <= 1) return { x: x + across * radius, y: y + up * radius };
   }
 }

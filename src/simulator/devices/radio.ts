@@ -195,7 +195,8 @@ export class Radio {
 
   #drain(index: number): void {
     const { battery, stepUs } = this.#environment;
-    const [device, node] = [this.#devices[this.#batteries[index]!]!, this.#parts.byIndex[index]!];
+    const device = this.#devices[this.#batteries[index]!]!;
+    const node = this.#parts.byIndex[index]!;
     if (battery === null || !node.up) return;
     const own = this.#parts.devices?.of(index);
     if (own !== undefined) return own.spend(this.#scans(index) ? (battery.scanWatts * stepUs) / 1_000_000 : 0);
@@ -213,7 +214,8 @@ export class Radio {
 
   /** The battery that a node shares with a device of its machine; undefined if there is none. */
   readingAt({ id, index }: SimNode): DeviceReading | undefined {
-    const [battery, { ways }] = [this.#batteries[index], this.#parts];
+    const battery = this.#batteries[index];
+    const { ways } = this.#parts;
     if (this.#environment.battery === null || battery === undefined) return undefined;
     if (ways === undefined || ways.machineOf(id).length === 1) return undefined;
     return { ...plainDevice, batteryPercent: this.#devices[battery]!.percent, isPlugged: false };

@@ -45,7 +45,9 @@ const ofStrangers: ReadonlySet<FloodKind> = new Set(['sybil', 'eclipse', 'slowlo
  * As in a live transport: how long the debt of streams may grow, and how much is read from peers before other inputs
  * get their turn.
  */
-const [streamDebtMsMax, turnUs, turnBytes] = [5_000, 5_000, 64_000];
+const streamDebtMsMax = 5_000;
+const turnUs = 5_000;
+const turnBytes = 64_000;
 
 type Member = { readonly isConnected: boolean; readonly readAt: Micros };
 
@@ -154,7 +156,8 @@ export class FloodedListener {
    * refused.
    */
   #read(guard: Guard, kind: FloodKind, source: number): boolean {
-    const [peer, now] = [`flooder ${source}`, this.#parts.now()];
+    const peer = `flooder ${source}`;
+    const now = this.#parts.now();
     const { isConnected, readAt } = this.#members.get(peer) ?? { isConnected: false, readAt: 0 };
     if (readAt > now) return false;
     if (!isConnected) {

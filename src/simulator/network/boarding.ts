@@ -106,7 +106,8 @@ export class Boarding {
 
   /** Removes and returns the entries of a pair that `goes` accepts. It sees those that stay before each. */
   #take(pair: string, goes: (one: Waiting, staying: readonly Waiting[]) => boolean): Frame[] {
-    const [staying, going]: [Waiting[], Waiting[]] = [[], []];
+    const staying: Waiting[] = [];
+    const going: Waiting[] = [];
     for (const one of this.#waiting.get(pair) ?? []) (goes(one, staying) ? going : staying).push(one);
     if (staying.length === 0) this.#waiting.delete(pair);
     else this.#waiting.set(pair, staying);

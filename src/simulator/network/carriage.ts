@@ -82,7 +82,8 @@ export class SimCarriage {
     for (const { over, carriers } of options.carry ?? []) {
       for (const id of carriers) {
         const figures = options.figures.get(over)!;
-        const [carriage, { roundTripUs }] = [new Carriage(figures, this.#portsOf(id)), figures];
+        const carriage = new Carriage(figures, this.#portsOf(id));
+        const { roundTripUs } = figures;
         this.#docks.set(id, { id, carriage, roundTripUs, state: { sending: null, receiving: null, count: 0 } });
       }
     }
@@ -259,7 +260,8 @@ export class SimCarriage {
   #operate(dock: Dock, what: 'sending' | 'receiving', input: ValueMap): void {
     const node = this.#parts.nodes.get(dock.id)!;
     const key = this.#keyOf(dock);
-    const [id, name] = [`carry-${dock.state.count}`, what === 'sending' ? carrySend : carryReceive];
+    const id = `carry-${dock.state.count}`;
+    const name = what === 'sending' ? carrySend : carryReceive;
     dock.state[what] = id;
     let event: InputEvent;
     try {

@@ -56,7 +56,8 @@ type State = {
   readonly errands: readonly Errand[];
 };
 
-const [join, invite] = ['roster.join', 'roster.invite'];
+const join = 'roster.join';
+const invite = 'roster.invite';
 
 /** These declines promise that nothing has changed, and may pass. */
 const passingDeclines = new Set(['nodeStopped', 'diskFailed', 'notStored', 'alreadyJoining']);

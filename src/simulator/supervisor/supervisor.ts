@@ -312,7 +312,9 @@ export class Supervisor extends Lifecycle {
   }
 
   #post(id: NodeId, mail: Mail): void {
-    const [state, steward, { timeline }] = [this.stateOf(id), this.stewardOf(id), this.parts];
+    const state = this.stateOf(id);
+    const steward = this.stewardOf(id);
+    const { timeline } = this.parts;
     if (!steward.up) return;
 
     state.mail = [...state.mail, mail];
@@ -329,7 +331,8 @@ export class Supervisor extends Lifecycle {
   due({ node: id, incarnation, order }: Extract<SimEvent, { kind: 'supervisor' }>, key: DrawKey): void {
     if (id === '') return this.#check();
 
-    const [state, steward] = [this.stateOf(id), this.stewardOf(id)];
+    const state = this.stateOf(id);
+    const steward = this.stewardOf(id);
     if (!steward.up || steward.isLeaving || steward.hosted.incarnation !== incarnation) return;
     if (order !== undefined) return this.#carryOut(id, order);
 
@@ -391,7 +394,8 @@ export class Supervisor extends Lifecycle {
   /** Whether a frame may reach its receiver. If not, its link ends. */
   letIn(frame: Frame): boolean {
     const { from, to, incarnation } = frame;
-    const [sender, receiver] = [this.#nodeOfSteward.get(from), this.#nodeOfSteward.get(to)];
+    const sender = this.#nodeOfSteward.get(from);
+    const receiver = this.#nodeOfSteward.get(to);
     if (sender !== undefined && receiver !== undefined) {
       const state = this.stateOf(receiver);
       state.heardAt = { ...state.heardAt, [sender]: this.parts.timeline.now };

@@ -129,7 +129,9 @@ export interface RecordedNode {
 /** The placeholder for records without a node: all 32 bits are set. */
 const worldIndex = -1;
 
-const [sendWord, armWord, cancelWord] = [encodedText('send')!, encodedText('arm')!, encodedText('cancel')!];
+const sendWord = encodedText('send')!;
+const armWord = encodedText('arm')!;
+const cancelWord = encodedText('cancel')!;
 const arrayOf = major.array;
 const { frameBytesMax } = limits;
 

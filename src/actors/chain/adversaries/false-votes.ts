@@ -43,7 +43,8 @@ export const conflicter = defineAdversary<Place>({
     }
     const ballot = dataIn(command, 'vote-cast');
     if (ballot === undefined || ballot.vote === 'nullify') return reseated(place, command);
-    const [real, madeUp] = [unsigned(ballot, seatOf(place)), unsigned(forAnotherBlock(ballot), seatOf(place))];
+    const real = unsigned(ballot, seatOf(place));
+    const madeUp = unsigned(forAnotherBlock(ballot), seatOf(place));
     const half = (side: number) => place.peers.filter((_, index) => (index + ballot.view) % 2 === side);
     const letters = [
       { to: half(0), message: madeUp },

@@ -52,7 +52,8 @@ type SavedCheckpoint = Trusted & { readonly chain: string; readonly stored: Blob
 
 function firstContext(parts: readonly Part[], start: StartInput): Context {
   const { self, config } = start;
-  const [{ statusEvery, checkpointFrom }, { witnesses }] = [chainOptionsOf(config), lightClientOptionsOf(config)];
+  const { statusEvery, checkpointFrom } = chainOptionsOf(config);
+  const { witnesses } = lightClientOptionsOf(config);
   const plan = genesisPlanOf(config);
   const validators = (config['known'] as { readonly validator: readonly NodeId[] }).validator;
   return {
@@ -113,11 +114,9 @@ function open(step: Step, parts: readonly Part[], { records }: Happened<'restore
 }
 
 function opened(step: Step, parts: readonly Part[], { results }: Happened<'vaultDone'>): void {
-  const [{ chain, set, unbondingBlocks }, active, { records }] = [
-    results[0] as Opened,
-    activeOf(step, parts),
-    openingOf(step),
-  ];
+  const { chain, set, unbondingBlocks } = results[0] as Opened;
+  const active = activeOf(step, parts);
+  const { records } = openingOf(step);
   Object.assign(step.context, { opening: null, profile: { ...step.profile, chain, unbondingBlocks } });
   step.follow({ trusted: { height: 0, digest: chain }, set });
   const naming = active.filter(hasAccounts);
@@ -151,7 +150,8 @@ function vaultDone(step: Step, { ticket, results: [result] }: Happened<'vaultDon
     return begin(step);
   }
   if (ticket !== 'head') return purseChanged(step, (ticket as string[])[1]!, result as Purse);
-  const [{ held }, { from }] = [step.context, step.follower.checking!];
+  const { held } = step.context;
+  const { from } = step.follower.checking!;
   step.context.held = null;
   headChecked(step, result as ValidatorSet | null);
   if (held !== null && held.header.height === step.height) takeProof(step, from, held);

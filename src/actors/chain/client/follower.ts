@@ -155,7 +155,8 @@ export function headRefused(step: Step, reason: string): void {
   step.observe('head-refused', { height, reason, from });
   if (from === source) leaveSource(step, reason);
   if (survey === null) return;
-  const [asked, { answered }] = [survey.asked.filter((node) => node !== from), survey];
+  const asked = survey.asked.filter((node) => node !== from);
+  const { answered } = survey;
   step.follow({ survey: { ...survey, asked } });
   if (answered.length > 0 && answered.length === asked.length) endSurvey(step);
 }

@@ -176,7 +176,8 @@ export function walletProved(step: Step, key: string, value: Value): void {
   if (key === parametersKey) return takeFee(step, value as Parameters);
   const account = step.context.accounts.find((one) => accountKey(one.key) === key);
   if (account === undefined) return;
-  const [{ name, purse }, entry] = [account, (value as AccountEntry | null) ?? noEntry];
+  const { name, purse } = account;
+  const entry = (value as AccountEntry | null) ?? noEntry;
   change(step, name, { entry, provedAt: step.height });
   const used = purse.slots.filter(({ transaction }) => transaction.nonce < entry.nonce);
   if (used.length === 0 || account.isBusy) return;
@@ -219,7 +220,8 @@ export function takeRefusal(step: Step, from: NodeId, { id, reason }: Transactio
   if (account.refusals[from] === reason) {
     return account.purse.slots.length === 1 ? judgeRefusals(step, account, reason) : undefined;
   }
-  const [{ name }, first] = [account, account.purse.slots.slice(0, 1)];
+  const { name } = account;
+  const first = account.purse.slots.slice(0, 1);
   change(step, name, { refusals: { ...account.refusals, [from]: reason } });
   // Two more for each refusal reach a quorum in few hops, and one false refusal costs two messages.
   for (let more = 0; more < 2; more += 1) submit(step, name, first, nextMember(step, accountOf(step, name).tried));

@@ -29,7 +29,8 @@ const isCertified = ({ certificates }: SeenView, { digest }: SeenBlock): boolean
 const inOrder = (a: Pick<SeenView, 'epoch' | 'view'>, b: Pick<SeenView, 'epoch' | 'view'>): number =>
   a.epoch - b.epoch || a.view - b.view;
 
-const [chainRow, nullifiedRow] = [0, 1];
+const chainRow = 0;
+const nullifiedRow = 1;
 const forkRows = [2, 3, 4, 5, 6, 7];
 
 export class BlockTree {

@@ -25,7 +25,8 @@ const blockColumns = ['height', 'fate', 'digest', 'proposer', 'extends view', 't
 
 function blockRow(chain: Chain, view: SeenView, block: SeenBlock): ViewCell[] {
   const { digest, parent, proposal } = block;
-  const [fate, final] = [chain.tree.fateOf(view, block), chain.history.finals.get(digest)];
+  const fate = chain.tree.fateOf(view, block);
+  const final = chain.history.finals.get(digest);
   const counted = final?.first ?? proposal;
   return [
     chain.tree.heightOf(block) ?? '',
@@ -89,7 +90,8 @@ function votesTable(chain: Chain, { votes, certificates }: SeenView, members: re
   const nodes = new Set([...members.map(({ node }) => node), ...inIdOrder(votes.keys())]);
   const rows = [...nodes].flatMap((node) => {
     const index = members.findIndex((member) => member.node === node);
-    const [cast, signed] = [votes.get(node) ?? [], certificates.filter(({ signers }) => signers.includes(index))];
+    const cast = votes.get(node) ?? [];
+    const signed = certificates.filter(({ signers }) => signers.includes(index));
     const digests = new Set([...cast, ...signed].map(({ digest }) => digest).filter((digest) => digest !== ''));
     return (digests.size === 0 ? [''] : [...digests]).map((digest) => {
       const isOwn = (one: SeenVote): boolean => one.digest === digest || one.vote === 'nullify';
@@ -228,11 +230,10 @@ export function validatorsPage(chain: Chain): ViewPage {
         title: 'Validator sets',
         columns: ['epoch', 'members', 'power', 'joined', 'left', 'entered'],
         rows: epochs.map(({ epoch, members, entered }, index) => {
-          const [now, before] = [nodesOf(members), nodesOf(epochs[index - 1]?.members ?? members)];
-          const [joined, left] = [
-            [...now].filter((node) => !before.has(node)),
-            [...before].filter((node) => !now.has(node)),
-          ];
+          const now = nodesOf(members);
+          const before = nodesOf(epochs[index - 1]?.members ?? members);
+          const joined = [...now].filter((node) => !before.has(node));
+          const left = [...before].filter((node) => !now.has(node));
           return [
             epochCell(epoch),
             members.length,

@@ -78,7 +78,9 @@ export class History {
 
   #observeHonest(observation: ViewObservation): void {
     const { kind, node, data, at, sequence } = observation;
-    const [epoch, view, height] = [numberIn(data, 'epoch'), numberIn(data, 'view'), numberIn(data, 'height')];
+    const epoch = numberIn(data, 'epoch');
+    const view = numberIn(data, 'view');
+    const height = numberIn(data, 'height');
     if (kind === 'certificate-accepted') this.#certificate(observation);
     else if (kind === 'view-entered') this.#viewOf(data).entered ??= { at, sequence, leader: textIn(data, 'leader') };
     else if (kind === 'proposal-refused') this.#viewOf(data).refusals.push(observation);
@@ -108,7 +110,8 @@ export class History {
   }
 
   #viewOf(data: ValueMap): SeenView {
-    const [epoch, view] = [numberIn(data, 'epoch'), numberIn(data, 'view')];
+    const epoch = numberIn(data, 'epoch');
+    const view = numberIn(data, 'view');
     return entryOf(this.views, viewKey(epoch, view), () => ({
       epoch,
       view,
@@ -134,7 +137,9 @@ export class History {
   #certificate({ node, data, at, sequence }: ViewObservation): void {
     const vote = textIn(data, 'vote');
     const block = vote === 'nullify' ? undefined : this.#blockOf(data);
-    const [digest, { certificates }, bitmap] = [block?.digest ?? '', this.#viewOf(data), data['signers']];
+    const digest = block?.digest ?? '';
+    const { certificates } = this.#viewOf(data);
+    const bitmap = data['signers'];
     const known = certificates.find((one) => one.vote === vote && one.digest === digest);
     if (known !== undefined) return void known.holders.add(node);
     // A quorum's word on the parent goes before that of a single voter.

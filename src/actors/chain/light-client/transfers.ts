@@ -46,10 +46,8 @@ function advance(step: Step, own: Own<State>): void {
 export const transfers = definePart<State>({
   name: 'transfers',
   initial({ self, config }) {
-    const [options, known] = [
-      lightClientOptionsOf(config).transfers,
-      config['known'] as Readonly<Record<string, readonly NodeId[]>>,
-    ];
+    const options = lightClientOptionsOf(config).transfers;
+    const known = config['known'] as Readonly<Record<string, readonly NodeId[]>>;
     const payers = known['light-client']!.slice(0, options.payers);
     if (!payers.includes(self)) return null;
     const payees = payers.length > 1 ? payers.filter((node) => node !== self) : known['validator']!.slice(0, 1);

@@ -19,7 +19,8 @@ function begin(own: Own<State>, round: number, updates: readonly Update[]): void
 }
 
 export function countShares(step: Step, own: Own<State>): void {
-  const [{ model, train, seed, partition }, workers] = [optionsOf(own.state), own.state.contributors];
+  const { model, train, seed, partition } = optionsOf(own.state);
+  const workers = own.state.contributors;
   begin(own, 0, []);
   run(step, cutShardsTask, { model, train, seed, partition, workers, owners: workers });
 }
@@ -85,12 +86,14 @@ function evaluated(step: Step, own: Own<State>, { round, base, updates, weights 
 }
 
 export function computed(step: Step, own: Own<State>, event: Happened<'computed' | 'computeFailed'>): void {
-  const [making, { job }] = [own.state.making!, own.state];
+  const making = own.state.making!;
+  const { job } = own.state;
   if (event.type === 'computeFailed') {
     step.reject('taskFailed', { task: event.task, reason: event.reason });
     return giveUp(step, own);
   }
-  const [result, { model, test, seed, samplesEach }] = [event.result as ValueMap, optionsOf(own.state)];
+  const result = event.result as ValueMap;
+  const { model, test, seed, samplesEach } = optionsOf(own.state);
   if (event.task === cutShardsTask.name) {
     const shares = result['shares'] as { worker: NodeId; samples: number }[];
     return own.set({

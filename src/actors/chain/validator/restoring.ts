@@ -55,7 +55,9 @@ export function firstContext(
   log: OpenedLog,
 ): ValidatorContext {
   const { chain, header, set, unbondingBlocks } = opened;
-  const [height, epoch, place] = [CountSchema, CountSchema, CountSchema];
+  const height = CountSchema;
+  const epoch = CountSchema;
+  const place = CountSchema;
   const blocks = recordsOf<BlockRecord>(records, 'block/', {
     height,
     isCertified: Schema.Boolean,

@@ -80,7 +80,8 @@ function isInDoubt(step: Step): boolean {
  * pruned.
  */
 function doesAThirdClaimFar(step: Step): boolean {
-  const [{ set }, { claims }] = [trusted(step), step.context.sync];
+  const { set } = trusted(step);
+  const { claims } = step.context.sync;
   return (
     3 * totalPower({ ...set, members: set.members.filter(({ node }) => isFar(step, claims[node]?.height ?? 0)) }) >
     totalPower(set)
@@ -92,7 +93,8 @@ export const mayCommit = (step: Step): boolean => step.context.sync.checkpoint =
 export function takeStatus(step: Step, from: NodeId, { height, epoch, view, asks, yours }: ChainStatus): void {
   const { context } = step;
   if (!step.affords(from, 'status')) return;
-  const [before, slot] = [context.sync.claims[from], slotNumber({ epoch, view })];
+  const before = context.sync.claims[from];
+  const slot = slotNumber({ epoch, view });
   const first = before?.slot ?? null;
   if (first === null && yours !== null) compareWithLog(step, yours);
   // A peer that restarts may fall back to the last view in which it voted.
@@ -207,7 +209,8 @@ export function executeAll(start: Ledger, blocks: readonly Block[]): Branch | st
 const readingBlocks: Continuation<NodeId> = {
   name: 'readingBlocks',
   done(step, from, [result]) {
-    const [{ blocks, certificate }, { tip }] = [result as FinalBlocks, step.context];
+    const { blocks, certificate } = result as FinalBlocks;
+    const { tip } = step.context;
     const fresh = blocks.filter(({ header }) => header.height > tip.header.height);
     if (fresh[0]?.header.height !== tip.header.height + 1 || !mayCommit(step)) return failed(step, from);
     const branch = executeAll(tip, fresh);
@@ -230,7 +233,8 @@ export const ledgerIn = ({ head, entries }: Snapshot): Ledger => ledgerOf(head.h
 const openingSnapshot: Continuation<NodeId> = {
   name: 'openingSnapshot',
   done(step, from, [result]) {
-    const [{ snapshot, handovers }, { context }] = [result as OpenedSnapshot, step];
+    const { snapshot, handovers } = result as OpenedSnapshot;
+    const { context } = step;
     const {
       head,
       head: {

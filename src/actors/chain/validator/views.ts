@@ -206,7 +206,8 @@ export function takeProposal(step: Step, from: NodeId, message: BlockProposed): 
 const checkingProposal: Continuation<{ from: NodeId; vote: Vote }> = {
   name: 'checkingProposal',
   done(step, { from, vote }, [isSigned]) {
-    const [{ context }, { ballot }] = [step, vote];
+    const { context } = step;
+    const { ballot } = vote;
     if (!isSigned) return step.blame(from, 'badVoteSignature');
     if (ballot.epoch !== step.set.epoch || !(ballot.digest in context.blocks)) return;
     context.proposals = [...context.proposals, { ballot, body: 'unchecked' }];

@@ -66,11 +66,13 @@ export function countVote(step: Step, { ballot, signer, signature }: Vote, isVer
 
 export function takeVote(step: Step, from: NodeId, message: VoteCast): void {
   const vote = { ballot: ballotIn(message), signer: message.signer, signature: message.signature };
-  const [{ ballot, signer }, { context }] = [vote, step];
+  const { ballot, signer } = vote;
+  const { context } = step;
   if (context.heard[from] !== context.tick) context.heard = { ...context.heard, [from]: context.tick };
   const refusal = refusalOfVote(step, vote);
   if (refusal !== undefined) return step.reject(refusal, from);
-  const [tally, isSigner] = [tallyOf(step, ballot.view), step.set.members[signer]!.node === from];
+  const tally = tallyOf(step, ballot.view);
+  const isSigner = step.set.members[signer]!.node === from;
   const conflict = conflictOf(tally, vote);
   if (conflict !== undefined && (isSigner || conflict.isVerified)) return accuse(step, from, conflict, vote);
   if (!isSigner) return step.reject('notTheSigner', from);
@@ -120,7 +122,8 @@ const checkingCertificate: Continuation<{ from: NodeId; certificate: Certificate
  * epoch.
  */
 export function acceptCertificate(step: Step, certificate: Certificate): void {
-  const [{ context }, { ballot, signers }] = [step, certificate];
+  const { context } = step;
+  const { ballot, signers } = certificate;
   if (!isNews(context.voter, ballot)) return;
   step.observe('certificate-accepted', { ...ballot, signers });
   if (ballot.vote !== 'finalize') context.toForward = [...context.toForward, certificate];
@@ -176,7 +179,8 @@ export function signAndForward(step: Step): void {
 
 function signCastVotes(step: Step): void {
   const { context } = step;
-  const [ballots, prunedTo] = [context.toSign.toReversed(), context.archive.finalSlot];
+  const ballots = context.toSign.toReversed();
+  const prunedTo = context.archive.finalSlot;
   const certificates = context.unlogged.filter(({ ballot }) => slotNumber(ballot) > prunedTo);
   const blocks = ballots.map(({ vote, digest }) =>
     vote === 'notarize' ? (context.blocks[digest]?.block ?? null) : null,

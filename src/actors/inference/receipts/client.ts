@@ -68,7 +68,8 @@ export function noteAnswer(
   seat: Seat,
   output: Payload,
 ): void {
-  const [{ server, session, position }, { count }] = [seat, seat.pending!];
+  const { server, session, position } = seat;
+  const { count } = seat.pending!;
   // The transcript does not compare a token that was released meanwhile. A false one earns nothing all the same.
   const released = request.tokens.slice(position + count + 1 - output.tokens.length, request.settled);
   if (output.tokens.some((token, index) => token !== (released[index] ?? token))) return;

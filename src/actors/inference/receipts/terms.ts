@@ -21,7 +21,8 @@ export const receiptNeeds = {
 } as const;
 
 export function termsOf({ self, config }: StartInput): Terms {
-  const [options, { manifest }] = [receiptsOptionsOf(config), config['inference'] as PreparedModel];
+  const options = receiptsOptionsOf(config);
+  const { manifest } = config['inference'] as PreparedModel;
   const credit = options.credit ?? creditContexts * manifest.shape.contextTokens;
   return {
     ...options,

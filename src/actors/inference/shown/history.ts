@@ -161,7 +161,9 @@ export class InferenceHistory {
 
   #ofRequest(request: SeenRequest, seen: ViewObservation): void {
     const { at, sequence, kind, data } = seen;
-    const [server, span, reason] = [textIn(data, 'server'), spanIn(data), textIn(data, 'reason')];
+    const server = textIn(data, 'server');
+    const span = spanIn(data);
+    const reason = textIn(data, 'reason');
     const overlaps = ({ from, to }: Span): boolean => from < span.to && span.from < to;
     const alert = (what: string, words: string): void =>
       this.#note(seen, what, 'alert', '', `${request.name}: ${words}`);
@@ -258,7 +260,8 @@ export class InferenceHistory {
   #ofPlacement(seen: ViewObservation): void {
     const { at, node, kind, data } = seen;
     if (kind === 'layers-served') {
-      const [server, span] = [this.#server(node), spanIn(data)];
+      const server = this.#server(node);
+      const span = spanIn(data);
       this.layers = Math.max(this.layers, Math.min(layersMax, numberIn(data, 'layers')));
       close(server.open, at, ({ what }) => what === 'holds');
       if (span.from < span.to) this.#open(server, 'holds', span, at);
@@ -331,7 +334,8 @@ export function paceOf({
   begun,
   tokens,
 }: SeenRequest): Record<'firstSeconds' | 'pauseSeconds' | 'tokensPerSecond', number | null> {
-  const [first, last] = [tokens[0], tokens.at(-1)];
+  const first = tokens[0];
+  const last = tokens.at(-1);
   if (first === undefined || last === undefined) {
     return { firstSeconds: null, pauseSeconds: null, tokensPerSecond: null };
   }

@@ -128,7 +128,8 @@ export const forgeries: readonly AdversaryDefinition[] = forgeryKinds.map(forgin
 
 function firstMemory(forgery: Forgery, { options, honest, liars, config }: AdversaryStart): Memory {
   const { aggregate: rule = { name: 'mean' }, selection } = (config['training'] ?? {}) as Partial<TrainingOptions>;
-  const [attack, form] = [forgery.attack(options, rule), compressedFormOf(config)];
+  const attack = forgery.attack(options, rule);
+  const form = compressedFormOf(config);
   return {
     attack,
     ...(form && { form }),

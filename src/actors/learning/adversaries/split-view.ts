@@ -51,7 +51,8 @@ export const splitView = defineAdversary<Memory>({
       return { say: [vault(`${ownPrefix}lists`, beginUnmasking.call({ ...input, masked })), command] };
     }
     if (command.type !== 'send' || command.message.kind !== 'SumAsked') return undefined;
-    const [{ to }, message] = [command, command.message as SumAsked];
+    const { to } = command;
+    const message = command.message as SumAsked;
     const other = withoutVictim[to];
     if (other === undefined) return undefined;
     if (message.step === 'confirm' && deceived.includes(to)) {

@@ -29,7 +29,9 @@ function rangesOf(rounds: ReadonlySet<number>): string {
 function readAlso(reader: ReportReader): ReportReader {
   const rows = new Map<string, Row>();
   const count = ({ node, data }: SeenObservation): void => {
-    const [attack, cause, round] = [String(data['attack']), String(data['cause']), Number(data['round'])];
+    const attack = String(data['attack']);
+    const cause = String(data['cause']);
+    const round = Number(data['round']);
     const example = `round ${round}, ${node}: ${String(data['detail'])}`;
     const row: Row = rows.get(`${attack} ${cause}`) ?? {
       attack,

@@ -133,7 +133,9 @@ function goAround(draft: Draft, member: NodeId | undefined): boolean {
 function invite(draft: Draft): void {
   const { context } = draft;
   const { options, ledger, agreement } = context;
-  const [round, attempts, workers] = [ledger.round + 1, context.attempts + 1, takingPart(ledger)];
+  const round = ledger.round + 1;
+  const attempts = context.attempts + 1;
+  const workers = takingPart(ledger);
   const clients = inIdOrder(
     sampleWorkers(workers, workersPerRound(options, workers.length), selectionKey(options.seed, round)),
   );
@@ -179,7 +181,8 @@ function beginStep(draft: Draft, serving: Serving): void {
 function sendRequests(draft: Draft): void {
   const { serving, unsent, inFlight } = summingOf(draft.context);
   const { round, attempt, step: name, asked } = present(serving, 'the step of a sum');
-  let [bytes, count] = [inFlight.reduce((sum, worker) => sum + asked[worker]!.bytes, 0), 0];
+  let bytes = inFlight.reduce((sum, worker) => sum + asked[worker]!.bytes, 0);
+  let count = 0;
   for (; count < unsent.length && bytes < bytesInFlightMax; count += 1) {
     const body = asked[unsent[count]!]!;
     draft.commands.push(send(unsent[count]!, { kind: 'SumAsked', round, attempt, step: name, body }));
@@ -277,7 +280,8 @@ export const takeProgress = step((draft, event) => {
 
 function proposeCohort(draft: Draft, sum: BlobRef, list: BlobRef, count: number): void {
   if (!areEnough(draft.context, count)) return giveUp(draft);
-  const [round, size] = [draft.context.ledger.round + 1, summingOf(draft.context).invited];
+  const round = draft.context.ledger.round + 1;
+  const size = summingOf(draft.context).invited;
   patch(draft, { summing: null, failedAttempts: 0 });
   draft.commands.push(observe('sum-step-begun', { round, step: 'mask', workers: count }));
   proposeCommand(draft, { kind: 'workersSelected', selection: { round, draw: 1, size, count, list, atUs: 0, sum } });

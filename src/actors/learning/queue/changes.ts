@@ -110,7 +110,8 @@ function listVerified(step: QueueStep, checked: CheckedList, peer: NodeId): void
   };
   if ('problem' in checked) return refuse('badList', checked.problem);
 
-  const [offered, own] = [checked.list, step.state.list];
+  const offered = checked.list;
+  const own = step.state.list;
   const lost = findRolledBack(offered.trainings, own.trainings);
   if (offered.version > own.version && lost === undefined) return saveList(step, offered);
 

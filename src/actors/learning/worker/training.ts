@@ -159,7 +159,8 @@ export const takeEvaluation = act<WorkerContext, WorkerEvent>(({ context, event 
  * equivocation. A worker that masks sends none after a restart.
  */
 export function hasStateToSave({ context }: WorkerArguments): boolean {
-  const [{ kept, numerics }, { consent, privacy, sites, secureAggregation }] = [trainedOf(context), context.options];
+  const { kept, numerics } = trainedOf(context);
+  const { consent, privacy, sites, secureAggregation } = context.options;
   return kept !== null || ((consent ?? privacy ?? sites ?? numerics) !== undefined && secureAggregation === undefined);
 }
 

@@ -43,7 +43,8 @@ function checked(at: At, bundle: BlobRef | undefined, place: number): Checked | 
       state: { parameters, workload },
     },
   } = at;
-  const [{ challenge, ends }, opening] = [lease!, fetchedOpening(at, place)];
+  const { challenge, ends } = lease!;
+  const opening = fetchedOpening(at, place);
   if (bundle === undefined || opening === undefined) return undefined;
   const drawing = drawCheckSeed.call({ name: step.profile.self, challenge: challenge!.seed, opening: opening.blob });
   const seed = askedOfVault<BlobRef>(at, `seed ${place}`, drawing);
@@ -56,7 +57,8 @@ function checked(at: At, bundle: BlobRef | undefined, place: number): Checked | 
 
 /** It prefers to dispute a segment, because those that confirmed it are then slashed too. */
 function byRepetition(at: At, bundle: BlobRef | undefined): Verdict | undefined {
-  const [{ challenge, ends, result }, state] = [at.job.lease!, artifactOf(at)];
+  const { challenge, ends, result } = at.job.lease!;
+  const state = artifactOf(at);
   const fit = bundle && state && made(at, 'fit', checkFitTask, { bundle, state, stepGas: at.job.terms.stepGas });
   // The gas of such a lease does not bound the time that a repetition takes.
   if (fit === 'stepGasTooLow') return 'unavailable';
@@ -89,7 +91,9 @@ function judged(at: At): Verdict | undefined {
     },
   } = at;
   if (terms.batches > bundleBatchesMax) return 'unavailable';
-  const [bundle, left, { reviewBlocks }] = [bundleOf(at), deadline - step.height, parameters];
+  const bundle = bundleOf(at);
+  const left = deadline - step.height;
+  const { reviewBlocks } = parameters;
   // Rules 2 have no openings.
   const findings = hasRules2(parameters)
     ? ['unreadable']
@@ -149,7 +153,8 @@ function verdictOf(at: At): Verdict | undefined {
 
 /** What a dispute needs is on the disk before the call. */
 export function findingOf(at: At): Wish | undefined {
-  const [{ id: job }, { number: lease, ends, artifact }] = [at.job, at.job.lease!];
+  const { id: job } = at.job;
+  const { number: lease, ends, artifact } = at.job.lease!;
   const verdict = itemOf<Verdict>(at, 'verdict') ?? verdictOf(at);
   if (verdict === undefined) return undefined;
   decided(at, 'verdict', () => verdict);

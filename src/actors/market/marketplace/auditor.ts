@@ -35,7 +35,8 @@ const isInRing = (floor: Floor, account: string): boolean => floor.ownerOf(accou
 
 /** The chance that a second draw leaves a false segment unseen, or seats only friends. */
 function escapeOf(floor: Floor, { lease }: Leased): number {
-  const [{ samples, segments, panel }, candidates] = [floor.setting.parameters, floor.entry(candidatesKey)!];
+  const { samples, segments, panel } = floor.setting.parameters;
+  const candidates = floor.entry(candidatesKey)!;
   const friends = candidates.filter(({ account }) => isInRing(floor, account)).length;
   let onlyFriends = 1;
   for (let seat = 0; seat < Math.min(panel, candidates.length); seat += 1) {
@@ -79,15 +80,19 @@ function holdsBack(
 }
 
 function giveSecret(floor: Floor, me: Participant, member: Member, beacon: Beacon): void {
-  const [{ account }, { commitments }] = [me, member];
-  const [secret, next] = [secretOf(floor, account, commitments), commitmentOf(floor, account, commitments + 1)];
+  const { account } = me;
+  const { commitments } = member;
+  const secret = secretOf(floor, account, commitments);
+  const next = commitmentOf(floor, account, commitments + 1);
   const call = { type: 'beacon', round: beacon.round, secret, next } as const;
   if (me.strategy !== 'colluding' || !holdsBack(floor, account, member, beacon.open!, call)) floor.call(account, call);
 }
 
 /** The place of the first sampled segment that is wrong: −1 for none, and undefined while the check is under way. */
 function check(floor: Floor, me: Participant, job: Leased): number | undefined {
-  const [{ work, parameters, workload }, { lease }, { report }] = [floor.setting, job, floor.deskOf(job)];
+  const { work, parameters, workload } = floor.setting;
+  const { lease } = job;
+  const { report } = floor.deskOf(job);
   const sampled = lease.challenge!.segments.map((index) => ({
     index,
     segment: segmentOf(lease, parameters.segments, index),
@@ -102,7 +107,8 @@ function check(floor: Floor, me: Participant, job: Leased): number | undefined {
   });
   if (floor.height < doneAt) return undefined;
   return sampled.findIndex(({ index, segment }, place) => {
-    const [opening, { before, after }] = [openSegment(work, report!.checkpoints[index]!, segment), lease.ends[place]!];
+    const opening = openSegment(work, report!.checkpoints[index]!, segment);
+    const { before, after } = lease.ends[place]!;
     return checkSegment(work, opening, segment, before, after, fromHex(me.account)) === 'wrong';
   });
 }
@@ -127,7 +133,8 @@ function copy(floor: Floor, me: Participant, { id, lease, deadline }: Leased): R
 }
 
 function audit(floor: Floor, me: Participant, job: Leased): void {
-  const [{ account }, { lease }] = [me, job];
+  const { account } = me;
+  const { lease } = job;
   const of = { job: job.id, lease: lease.number };
   const exposure = me.strategy === 'colluding' && isInRing(floor, lease.worker) ? exposureAt(floor, job) : null;
   if (sitsInTrial(lease, account)) return playTrial(floor, me, job, exposure);
@@ -144,8 +151,10 @@ function audit(floor: Floor, me: Participant, job: Leased): void {
 }
 
 export function actAsAuditor(floor: Floor, me: Participant): void {
-  const [{ account, name: node, identities }, beacon] = [me, floor.entry(beaconKey)!];
-  const [member, { stake }] = [floor.entry(memberKey(account)), identities[0]!];
+  const { account, name: node, identities } = me;
+  const beacon = floor.entry(beaconKey)!;
+  const member = floor.entry(memberKey(account));
+  const { stake } = identities[0]!;
   const settings = () => ({
     slots: 0,
     priceMin: 0,

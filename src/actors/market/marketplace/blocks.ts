@@ -81,7 +81,9 @@ const announce = (floor: Floor, events: readonly LedgerEvent[], { header: { heig
   events.forEach(({ kind, data }) => floor.observe(kind, { ...data, height }));
 
 export function openMarket(config: ValueMap, dice: Dice): Advanced {
-  const [options, workload, written] = [marketplaceOptionsOf(config), workloadOf(config), ledgerOptionsOf(config)];
+  const options = marketplaceOptionsOf(config);
+  const workload = workloadOf(config);
+  const written = ledgerOptionsOf(config);
   const salt = digestOf('marketplace-salt', [0, 1].map(expand(dice, 'salt')));
   const participants = participantsOf({ salt, options, workload }, dice);
   const balances = {
@@ -94,7 +96,8 @@ export function openMarket(config: ValueMap, dice: Dice): Advanced {
     account: (name: string) => accountOf(salt, name, 0),
     vote: (name: string) => accountOf(salt, name, 1),
   };
-  const [ledger, parameters] = [genesisOf(plan, keys), present(plan.market, "the market of a marketplace's ledger")];
+  const ledger = genesisOf(plan, keys);
+  const parameters = present(plan.market, "the market of a marketplace's ledger");
   const { work } = makeJob('surrogate', { seed: choose(dice, 'data', 0x7fff_ffff), stepGas: workload.stepGas });
   const setting = {
     salt,
@@ -128,7 +131,8 @@ export function openMarket(config: ValueMap, dice: Dice): Advanced {
 }
 
 function drawOutage(floor: Floor, me: Participant, dice: Dice): void {
-  const [{ outages, outageBlocks }, { name, downUntil: before }] = [floor.setting.options, me];
+  const { outages, outageBlocks } = floor.setting.options;
+  const { name, downUntil: before } = me;
   const isTraining = (): boolean =>
     floor.jobs(floor.entry(memberKey(me.account))?.jobs ?? []).some(({ status }) => status === 'assigned');
   if (before !== null) me.downUntil = floor.height < before ? before : null;
@@ -166,7 +170,8 @@ function noteRefusals(floor: Floor, candidates: readonly Transaction[], refused:
   const byId = new Map(candidates.map((one) => [transactionId(one), one]));
   for (const { id, reason } of refused) {
     const { from, action } = byId.get(id)!;
-    const [owner, call] = [floor.ownerOf(from), action.type === 'market' ? action.call.type : action.type];
+    const owner = floor.ownerOf(from);
+    const call = action.type === 'market' ? action.call.type : action.type;
     floor.commands.push(reject(reason, { call, participant: owner.name }));
     if ((call === 'draft' || call === 'grant-consent') && !passingReasons.has(reason)) owner.arrivals = [];
   }
@@ -202,7 +207,8 @@ export function advance(market: Market, dice: Dice): Advanced {
       if (me.downUntil === null && (me.strategy === 'front-runner') === isLate) turnOf[me.side](floor, me);
     }
   }
-  const [candidates, { header, set }] = [candidatesOf(floor), market.ledger];
+  const candidates = candidatesOf(floor);
+  const { header, set } = market.ledger;
   const view = (header.epoch === set.epoch ? header.view : 0) + 1;
   const {
     executed: { events, ...ledger },

@@ -12,7 +12,9 @@ import type { Floor, Leased, Participant } from './floor.ts';
  * dispute begins.
  */
 function stateBefore(floor: Floor, job: Leased, { whole }: Dispute, account: string, step: number): Uint8Array {
-  const [{ state, report }, { work }, { lease }] = [floor.deskOf(job), floor.setting, job];
+  const { state, report } = floor.deskOf(job);
+  const { work } = floor.setting;
+  const { lease } = job;
   const claim = { work, state, span: lease, trained: report!.trained };
   if (account === lease.worker) return claimedState(claim, step - lease.first);
   return stateAfter(work, claimedState(claim, whole.first - lease.first), {
@@ -31,7 +33,8 @@ export function playDispute(
 ): void {
   const { id, move, lease, dispute, terms } = found;
   if (lease === null || dispute === null || (duty !== 'split' && duty !== 'choose' && duty !== 'witness')) return;
-  const [job, { range, whole, subject, challenger }] = [{ ...found, lease }, dispute];
+  const job = { ...found, lease };
+  const { range, whole, subject, challenger } = dispute;
   if (subject === 'delivery') {
     return floor.call(account, nextPartOf(job, floor.deskOf(job).report!.checkpoints.at(-1)!));
   }

@@ -64,8 +64,10 @@ function refuse(message: string): never {
 }
 
 function checkMarketplace(options: MarketplaceOptions, beside: ValueMap): void {
-  const [workload, ledger] = [workloadOf(beside), ledgerOptionsOf(beside)];
-  const [{ stepGas }, { market: parameters }] = [workload, ledger];
+  const workload = workloadOf(beside);
+  const ledger = ledgerOptionsOf(beside);
+  const { stepGas } = workload;
+  const { market: parameters } = ledger;
   if (parameters === undefined) return;
   if (
     options.dealerJobs !== undefined &&

@@ -101,7 +101,8 @@ export function resultsOf({
   profits,
   ends,
 }: Market): ValueMap {
-  const [statements, settled] = [statementsOf({ ...profits, height }), ends['settled'] ?? 0];
+  const statements = statementsOf({ ...profits, height });
+  const settled = ends['settled'] ?? 0;
   return {
     ...Object.fromEntries(
       perHead(statements).map(({ side, strategy, profit }) => [profitName(side, strategy), profit]),

@@ -30,14 +30,12 @@ export function isFinished(floor: Pick<Floor, 'entry'>, { account, arrivals }: P
 }
 
 function review(floor: Floor, me: Participant, job: Leased): void {
-  const [
-    {
-      salt,
-      workload: { recheck },
-      work,
-    },
-    { id, lease, deadline },
-  ] = [floor.setting, job];
+  const {
+    salt,
+    workload: { recheck },
+    work,
+  } = floor.setting;
+  const { id, lease, deadline } = job;
   const of = { job: id, lease: lease.number };
   const rechecks =
     recheck > 0 && Number(drawBelow(salt, `recheck ${id} ${lease.number}`, BigInt(wholeBps))) < recheck * wholeBps;
@@ -66,7 +64,8 @@ function draft(
   drafted: number,
   room: number,
 ): void {
-  const [{ workload, terms, parameters }, { height }] = [floor.setting, floor];
+  const { workload, terms, parameters } = floor.setting;
+  const { height } = floor;
   for (let number = drafted; number < drafted + room && (arrivals[number] ?? Infinity) <= height; number += 1) {
     const id = jobIdOf(account, number);
     const seed = Number.parseInt(id.slice(0, 12), 16);
@@ -89,14 +88,12 @@ function draft(
 
 /** It waits while the base fee is above its limit, and offers no more than one block can take. */
 function fund(floor: Floor, { account }: Participant, drafts: readonly MarketJob[]): void {
-  const [
-    {
-      workload: { baseFeeMax, steps },
-      terms,
-      parameters,
-    },
-    { baseFee, funded },
-  ] = [floor.setting, floor.entry(pricesKey)!];
+  const {
+    workload: { baseFeeMax, steps },
+    terms,
+    parameters,
+  } = floor.setting;
+  const { baseFee, funded } = floor.entry(pricesKey)!;
   if (tokensOf(baseFee) > baseFeeMax) return;
   const most = Math.min(
     fundedMax - funded,

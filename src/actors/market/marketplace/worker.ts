@@ -40,9 +40,11 @@ function isFunded(floor: Floor, me: Participant, account: string, amount: number
 }
 
 function join(floor: Floor, me: Participant, identity: Identity): Identity {
-  const [{ account, stake, nonce: first }, admission] = [identity, floor.entry(admissionKey)!];
+  const { account, stake, nonce: first } = identity;
+  const admission = floor.entry(admissionKey)!;
   if (!isFunded(floor, me, account, stake)) return identity;
-  const [seed, target] = [admission.seeds[0]!, ticketTarget(admission, floor.setting.parameters, floor.height)];
+  const seed = admission.seeds[0]!;
+  const target = ticketTarget(admission, floor.setting.parameters, floor.height);
   const tries = Math.ceil(Math.min(triesPerBlockMax, me.speed / ticketGas) / me.identities.length);
   const nonce = solveTicket(ticketChallenge(seed, account), target, first, tries);
   floor.spend(account, 'ticket', (nonce === undefined ? tries : nonce - first + 1) * ticketGas);
@@ -59,7 +61,10 @@ function join(floor: Floor, me: Participant, identity: Identity): Identity {
 }
 
 function train(floor: Floor, me: Participant, { paid }: Member, job: Leased): number {
-  const [{ work, parameters }, { lease }, desk, { height }] = [floor.setting, job, floor.deskOf(job), floor];
+  const { work, parameters } = floor.setting;
+  const { lease } = job;
+  const desk = floor.deskOf(job);
+  const { height } = floor;
   const { score } = decayed(
     floor.entry(reputationKey(lease.worker)) ?? { score: 0, at: height },
     height,
@@ -70,10 +75,8 @@ function train(floor: Floor, me: Participant, { paid }: Member, job: Leased): nu
   if (floor.finishOf(me, trained * work.stepGas) > job.deadline) return job.deadline + 1;
   const claim = { work, state: desk.state, span: lease, trained };
   const checkpoints = claimedCheckpoints(claim, parameters.segments);
-  const [digests, falseSegment] = [
-    checkpoints.map((state) => stateDigest(state)),
-    falseSegmentOf(claim, parameters.segments),
-  ];
+  const digests = checkpoints.map((state) => stateDigest(state));
+  const falseSegment = falseSegmentOf(claim, parameters.segments);
   floor.desks[job.id] = { ...desk, report: { trained, checkpoints, digests, falseSegment } };
   if (falseSegment !== null) floor.tell('work-falsified', { account: lease.worker, job: job.id, lease: lease.number });
   return floor.compute(me, 'training', trained * work.stepGas);
@@ -87,7 +90,9 @@ export function exposureAt(floor: Floor, job: Leased): Exposure {
 }
 
 function reveal(floor: Floor, me: Participant, job: Leased): void {
-  const [{ lease }, { trained, digests }, { work, parameters }] = [job, floor.deskOf(job).report!, floor.setting];
+  const { lease } = job;
+  const { trained, digests } = floor.deskOf(job).report!;
+  const { work, parameters } = floor.setting;
   if (!reveals(me, exposureAt(floor, job))) return;
   if (hasRules2(parameters)) return showOrReveal(floor, me, job);
   floor.once(job, 'opening', () => {
@@ -103,7 +108,8 @@ function reveal(floor: Floor, me: Participant, job: Leased): void {
 }
 
 function serve(floor: Floor, me: Participant, account: string, member: Member, found: MarketJob): void {
-  const [{ id, offer, offers, lease, terms }, duty] = [found, dutyOf(found, account, floor.height)];
+  const { id, offer, offers, lease, terms } = found;
+  const duty = dutyOf(found, account, floor.height);
   if (duty === 'answer') {
     const canFinish =
       floor.finishOf(me, offer!.steps * terms.stepGas) < floor.height + floor.setting.parameters.leaseBlocks;

@@ -40,7 +40,9 @@ type Known = { readonly step: number; readonly state: BlobRef | undefined };
  * The checkpoints of its own training or repetition, as far as they truly follow from the first state of the dispute.
  */
 function heldCheckpoints(at: Case): Known[] {
-  const [lease, { whole }, { segments }] = [at.job.lease!, at.job.dispute!, at.own.state.parameters];
+  const lease = at.job.lease!;
+  const { whole } = at.job.dispute!;
+  const { segments } = at.own.state.parameters;
   const held = itemOf<Trained>(at, trainedLabel) ?? itemOf<Trained>(at, repeatedLabel);
   const count = Math.min(segmentCount(lease, segments), (held?.falseSegment ?? Infinity) + 1);
   const known = (held?.checkpoints ?? [])
@@ -59,7 +61,8 @@ function stateBefore(at: Case, bundle: BlobRef, target: number): BlobRef | undef
     .filter(({ step, state }) => state !== undefined && step <= target)
     .toSorted((a, b) => b.step - a.step);
   if (nearest?.state === undefined || nearest.step === target) return nearest?.state;
-  const [state, span] = [nearest.state, { first: nearest.step, steps: target - nearest.step }];
+  const state = nearest.state;
+  const span = { first: nearest.step, steps: target - nearest.step };
   const input = { bundle, stepGas: at.job.terms.stepGas, state, span, segments: 1, trained: span.steps };
   const reached = made(
     at,

@@ -29,8 +29,11 @@ function labelOf(wanted: Wanted): string {
 
 /** A bundle is large, so at first only one node is asked for it. */
 function ask(at: Case, wanted: Wanted, sources: readonly NodeId[]): void {
-  const [{ step, own, job }, { asking }, label] = [at, folderOf(at), labelOf(wanted)];
-  const [{ ticks }, before] = [step.context, asking[label]];
+  const { step, own, job } = at;
+  const { asking } = folderOf(at);
+  const label = labelOf(wanted);
+  const { ticks } = step.context;
+  const before = asking[label];
   if (before !== undefined && ticks - before.at < (before.at === before.since ? 1 : askTicks)) return;
   const nodes = [...new Set(sources)].filter((node) => node !== step.profile.self);
   changeFolder(own, job.id, { asking: { ...asking, [label]: { nodes, since: before?.since ?? ticks, at: ticks } } });
@@ -91,7 +94,8 @@ function requestFor(given: Given): [Wanted, BlobRef, bytesMax: number] {
 
 /** A node has one try for each item of a lease, so it cannot keep the party checking. */
 export function takeGiven(step: Step, own: Own<Party>, from: NodeId, given: Given): void {
-  const [folder, [wanted, blob, bytesMax]] = [own.state.folders[given.job], requestFor(given)];
+  const folder = own.state.folders[given.job];
+  const [wanted, blob, bytesMax] = requestFor(given);
   const label = labelOf(wanted);
   if (folder?.asking[label]?.nodes.includes(from) !== true) return step.reject('notAsked', { from });
   if (blob.bytes > bytesMax) return step.reject('tooLarge', { from });

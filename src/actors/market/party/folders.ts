@@ -187,7 +187,8 @@ export function dropFolder(step: Step, own: Own<Party>, id: Digest): void {
 
 /** Of an earlier lease only the models stay from which the job may continue. */
 export function takeJob(step: Step, own: Own<Party>, job: MarketJob): void {
-  const [before, era] = [own.state.folders[job.id]!.job, eraOf(job)];
+  const before = own.state.folders[job.id]!.job;
+  const era = eraOf(job);
   changeFolder(own, job.id, { job, shownAt: step.height });
   if (before !== null && eraOf(before) === era && before.offers === job.offers) return;
   changeFolder(own, job.id, { asking: {} });

@@ -89,7 +89,8 @@ export function playersOf(config: ValueMap, side: Side, strategy: Strategy): Nod
 
 /** Without a market the node is a light client with nothing to do. */
 function firstState<State extends Party>({ side, initial }: Conduct<State>, start: StartInput): State | null {
-  const [{ market: parameters }, workload] = [genesisPlanOf(start.config), workloadOf(start.config)];
+  const { market: parameters } = genesisPlanOf(start.config);
+  const workload = workloadOf(start.config);
   if (parameters === undefined) return null;
   const nodes = nodesOf(start.config, roleOfSide[side]);
   const player = {
@@ -117,7 +118,8 @@ function firstState<State extends Party>({ side, initial }: Conduct<State>, star
 
 /** A leaky bucket of half a period, so that fast blocks do not make it ask for more proofs than validators give. */
 function poll<State extends Party>(conduct: Conduct<State>, step: Step, own: Own<State>): void {
-  const [{ folders, requests, pollAt, polledIn }, { ticks, reads }] = [own.state, step.context];
+  const { folders, requests, pollAt, polledIn } = own.state;
+  const { ticks, reads } = step.context;
   if (step.now < pollAt) return;
   conduct.poll(step, own);
   for (const id of Object.keys(folders).sort()) {
@@ -202,7 +204,8 @@ function advance<State extends Party>(conduct: Conduct<State>, step: Step, own: 
     if (job !== null) wishes.push(wishInJob(conduct, { step, own, job }));
   }
   serve(step, own, conduct.opener);
-  const [account, { endedAt, refused, ordered }] = [accountOf(step, step.profile.self), own.state];
+  const account = accountOf(step, step.profile.self);
+  const { endedAt, refused, ordered } = own.state;
   const action = pendingOf(account)[0]?.transaction.action;
   const lateAt = action?.type === 'market' ? overtakenAt(conduct, step, own.state, action.call) : undefined;
   if (lateAt !== undefined) withdrawLate(step, account, lateAt, overtaken);
@@ -221,7 +224,8 @@ function advance<State extends Party>(conduct: Conduct<State>, step: Step, own: 
 
 /** Each repetition of a refused call raises its fee, so the pauses between them double. */
 function ended(step: Step, own: Own<Party>, reason: string | null): void {
-  const [{ ordered, refused }, { ticks }] = [own.state, step.context];
+  const { ordered, refused } = own.state;
+  const { ticks } = step.context;
   const recent = Object.entries(without(refused, ordered)).filter(
     ([, { times, until }]) => ticks < until + (2 << times),
   );

@@ -35,7 +35,8 @@ export function joiningOf(step: Step, own: Own<State>): Wish | undefined {
     before !== null && admission.seeds.includes(before.seed)
       ? before
       : { seed: admission.seeds[0]!, next: 0, found: null };
-  const [{ seed, next, found }, target] = [search, targetOf(own.state)];
+  const { seed, next, found } = search;
+  const target = targetOf(own.state);
   if (found !== null && meetsTarget(found.digest, target)) {
     const ticket = { seed, nonce: found.nonce };
     const call = {

@@ -32,7 +32,8 @@ function train(at: CaseOf<State>): void {
     },
   } = at;
   const { artifact, first, steps } = job.lease!;
-  const [bundle, state] = [fetchedBundle(at, [job.node]), fetchedState(at, artifact, [job.holder, job.node])];
+  const bundle = fetchedBundle(at, [job.node]);
+  const state = fetchedState(at, artifact, [job.holder, job.node]);
   const trained = itemOf<Trained>(at, trainedLabel);
   if (trained !== undefined) return trained.checkpoints.forEach((checkpoint) => putState(at, checkpoint));
   const busy = Object.values(making).filter(({ label }) => label === trainedLabel).length;
@@ -90,7 +91,8 @@ export function revealFor(at: CaseOf<State>): Wish | undefined {
       state: { player, parameters, friendKeys },
     },
   } = at;
-  const [trained, challenge] = [itemOf<Trained>(at, trainedLabel), lease!.challenge!];
+  const trained = itemOf<Trained>(at, trainedLabel);
+  const challenge = lease!.challenge!;
   if (trained === undefined) return undefined;
   const exposure = exposureOf(challenge, trained.falseSegment, (auditor) => friendKeys.includes(auditor), parameters);
   if (!reveals(player, exposure)) return undefined;
@@ -113,7 +115,8 @@ export function openingOf(at: Case, place: number): BlobRef | undefined {
       state: { parameters },
     },
   } = at;
-  const [trained, bundle] = [itemOf<Trained>(at, trainedLabel), itemOf<BlobRef>(at, bundleLabel)];
+  const trained = itemOf<Trained>(at, trainedLabel);
+  const bundle = itemOf<BlobRef>(at, bundleLabel);
   if (trained === undefined || bundle === undefined || hasRules2(parameters)) return undefined;
   const index = lease!.challenge!.segments[place]!;
   const { first, steps } = segmentOf(lease!, parameters.segments, index);

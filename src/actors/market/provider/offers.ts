@@ -58,7 +58,8 @@ function objectionTo(at: CaseOf<State>): string | null | undefined {
   if (consent === undefined) return void read(step, consentKey(job.consent));
   const fault = consentFault(at, consent);
   if (fault !== undefined) return fault;
-  const [bundle, state] = [fetchedBundle(at, [job.node]), fetchedState(at, job.artifact, [job.holder, job.node])];
+  const bundle = fetchedBundle(at, [job.node]);
+  const state = fetchedState(at, job.artifact, [job.holder, job.node]);
   const fit = bundle && state && made(at, 'fit', checkFitTask, { bundle, state, stepGas: job.terms.stepGas });
   if (fit !== 'fits') return fit;
   return keeps(at, bundleLabel, stateLabel(job.artifact)) ? null : undefined;

@@ -47,7 +47,8 @@ function isTrueResult(at: At): boolean | undefined {
     step,
     job: { id, holder, lease },
   } = at;
-  const [bundle, state] = [itemOf<BlobRef>(at, bundleLabel), fetchedState(at, lease!.artifact, [lease!.node, holder])];
+  const bundle = itemOf<BlobRef>(at, bundleLabel);
+  const state = fetchedState(at, lease!.artifact, [lease!.node, holder]);
   const result = bundle && state && repeatedLease(at, bundle, state)?.at(-1);
   if (result === undefined) return undefined;
   putState(at, result);
@@ -92,7 +93,8 @@ export function reviewOf(at: At): Wish | undefined {
   const rechecks = decided(at, 'rechecks', () => uniform(step.dice, `recheck ${job}`) < workload.recheck);
   const response = sponsorResponseOf(player, lease!, rechecks, parameters);
   if (response === 'ignore') return undefined;
-  const [result, before] = [fetchedState(at, digest!, [node]), stateOf(at, artifact)];
+  const result = fetchedState(at, digest!, [node]);
+  const before = stateOf(at, artifact);
   const isOdd = result !== undefined && before !== undefined && result.bytes !== before.bytes;
   if (!review.includes('disputed') && (response !== 'confirm' || isOdd)) {
     const isSound = response === 'dispute' && before !== undefined ? false : isTrueResult(at);
@@ -132,7 +134,8 @@ export function conclude(
 /** It waits for the last model as long as the ledger has the job. */
 export function concludeEnded(at: At): void {
   const { step, own, job } = at;
-  const [state, { test }] = [fetchedState(at, job.artifact, [job.holder]), own.state.options];
+  const state = fetchedState(at, job.artifact, [job.holder]);
+  const { test } = own.state.options;
   if (state === undefined) return;
   if (job.status === 'settled' && test !== null) {
     const accuracy = made(at, 'accuracy', accuracyTask, { state, test });

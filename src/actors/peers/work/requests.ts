@@ -54,7 +54,8 @@ export function request(
   if (Object.keys(node.state.requests).length >= pendingMax) {
     return resume(node, next, requestError('failed', `${pendingMax} requests are under way; try again later`));
   }
-  const [id, deadline] = [newId(node), node.now + seconds * microsPerSecond];
+  const id = newId(node);
+  const deadline = node.now + seconds * microsPerSecond;
   put(node, 'requests', id, { key, question, sentAt: null, deadline, next });
   node.observe('request-made', { id, peer, request: question.kind });
   node.wakeAt(deadline);
@@ -67,7 +68,8 @@ export function requestStatistics(node: WorkNode, keys: readonly string[], next:
 
 function transmit(node: WorkNode, id: string): void {
   const pending = node.state.requests[id]!;
-  const [{ question }, peer] = [pending, nameOf(node, pending.key)];
+  const { question } = pending;
+  const peer = nameOf(node, pending.key);
   const session = node.session(peer);
   put(node, 'requests', id, { ...pending, sentAt: session === undefined ? null : node.now });
   if (session === undefined) node.connect(peer);

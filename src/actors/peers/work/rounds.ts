@@ -73,7 +73,8 @@ const openRound: Next<null> = continuation('openRound', (node) => {
   if (current !== null || present.length + submitted.length === 0) return;
   const refusal = whyModelIsRefused(node, node.state.training!.settings);
   if (refusal !== undefined) return halt(node, refusal);
-  const [attempt, shards] = [newId(node), isRunning(node) ? [dataset!.shards[0]!, ...present] : []];
+  const attempt = newId(node);
+  const shards = isRunning(node) ? [dataset!.shards[0]!, ...present] : [];
   change(node, { attempt });
   gather(node, shards, (shard, next) => ask(node, shard, attempt, next), collected({ attempt, shards }));
 });
@@ -201,7 +202,8 @@ const merged = continuation(
   (node, { attempt, workers, updates, submitters, ...counted }: Merge, model: Fallible<Evaluated>) => {
     if (node.state.attempt !== attempt) return;
     if (isError(model)) return isTransient(model) ? endAttempt(node) : halt(node, model.reason);
-    const [before, { weights, accuracy, loss }] = [node.state.training!, model];
+    const before = node.state.training!;
+    const { weights, accuracy, loss } = model;
     const round = before.round + 1;
     const phase = round >= before.rounds ? 'finished' : before.phase;
     const point = { round, accuracy, loss, updates };
@@ -259,7 +261,8 @@ const saveAgain: Next<Closing> = continuation('saveAgain', (node, closing: Closi
 });
 
 export function restoreTraining(node: WorkNode, records: ValueMap): void {
-  const [dataset, training] = [restoredDataset(records), records['training'] as Training | undefined];
+  const dataset = restoredDataset(records);
+  const training = records['training'] as Training | undefined;
   change(node, { dataset });
   if (training === undefined) return;
   const points = entriesOf(records, 'point/').map(([, record]) => record as { training: string; point: CurvePoint });

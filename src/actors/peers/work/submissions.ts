@@ -65,7 +65,8 @@ type SubmitUpdate = Extract<RequestBody, { kind: 'SubmitUpdate' }> & { readonly 
 
 /** The shard that a worker was given is its authorisation, and bounds its weight. */
 export function receiveUpdate(node: WorkNode, message: SubmitUpdate, from: PeerName): void {
-  const [{ id, update, samples }, { training }] = [message, node.state];
+  const { id, update, samples } = message;
+  const { training } = node.state;
   const submitter = { key: node.contact(from)!.key, id };
   const shard = remoteShards(node).find(({ key }) => key === submitter.key);
   if (shard === undefined || node.contact(from)?.introduced) {

@@ -296,7 +296,8 @@ const gradientSubmit = operation({
   },
   result: { round: CountSchema },
   run(node, { gradient: numbers, safetensors, samples = 1, ...chosen }, id) {
-    const [gradient, oversize] = [numbers ?? safetensors, oversizeOf(safetensors)];
+    const gradient = numbers ?? safetensors;
+    const oversize = oversizeOf(safetensors);
     const model = node.state.training ?? node.state.received;
     if (model === null) return node.decline(id, noModel);
     if (gradient === undefined || (numbers && safetensors)) {

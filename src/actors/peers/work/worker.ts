@@ -87,7 +87,8 @@ function admits(node: WorkNode, caller: Caller): boolean {
 
 export function serve(node: WorkNode, message: RequestBody & { id: string }, from: PeerName): void {
   if (message.kind === 'SubmitUpdate') return receiveUpdate(node, message, from);
-  const [caller, session] = [{ key: node.contact(from)!.key, id: message.id }, node.arrivedIn!];
+  const caller = { key: node.contact(from)!.key, id: message.id };
+  const session = node.arrivedIn!;
   if (!admits(node, caller)) return;
   if (isBusy(node)) return reply(node, caller, requestError('failed', 'it is busy; try again'));
   node.observe('request-served', { peer: from, request: message.kind });
@@ -118,7 +119,8 @@ export function serve(node: WorkNode, message: RequestBody & { id: string }, fro
 const opened = continuation('opened', (node, caller: Caller, bundle: Fallible<OpenedBundle>) => {
   if (!admits(node, caller)) return;
   if (isError(bundle)) return refuse(node, caller, 'invalidBundle', bundle.reason);
-  const [{ bundles }, { name, root }] = [node.state, bundle];
+  const { bundles } = node.state;
+  const { name, root } = bundle;
   const path = `${caller.key}/${name}`;
   if (
     !(path in bundles) &&
@@ -191,7 +193,8 @@ function train(node: WorkNode, { caller, weights }: Arrival, sent: Order): void 
   if (weights?.blob !== order.weights || (isKnown && weights.bytes !== 4 * parametersOf(order))) {
     return refuse(node, caller, 'wrongWeights', 'the weights are not those of the order');
   }
-  const [{ state }, { trainingFor, bundles }] = [statisticsOf(node), node.state];
+  const { state } = statisticsOf(node);
+  const { trainingFor, bundles } = node.state;
   if (state !== 'started') return reply(node, caller, requestError('failed', `its work is ${state}`));
   if (trainingFor.includes(caller.key) || trainingFor.length >= ordersAtOnceMax) {
     return reply(node, caller, requestError('failed', 'it is busy with another round'));
@@ -212,7 +215,8 @@ function train(node: WorkNode, { caller, weights }: Arrival, sent: Order): void 
 const trained = continuation(
   'trained',
   (node, job: { caller: Caller; order: Order; weights: BlobRef }, result: Fallible<Trained>) => {
-    const [{ caller, order, weights }, { done, trainingFor }] = [job, node.state];
+    const { caller, order, weights } = job;
+    const { done, trainingFor } = node.state;
     change(node, { trainingFor: trainingFor.filter((key) => key !== caller.key) });
     const outcome = isError(result) ? result.reason : `${result.samples} samples, loss ${result.loss.toFixed(4)}`;
     log(node, `round ${order.round} for ${nameOf(node, caller.key)}: ${outcome}`);

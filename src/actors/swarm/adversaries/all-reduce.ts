@@ -116,7 +116,8 @@ const corruptParts = adversary(
   { factor: 10 },
   (memory, { compression, spans }, to, message) => {
     if (!hasValues(message)) return undefined;
-    const [span, key] = [spans[message.part], `${ownPrefix}scale ${memory.count}`];
+    const span = spans[message.part];
+    const key = `${ownPrefix}scale ${memory.count}`;
     if (span === undefined) return undefined;
     return {
       memory: { ...memory, held: [...memory.held, { key, to, message }], count: memory.count + 1 },

@@ -41,7 +41,8 @@ type PeerMessage = SwarmMessage | MatchmakingMessage | AllReduceMessage | Checkp
 export type PeerEvent = RoleEvent<PeerMessage>;
 
 const kindsOf = (messages: readonly MessageDefinition[]): string[] => messages.map(({ kind }) => kind);
-const [matchmakingKinds, allReduceKinds] = [kindsOf(matchmakingMessages), kindsOf(allReduceMessages)];
+const matchmakingKinds = kindsOf(matchmakingMessages);
+const allReduceKinds = kindsOf(allReduceMessages);
 const isOfMatchmaking = (message: PeerMessage): message is MatchmakingMessage =>
   matchmakingKinds.includes(message.kind);
 const isOfAllReduce = (message: PeerMessage): message is AllReduceMessage => allReduceKinds.includes(message.kind);

@@ -81,7 +81,8 @@ function seek(turn: Turn): void {
 export function reviseSearch(turn: Turn): void {
   const { peer } = turn;
   if (peer.phase !== 'grouping') return;
-  const [before, now] = [peer.candidates, candidatesOf(peer)];
+  const before = peer.candidates;
+  const now = candidatesOf(peer);
   if (before[0] !== now[0] || (now[0] === peer.self && before.join() !== now.join())) seek(turn);
 }
 

@@ -55,7 +55,8 @@ export function faultModelOf(
   const roles = [...new Set(nodes.map(({ role }) => role))];
   const kinds = chaos?.kinds ?? chaosKindsDefault().map(({ name }) => name);
   const transports = new Set(roles.flatMap(({ protocols }) => protocols.map(({ transport }) => transport)));
-  const [hasStreams, hasDatagrams] = [transports.has('stream'), transports.has('datagram')];
+  const hasStreams = transports.has('stream');
+  const hasDatagrams = transports.has('datagram');
   const watchers = roles.filter(({ machine }) =>
     ['linkUp', 'linkDown'].some((event) => machine.events.includes(event)),
   );

@@ -58,7 +58,8 @@ function differingParts(before: Value | undefined, after: Value | undefined): [P
   }
   const [old, now] = [before, after].map((value) => (isTree(value) ? withoutTrees(value) : value));
   if (isList(old) && isList(now)) return differingItems(old, now);
-  const [oldFields, fields] = [fieldsOf(old), fieldsOf(now)];
+  const oldFields = fieldsOf(old);
+  const fields = fieldsOf(now);
   return oldFields && fields && [oldFields, fields];
 }
 
@@ -92,7 +93,8 @@ function fieldsOf(value: Value | undefined): Parts | undefined {
 /** Leaves out the common beginning and end, so that taking the first item of a queue is one change. */
 function differingItems(old: readonly Value[], now: readonly Value[]): [Parts, Parts] {
   const shorter = Math.min(old.length, now.length);
-  let [head, tail] = [0, 0];
+  let head = 0;
+  let tail = 0;
   while (head < shorter && old[head] === now[head]) head += 1;
   while (head + tail < shorter && old.at(-1 - tail) === now.at(-1 - tail)) tail += 1;
   const middleOf = (items: readonly Value[]): Parts =>

@@ -99,7 +99,8 @@ function namedBy({ message, facts, timeline }: Finding): (leaf: Leaf) => boolean
 export function counterpartOf({ finding, facts, watches, steps }: Evidence): number[] {
   if (facts.length !== 1 || finding.timeline !== undefined) return [];
   const isNamed = namedBy(finding);
-  let [counterpart, most]: [number[], number] = [[], 1];
+  let counterpart: number[] = [];
+  let most: number = 1;
   for (const { sequence, node, observed } of steps.values()) {
     for (const { kind, fields } of sequence < facts[0]! ? observed : []) {
       const named = watches.has(kind) ? leavesOf([fields, node]).filter(isNamed).length : 0;

@@ -110,7 +110,8 @@ export function traceChanges(changes: readonly DataChange[], { activities, writt
     const serving = activities.filter((one) => one.request === request);
     if (serving.length === 0) continue; // It arrived after the failure.
 
-    const [first, last] = [serving[0]!, serving.at(-1)!];
+    const first = serving[0]!;
+    const last = serving.at(-1)!;
     const writes = activities
       .filter(({ node, sequence }) => node === first.node && sequence >= first.sequence && sequence <= last.sequence)
       .flatMap(({ deeds }) => deeds.filter(isWrite))

@@ -14,7 +14,8 @@ interface Printed {
 }
 
 /** So many of the latest observations are compared, and those of so many nodes are told. */
-const [comparedMax, nodesMax] = [2_000, 3];
+const comparedMax = 2_000;
+const nodesMax = 3;
 
 function printedBy(activity: Activity, { watches }: Property): Printed[] {
   const { sequence, at, node, deeds } = activity;

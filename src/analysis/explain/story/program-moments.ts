@@ -31,7 +31,8 @@ type Calls = ReadonlySet<string | undefined>;
 type Chosen = Map<Activity, Reason>;
 
 /** So many told steps back from a fact are main ones, and so many are told at all. */
-const [mainDistance, distanceMax] = [6, 14];
+const mainDistance = 6;
+const distanceMax = 14;
 /** A chain ends where it has met the same thing so often, as in a loop. */
 const repeatsMax = 3;
 const rivalsMax = 3;

@@ -41,7 +41,8 @@ class KindCount implements MeasureWatch {
 }
 
 function meanOf({ kind, field, roundField = '' }: Measure, fromRound: number | undefined): MeasureWatch {
-  let [sum, count] = [0, 0];
+  let sum = 0;
+  let count = 0;
   return {
     observe(observation) {
       const value = observation.honest && observation.kind === kind ? observation.data[field] : undefined;

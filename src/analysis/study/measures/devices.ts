@@ -47,10 +47,8 @@ const sumOf =
 
 /** (Σx)² / (n·Σx²), after Jain, Chiu and Hawe (1984). */
 function fairnessOf(seen: Seen): number | null {
-  const [sum, squares] = [
-    sumOf('busySeconds')(seen) ?? 0,
-    seen.uses.reduce((all, { busySeconds: x }) => all + x * x, 0),
-  ];
+  const sum = sumOf('busySeconds')(seen) ?? 0;
+  const squares = seen.uses.reduce((all, { busySeconds: x }) => all + x * x, 0);
   return sum === 0 ? null : (sum * sum) / (seen.uses.length * squares);
 }
 

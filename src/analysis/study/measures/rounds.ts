@@ -79,7 +79,8 @@ const overRounds =
     about: `${about} from the first opened round to the last closed one${per === 'round' ? ', by closed rounds' : ''}.`,
     start: (parameters, { progress }) => new RoundsSpan(progress, take, per, parameters),
   });
-const [aRound, allRounds] = [overRounds('round'), overRounds('run')];
+const aRound = overRounds('round');
+const allRounds = overRounds('run');
 
 const withoutKinds = (measure: StudyMeasure): StudyMeasure => ({
   ...measure,

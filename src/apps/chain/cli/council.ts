@@ -99,7 +99,8 @@ export async function show(call: Call, file: string | undefined): Promise<Shown>
 }
 
 export async function sign(call: Call, file: string): Promise<Shown> {
-  const [read, wallet] = [await readOrder(file), readWallet(walletFileOf(call.flags.from!, call))];
+  const read = await readOrder(file);
+  const wallet = readWallet(walletFileOf(call.flags.from!, call));
   const approvals = merged([...read.approvals, { signer: wallet.account, signature: wallet.sign(bytesOf(read)) }]);
   if (approvals.length > councilMax) {
     throw new CommandRefused(`${file} has ${councilMax} signatures, the most that an order takes`);

@@ -130,7 +130,8 @@ export function enter(entrance: Entrance, terminal: Terminal): Gateway {
 export function gatewayOf(call: Call): Gateway | undefined {
   const folder = folderOf(call);
   const known = gateways.get(call.terminal)?.get(resolve(folder));
-  const [file, configuration] = [join(folder, 'genesis.json'), join(folder, 'node.yaml')];
+  const file = join(folder, 'genesis.json');
+  const configuration = join(folder, 'node.yaml');
   if (known !== undefined || !existsSync(file) || !existsSync(configuration)) return known;
   const words = nodeWordsIn(configuration);
   if (!isStrangerId(String(words['id']))) return undefined;

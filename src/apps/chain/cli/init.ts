@@ -126,7 +126,8 @@ function keysOf(plan: GenesisPlan, call: Call): NamedKeys {
   const keysFolder = join(folderOf(call), 'keys');
   return Object.fromEntries(
     namesIn(plan).map((name) => {
-      const [role, wallet] = [parseNodeId(name)?.role, walletFileOf(name, call)];
+      const role = parseNodeId(name)?.role;
+      const wallet = walletFileOf(name, call);
       if (role !== undefined && role !== 'validator') {
         return [name, { account: derivedKey(keysFolder, name, 'account', 'ed25519') }];
       }
@@ -206,7 +207,8 @@ export function firstCheckpointOf(plan: GenesisPlan): Omit<Files['checkpoint'], 
 
 export async function init(call: Call, given: string | undefined): Promise<Shown> {
   const folder = folderOf(call);
-  const [scenarioPath, genesisPath] = [join(folder, 'chain.yaml'), join(folder, 'genesis.json')];
+  const scenarioPath = join(folder, 'chain.yaml');
+  const genesisPath = join(folder, 'genesis.json');
   if (!existsSync(join(folder, 'wallets'))) orRefuse('read', folder, () => refuseForeignFolder(folder));
   const { loaded, file } = await load(call, given);
   const unkeyed = planIn(loaded);
@@ -232,7 +234,8 @@ export async function init(call: Call, given: string | undefined): Promise<Shown
     const rulesNote = market && earlierRulesNotes[Number(market['rules'] ?? 1)];
     if (rulesNote !== undefined) call.terminal.words(rulesNote);
   }
-  const [ledger, { sections }] = [ledgerWords(loaded, plan), loaded.scenario];
+  const ledger = ledgerWords(loaded, plan);
+  const { sections } = loaded.scenario;
   const open = ledger['open'] === true && { network: openNetworkOf(ledger, sections, identities.publicKeys) };
   const genesis = { ...first, written: before?.written ?? timeNow(), ...open };
   // A chain that exists may have been opened, or may have got more nodes.

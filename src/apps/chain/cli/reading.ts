@@ -149,14 +149,14 @@ export async function account(call: Call, name: string): Promise<Shown> {
   const id = accountToRead(name, call);
   const reader = await readerOf(call);
   const { entry, header } = await reader.read(accountKey(id));
-  const [stake, registered, earned] = [
-    await reader.entry(stakeKey(id)),
-    await reader.entry(validatorKey(id)),
-    await reader.entry(reputationKey(id)),
-  ];
+  const stake = await reader.entry(stakeKey(id));
+  const registered = await reader.entry(validatorKey(id));
+  const earned = await reader.entry(reputationKey(id));
   const reputation =
     earned && decayed(earned, Math.max(header.height, earned.at), (await reader.need(parametersKey)).entry).score;
-  const [balance, nonce, bonded] = [decimal(entry?.balance ?? 0), entry?.nonce ?? 0, decimal(stake?.bonded ?? 0)];
+  const balance = decimal(entry?.balance ?? 0);
+  const nonce = entry?.nonce ?? 0;
+  const bonded = decimal(stake?.bonded ?? 0);
   const unbonding = (stake?.unbonding ?? []).map(({ amount, until }) => ({ amount: decimal(amount), until }));
   const validator = registered && {
     node: registered.node,

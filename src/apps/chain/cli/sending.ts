@@ -146,11 +146,15 @@ async function deliver(
   open: OpenNext,
 ): Promise<Shown> {
   const { from, nonce, action } = transaction;
-  const [id, fee, waits] = [transactionId(transaction), decimal(transaction.fee), call.flags.wait !== false];
+  const id = transactionId(transaction);
+  const fee = decimal(transaction.fee);
+  const waits = call.flags.wait !== false;
   const facts = { id, from, nonce, fee, type: action.type };
   const again = `Repeat the command with --nonce ${nonce} --fee ${fee}, which cannot execute it twice`;
   call.terminal.words(`Sending ${id} with --nonce ${nonce} --fee ${fee}`);
-  let [reader, polls, mayBeWaiting] = [first, 0, false];
+  let reader = first;
+  let polls = 0;
+  let mayBeWaiting = false;
   try {
     const outcome = await persisting(call, untilMs, async () => {
       const turn = polls;
@@ -230,7 +234,8 @@ async function sendOnce(call: Call, untilMs: number, actionOf: ActionOf): Promis
   const { account: from, sign } = walletOf(flags.from!, call);
   const givenFee = flags.fee === undefined ? undefined : amountOf(flags.fee, '--fee');
   const givenNonce = flags.nonce === undefined ? undefined : countOf(flags.nonce, '--nonce');
-  const [validators, own] = [validatorsOf(call), await ownVerifier(call)];
+  const validators = validatorsOf(call);
+  const own = await ownVerifier(call);
   let hasWaited = false;
   const { reader, unsigned } = (await persisting(call, untilMs, async () => {
     try {

@@ -23,7 +23,9 @@ export async function checkpoint(call: Call, file: string): Promise<Shown> {
     entry: { unbondingBlocks },
   } = await reader.need(parametersKey);
   const { entry: set, header } = await reader.need(setKey);
-  const [{ chain, signatures }, { height }, digest] = [reader.verifier.anchor, header, headerDigest(header)];
+  const { chain, signatures } = reader.verifier.anchor;
+  const { height } = header;
+  const digest = headerDigest(header);
   if (call.flags.checkpoint !== undefined && height === reader.verifier.anchor.height) {
     throw new ChainFailed(
       'unavailable',

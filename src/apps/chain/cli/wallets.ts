@@ -93,7 +93,8 @@ export function accountOf(text: string, call: Call): string {
  * wallet.
  */
 export function accountToRead(text: string, call: Call): string {
-  const [file, wallet] = [join(folderOf(call), 'chain.yaml'), walletFileOf(text, call)];
+  const file = join(folderOf(call), 'chain.yaml');
+  const wallet = walletFileOf(text, call);
   if (!isName(text) || existsSync(wallet) || !existsSync(file)) return accountOf(text, call);
   const parsed = parseSource(
     orRefuse('read', file, () => readFileSync(file, 'utf8')),

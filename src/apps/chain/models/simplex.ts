@@ -82,7 +82,9 @@ function simplex({
   const movesOf = isWhole ? (one: number) => validators.movesOf(one) : nextVotesOf(validators);
   const honestNeeded = quorumOf(four) - 1 - (plant === 'small-quorum' ? 1 : 0);
   const votedByAtLeast = (state: State, count: number): number => {
-    const [a, b, c] = [castBy(state, 0), castBy(state, 1), castBy(state, 2)];
+    const a = castBy(state, 0);
+    const b = castBy(state, 1);
+    const c = castBy(state, 2);
     return count === 1 ? a | b | c : count === 2 ? (a & b) | (a & c) | (b & c) : a & b & c;
   };
   const certifiedIn = (state: State): number => votedByAtLeast(state, honestNeeded);
@@ -98,7 +100,8 @@ function simplex({
   return {
     init: () => [honest.map(() => 0)],
     actions(state) {
-      const [certified, actions] = [certifiedIn(state), [] as Action[]];
+      const certified = certifiedIn(state);
+      const actions = [] as Action[];
       for (const who of honest) {
         for (const move of movesOf(state[who]!, certified)) {
           const isPossible =

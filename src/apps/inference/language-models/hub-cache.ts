@@ -15,7 +15,8 @@ import { below, huggingFaceHome, pathIn, type Environment } from './hub-settings
 
 export const isCommit = (text: string): boolean => /^[0-9a-f]{40}$/u.test(text);
 
-const [weightsName, indexName] = ['model.safetensors', 'model.safetensors.index.json'];
+const weightsName = 'model.safetensors';
+const indexName = 'model.safetensors.index.json';
 const optionalNames = new Set(['tokenizer_config.json', 'chat_template.jinja', 'generation_config.json']);
 
 const existing = (folders: readonly string[], ...names: string[]): string[] =>

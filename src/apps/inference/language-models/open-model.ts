@@ -89,7 +89,8 @@ async function filesOf(name: string, options: OpenOptions): Promise<ModelFiles> 
 
 /** A timeout of node:vm also ends a regular expression that backtracks without end. */
 function deadlineOf(timeoutMs: number): Deadline {
-  const [context, script] = [createContext(), new Script('work()')];
+  const context = createContext();
+  const script = new Script('work()');
   return <Result>(work: () => Result): Result => {
     context['work'] = work;
     try {

@@ -45,7 +45,8 @@ export async function tinyModelFile(precision: Precision): Promise<Uint8Array> {
     ...tensor,
     read: () => data.slice(tensor.begin, tensor.end),
   }));
-  const [{ shape }, sourceOf] = [config, tensorSources(config, tensors)];
+  const { shape } = config;
+  const sourceOf = tensorSources(config, tensors);
   const piecesOf = (layer: number): Uint8Array[] => packLayer(shape, precision, layer, sourceOf(layer));
   const file = modelFile({ shape, precision, endTokens, tokenizer, piecesOf }, sha256Pure);
   packed.set(precision, file);

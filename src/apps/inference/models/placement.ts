@@ -131,7 +131,8 @@ export const model = defineModel({
     },
   },
   build: ({ servers, newcomers, deaths, layers, holds, replicas, rules }) => {
-    const [sizes, rule] = [{ layers, holds: Math.min(holds, layers), replicas }, rules === 'orrery' ? orrery : petals];
+    const sizes = { layers, holds: Math.min(holds, layers), replicas };
+    const rule = rules === 'orrery' ? orrery : petals;
     const decisions = new Map<string, Plan>();
     const decide = (self: number, server: Server): Plan => {
       const key = JSON.stringify([self, server]);

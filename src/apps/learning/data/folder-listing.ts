@@ -83,7 +83,8 @@ export async function listFolder(
     const folders: { name: string; path: string }[] = [];
     const filesBefore = files.length;
     for (const own of names.filter((one) => !isIgnored(one))) {
-      const [name, path] = [prefix + own.normalize('NFC'), join(folder, own)];
+      const name = prefix + own.normalize('NFC');
+      const path = join(folder, own);
       const named = formats.find((format) => fileEndings[format].test(own));
       const stats = statSync(path, { throwIfNoEntry: named !== undefined });
       if (stats?.isDirectory() === true) {

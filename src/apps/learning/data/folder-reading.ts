@@ -101,7 +101,8 @@ async function decodedImages(
 ): Promise<FolderEntry[] | undefined> {
   const { decodeImage } = await import('./image-decoding.ts');
   const entries: FolderEntry[] = [];
-  let [size, total] = [asked, 0];
+  let size = asked;
+  let total = 0;
   for (const { name, path, bytes } of files) {
     await nextTurn(); // Signals and heartbeats are served meanwhile.
     // An image in no folder has no class, and must not decide the size of the others.

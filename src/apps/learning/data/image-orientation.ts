@@ -23,7 +23,8 @@ export function orientationOf(bytes: Uint8Array, format: 'png' | 'jpeg'): number
 const beginsWith = (bytes: Buffer, text: string): boolean => bytes.toString('latin1', 0, text.length) === text;
 
 function jpegMetadata(file: Buffer): Metadata {
-  const [application1, startOfScan] = [0xffe1, 0xffda];
+  const application1 = 0xffe1;
+  const startOfScan = 0xffda;
   const found: Metadata = {};
   for (let at = 2; at + 4 <= file.length && file.readUInt16BE(at) !== startOfScan;) {
     const marker = file.readUInt16BE(at);

@@ -49,7 +49,8 @@ export async function readSites(parent: string, request: FolderRequest): Promise
   const root = join(parent, request.path);
   if (!existsSync(root)) return undefined;
   const folder = request.holds === 'site' ? parent : root;
-  const [entries, notes]: [FolderEntry[], string[]] = [[], []];
+  const entries: FolderEntry[] = [];
+  const notes: string[] = [];
   const isData = (name: string): boolean =>
     hasTables(request) ? isTableName(name) : request.format !== 'images' && fileEndings[request.format].test(name);
   let totalBytes = 0;

@@ -63,7 +63,8 @@ export class ModelKeeper {
     if (entry.entry === 'life') this.#begin();
     if (entry.entry !== 'observed' || this.#outcome === undefined) return;
     if (entry.kind !== this.#outcome.kind && entry.kind !== this.#outcome.evaluatedKind) return;
-    const [round, blob] = [entry.data[this.#outcome.roundField], entry.data[this.#outcome.modelField]];
+    const round = entry.data[this.#outcome.roundField];
+    const blob = entry.data[this.#outcome.modelField];
     if (typeof round !== 'number' || typeof blob !== 'string' || round < (this.#latest?.round ?? 0)) return;
     this.#parts.provenance?.advance(round, blob);
     const weights = this.#parts.named(blob);

@@ -62,7 +62,8 @@ function inJavaScript(kernel: tf.KernelFunc, newBackend: () => tf.KernelBackend)
     dtype,
   });
   return ({ inputs, attrs = {} }) => {
-    const [own, other] = [tf.backend(), newBackend()];
+    const own = tf.backend();
+    const other = newBackend();
     const copies = Object.entries(inputs).map(([name, input]) => [name, input && copy(input, own, other)]);
     const result = kernel({ inputs: Object.fromEntries(copies), attrs, backend: other });
     return Array.isArray(result) ? result.map((output) => copy(output, other, own)) : copy(result, other, own);

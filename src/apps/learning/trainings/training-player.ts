@@ -94,7 +94,8 @@ export class TrainingPlayer implements ActorPort {
 
   start(order: OrderInput<'queue/play'>): void {
     const { log } = this.#parts.member;
-    const [executor, loaded] = [this.#parts.executor(), this.#parts.loaded()];
+    const executor = this.#parts.executor();
+    const loaded = this.#parts.loaded();
     const wrote: NodeWatcher['wrote'] = (entry) => {
       if (entry.entry === 'observed') executor.observe(entry.kind, entry.data);
     };

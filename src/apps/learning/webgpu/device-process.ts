@@ -40,7 +40,8 @@ export class DeviceProcess implements DeviceHolder {
 
   async open(lost: (failure: DeviceFailure) => void): Promise<string> {
     const child = forkDevice();
-    let [isOpen, unanswered] = [false, 0];
+    let isOpen = false;
+    let unanswered = 0;
     const fail = (words: string): void => {
       if (this.#fail(words) && isOpen) lost(this.#failure!);
     };

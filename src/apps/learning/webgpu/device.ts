@@ -10,7 +10,10 @@ import { bufferNames, shaderOf, type Kernel } from '../../../ml/webgpu/kernel.ts
 export type AwaitDevice = <Answer>(answer: Promise<Answer>) => Promise<Answer>;
 
 /** The values of GPUBufferUsage, GPUShaderStage and GPUMapMode, which Node does not have as globals. */
-const [mapRead, copySource, copyDestination, storage] = [0x1, 0x4, 0x8, 0x80];
+const mapRead = 0x1;
+const copySource = 0x4;
+const copyDestination = 0x8;
+const storage = 0x80;
 const computeStage = 0x4;
 
 const pipelinesMax = 4_096;

@@ -46,7 +46,8 @@ export function deviceTaskOf(task: TaskDefinition, value: Value): DeviceTask | u
   return async (train, context) => {
     try {
       const begun = beginTraining(input, context);
-      const [{ weights, options }, data] = [begun, present(begun.data, 'the shard')];
+      const { weights, options } = begun;
+      const data = present(begun.data, 'the shard');
       if (model.name === 'layers') requireFit(model, data, options.batch);
       return finishTraining(input, begun, await train({ model, weights, data, options }), context);
     } catch (error) {

@@ -31,10 +31,13 @@ export async function trainOnDevice(
   data: Dataset,
   options: TrainingOptions,
 ): Promise<TrainingResult> {
-  const [samples, count, { carried, correction, proximal = 0 }] = [data.labels.length, start.length, options];
+  const samples = data.labels.length;
+  const count = start.length;
+  const { carried, correction, proximal = 0 } = options;
   const batch = Math.min(options.batch, samples);
   const plan = planStep(model, model.name === 'layers' ? model.loss : defaultLoss(data), batch, options);
-  const [steps, recordWords] = [options.epochs * Math.ceil(samples / batch), recordWordsOf(plan)];
+  const steps = options.epochs * Math.ceil(samples / batch);
+  const recordWords = recordWordsOf(plan);
   const fitting = Math.min(
     submissionMax.words / recordWords,
     submissionMax.operations / (3 * forwardOperations(model) * batch),
@@ -64,7 +67,8 @@ export async function trainOnDevice(
       records: buffer('records', stepsAtOnce * recordWords),
     }));
     await runSteps(device, plan, buffers, data, options);
-    const [weights, losses] = [await device.read(buffers.weights), await device.read(buffers.losses)];
+    const weights = await device.read(buffers.weights);
+    const losses = await device.read(buffers.losses);
     limitStatistics(tensorsOf(model), start, weights);
     const result = { ...lastEpochOf(data, losses), steps, weights };
     if (carried === undefined) return result;
@@ -86,7 +90,8 @@ async function runSteps(
   const { gpu, bindings: layout } = device;
   const pipelines: GPUComputePipeline[] = [];
   for (const kernel of plan.kernels) pipelines.push(await device.pipelineOf(kernel));
-  const [records, recordBytes] = [new Uint32Array(buffers.records.size / floatBytes), recordWordsOf(plan) * floatBytes];
+  const records = new Uint32Array(buffers.records.size / floatBytes);
+  const recordBytes = recordWordsOf(plan) * floatBytes;
   const resources = [
     ...bufferNames.map((name) => ({ buffer: buffers[name] })),
     { buffer: buffers.records, size: recordBytes },
@@ -96,7 +101,8 @@ async function runSteps(
   for (const sizes of stepRecords(plan, data, options, records)) {
     await device.wait(gpu.queue.onSubmittedWorkDone());
     await device.checked(() => {
-      const [encoder, group] = [gpu.createCommandEncoder(), gpu.createBindGroup({ layout, entries })];
+      const encoder = gpu.createCommandEncoder();
+      const group = gpu.createBindGroup({ layout, entries });
       const pass = encoder.beginComputePass();
       for (const [step, samples] of sizes.entries()) {
         pass.setBindGroup(0, group, [step * recordBytes]);
@@ -115,7 +121,8 @@ async function runSteps(
 /** Each epoch overwrites the losses of the one before it. */
 function lastEpochOf(data: Dataset, losses: Float32Array): PassResult {
   return passOver(data, Uint32Array.from(data.labels.keys()), 1, ([place]) => {
-    const [lossSum, score] = [losses[floatsPerLoss * place!]!, losses[floatsPerLoss * place! + 1]!];
+    const lossSum = losses[floatsPerLoss * place!]!;
+    const score = losses[floatsPerLoss * place! + 1]!;
     return data.targets === undefined ? { lossSum, correct: score } : { lossSum, correct: 0, squaredError: score };
   });
 }

@@ -106,7 +106,8 @@ function reduced(entries: Entries, first: Entries): Entries {
 }
 
 function callsIn(entries: Entries): (readonly [Sent, string])[] {
-  const [job, beacon] = [jobIn(entries), entryOf(entries, beaconKey)!];
+  const job = jobIn(entries);
+  const beacon = entryOf(entries, beaconKey)!;
   const revoke = {
     call: { type: 'revoke-consent', consent: grant.manifest.hash },
     words: 'revoke the consent',
@@ -135,7 +136,9 @@ function callsIn(entries: Entries): (readonly [Sent, string])[] {
 }
 
 function lapsesIn(entries: Entries): (readonly [Entries, string])[] {
-  const [{ deadline, expiresAt, lease }, beacon, past] = [jobIn(entries), entryOf(entries, beaconKey)!, now - 1];
+  const { deadline, expiresAt, lease } = jobIn(entries);
+  const beacon = entryOf(entries, beaconKey)!;
+  const past = now - 1;
   const withJob = (changes: Partial<MarketJob>): Entries => ({
     ...entries,
     [marketJobKey(jobId)]: { ...jobIn(entries), ...changes },

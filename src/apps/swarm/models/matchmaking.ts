@@ -24,7 +24,8 @@ const joinsOf = ({ peers }: World) => peers.flatMap(({ joined }) => joined);
 
 /** The peer that was asked has the request, and a timer at which it will answer. */
 function isHeld(world: World, index: number): boolean {
-  const [names, { search }] = [namesOf(world), world.peers[index]!.state];
+  const names = namesOf(world);
+  const { search } = world.peers[index]!.state;
   if (search === null) return true;
   const { requests, closeAt } = world.peers[names.indexOf(search.asked)]!.state;
   return closeAt !== null && requests.some(({ peer, ticket }) => peer === names[index] && ticket === search.ticket);

@@ -80,9 +80,11 @@ interface Interface {
 }
 
 function interfaceOf(body: Buffer, isLittle: boolean): Interface {
-  let [ticksPerMs, offsetMs] = [1e3, 0];
+  let ticksPerMs = 1e3;
+  let offsetMs = 0;
   for (let at = 8; at + 4 <= body.length;) {
-    const [code, length] = [uint16(body, at, isLittle), uint16(body, at + 2, isLittle)];
+    const code = uint16(body, at, isLittle);
+    const length = uint16(body, at + 2, isLittle);
     const value = body.subarray(at + 4, at + 4 + length);
     if (code === 9 && value.length === 1) ticksPerMs = Math.pow(value[0]! < 0x80 ? 10 : 2, value[0]! & 0x7f) / 1000;
     if (code === 14 && value.length === 8) {
@@ -101,13 +103,15 @@ const numberedBlocks: ReadonlySet<number> = new Set([9, 0xbad, 0x40000bad]);
 
 function* parseBlocks(firstType: Buffer, found: Found): Parser {
   let interfaces: Interface[] = [];
-  let [isLittle, timeMs] = [true, 0];
+  let isLittle = true;
+  let timeMs = 0;
   for (let typeBytes = firstType; ; typeBytes = yield [4, true]) {
     const isSection = typeBytes.readUInt32BE() === sectionType;
     const head = yield [isSection ? 8 : 4];
     if (isSection) [isLittle, interfaces] = [head[4] === 0x4d, []];
     if (isSection && uint32(head, 4, isLittle) !== 0x1a2b3c4d) throw new Malformed('a section names no byte order');
-    const [type, length] = [uint32(typeBytes, 0, isLittle), uint32(head, 0, isLittle)];
+    const type = uint32(typeBytes, 0, isLittle);
+    const length = uint32(head, 0, isLittle);
     const bodyBytes = length - 8 - head.length;
     if (bodyBytes < (fixedBytes[type] ?? 0) || length > blockBytesMax) {
       throw new Malformed(`a block claims ${length} bytes`);
@@ -161,7 +165,8 @@ export async function readFrames(
   chunks: AsyncIterable<Uint8Array>,
   onFrame: (frame: Frame) => void,
 ): Promise<FramesRead> {
-  let [packets, steps] = [0, 0];
+  let packets = 0;
+  let steps = 0;
   const parser = parseFile((frame) => {
     packets += 1;
     if (frame !== undefined) {

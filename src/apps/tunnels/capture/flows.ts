@@ -111,7 +111,8 @@ export class FlowTable {
   }
 
   #trackedOf(packet: Packet): Tracked {
-    const [from, to] = [endpointText(packet.source), endpointText(packet.destination)];
+    const from = endpointText(packet.source);
+    const to = endpointText(packet.destination);
     const key = from < to ? `${packet.protocol} ${from} ${to}` : `${packet.protocol} ${to} ${from}`;
     const young = this.#young.get(key);
     const known = young ?? this.#old.get(key);

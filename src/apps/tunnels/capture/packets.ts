@@ -119,7 +119,8 @@ const ipv6Options: ReadonlySet<number> = new Set([0, 43, 60]);
 
 function fromIpv6(ip: Buffer): Carried | Skipped {
   if (ip.length < 40) return malformed;
-  let [protocol, start] = [ip[6]!, 40];
+  let protocol = ip[6]!;
+  let start = 40;
   while (ipv6Options.has(protocol)) {
     if (start + 8 > ip.length) return malformed;
     [protocol, start] = [ip[start]!, start + 8 + ip[start + 1]! * 8];

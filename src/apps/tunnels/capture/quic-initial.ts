@@ -51,7 +51,8 @@ interface Initial {
 function* initialsIn(datagram: Buffer): Generator<Initial> {
   for (let rest = datagram; beginsQuic(rest);) {
     const cursor = new Cursor(rest, 'the QUIC datagram');
-    const [type, version] = [(cursor.uint(1) >> 4) & 3, cursor.uint(4)];
+    const type = (cursor.uint(1) >> 4) & 3;
+    const version = cursor.uint(4);
     const { initialType, retryType } = versions.get(version)!;
     if (type === retryType) return;
     const destinationId = cursor.vector(1);
@@ -152,7 +153,8 @@ export class QuicHandshake {
     }
     const frames = open(initial, initial.destinationId, 'client');
     if (frames === undefined) return undefined;
-    const [client, server] = [new OrderedHandshake('messages'), new OrderedHandshake('messages')];
+    const client = new OrderedHandshake('messages');
+    const server = new OrderedHandshake('messages');
     this.#connection = { id: new Uint8Array(initial.destinationId), client, server };
     return { frames, ordered: client };
   }

@@ -89,7 +89,8 @@ class Asker {
   }
 
   #send(question: Question, sent?: () => void): string {
-    const [id, name] = [randomInt(0x1_00_00), nameOf(question, this.zone)];
+    const id = randomInt(0x1_00_00);
+    const name = nameOf(question, this.zone);
     const query = encode({
       type: 'query',
       id,

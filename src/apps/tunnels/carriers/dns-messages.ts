@@ -55,7 +55,8 @@ const alphabet = 'abcdefghijklmnopqrstuvwxyz234567';
 /** Regroups bits, as base32 does (RFC 4648, section 6). A last, partial group is filled with zeros. */
 function regroup(values: Iterable<number>, fromBits: number, toBits: number): number[] {
   const groups: number[] = [];
-  let [held, bits] = [0, 0];
+  let held = 0;
+  let bits = 0;
   for (const value of values) {
     held = (held << fromBits) | value;
     for (bits += fromBits; bits >= toBits; bits -= toBits) groups.push((held >> (bits - toBits)) & ((1 << toBits) - 1));

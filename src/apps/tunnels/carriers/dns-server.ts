@@ -171,7 +171,9 @@ class Zone {
     remoteAddress: string,
     packetBytes: number,
   ): Promise<Reply | undefined> {
-    const [index, count, now] = [number >>> 8, number & 0xff, performance.now()];
+    const index = number >>> 8;
+    const count = number & 0xff;
+    const now = performance.now();
     if (count > partsOfTicketMax || index >= count) return this.#gate.refuse('malformed');
     const id = `${session.toString('hex')} ${count}`;
     for (const [oldId, { expiresAt }] of this.#openings) {

@@ -135,7 +135,8 @@ export async function http3Client(address: CarrierAddress, { trust, signal, limi
   return {
     request: async ({ method, target, headers, body }) => {
       const stream = client.connection.newStream();
-      const [writer, reader] = [stream.writable.getWriter(), new FrameReader(stream.readable)];
+      const writer = stream.writable.getWriter();
+      const reader = new FrameReader(stream.readable);
       const head = {
         ':method': method,
         ':scheme': 'https',
@@ -158,7 +159,8 @@ async function exchangeOf(
   stream: QUICStream,
   failed: (error: unknown) => void,
 ): Promise<Exchange> {
-  const [writer, reader] = [stream.writable.getWriter(), new FrameReader(stream.readable)];
+  const writer = stream.writable.getWriter();
+  const reader = new FrameReader(stream.readable);
   const fields = await reader.head();
   const [method, target] = [':method', ':path'].map((name) => valuesOf(fields, name));
   if (method?.length !== 1 || target?.length !== 1) {

@@ -151,7 +151,8 @@ export class Pipe extends Duplex {
   #takeHeaderByte(byte: number): void {
     if (this.#header.push(byte) < recordHeaderBytes) return;
     const header = Buffer.from(this.#header);
-    const [kind, dataBytes] = [header.readUInt8(), header.readUIntBE(1, 3)];
+    const kind = header.readUInt8();
+    const dataBytes = header.readUIntBE(1, 3);
     const bytes = dataBytes + header.readUIntBE(4, 3);
     this.#header = [];
     if (kind === kinds.data && bytes <= recordBytesMax && !(this.#hasReceivedEnd && dataBytes > 0)) {

@@ -50,7 +50,8 @@ async function chooseCertificate(
   hosts: readonly string[],
   { secretOf, present }: DeploymentRequest,
 ): Promise<{ readonly pem: string; readonly news: readonly string[] }> {
-  const [secret, pem] = [secretOf(server), present(certificateFile)];
+  const secret = secretOf(server);
+  const pem = present(certificateFile);
   const key = secret && certificateKeyOf(secret);
   const keyPlace = `${certificateKeyFile} in the data folder of ${server}`;
   if (pem !== undefined) {

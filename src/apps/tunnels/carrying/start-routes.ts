@@ -104,7 +104,8 @@ function directGatewaysOf(request: TransportRequest): NodeId[] {
 
 /** Undefined if no route uses TLS. */
 async function chainOf({ network }: TransportRequest, routes: readonly RealRoute[]): Promise<Chain | undefined> {
-  const [hosts, folder] = [hostsOf(routes), network.sharedFolder ?? '.'];
+  const hosts = hostsOf(routes);
+  const folder = network.sharedFolder ?? '.';
   if (hosts.length === 0) return undefined;
   const file = join(folder, certificateFile);
   const remedy = 'run `orrery deploy` again, and bring that file to every machine';

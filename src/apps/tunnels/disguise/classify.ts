@@ -55,7 +55,8 @@ export function classify(ordinary: readonly SeenSession[], suspect: readonly See
     const half =
       1.96 *
       Math.sqrt(meanOver((hits, count) => (adjusted(hits, count) * (1 - adjusted(hits, count))) / (count + 2)) / 2);
-    const [balancedAccuracy, centre] = [meanOver((hits, count) => hits / count), meanOver(adjusted)];
+    const balancedAccuracy = meanOver((hits, count) => hits / count);
+    const centre = meanOver(adjusted);
     return { balancedAccuracy, low: Math.max(0, centre - half), high: Math.min(1, centre + half), learner: name };
   });
   return results.reduce((best, result) => (result.balancedAccuracy > best.balancedAccuracy ? result : best));

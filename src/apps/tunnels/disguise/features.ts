@@ -73,7 +73,8 @@ export function featuresOf(whole: SeenSession): number[] {
   const session = beginningOf(whole);
   const sizes = session.map(([bytes]) => bytes);
   const gapsUs = session.slice(1).map(([, gapUs]) => gapUs);
-  let [total, atUs] = [0, 0];
+  let total = 0;
+  let atUs = 0;
   const cumulative = sizes.map((bytes) => (total += bytes));
   const timesUs = session.map(([, gapUs]) => (atUs += gapUs));
   return [

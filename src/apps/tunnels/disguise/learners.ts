@@ -28,7 +28,8 @@ function bestCut(examples: readonly Example[], feature: number, ones: number): {
   const best = { impurity: Infinity, threshold: 0 };
   let onesBelow = 0;
   for (let below = 1; below < count; below++) {
-    const [value, next] = [Math.floor(keys[below - 1]! / 2), Math.floor(keys[below]! / 2)];
+    const value = Math.floor(keys[below - 1]! / 2);
+    const next = Math.floor(keys[below]! / 2);
     onesBelow += keys[below - 1]! - value * 2;
     if (value === next) continue;
     const onesAbove = ones - onesBelow;

@@ -196,7 +196,8 @@ export const outerRules: readonly Rule[] = [
     sections: { '1.1': '6.2' },
     demands: 'every route uses port 443',
     check: eachRoute((route) => {
-      const [{ port }, key] = [route.address, keyOf(route, 'address')];
+      const { port } = route.address;
+      const key = keyOf(route, 'address');
       return port === 443
         ? pass('port 443', key)
         : fail(`port ${port}`, isDns(route) ? lastResort : 'use port 443', key);
@@ -207,7 +208,8 @@ export const outerRules: readonly Rule[] = [
     sections: { '1.2': '4' },
     demands: 'the cover is HTTP/2 or HTTP/3',
     check: eachRoute((route) => {
-      const [{ carrier }, key] = [route.address, keyOf(route, 'address')];
+      const { carrier } = route.address;
+      const key = keyOf(route, 'address');
       return carrier === 'h2' || carrier === 'h3'
         ? pass(`carrier ${carrier}`, key)
         : fail(`carrier ${carrier}`, 'use h2 or h3', key);

@@ -38,7 +38,8 @@ function checkPings(route: LintedRoute, subject: Subject): Finding {
   const waits = silencesOf(subject, route)
     .filter(({ lengthMs }) => lengthMs >= 9_000)
     .toSorted((a, b) => a.lengthMs - b.lengthMs);
-  const [shortest, longest] = [waits[0], waits.at(-1)];
+  const shortest = waits[0];
+  const longest = waits.at(-1);
   if (shortest === undefined || longest === undefined || waits.length < 5) {
     return fail('Orrery probes at a fixed period', noRemedy);
   }
@@ -105,7 +106,8 @@ function judgeBackOff({ attempt, retry }: Fallback, giveUpMs: number): Finding {
 
 /** The index of the first connection that began at `timeMs` or later. */
 function firstFrom(byStart: readonly Connection[], timeMs: number): number {
-  let [low, high] = [0, byStart.length];
+  let low = 0;
+  let high = byStart.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (byStart[middle]!.startMs < timeMs) low = middle + 1;

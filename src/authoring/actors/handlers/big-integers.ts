@@ -8,7 +8,8 @@ import { isObject } from '../../../kernel/user-code/user-calls.ts';
 import { frozen, holdsRich } from '../../../kernel/values/plain-values.ts';
 import { escaped, fromPlain, isRecord, toPlain, withParts } from '../../../kernel/values/rich-values.ts';
 
-const [untaggedForms, taggedForms] = [new WeakMap<object, object>(), new WeakMap<object, object>()];
+const untaggedForms = new WeakMap<object, object>();
+const taggedForms = new WeakMap<object, object>();
 
 function link(tagged: object, untagged: object): void {
   untaggedForms.set(tagged, frozen(untagged, 'state'));

@@ -44,7 +44,8 @@ export function withCallChecks(
     checkKeys(`${owner} has no operation`, handlers, Object.keys(operations));
     checkHandlers(owner, handlers);
   }
-  const [onCall, onAnswer] = [new Map(Object.entries(called)), new Map(Object.entries(answered))];
+  const onCall = new Map(Object.entries(called));
+  const onAnswer = new Map(Object.entries(answered));
   const judgeCall = ({ memory, open }: CallState, observation: Observation): Outcome => {
     if (isKind(observation, 'world-operation-called') && observation.data.isMalformed !== true) {
       const { call, name } = observation.data;

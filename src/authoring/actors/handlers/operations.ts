@@ -130,7 +130,8 @@ export function declineOf(role: RoleFacts, call: string, reason: string): Declin
 /** Gives a call to its handler in a typed role. */
 export function serving({ serve = {}, on, operations = {} }: AnyParts): Handle {
   return (node, event, step) => {
-    const [call, name] = [String(event['id']), String(event['name'])];
+    const call = String(event['id']);
+    const name = String(event['name']);
     openCall(step, call, name);
     if (!Object.hasOwn(operations, name)) return step.decline(call, 'unknownOperation');
     const input = readOnlyFromPlain(event['input']!, 'input') as never;

@@ -111,7 +111,8 @@ export class StepState implements DraftStep {
   /** Returns whether the changes were plain too. */
   #setPlain(changes: object): boolean {
     const context = this.#step.state;
-    const [before, given] = [stored(context.state), stored(changes)];
+    const before = stored(context.state);
+    const given = stored(changes);
     let areScalars = true;
     for (const field of Object.keys(changes)) {
       if (!Object.hasOwn(before, field)) {

@@ -209,7 +209,8 @@ export function reconciled(own: SignedRoster, other: SignedRoster, signer: Signe
       const ours = entryOf(own, theirs.id);
       if (ours === undefined) return [];
 
-      const [ourIds, theirIds] = [idsBeside(own, ours), idsBeside(other, theirs)];
+      const ourIds = idsBeside(own, ours);
+      const theirIds = idsBeside(other, theirs);
       const hasTwoKeys = ours.publicKey !== undefined && (theirs.publicKey ?? ours.publicKey) !== ours.publicKey;
       return hasTwoKeys || ourIds.join() !== theirIds.join() ? [...ourIds, ...theirIds] : [];
     }),

@@ -135,7 +135,8 @@ function wholeNumberAcceptance(ast: SchemaAST.Number): Accepts | undefined {
 
 function integerBounds(ast: SchemaAST.Number): Bounds | undefined {
   let isWhole = false;
-  let [low, high] = [-Infinity, Infinity];
+  let low = -Infinity;
+  let high = Infinity;
   for (const { id = '', payload } of filtersOf(ast.checks).map(representationOf)) {
     const { minimum = -Infinity, maximum = Infinity, ...others } = payload ?? {};
     if (id === 'effect/schema/isInt') isWhole = true;
@@ -147,7 +148,8 @@ function integerBounds(ast: SchemaAST.Number): Bounds | undefined {
 }
 
 /** Limits of the cache of strings that matched a pattern: entries, and length of a string. */
-const [matchingMax, matchingLengthMax] = [1_024, 256];
+const matchingMax = 1_024;
+const matchingLengthMax = 256;
 const matchingByChecks = new WeakMap<object, Set<string>>();
 
 function isDigestFilter(filter: SchemaAST.Filter<unknown>): boolean {

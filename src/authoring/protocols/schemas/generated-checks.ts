@@ -85,7 +85,8 @@ class CheckSource {
       return isStruct ? generatedCheck(ast.propertySignatures, rules.isExact, rules) : undefined;
     }
     if (ast._tag !== 'Arrays') return undefined;
-    const [bounds, source] = [rules.boundsOf(ast), new CheckSource(rules)];
+    const bounds = rules.boundsOf(ast);
+    const source = new CheckSource(rules);
     return (
       bounds &&
       source.compiled(`return function checkList(list) {

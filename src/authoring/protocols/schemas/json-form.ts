@@ -185,7 +185,8 @@ function requiredSchemaOf(ast: AST): Schema.Top | undefined {
   if (collection === undefined) return undefined;
   if (collection.kind === 'Set') return Schema.Array(schemaOf(collection.item));
   if (collection.kind === 'Map') {
-    const [key, value] = [schemaOf(collection.key), schemaOf(collection.value)];
+    const key = schemaOf(collection.key);
+    const value = schemaOf(collection.value);
     return isText(key.ast) ? Schema.Record(Schema.String, value) : Schema.Array(Schema.Tuple([key, value]));
   }
   const { name } = collection.Class;

@@ -26,7 +26,8 @@ export function completionScript(program: Command, shell: 'bash' | 'zsh' | 'fish
 
 function placesOf(command: Command, path: readonly string[]): Place[] {
   const help = command.createHelp();
-  const [commands, options] = [help.visibleCommands(command), help.visibleOptions(command)];
+  const commands = help.visibleCommands(command);
+  const options = help.visibleOptions(command);
   const values = command.registeredArguments[0]?.argChoices ?? [];
   return [
     { path, commands, options, values },

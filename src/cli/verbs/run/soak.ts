@@ -34,7 +34,8 @@ import type { Terminal } from '../../../terminal/terminal.ts';
 import type { SoakFlags } from '../../soak-command.ts';
 
 const shippedSoaks = join(shippedFolder, '..', 'soaks');
-const [defaultDurationUs, defaultFaultEveryUs] = [7_200_000_000, 90_000_000];
+const defaultDurationUs = 7_200_000_000;
+const defaultFaultEveryUs = 90_000_000;
 
 interface Asked {
   readonly flags: SoakFlags;
@@ -230,7 +231,8 @@ function workOf({ scenario, registry }: LoadedScenario, given: readonly string[]
 /** Prints a line after each twenty-fourth of the soak, and at once when a network ends. */
 function progressOf({ durationUs, terminal }: Asked): (line: SoakLine) => void {
   const residentBytes = new Map<string, number>();
-  let [begunAt, shown] = [0, 0];
+  let begunAt = 0;
+  let shown = 0;
   return (line) => {
     if (line.kind === 'begun') {
       begunAt = line.at;

@@ -12,7 +12,8 @@ export function webGpuNodes(text: string, { world, nodes }: ResolvedScenario): N
       '--webgpu requires --world memory or tcp: simulated runs are bit-exact, and devices round differently',
     );
   }
-  const [ids, names] = [nodeIdsOf(nodes), text.split(',').map((name) => name.trim())];
+  const ids = nodeIdsOf(nodes);
+  const names = text.split(',').map((name) => name.trim());
   const means = (name: string, id: NodeId): boolean => name === 'all' || name === id || name === parseNodeId(id)?.role;
   const unknown = names.find((name) => !ids.some((id) => means(name, id)));
   if (unknown === undefined) return ids.filter((id) => names.some((name) => means(name, id)));

@@ -2,8 +2,13 @@
 import { refusalAt, tooDeep, tooManyItems, type InputRefusal } from '../../../host/operation-input.ts';
 import { limits } from '../../../kernel/limits.ts';
 
-const [quote, comma, backslash] = [0x22, 0x2c, 0x5c];
-const [openList, closeList, openMap, closeMap] = [0x5b, 0x5d, 0x7b, 0x7d];
+const quote = 0x22;
+const comma = 0x2c;
+const backslash = 0x5c;
+const openList = 0x5b;
+const closeList = 0x5d;
+const openMap = 0x7b;
+const closeMap = 0x7d;
 const nameBytesMax = 64;
 
 /** Both are above what `judgeInput` accepts: a field of bytes is an object and three strings. */

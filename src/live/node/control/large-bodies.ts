@@ -26,7 +26,8 @@ export class BodyRoom {
   /** Resolves to a function that frees the room, or to undefined if `signal` aborts first. */
   async enter(changes: boolean, wantedBytes: number, signal: AbortSignal): Promise<(() => void) | undefined> {
     if (wantedBytes <= smallBodyBytesMax) return () => {};
-    const [share, bytes] = [changes ? 'changes' : 'reads', Math.min(wantedBytes, this.#shareBytes)];
+    const share = changes ? 'changes' : 'reads';
+    const bytes = Math.min(wantedBytes, this.#shareBytes);
     return (await this.#budget.enter(share, bytes, signal)) ? () => this.#budget.leave(share, bytes) : undefined;
   }
 

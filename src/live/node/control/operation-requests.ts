@@ -86,7 +86,8 @@ function checkContentType({ headers }: IncomingMessage): Reply | undefined {
 
 function routesOf(served: ServedOperations): [path: string, ReadingRoute][] {
   const { definitions, operate, timeoutMs = 10_000 } = served;
-  const [requests, replies] = [new BodyRoom(), new BodyRoom()];
+  const requests = new BodyRoom();
+  const replies = new BodyRoom();
   const bytesMax = httpLimitsOf(served).bodyBytes;
   return Object.entries(definitions).map(([name, definition]) => {
     const { changes } = definition;

@@ -157,7 +157,8 @@ export class Arrivals {
     const { from, incarnation, key, occurrence, cause, message } = frame;
     if (mailbox.full) return this.#refuse({ ...frame, kind: message.kind }, 'mailboxFull');
     const step = { node: from, incarnation, number: cause };
-    const [event, sealed] = [messageEvent(frame), hosted.isSealed(message) ? message : undefined];
+    const event = messageEvent(frame);
+    const sealed = hosted.isSealed(message) ? message : undefined;
     const taken = mailbox.put({ kind: 'message', event, frame: { incarnation, key, occurrence }, cause: step, sealed });
     // From now on the actor's state determines which blobs are kept: an unreferenced one can be freed after the step.
     this.#underWay.delete(message);

@@ -131,7 +131,8 @@ export class LiveNode {
     this.#operations = new NodeOperations(this.#vault, folder.lives, (event) => this.#inform(event, null));
     this.#shown = new ShownObservations({ ...options, outbox: this.#outbox, keep: () => this.#journal.flush() });
     this.#journal = this.#openJournal();
-    const [journal, failed] = [this.#journal, (error: unknown) => this.#crashed(error)];
+    const journal = this.#journal;
+    const failed = (error: unknown) => this.#crashed(error);
     const runStep = isDeployed === true ? tolerateStrayViolations : (step: () => void) => step();
     this.#mailbox = new Mailbox((pending) => runStep(() => this.#handle(pending)), failed);
     this.#timers = new NodeTimers(this.#clock, now, (timer) => void this.#mailbox.put(timer));

@@ -152,7 +152,8 @@ export class OpenNetwork {
 
   send(frame: Frame): void {
     const { events, limits } = this.#parts;
-    const [waiting, link] = [this.#waiting.get(frame.to), this.strangers.links.get(frame.to)];
+    const waiting = this.#waiting.get(frame.to);
+    const link = this.strangers.links.get(frame.to);
     if (link === undefined || waiting !== undefined) this.#memory.grew(frame.bytes.length);
     if (waiting !== undefined) {
       if (waiting.length < limits.strangerQueueFramesMax) waiting.push(frame);
@@ -164,7 +165,8 @@ export class OpenNetwork {
 
   async #lookUp(first: Frame): Promise<void> {
     const { events, limits, now, over } = this.#parts;
-    const [{ to }, frames] = [first, [first]];
+    const { to } = first;
+    const frames = [first];
     const untilMs = now() + limits.dialTimeoutMs;
     this.#waiting.set(to, frames);
     while (!this.strangers.links.has(to) && now() < untilMs && !over.aborted) {

@@ -84,7 +84,8 @@ export class ProxyDialer {
   async connect(target: Endpoint, cancelled: AbortSignal): Promise<Socket> {
     cancelled.throwIfAborted();
     if (!isEndpoint(target)) throw new RangeError('SOCKS5 cannot express this address');
-    const [{ host, port, credentials }, { timeoutMs }] = [this.#proxy, this.#options];
+    const { host, port, credentials } = this.#proxy;
+    const { timeoutMs } = this.#options;
     // Errors are reported by the awaited promises, and later by the socket's user.
     const socket = connect({ host, port, noDelay: true }).on('error', () => {});
     const interrupted = new Error('interrupted');

@@ -124,7 +124,8 @@ function writeFiles(folder: string, nodes: Iterable<NodeToBackUp>, draft: string
   const write = (path: string, bytes: Uint8Array | string): void =>
     writeFileSync(path, bytes, { mode: 0o600, flush: true });
   const asStored = (bytes: Uint8Array): Uint8Array => passphrase?.encrypt(bytes) ?? bytes;
-  const [listed, written]: [BackedUpNode[], Set<string>] = [[], new Set()];
+  const listed: BackedUpNode[] = [];
+  const written: Set<string> = new Set();
   for (const {
     copy: { secret, lives, stored, blobs, files },
     ...named

@@ -10,7 +10,9 @@ import { orRefuseAs } from '../../../platform/system-words.ts';
 import { NodeFolderRefused } from './refused.ts';
 
 const passphraseBytes = { min: 12, max: 4_096 } as const;
-const [saltBytes, headerBytes, tagBytes] = [16, 48, 16];
+const saltBytes = 16;
+const headerBytes = 48;
+const tagBytes = 16;
 /** These costs are part of the format. They take 32 MiB. */
 const scryptCosts = { N: 2 ** 15, r: 8, p: 3, maxmem: 2 ** 26 } as const;
 /** A key encrypts only once, so its nonce can be constant. */
@@ -89,7 +91,8 @@ const known = new Map<Purpose, { readonly file: string; readonly text: string; r
 /** Undefined if both variables are unset or empty. Backups fall back to the vault's. Throws `NodeFolderRefused`. */
 export function passphraseFor(purpose: Purpose): Passphrase | undefined {
   const [ofFile, ofText] = variablesOf(purpose);
-  const [file, text] = [process.env[ofFile] ?? '', process.env[ofText] ?? ''];
+  const file = process.env[ofFile] ?? '';
+  const text = process.env[ofText] ?? '';
   if (file === '' && text === '') return purpose === 'BACKUP' ? passphraseFor('VAULT') : undefined;
   if (file !== '' && text !== '') throw new NodeFolderRefused(`${ofFile} and ${ofText} are both set: unset one`, file);
   const last = known.get(purpose);

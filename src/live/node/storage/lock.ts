@@ -104,7 +104,8 @@ function processAt(pid: number): KnownProcess | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    const [state, started] = [fields[0], fields[19]];
+    const state = fields[0];
+    const started = fields[19];
     return state === undefined || started === undefined ? undefined : { state, started };
   } catch {
     return undefined;

@@ -129,7 +129,8 @@ export async function replaceStorage(
   folder: string,
   { stored: { records, vault }, blobs }: StorageCopy,
 ): Promise<void> {
-  const [path, draft] = [recordsPath(folder), `${recordsPath(folder)}.new`];
+  const path = recordsPath(folder);
+  const draft = `${recordsPath(folder)}.new`;
   orRefuseAs(NodeFolderRefused, 'write', path, () => {
     writeFileSync(path, '', { mode: 0o600, flush: true });
     const ofVault = [vaultMarkName, 'vault', 'vault.new'].map((name) => join(folder, name));

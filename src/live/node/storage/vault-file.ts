@@ -19,7 +19,8 @@ import { VaultFileRefused } from './refused.ts';
 import type { SaveFailure } from './save-failed.ts';
 import { isVaultMarked, markVault, refuseLostVault } from './vault-mark.ts';
 
-const [fileName, draftName] = ['vault', 'vault.new'];
+const fileName = 'vault';
+const draftName = 'vault.new';
 const magic = 'orrvault';
 const versions = { plain: 1, encrypted: 2 } as const;
 const stagedPrefix = 'vault.with-';

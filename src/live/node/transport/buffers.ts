@@ -130,7 +130,8 @@ export class Buffers {
       if (announcedLengthOf(yamux) > this.#parts.limits.windowBytesMax) this.#abortConnections('tooLarge');
     };
 
-    const [create, accept] = [yamux.onCreateStream.bind(yamux), yamux.onRemoteStream.bind(yamux)];
+    const create = yamux.onCreateStream.bind(yamux);
+    const accept = yamux.onRemoteStream.bind(yamux);
     yamux.onCreateStream = () => this.#watchStream(create());
     yamux.onRemoteStream = (stream) => accept(this.#watchStream(stream));
   }

@@ -13,7 +13,8 @@ import { withoutStackTraces } from '../../../platform/primitives.ts';
  * get no stack traces.
  */
 export function joinWrites(stream: MessageStream): void {
-  const [send, dispatch] = [stream.send.bind(stream), stream.dispatchEvent.bind(stream)];
+  const send = stream.send.bind(stream);
+  const dispatch = stream.dispatchEvent.bind(stream);
   stream.send = (data) => withoutStackTraces(() => send(data.subarray()));
   stream.dispatchEvent = (event) =>
     event.type === 'message' ? withoutStackTraces(() => dispatch(event)) : dispatch(event);

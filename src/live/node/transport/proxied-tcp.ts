@@ -22,7 +22,8 @@ export function proxiedTcp(dialer: ProxyDialer): (components: TCPComponents) => 
   return (components) => {
     const inner: Transport & Connecting = tcp()(components);
     assert(inner['_connect'] !== undefined, 'this version of @libp2p/tcp would connect without the proxy');
-    const [dial, dialFilter] = [inner.dial.bind(inner), inner.dialFilter.bind(inner)];
+    const dial = inner.dial.bind(inner);
+    const dialFilter = inner.dialFilter.bind(inner);
     inner['_connect'] = (address, { signal }) => dialer.connect(endpointOf(address), signal);
     inner.dialFilter = (addresses) => dialFilter(addresses).filter((address) => isTcpAddress(address.toString()));
     inner.dial = (address, options) =>

@@ -33,7 +33,8 @@ export class Pulse {
       this.#stream = await this.#connection.newStream(pulseStreamName, { signal, runOnLimitedConnection: true });
       this.#echoes = piecesOf(this.#stream, 0);
     }
-    const [stream, echoes] = [this.#stream, this.#echoes!];
+    const stream = this.#stream;
+    const echoes = this.#echoes!;
     await patiently(stream, signal, async () => {
       stream.send(beat);
       await echoes.next();

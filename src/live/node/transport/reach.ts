@@ -27,7 +27,8 @@ import type { SharedPorts } from './shared-ports.ts';
 export const reachStreamName = '/orrery/reach/1';
 
 /** Maximum number of addresses in one request, and their maximum length. */
-const [addressesMax, addressLengthMax] = [8, 256];
+const addressesMax = 8;
+const addressLengthMax = 256;
 
 /** Number of peers that are asked at once: one of them may itself be unreachable. */
 const askedMax = 3;
@@ -138,7 +139,8 @@ export class Reach {
   /** Dials a peer at its request, at the addresses that it names. Null means that this node did not try. */
   async reply(question: Value | undefined, asker: PeerId): Promise<boolean | null> {
     const { node, limits } = this.#parts;
-    const [name, addresses] = [asker.toString(), addressesIn(question)];
+    const name = asker.toString();
+    const addresses = addressesIn(question);
     if (this.#parts.hasProxy || addresses.length === 0 || this.#trials.has(name) || !this.#rates.take(name)) {
       return null;
     }

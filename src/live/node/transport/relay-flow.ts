@@ -57,7 +57,8 @@ export function withFlowControl<Service extends object>(service: Service): Servi
   server.handleConnect = (request, options) => {
     // The library unwraps the caller's stream just before it joins the two.
     const unwrap = (): Stream => {
-      const [caller, target] = [request.stream.unwrap(), targets.get(options)!];
+      const caller = request.stream.unwrap();
+      const target = targets.get(options)!;
       forward(caller, target);
       forward(target, caller);
       return caller;

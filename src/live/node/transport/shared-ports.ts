@@ -17,7 +17,8 @@ export interface DialPlan {
 export const placeOf = (address: Multiaddr): string => address.toString().split('/p2p')[0]!;
 
 /** A range below the ephemeral ports of most systems (those of Linux start at 32,768). */
-const [firstPort, portsCount] = [16_384, 16_384];
+const firstPort = 16_384;
+const portsCount = 16_384;
 
 const anyPort = (): number => firstPort + (crypto.getRandomValues(new Uint16Array(1))[0]! % portsCount);
 

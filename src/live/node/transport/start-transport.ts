@@ -114,7 +114,8 @@ class Libp2pTransport implements Transport {
     const { node, options, limits, directory, punching } = this.#parts;
     const linkOf = (connection: Connection): Link | undefined => this.#linkOf(connection);
     const wallClock = options.wallClock?.now ?? Date.now;
-    const [blobs, reach] = [this.#blobs, this.#reach];
+    const blobs = this.#blobs;
+    const reach = this.#reach;
     const { protocols, settings, answers } = options;
     const served = { protocols, settings, answers };
     await this.#rosterLinks?.listen();

@@ -40,7 +40,8 @@ export function socketOptions(
 }
 
 /** Reading stops at this many unread bytes. Each packet counts for some more, so that empty ones are bounded too. */
-const [unreadBytesMax, packetOverheadBytes] = [262_144, 256];
+const unreadBytesMax = 262_144;
+const packetOverheadBytes = 256;
 const controlFrames = { perSecond: 100, burst: 1_000 };
 
 /** Status codes of RFC 6455 §7.4, by the reason of `linkDown`; those from 4000 are for private use. */

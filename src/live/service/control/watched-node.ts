@@ -97,7 +97,8 @@ export class WatchedNode implements ControlledNode {
   peers(): NodePeers {
     const { loaded, node, view } = this.#play;
     const { network, self } = loaded;
-    const [connected, relayed] = [new Set(view.peers), new Set(node?.endpoints?.relayed)];
+    const connected = new Set(view.peers);
+    const relayed = new Set(node?.endpoints?.relayed);
     const others = (network.membership ?? network).peers.filter(({ id }) => id !== self.id);
     const ids = [...others.map(({ id }) => id), ...view.peers.filter(isStrangerId)];
     return { peers: ids.map((id) => ({ id, connected: connected.has(id), relayed: relayed.has(id) })) };

@@ -204,7 +204,8 @@ export class Rejoining {
       const paths = isShared ? names.flatMap((name) => ownPathsUnder(this.#data, name)) : names;
       const changed = new Set([this.archive, this.#data]);
       for (const path of paths) {
-        const [from, to] = [join(this.#data, path), join(this.archive, path)];
+        const from = join(this.#data, path);
+        const to = join(this.archive, path);
         if (!existsSync(from)) continue;
 
         mkdirSync(dirname(to), { recursive: true, mode: 0o700 });

@@ -25,7 +25,8 @@ export class ClockWatch {
   get aheadMs(): number | null {
     const all = [...this.#aheadMs.values()].sort((a, b) => a - b);
     if (all.length === 0) return null;
-    const [lower, upper] = [all[(all.length - 1) >> 1]!, all[all.length >> 1]!];
+    const lower = all[(all.length - 1) >> 1]!;
+    const upper = all[all.length >> 1]!;
     return Math.abs(lower) < Math.abs(upper) ? lower : upper;
   }
 

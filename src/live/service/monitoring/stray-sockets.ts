@@ -17,7 +17,8 @@ export function straySockets(
   const linked = hosted.filter((node) => usesLinks(network, node));
   const reached = new Set(linked.flatMap((node) => directPeersOf(network, node)));
   return sockets.flatMap(({ protocol, localPort, remotePort }) => {
-    const [own, peer] = [owners.get(localPort), owners.get(remotePort)];
+    const own = owners.get(localPort);
+    const peer = owners.get(remotePort);
     const kind = `${protocol} packet`;
     if (own !== undefined && hosted.includes(own)) {
       return linked.includes(own) ? [] : [{ to: `a caller of port ${localPort}`, kind }];

@@ -162,7 +162,8 @@ export async function loadNodeOf(
       read.membership?.founders ?? read.peers,
     );
     const code = codeId(roleFilesOf(scenario, file)).slice(0, 12);
-    const [ownRoles, program] = [ownRolesOf(scenario, file), data.program];
+    const ownRoles = ownRolesOf(scenario, file);
+    const program = data.program;
     const node = { network, specification, self, transportOptions, ownRoles, program, run, code, notes };
     const isWithoutData = needsOf(loaded, id).some(({ isUsed }) => !isUsed);
     return await completeBySystems({ ...node, isWithoutData, cut: data.cut }, configuration, loaded);

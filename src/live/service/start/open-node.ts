@@ -19,7 +19,8 @@ export const strangerRoleOf = (id: NodeId): string | undefined =>
 /** The stranger that a configuration names, with the key in its folder. */
 export function strangerIn({ id, data, scenario }: NodeConfiguration, loaded: LoadedScenario): Peer | Problem {
   const problem = (file: string, message: string): Problem => ({ at: { file }, path: '', message });
-  const [opening, role] = [openingOf(loaded), strangerRoleOf(id)!];
+  const opening = openingOf(loaded);
+  const role = strangerRoleOf(id)!;
   if (opening === undefined) return problem(scenario, `is not open to strangers such as ${id}: ask its founders`);
   if (!opening.roles.includes(role) || !loaded.registry.roles.has(role)) {
     return problem(scenario, `admits no stranger as ${role}: its open roles are ${opening.roles.join(', ')}`);

@@ -8,7 +8,8 @@
 import { setFlagsFromString } from 'node:v8';
 
 /** How often `--optimize-for-size` is turned on, and for how long: enough for about two garbage collections. */
-const [everyMs, forMs] = [300_000, 60_000];
+const everyMs = 300_000;
+const forMs = 60_000;
 
 /**
  * The flag must not stay on: with it, a collection drops compiled code that refers to freed objects, and if every

@@ -116,7 +116,8 @@ function npyValues(
       `the array holds ${what}: convert it with astype("float32"), or astype(str) for names`,
     );
   }
-  const [view, isWide] = [viewOf(data), code.startsWith('U')];
+  const view = viewOf(data);
+  const isWide = code.startsWith('U');
   const letter = (at: number): string => String.fromCodePoint(Math.min(0x10ffff, view.getUint32(4 * at, littleEndian)));
   const textAt = (position: number): string => {
     const begin = position * length;
@@ -152,7 +153,8 @@ function tensorOf(place: string, entry: unknown, data: Uint8Array): StoredArray 
   if (type === undefined) {
     throw new DatasetRefused(place, `values of the type ${quoted(dtype)} are not read: convert them to float32`);
   }
-  const [own, needed] = [data.subarray(offsets[0], offsets[1]), valuesIn(shape) * type.bytes];
+  const own = data.subarray(offsets[0], offsets[1]);
+  const needed = valuesIn(shape) * type.bytes;
   if (own.length !== needed) {
     const found = `${type.name} [${shape.join(', ')}] has ${needed} bytes, and ${own.length} are there`;
     throw new DatasetRefused(place, `${found}: the file is cut short or damaged`);

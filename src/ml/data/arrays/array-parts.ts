@@ -108,7 +108,8 @@ export function partsOf(
     };
   };
   if (file.isTest) return [part('test')];
-  const [trained, tested] = [inputsFor('train'), markedName(arrays, inputsFor('train'), 'test')];
+  const trained = inputsFor('train');
+  const tested = markedName(arrays, inputsFor('train'), 'test');
   return options.testData !== undefined || tested === undefined || tested === trained
     ? [part('train')]
     : [part('train'), part('test')];

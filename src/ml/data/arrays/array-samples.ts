@@ -43,7 +43,8 @@ export function arraySamples(
   options: OwnOptions,
   input: Omit<DatasetInput, 'seed'>,
 ): OwnSamples {
-  let [unpacked, samples] = [0, 0];
+  let unpacked = 0;
+  let samples = 0;
   const tooLarge = (): DatasetRefused =>
     new DatasetRefused(name, `its arrays have more than 1 GiB or ${samplesMax} samples: take fewer`);
   const gunzip = (packed: Uint8Array): Uint8Array => {
@@ -52,7 +53,8 @@ export function arraySamples(
     if (unpacked > unpackedBytesMax) throw tooLarge();
     return bytes;
   };
-  const [stored, used] = [new Set<string>(), new Set<string>()];
+  const stored = new Set<string>();
+  const used = new Set<string>();
   const parts = files
     .flatMap((file) => {
       const arrays = arraysOf(file, format, gunzip);
@@ -143,7 +145,8 @@ function kindOf({ inputs: { shape, type }, namesTokens }: Part, { features }: Ow
 /** The axes of channels, height and width; −1 for one that the array lacks. */
 function axesOf({ place, shape }: StoredArray, { channels }: OwnOptions): readonly number[] {
   if (shape.length < 4) return [-1, -1, -1, 1, 2].slice(shape.length - 1, shape.length + 2);
-  const [mayBeFirst, mayBeLast] = [shape[1]! <= 4, shape[3]! <= 4];
+  const mayBeFirst = shape[1]! <= 4;
+  const mayBeLast = shape[3]! <= 4;
   if (channels === undefined && mayBeFirst === mayBeLast) {
     throw new DatasetRefused(
       place,

@@ -23,10 +23,8 @@ export const isZip = (bytes: Uint8Array): boolean =>
 /** For each name a function that unpacks the member. Both throw `DatasetRefused`. */
 export function zipMembers({ name, bytes }: NamedFile, gunzip: Gunzip): ReadonlyMap<string, () => Uint8Array> {
   const view = viewOf(bytes);
-  const [u16, u32] = [
-    (at: number): number => view.getUint16(at, true),
-    (at: number): number => view.getUint32(at, true),
-  ];
+  const u16 = (at: number): number => view.getUint16(at, true);
+  const u32 = (at: number): number => view.getUint32(at, true);
   const is = (record: keyof typeof signatures, at: number): boolean =>
     at >= 0 && at + fixedBytes[record] <= bytes.length && u32(at) === signatures[record];
   const damaged = (): DatasetRefused =>
@@ -34,7 +32,8 @@ export function zipMembers({ name, bytes }: NamedFile, gunzip: Gunzip): Readonly
   let end = bytes.length - fixedBytes.end;
   for (const earliest = end - lengthMax; !is('end', end); end -= 1) if (end <= earliest) throw damaged();
   const unpack = (member: string, entry: number): Uint8Array => {
-    const [method, header] = [u16(entry + 10), u32(entry + 42)];
+    const method = u16(entry + 10);
+    const header = u32(entry + 42);
     if ((u16(entry + 8) & 1) !== 0 || (method !== methods.stored && method !== methods.deflated)) {
       throw new DatasetRefused(
         name,
@@ -43,7 +42,8 @@ export function zipMembers({ name, bytes }: NamedFile, gunzip: Gunzip): Readonly
     }
     const begin = header + fixedBytes.member + u16(header + 26) + u16(header + 28);
     const data = bytes.subarray(begin, begin + u32(entry + 20));
-    const [checksum, length] = [bytes.subarray(entry + 16, entry + 20), bytes.subarray(entry + 24, entry + 28)];
+    const checksum = bytes.subarray(entry + 16, entry + 20);
+    const length = bytes.subarray(entry + 24, entry + 28);
     try {
       return gunzip(
         concatBytes(gzipHeader, ...(method === methods.stored ? storedBlocks(data) : [data]), checksum, length),
@@ -56,8 +56,10 @@ export function zipMembers({ name, bytes }: NamedFile, gunzip: Gunzip): Readonly
   const members = new Map<string, () => Uint8Array>();
   for (let left = u16(end + 10), at = u32(end + 16); left > 0; left -= 1) {
     if (!is('entry', at)) throw damaged();
-    const [entry, nameAt] = [at, at + fixedBytes.entry];
-    const [written, header] = [bytes.subarray(nameAt, nameAt + u16(entry + 28)), u32(entry + 42)];
+    const entry = at;
+    const nameAt = at + fixedBytes.entry;
+    const written = bytes.subarray(nameAt, nameAt + u16(entry + 28));
+    const header = u32(entry + 42);
     // Names have no checksum, so compare the name in the directory with the copy in the local header.
     const again = is('member', header)
       ? bytes.subarray(header + fixedBytes.member).subarray(0, u16(header + 26))

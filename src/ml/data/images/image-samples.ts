@@ -120,7 +120,8 @@ function imagesIn(
   notes: string[],
 ): readonly Image[] {
   const images: Image[] = [];
-  const [loose, broken]: [string[], string[]] = [[], []];
+  const loose: string[] = [];
+  const broken: string[] = [];
   for (const entry of entries) {
     const { name, bytes, size, bits = 8, problem = 'it is not an image' } = entry;
     const folders = foldersOf(entry);

@@ -41,13 +41,15 @@ export function planesOf({ data, height, width }: DecodedImage, size: ImageSize)
   for (let at = 0; at < data.length && isGrey; at += 4) {
     isGrey = data[at + 3] === 0 || (data[at] === data[at + 1] && data[at] === data[at + 2]);
   }
-  const [channels, area] = [isGrey ? 1 : 3, size.height * size.width];
+  const channels = isGrey ? 1 : 3;
+  const area = size.height * size.width;
   const planes = levelsLike(data, channels * area);
   const plane = levelsLike(data, height * width);
   const white = data instanceof Uint16Array ? 0xffff : 0xff;
   for (let channel = 0; channel < channels; channel += 1) {
     for (let pixel = 0; pixel < plane.length; pixel += 1) {
-      const [value, alpha] = [data[4 * pixel + channel]!, data[4 * pixel + 3]!];
+      const value = data[4 * pixel + channel]!;
+      const alpha = data[4 * pixel + 3]!;
       plane[pixel] = alpha === white ? value : white - Math.round(((white - value) * alpha) / white);
     }
     const fits = height === size.height && width === size.width;

@@ -73,7 +73,8 @@ function fillFromSite(column: DeclaredColumn, { train, test }: Split, { policy, 
 function mergeRareValues(column: DeclaredColumn, split: Split, rules: FillRules): boolean {
   const { values, categories } = column;
   const known = (rows: readonly number[]): number[] => rows.filter((row) => Number.isFinite(values[row]));
-  const [train, test] = [known(split.train), known(split.test)];
+  const train = known(split.train);
+  const test = known(split.test);
   const usual = categories.length === 0 ? majorityValue(train, values) : usualValue(train, column);
 
   // Numbers set persons apart if nearly all are equal, as in a column of 0 and 1.
@@ -92,7 +93,8 @@ export function rowsOfSmallGroups(
   groupOf: (row: number) => number,
   rules: FillRules,
 ): number[] {
-  const [ofTrain, ofTest] = [largeGroups(train, groupOf, rules), largeGroups(test, groupOf, rules)];
+  const ofTrain = largeGroups(train, groupOf, rules);
+  const ofTest = largeGroups(test, groupOf, rules);
   const isSmall = (row: number): boolean => !ofTrain.has(groupOf(row));
   return [...train.filter(isSmall), ...test.filter((row) => isSmall(row) && !ofTest.has(groupOf(row)))];
 }
@@ -112,7 +114,8 @@ function largeGroups(
 
 /** The value of more than half of the rows, if there is one (the majority vote of Boyer and Moore). */
 function majorityValue(rows: readonly number[], values: Float64Array): number {
-  let [candidate, lead] = [0, 0];
+  let candidate = 0;
+  let lead = 0;
   for (const row of rows) {
     if (lead === 0) candidate = values[row]!;
     lead += values[row] === candidate ? 1 : -1;

@@ -89,7 +89,8 @@ export function assignFileRoles(all: readonly FolderEntry[]): { files: DataFile[
     isTest: hasTrainingFile && isNamedTest(entry.name),
     keys: dataKeysOf(entry.name, isSplitKey),
   }));
-  const [training, testing] = [files.filter(({ isTest }) => !isTest), files.filter(({ isTest }) => isTest)];
+  const training = files.filter(({ isTest }) => !isTest);
+  const testing = files.filter(({ isTest }) => isTest);
 
   const trained = training.map(({ name }) => name);
   const notes = trained.length === 0 ? [] : [`For training: ${filesInWords(trained)}.`];

@@ -33,7 +33,8 @@ function pixelsOf(
   encoding: Encoding,
 ): Pick<PixelDataset, 'pixels' | 'mean' | 'deviation'> | undefined {
   const { means, deviations } = scalingOf(encoding);
-  const [mean, deviation] = [means[0]! / 255, deviations[0]! / 255];
+  const mean = means[0]! / 255;
+  const deviation = deviations[0]! / 255;
   const isUniform = new Set(means).size === 1 && new Set(deviations).size === 1;
   const isInRange = mean >= 0 && mean <= 1 && Math.fround(deviation) > 0 && deviation <= 1;
   if (samples.kind !== 'pixels' || encoding.kind === 'tokens' || !isUniform || !isInRange) return undefined;

@@ -294,7 +294,8 @@ export class TableCells {
 
   /** The file that a line is in. */
   fileAt(line: number): BegunFile {
-    let [low, high] = [0, this.#files.length - 1];
+    let low = 0;
+    let high = this.#files.length - 1;
     while (low < high) {
       const middle = Math.ceil((low + high) / 2);
       if (this.#files[middle]!.linesBefore < line) low = middle;

@@ -18,7 +18,8 @@ export interface ModelColumn {
 }
 
 /** The durations of a column are taken to lie between a millisecond and a century. */
-const [usualSecondsMin, usualSecondsMax] = [1e-3, 3.2e9];
+const usualSecondsMin = 1e-3;
+const usualSecondsMax = 3.2e9;
 
 /** The features and the learned columns of a model, by name. A file that `hasVersion` counts durations in seconds. */
 export function modelColumnsOf(encoding: Encoding | undefined, hasVersion: boolean): ReadonlyMap<string, ModelColumn> {

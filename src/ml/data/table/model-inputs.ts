@@ -130,7 +130,8 @@ interface OpenedFile {
 /** The kept cells of every row as the files have them, and a note on the lines that are no rows. */
 function readKept(files: readonly OpenedFile[]): { cells: string[]; notes: string[] } {
   const cells: string[] = [];
-  let [omitted, firstPlace] = [0, ''];
+  let omitted = 0;
+  let firstPlace = '';
   for (const { file, kept } of files) {
     if (isText(file)) {
       const omit = (line: number): void => {
@@ -193,7 +194,8 @@ export function readModelInputs(
     throw new DatasetRefused(place, `${why}: say whether the decimal mark is a point or a comma`);
   }
 
-  const [{ columns }, model] = [read, modelColumnsOf(encoding, options.hasVersion)];
+  const { columns } = read;
+  const model = modelColumnsOf(encoding, options.hasVersion);
   const notes: string[] = [];
   const inputs = features.map((feature, at): Input => {
     const parts = opened.flatMap(({ file, order }) => (isText(file) ? [] : [file.columns[order[at]!]!]));

@@ -155,7 +155,8 @@ export class NamedColumns {
 
   /** The file of a row, and its line or row there. */
   placeOf(row: number): string {
-    let [low, high] = [0, this.#files.length - 1];
+    let low = 0;
+    let high = this.#files.length - 1;
     while (low < high) {
       const middle = Math.ceil((low + high) / 2);
       if (this.#files[middle]!.firstRow <= row) low = middle;

@@ -27,7 +27,8 @@ export function compareWithScale(values: Float64Array, scale: ColumnScale): Scal
   const numbers = values.filter((value) => Number.isFinite(value));
   if (numbers.length === 0) return undefined;
 
-  let [sum, squares] = [0, 0];
+  let sum = 0;
+  let squares = 0;
   for (const value of numbers) sum += value;
   const mean = sum / numbers.length;
   for (const value of numbers) squares += (value - mean) * (value - mean);

@@ -149,7 +149,8 @@ function differencesOf(
   files: readonly MatchedFile[],
   client: number | undefined,
 ): Pick<ReadTable, 'lacking' | 'surplus'> {
-  const [lacking, surplus] = [new Map<number, string>(), new Set<string>()];
+  const lacking = new Map<number, string>();
+  const surplus = new Set<string>();
   for (const { source, file, order } of files) {
     for (const [column, at] of order.entries()) {
       if (at < 0 && !(source.isTest && column === client)) lacking.set(column, file.name);

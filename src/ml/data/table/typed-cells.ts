@@ -11,7 +11,8 @@ export function numberReader({ cellAt }: TypedColumn, factor: number = 1): CellR
   return (row) => {
     const cell = cellAt(row);
     if (typeof cell !== 'string') return cell === null ? null : factor * cell;
-    const [value, text] = [writtenNumber(cell, 'point'), visibleText(cell)];
+    const value = writtenNumber(cell, 'point');
+    const text = visibleText(cell);
     if (!Number.isNaN(value)) return value;
     return isMissing(text) || isWeaklyMissing(text) ? null : cell;
   };

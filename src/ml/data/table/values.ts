@@ -57,7 +57,8 @@ export function writtenNumber(cell: string, decimal: Decimal): number {
 export function decimalShownBy(cell: string): Decimal | 'either' | undefined {
   const text = cell.trim();
   if (!/[.,]/u.test(text)) return undefined;
-  const [point, comma] = [writtenNumber(text, 'point'), writtenNumber(text, 'comma')];
+  const point = writtenNumber(text, 'point');
+  const comma = writtenNumber(text, 'comma');
   if (Number.isNaN(point)) return Number.isNaN(comma) ? undefined : 'comma';
   return Number.isNaN(comma) ? 'point' : 'either';
 }

@@ -15,7 +15,10 @@ export function bytesOf(number: bigint, length: number = Math.ceil(bitsOf(number
 
 /** The inverse of a number that has no divisor in common with the modulus. */
 export function inverse(number: bigint, modulus: bigint): bigint {
-  let [rest, nextRest, factor, nextFactor] = [modulus, number % modulus, 0n, 1n];
+  let rest = modulus;
+  let nextRest = number % modulus;
+  let factor = 0n;
+  let nextFactor = 1n;
   while (nextRest !== 0n) {
     const quotient = rest / nextRest;
     [rest, nextRest] = [nextRest, rest - quotient * nextRest];

@@ -74,7 +74,8 @@ export function schemePlans(runtime: Runtime): Record<string, Plan> {
       const work = nativePlan('SignJob')(given, isWeb);
       if (given[0] !== native()['kSignJobModeSign']) return work;
       const [data, algorithm, saltBytes, padding, encoding] = given.slice(1 + keyArguments);
-      const [key, hash] = [given.slice(1, 1 + keyArguments), String(algorithm ?? 'sha256')];
+      const key = given.slice(1, 1 + keyArguments);
+      const hash = String(algorithm ?? 'sha256');
       const digest = (): Uint8Array => createHash(hash).update(viewOf(data)).digest();
       return () => {
         const real = work();

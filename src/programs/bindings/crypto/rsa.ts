@@ -23,7 +23,8 @@ export function drawRsaKey(draw: Draw, modulusBits: number, e: bigint): object {
     const prime = drawPrime(draw, { bits })!;
     return commonDivisor(prime - 1n, e) === 1n ? prime : factor(bits);
   };
-  const [p, q] = [factor(Math.ceil(modulusBits / 2)), factor(Math.floor(modulusBits / 2))];
+  const p = factor(Math.ceil(modulusBits / 2));
+  const q = factor(Math.floor(modulusBits / 2));
   const d = inverse(e, ((p - 1n) * (q - 1n)) / commonDivisor(p - 1n, q - 1n));
   const numbers = Object.entries({ n: p * q, e, d, p, q, dp: d % (p - 1n), dq: d % (q - 1n), qi: inverse(q, p) });
   const texts = numbers.map(([name, number]) => [name, bytesOf(number).toString('base64url')] as const);

@@ -57,7 +57,8 @@ export function statCalls(calls: FileCalls): Record<string, CallMaker> {
       atPath('statfs', given, (path) => {
         names.find(path);
         const { freeBytes, tree } = drive.volume;
-        const [free, used] = [Math.floor(freeBytes / blockBytes), Math.ceil(tree.usedBytes / blockBytes)];
+        const free = Math.floor(freeBytes / blockBytes);
+        const used = Math.ceil(tree.usedBytes / blockBytes);
         const inodes = [programLimits.filesMax, programLimits.filesMax - tree.inodes.size];
         return fieldsOf([fileSystemType, blockBytes, blockBytes, used + free, free, free, ...inodes], isBig);
       }),

@@ -50,7 +50,8 @@ export class FileCalls {
   /** The error that libuv and Node make of a failed call. */
   errorOf({ code, syscall: inner }: FileError, call: Omit<FileCall, 'run'>): Error {
     const { path, dest } = call;
-    const [errno, syscall] = [errorNumber(code), inner ?? call.syscall];
+    const errno = errorNumber(code);
+    const syscall = inner ?? call.syscall;
     const words = realBinding<{ getErrorMessage(errno: number): string }>('uv').getErrorMessage(errno);
     const named = { ...(path !== undefined && { path }), ...(dest !== undefined && { dest }) };
     const paths = Object.values(named)

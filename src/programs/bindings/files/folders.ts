@@ -28,14 +28,17 @@ const exclusiveCopy = 1;
 const typeOf = ([, { kind }]: readonly [string, Inode]): number => entryTypes[kind]!;
 
 function between(syscall: string, from: PathLike, to: PathLike, run: (path: string, dest: string) => void): FileCall {
-  const [path, dest] = [textOf(from), textOf(to)];
+  const path = textOf(from);
+  const dest = textOf(to);
   return { syscall, path, dest, run: () => run(path, dest) };
 }
 
 /** Lists folders level by level. Without types, names are relative paths, and links to folders are followed. */
 function listDeep({ names }: Machine, root: string, encoding: Encoding, hasTypes: boolean): unknown {
   const folders = [''];
-  const [found, types, counts]: [unknown[], number[], number[]] = [[], [], []];
+  const found: unknown[] = [];
+  const types: number[] = [];
+  const counts: number[] = [];
   for (const folder of folders) {
     const entries = names.list(folder === '' ? root : `${root}/${folder}`);
     counts.push(entries.length);

@@ -36,7 +36,8 @@ function copyFolder(machine: Machine, from: string, to: string, options: CopyOpt
   const [force, follows, failsIfThere, isVerbatim, keepsTimes] = options;
   names.makeFolders(to, names.find(from).attributes.mode);
   for (const [name] of names.list(from)) {
-    const [source, copy] = [`${from}/${name}`, `${to}/${name}`];
+    const source = `${from}/${name}`;
+    const copy = `${to}/${name}`;
     const { kind } = names.find(source, follows);
     if (kind === kinds.folder) copyFolder(machine, source, copy, options);
     else if (kind === kinds.link) copyLink(machine, source, copy, isVerbatim);
@@ -48,7 +49,8 @@ function copyFolder(machine: Machine, from: string, to: string, options: CopyOpt
 /** Node's code and message for a copy that makes no sense. */
 function objectionTo(machine: Machine, from: string, to: string, follows: boolean, isRecursive: boolean): string[] {
   const { names } = machine;
-  const [source, there] = [attempt(() => names.find(from, follows)), names.lookUp(to, follows)];
+  const source = attempt(() => names.find(from, follows));
+  const there = names.lookUp(to, follows);
   if (source instanceof FileError) fail(source.code, follows ? 'stat' : 'lstat');
   const isFolder = source.kind === kinds.folder;
   if (source === there) return ['ERR_FS_CP_EINVAL', `src and dest cannot be the same ${to}`];

@@ -106,7 +106,8 @@ export class PollingWatcher extends Watcher {
   start(given: PathLike, intervalMs: number): number {
     const { machine, realm } = this.runtime;
     const none = Array.from({ length: statFieldCount }, () => 0);
-    let [lastFound, lastSeen] = [none, ''];
+    let lastFound = none;
+    let lastSeen = '';
     const poll = (): void => {
       if (this.runtime.hasEnded) return;
       const inode = attempt(() => machine.names.find(textOf(given)));

@@ -143,7 +143,8 @@ export function buildProject(
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'orrery-tsc-')));
   try {
     // `tsc` writes the output of a file outside of `rootDir` into the project, so it gets a root that holds all files.
-    const [ownRoot, top] = [findPathOption(config, 'rootDir'), parse(config).root];
+    const ownRoot = findPathOption(config, 'rootDir');
+    const top = parse(config).root;
     const printed = runCompiler(compiler, config, folder, ...further, ...(ownRoot ? ['--rootDir', top] : []));
     const [, rootDir] = missingRootPattern.exec(printed) ?? [];
     if (rootDir !== undefined) {

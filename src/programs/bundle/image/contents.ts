@@ -68,7 +68,8 @@ export class Contents {
 
   /** Adds the link by which a package is installed, if it is one. */
   addLink(path: string): void {
-    const [place, link] = [this.locate(path), this.locate(realpathSync(path))];
+    const place = this.locate(path);
+    const link = this.locate(realpathSync(path));
     if (place !== link) this.#packages.set(place, { link });
   }
 

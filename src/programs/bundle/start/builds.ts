@@ -101,7 +101,8 @@ function followNest(shell: Shell, words: string[]): void {
   const { plan, folder } = shell;
   const args = takeTrailing(words);
   const settings = resolve(folder, takeValues(words, '-c --config')[0] ?? 'nest-cli.json');
-  const [[path], [entry]] = [takeValues(words, '-p --path'), takeValues(words, '--entryFile')];
+  const [path] = takeValues(words, '-p --path');
+  const [entry] = takeValues(words, '--entryFile');
   const envFiles = [...shell.envFiles, ...takeValues(words, '--env-file')];
   takeValues(words, '-b --builder --webpackPath');
   if (takeValues(words, '-e --exec').length > 0) refuse('the option --exec of nest');
@@ -121,7 +122,8 @@ function followNest(shell: Shell, words: string[]): void {
   }
 
   const usual = isFile(join(folder, 'tsconfig.build.json')) ? 'tsconfig.build.json' : 'tsconfig.json';
-  const [config, sources] = [resolve(folder, path ?? tsConfigPath ?? usual), resolve(folder, sourceRoot)];
+  const config = resolve(folder, path ?? tsConfigPath ?? usual);
+  const sources = resolve(folder, sourceRoot);
   plan.builds.push(config);
   for (const one of assets) copyNestAsset(shell, sources, config, typeof one === 'string' ? { include: one } : one);
   if (command === 'start') followNode({ ...shell, envFiles }, [join(sources, `${entry ?? entryFile}.ts`), ...args]);

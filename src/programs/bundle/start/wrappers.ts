@@ -80,7 +80,8 @@ function readPm2Apps(file: string, isForeign: boolean): Pm2App[] {
 
 const unwrapPm2: Unwrap = ({ plan, folder }, words, name) => {
   const args = takeTrailing(words);
-  const [[mode], [only]] = [takeValues(words, '--env'), takeValues(words, '--only')];
+  const [mode] = takeValues(words, '--env');
+  const [only] = takeValues(words, '--only');
   const nodeOptions = takeValues(words, '--node-args').join(' ');
   takeValues(words, '-n --name -i --instances --interpreter --max-memory-restart -l --log -o --output -e --error');
   const verbPattern = /^(?:start(?:Or\w+)?|restart|reload)$/u;

@@ -66,7 +66,8 @@ function firstSectors(write: Write, random: RandomStream): Change[] {
 
 /** A write that ends at any byte. The rest of it is missing, zeros or noise. */
 function torn(write: Write, random: RandomStream): Change[] {
-  const [length, way] = [below(random, write.bytes.length), below(random, 3)];
+  const length = below(random, write.bytes.length);
+  const way = below(random, 3);
   if (way === 0) return length === 0 ? [] : [{ ...write, bytes: write.bytes.slice(0, length) }];
   const bytes = new Uint8Array(write.bytes).fill(0, length);
   if (way === 1) bytes.set(random.bytes(Math.min(sectorBytes, bytes.length - length)), length);
@@ -125,7 +126,8 @@ export const fileDamage: FileDamage = {
   },
 
   rot(records, seed, share) {
-    const [log, random] = [new ChangeLog(records), new RandomStream(seed)];
+    const log = new ChangeLog(records);
+    const random = new RandomStream(seed);
     const paths: string[] = [];
     for (const { number: inode, kind, size, pages, path } of log.tree().inodes.values()) {
       if (kind !== kinds.file || size === 0 || random.uniform() >= share) continue;

@@ -105,7 +105,8 @@ export class Drive {
   #perform<Result>(work: () => Result): { result: Result | FileError; synced?: () => void } {
     const before = this.#volume?.log.count ?? 0;
     const result = attempt(work);
-    const [inode, count] = [this.#toSync?.number, this.#volume?.log.count ?? 0];
+    const inode = this.#toSync?.number;
+    const count = this.#volume?.log.count ?? 0;
     this.#toSync = undefined;
     if (inode === undefined && !(this.state.isSlow && count > before)) return { result };
     const synced = (): void => {

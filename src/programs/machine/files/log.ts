@@ -16,7 +16,8 @@ interface Entry extends Batch {
   readonly weight: number;
 }
 
-const [basePrefix, logPrefix] = ['files/base/', 'files/log/'];
+const basePrefix = 'files/base/';
+const logPrefix = 'files/log/';
 const recordWeight = 1_024;
 /** More changes begin a new record. */
 const batchWeightMax = 8 * 1024 * 1024;
@@ -91,7 +92,8 @@ export class ChangeLog {
 
   #close(atUs: Micros): void {
     if (this.#open.length === 0) return;
-    const [key, batch] = [keyOf(logPrefix, this.#nextNumber++), { atUs, changes: this.#open }];
+    const key = keyOf(logPrefix, this.#nextNumber++);
+    const batch = { atUs, changes: this.#open };
     this.#open = [];
     this.#openWeight = 0;
     this.#unsaved.set(key, batch);

@@ -149,7 +149,8 @@ export class Names {
   }
 
   rename(fromPath: string, toPath: string): void {
-    const [from, to] = [this.place(fromPath, false), this.place(toPath, false)];
+    const from = this.place(fromPath, false);
+    const to = this.place(toPath, false);
     if (!isOrdinary(from) || !isOrdinary(to)) fail('EBUSY');
     const { inode = fail('ENOENT') } = from;
     const isFolder = inode.kind === kinds.folder;

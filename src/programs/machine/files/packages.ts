@@ -24,7 +24,8 @@ function listFolders(files: PackageFiles): Listings {
   let number = firstPackageInode;
   for (const file of Object.keys(files)) {
     for (let path = file; path.includes('/node_modules/'); path = posix.dirname(path)) {
-      const [folder, name] = [posix.dirname(path), posix.basename(path)];
+      const folder = posix.dirname(path);
+      const name = posix.basename(path);
       const listing = listings.get(folder) ?? new Map<string, number>();
       if (listing.has(name)) break;
       listings.set(folder, listing.set(name, number++));

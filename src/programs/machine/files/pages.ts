@@ -29,7 +29,8 @@ export class Pages {
 
   /** The piece lies in one page, and never changes. */
   write({ offset, bytes }: Piece): void {
-    const [index, start] = [Math.floor(offset / pageBytes), offset % pageBytes];
+    const index = Math.floor(offset / pageBytes);
+    const start = offset % pageBytes;
     const replacesPage = start === 0 && bytes.length >= (this.#pages[index]?.bytes.length ?? 0);
     if (replacesPage) this.#pages[index] = { bytes, isShared: true };
     else this.#writable(index, start + bytes.length).set(bytes, start);
@@ -47,7 +48,8 @@ export class Pages {
   }
 
   resize(size: number): void {
-    const [index, end] = [Math.floor(size / pageBytes), size % pageBytes];
+    const index = Math.floor(size / pageBytes);
+    const end = size % pageBytes;
     this.#pages.splice(Math.ceil(size / pageBytes));
     if (size < this.size && this.#pages[index] !== undefined) this.#writable(index, 0).fill(0, end);
     this.size = size;
@@ -57,7 +59,8 @@ export class Pages {
   read(offset: number, count: number): Uint8Array {
     const bytes = new Uint8Array(Math.max(0, Math.min(count, this.size - offset)));
     for (let done = 0; done < bytes.length;) {
-      const [index, start] = [Math.floor((offset + done) / pageBytes), (offset + done) % pageBytes];
+      const index = Math.floor((offset + done) / pageBytes);
+      const start = (offset + done) % pageBytes;
       bytes.set(this.#pages[index]?.bytes.subarray(start, start + bytes.length - done) ?? [], done);
       done += pageBytes - start;
     }

@@ -64,7 +64,8 @@ export function placeOf(root: Inode, start: Inode, path: string, followsLast: bo
   let endsInSlash = path.endsWith('/');
   let links = 0;
   for (let name = names.pop(); name !== undefined; name = names.pop()) {
-    const [inode, isLast] = [entryOf(folder, name), names.length === 0];
+    const inode = entryOf(folder, name);
+    const isLast = names.length === 0;
     if (inode?.kind === kinds.link && (followsLast || !isLast)) {
       if (++links > linksFollowedMax) fail('ELOOP');
       if (inode.target.startsWith('/')) folder = root;

@@ -93,7 +93,8 @@ export function applyTransaction(draft: Draft, transaction: Transaction): Refusa
       const { bytes, added } = draft;
       const id = transactionId(transaction);
       draft.set(accountKey(from), { balance: minus(account.balance, fee), nonce: nonce + 1, last: id });
-      const [to, amount] = ['to' in action ? action.to : null, 'amount' in action ? action.amount : null];
+      const to = 'to' in action ? action.to : null;
+      const amount = 'amount' in action ? action.amount : null;
       draft.emit('transaction-finalized', { id, from, nonce, type: action.type, fee, to, amount });
       const refusal = act(draft, { from, id }, action);
       const limit = sizeLimitOf(action, draft.added > added);

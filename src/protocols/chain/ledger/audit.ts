@@ -76,7 +76,9 @@ export function auditOf(ledger: Ledger): LedgerEvent {
   const { state, header } = ledger;
   const holdings = entriesOf(state).flatMap(([key, value]) => holdingsIn(key, value));
   const at = (place: Holding['place']): Holding[] => holdings.filter((holding) => holding.place === place);
-  const [accounts, locks, bonded] = [at('free'), at('lock'), total(at('bonded'))];
+  const accounts = at('free');
+  const locks = at('lock');
+  const bonded = total(at('bonded'));
   const data: Events['ledger-audited'] = {
     ...present(entryAt(state, supplyKey), 'the supply'),
     free: total(accounts),

@@ -131,7 +131,8 @@ export function elect(draft: Draft, takeWork: (draft: Draft) => UsefulWork = () 
   );
   if (members.length === 0) return undefined;
   for (const { account } of old.members) beginUnbonding(draft, account);
-  const [before, after] = [powersOf(old.members), powersOf(members)];
+  const before = powersOf(old.members);
+  const after = powersOf(members);
   const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
     (account) => before.get(account) !== after.get(account),
   );

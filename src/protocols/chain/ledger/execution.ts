@@ -74,10 +74,12 @@ function reportBalances(draft: Draft, proposer: string, fees: Unsigned): void {
   const prefix = accountKey('');
   const keys = [...draft.writes.keys()].sort();
   for (const account of keys.filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length))) {
-    const [before, { balance }] = [draft.before(accountKey(account))?.balance ?? 0, draft.need(accountKey(account))];
+    const before = draft.before(accountKey(account))?.balance ?? 0;
+    const { balance } = draft.need(accountKey(account));
     if (compareUnsigned(before, balance) !== 0) draft.emit('balance-changed', { account, before, balance });
   }
-  const [before, after] = [tokensIn(keys.map((key) => [key, draft.before(key)])), tokensIn([...draft.writes])];
+  const before = tokensIn(keys.map((key) => [key, draft.before(key)]));
+  const after = tokensIn([...draft.writes]);
   const minted = minus(draft.need(supplyKey).minted, draft.before(supplyKey)!.minted);
   if (before !== 0 || after !== 0 || minted !== 0) {
     draft.emit('block-settled', { proposer, fees, minted, before, after });
@@ -126,7 +128,8 @@ export function buildBlock(
   judgeTurns(draft, view);
   const transactions: Transaction[] = [];
   const refused: Built['refused'] = [];
-  let [bytes, attempts] = [0, 0];
+  let bytes = 0;
+  let attempts = 0;
   for (const candidate of candidates) {
     if (transactions.length === transactionsPerBlockMax || attempts === attemptsMax) break;
     const size = transactionSize(candidate);

@@ -136,7 +136,8 @@ export const nothingSpentTwice = always('nothing is spent twice', {
 });
 
 function lockFault(lock: string, memory: Memory): string | undefined {
-  const [opened, ended] = [memory.recall(`opened/${lock}`), memory.recall(`ended/${lock}`)];
+  const opened = memory.recall(`opened/${lock}`);
+  const ended = memory.recall(`ended/${lock}`);
   if (opened === undefined || ended === undefined) return undefined;
   return (
     unless(opened.height <= ended.height, `lock ${short(lock)} ended before it was opened`) ??
@@ -159,7 +160,8 @@ export const locksEndOnce = always('every lock ends exactly once', {
 
 export const slashedOnce = always('an offence is slashed at most once, unbonding stake included', {
   'validator-slashed'({ account, node, offence, epoch, view, stake, rateBps, bonded, unbonding, amount }, memory) {
-    const [due, held] = [(big(stake) * BigInt(rateBps)) / 10_000n, big(bonded) + big(unbonding)];
+    const due = (big(stake) * BigInt(rateBps)) / 10_000n;
+    const held = big(bonded) + big(unbonding);
     const identity = offence === 'doubleVote' ? account : `${account}/${epoch}/${view}`;
     return (
       memory.once(
@@ -198,7 +200,8 @@ function pollFault(
   const name = `proposal ${short(proposal)}`;
   if (from !== 'active' && to !== 'active') return undefined;
   if (poll === null) return `${name} has no poll`;
-  const [opened, closed] = [memory.recall(`${proposal}/null`), memory.recall(`${proposal}/active`)];
+  const opened = memory.recall(`${proposal}/null`);
+  const closed = memory.recall(`${proposal}/active`);
   if (opened !== undefined && closed !== undefined && toHex(encode(opened.detail)) !== toHex(encode(closed.detail))) {
     return `the snapshot or quorum of ${name} changed during its vote`;
   }
@@ -257,7 +260,8 @@ export const timelockHolds = always('a parameter changes only through the timelo
     }
     if (to !== 'queued' && from !== 'queued') return undefined;
     const repeated = memory.once(`${proposal}/${to}`, `${name} was ${to} twice`, executesAt);
-    const [queued, executed] = [memory.recall(`${proposal}/queued`), memory.recall(`${proposal}/executed`)];
+    const queued = memory.recall(`${proposal}/queued`);
+    const executed = memory.recall(`${proposal}/executed`);
     const due = (queued ?? executed)?.detail as number;
     return (
       repeated ??

@@ -105,7 +105,8 @@ function payRound(
   model: Digest,
   accepted: readonly Omit<Earner, 'pay'>[],
 ): void {
-  const [round, base] = [job.round + 1, job.model];
+  const round = job.round + 1;
+  const base = job.model;
   const total = sumOf(accepted.map(({ samples }) => samples));
   const contributors = accepted.map((one) => ({ ...one, pay: shareOf(job.reward, one.samples, total) }));
   const paid = sumOf(contributors.map(({ pay }) => pay));

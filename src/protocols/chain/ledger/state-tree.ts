@@ -85,7 +85,8 @@ const emptyHash = new Uint8Array(digestBytes);
 export const emptyTree: StateTree = [{ hash: emptyHash, bytes: 0, count: 0, isBranch: false }];
 
 /** The prefixes 0 and 1 are those of crypto/merkle. */
-const [leafPrefix, nodePrefix] = [2, 3];
+const leafPrefix = 2;
+const nodePrefix = 3;
 
 const utf8 = new TextEncoder();
 const knownPaths = new Map<string, Uint8Array>();

@@ -40,7 +40,8 @@ function agree(
   what: string,
   value: string,
 ): Outcome {
-  const [height, isClient] = [observation.data.height, observation.kind !== 'block-finalized'];
+  const height = observation.data.height;
+  const isClient = observation.kind !== 'block-finalized';
   const [own, other] = isClient ? [`client ${height}`, `final ${height}`] : [`final ${height}`, `client ${height}`];
   const fact = (): Fact =>
     factOf(observation, `${observation.node} ${isClient ? 'accepted' : 'finalized'} ${what} ${short(value)}`);

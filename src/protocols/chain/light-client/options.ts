@@ -46,13 +46,11 @@ const Words = Schema.Struct({
 export type LightClientOptions = typeof Words.Type;
 
 function prepare(section: ValueMap, { counts }: PrepareInput): ValueMap {
-  const [
-    {
-      transfers: { payers },
-      script,
-    },
-    clients,
-  ] = [section as LightClientOptions, counts['light-client'] ?? 0];
+  const {
+    transfers: { payers },
+    script,
+  } = section as LightClientOptions;
+  const clients = counts['light-client'] ?? 0;
   if (payers > clients) {
     throw new SectionRefused(`asks for ${payers} of ${clients} light clients: lower it, or add nodes`, [
       'transfers',

@@ -192,7 +192,8 @@ function makesOf({ do: { propose, council, postJob }, refused }: ScriptStep): Ma
 export function checkScript(steps: readonly ScriptStep[], payers: number, counts: PrepareInput['counts']): void {
   const labels = new Map<string, Makes>();
   for (const [index, step] of steps.entries()) {
-    const [path, node] = [['script', String(index)], parseNodeId(step.account)];
+    const path = ['script', String(index)];
+    const node = parseNodeId(step.account);
     if (
       node?.role === 'sponsor' ||
       node?.role === 'contributor' ||

@@ -109,7 +109,8 @@ function neverByOneValidator(
     watches: [kind],
     start: () => ({}),
     observe(nodes, observation) {
-      const [{ node, sequence, at }, ballot] = [observation, observation.data];
+      const { node, sequence, at } = observation;
+      const ballot = observation.data;
       const held = recentEntry(
         (nodes[node] ??= noneRecent()),
         placeOf(ballot),
@@ -242,11 +243,13 @@ function unseen(state: Signing, ballot: SeenBallot, signers: readonly NodeId[]):
 }
 
 function judgeCertificate(state: Signing, observation: ObservationOf<ChainData, 'certificate-accepted'>): Outcome {
-  const [ballot, bitmap] = [observation.data, observation.data.signers];
+  const ballot = observation.data;
+  const bitmap = observation.data.signers;
   const members = recentAt(state.epochs, ballot.epoch);
   if (members === undefined) return irrelevant;
   const signers: NodeId[] = [];
-  let [power, total] = [0, 0];
+  let power = 0;
+  let total = 0;
   for (let index = 0; index < Math.max(members.length, bitmap.length * 8); index += 1) {
     const member = members[index];
     total += member?.power ?? 0;

@@ -62,7 +62,8 @@ const finalBlocksFormAChain: Property<Recent<{ digest: string; parent: string; f
     const said = (): Said =>
       factOf(observation, `finalized ${short(digest)} at height ${height}, a child of ${short(parent)}`);
     recentEntry(heights, height, remembered, () => ({ digest, parent, fact: said() }));
-    const [below, above] = [recentAt(heights, height - 1), recentAt(heights, height + 1)];
+    const below = recentAt(heights, height - 1);
+    const above = recentAt(heights, height + 1);
     const broken = (child: number): string => `the final block ${child} is no child of the final block ${child - 1}`;
     if (below !== undefined && below.digest !== parent) return violated(broken(height), below.fact, said());
     if (above !== undefined && above.parent !== digest) return violated(broken(height + 1), above.fact, said());
@@ -114,7 +115,8 @@ function abandoned(name: string, count: number): Property<Open> {
     start: () => ({ height: 0, place: 0, digest: '', notarized: [] }),
     observe(open, observation) {
       const { kind, data } = observation;
-      const [place, digest] = [placeOf(data), data.digest];
+      const place = placeOf(data);
+      const digest = data.digest;
       if (kind === 'certificate-accepted') {
         const isNew =
           place > open.place && digest !== open.digest && !open.notarized.some((one) => one.digest === digest);

@@ -101,7 +101,8 @@ function takeFault(state: Recovery, observation: Observation): void {
 function takeFinalization(state: Recovery, observation: Observation, slot: Slot): void {
   state.hasRecovered ||= placeOf(slot) > state.placeThen;
   if (placeOf(slot) <= placeOf(state.since)) return;
-  const [views, bound] = [viewsSince(state, slot), boundOf(state)];
+  const views = viewsSince(state, slot);
+  const bound = boundOf(state);
   if (views > bound) {
     state.late ??= factOf(
       observation,
@@ -194,7 +195,8 @@ export const allReachOneHeight: Property<{ heights: Heights; firsts: { height: n
     }
     while (firsts.length > 1 && at - firsts[1]!.fact.at >= catchUpUs) firsts.shift();
     if (kind !== 'world-run-ended' || data.complete !== true) return irrelevant;
-    const [old, last] = [firsts[0], lowest(heights)];
+    const old = firsts[0];
+    const last = lowest(heights);
     if (old === undefined || at - old.fact.at < catchUpUs || last === undefined) {
       return {
         applies: true,

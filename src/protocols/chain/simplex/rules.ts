@@ -60,10 +60,8 @@ export function roundOf({ rounds }: Voter, view: number): Round {
 }
 
 function noting(voter: Voter, view: number, change: Partial<Round>): Voter {
-  const [before, after] = [
-    voter.rounds.filter((round) => round.view < view),
-    voter.rounds.filter((round) => round.view > view),
-  ];
+  const before = voter.rounds.filter((round) => round.view < view);
+  const after = voter.rounds.filter((round) => round.view > view);
   return { ...voter, rounds: [...before, { ...roundOf(voter, view), ...change }, ...after] };
 }
 

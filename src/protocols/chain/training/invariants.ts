@@ -65,7 +65,8 @@ function faultOf(
 }
 
 function judge(rounds: Rounds, job: string, place: string): Outcome {
-  const [closed, waiting] = [rounds.closed[place], rounds.waiting[place]];
+  const closed = rounds.closed[place];
+  const waiting = rounds.waiting[place];
   if (closed === undefined || waiting === undefined || Object.keys(closed.paid).length < closed.count) {
     return irrelevant;
   }

@@ -48,7 +48,8 @@ export function noteOffers(step: ServerStep, before: View): boolean {
   if (view === before) return false;
   let isPrompt = false;
   for (const server of Object.keys({ ...before, ...view })) {
-    const [old, offer] = [before[server]?.offer, view[server]?.offer];
+    const old = before[server]?.offer;
+    const offer = view[server]?.offer;
     if (old === offer) continue;
     const { penalties, offersInBeat } = step.state;
     const penalty = Math.min(penaltyMax, (penalties[server] ?? 0) + Number(figuresOf(old) !== figuresOf(offer)));

@@ -147,7 +147,8 @@ export function followPlan(step: ServerStep): void {
   }
   const aim = plannedSpan(plan, self);
   if (isSameSpan(aim, serving)) return;
-  const [kept, missing] = [overlapOf(serving, aim), missingOf(step.state, aim)];
+  const kept = overlapOf(serving, aim);
+  const missing = missingOf(step.state, aim);
   const hasRoom = memoryOf(costs, serving) + memoryOf(costs, aim) - memoryOf(costs, kept) <= memoryBytes;
   if (hasRoom && missing.length > 0) return fetchMissing(step, missing);
   if (missing.some((piece) => holdersOf(step.state, piece).length === 0) || !mayLeave(step.state, kept)) return;

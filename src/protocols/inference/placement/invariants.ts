@@ -30,7 +30,8 @@ const plansRise: Property<Record<NodeId, Planned & { fact: Pick<Fact, keyof Fact
       delete last[node];
       return irrelevant;
     }
-    const [before, planned] = [last[node], observation.data];
+    const before = last[node];
+    const planned = observation.data;
     const fact = factOf(observation, `took the plan ${planned.plan}`);
     last[node] = { ...planned, fact };
     if (before?.epoch !== planned.epoch || comparePlans(planned, before) > 0) return satisfied;

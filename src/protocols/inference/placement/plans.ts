@@ -177,7 +177,8 @@ function improve(planning: Planning, spans: Spans): Spans {
     (one: Member) => one.isReliable,
     () => true,
   ]) {
-    const [before, admitted] = [potentialOf(planning, best), members.filter(admits).length];
+    const before = potentialOf(planning, best);
+    const admitted = members.filter(admits).length;
     if (tried.has(admitted) || (before[holeTerms - 1] === costs.count && (!isFirst || tried.size > 0))) continue;
     tried.add(admitted);
     const tiled = tile(planning, spans, admits);

@@ -29,7 +29,8 @@ export const layersOf = (span: Span | null): number[] =>
 
 export function overlapOf(a: Span | null, b: Span | null): Span | null {
   if (a === null || b === null) return null;
-  const [from, to] = [Math.max(a.from, b.from), Math.min(a.to, b.to)];
+  const from = Math.max(a.from, b.from);
+  const to = Math.min(a.to, b.to);
   return from < to ? { from, to } : null;
 }
 

@@ -35,12 +35,11 @@ export function doubtWords(server: NodeId, { serving, memoryBytes }: Offer, reas
 
 /** Why servers with these memories cannot hold the model. */
 export function shortageWords(costs: LayerCosts, memories: readonly number[]): string {
-  const [needed, offered] = [
-    memoryOf(costs, { from: 0, to: costs.count }),
-    memories.reduce((sum, bytes) => sum + bytes, 0),
-  ];
+  const needed = memoryOf(costs, { from: 0, to: costs.count });
+  const offered = memories.reduce((sum, bytes) => sum + bytes, 0);
   const sizes = Array.from({ length: costs.count }, (_, from) => memoryOf(costs, { from, to: from + 1 }));
-  const [largest, most] = [Math.max(...sizes), Math.max(0, ...memories)];
+  const largest = Math.max(...sizes);
+  const most = Math.max(0, ...memories);
   const advice = 'Add a server, raise placement.memory, lower inference.cacheTokens, or choose a smaller precision';
   const sums = `the model needs ${sizeWords(needed)} (its weights twice, and caches), and ${counted(memories.length, 'server')}`;
   if (offered < needed) return `${sums} can hold ${sizeWords(offered)}. ${advice}`;
@@ -56,7 +55,8 @@ export function settingsProblem(
   server: NodeId,
   deviceBytes: number | null,
 ): string | null {
-  const [promised, pin] = [promiseOf(options, server), pinOf(options, server)];
+  const promised = promiseOf(options, server);
+  const pin = pinOf(options, server);
   const own = `placement.servers.${server}`;
   if (promised !== null && deviceBytes !== null && promised > deviceBytes) {
     const key = options.servers[server]?.memory === undefined ? 'placement.memory' : `${own}.memory`;
@@ -67,7 +67,8 @@ export function settingsProblem(
   if (pin.to > costs.count) {
     return `${pinned}, but the model has ${spanWords({ from: 0, to: costs.count })}. Correct ${own}.layers`;
   }
-  const [needed, available] = [memoryOf(costs, pin), promised ?? deviceBytes ?? Infinity];
+  const needed = memoryOf(costs, pin);
+  const available = promised ?? deviceBytes ?? Infinity;
   if (needed <= available) return null;
   return `${pinned}, which need ${sizeWords(needed)}, but it has ${sizeWords(available)}. Shorten ${own}.layers`;
 }

@@ -115,17 +115,16 @@ function sent(step: ClientStep, server: NodeId, message: Exchange['message']): E
 }
 
 function askIfDue(step: ClientStep, due: Due): Due {
-  const [{ server, session, from, to, salt, accepted, last }, { every, credit }] = [due, step.terms];
+  const { server, session, from, to, salt, accepted, last } = due;
+  const { every, credit } = step.terms;
   if (due.exchange !== null || accepted.length === 0) return due;
   if (!due.isEnded && accepted.length < stepsPerReceiptMax && positionsIn(accepted) < Math.min(every, credit / 4)) {
     return due;
   }
   const ask = step.state.asks + 1;
   step.set({ asks: ask });
-  const [after, steps] = [
-    last && { serial: last.serial, units: last.units },
-    accepted.slice(0, stepsPerReceiptMax).map(nameOf),
-  ];
+  const after = last && { serial: last.serial, units: last.units };
+  const steps = accepted.slice(0, stepsPerReceiptMax).map(nameOf);
   return {
     ...due,
     exchange: sent(step, server, { kind: 'ReceiptWanted', session, from, to, salt, ask, after, steps }),
@@ -173,7 +172,8 @@ export function see(step: ClientStep, server: NodeId, request: string, work: Wor
   if (step.state.shares.some(isShare)) return change(step, isShare, ({ seen }) => ({ seen: [...seen, work] }));
   const oldest = step.state.shares.length < sharesMax ? undefined : step.state.shares.find(({ isEnded }) => isEnded);
   if (oldest !== undefined) giveUp(step, oldest, oldest.accepted.length, 'tooManyShares', 0);
-  const [{ session, from, to }, salt] = [work, digestOf([step.state.salt, server, work.session])];
+  const { session, from, to } = work;
+  const salt = digestOf([step.state.salt, server, work.session]);
   const due = {
     server,
     request,
@@ -260,11 +260,9 @@ export function refuseReceipt(step: ClientStep, { server, message }: ClientQuest
 }
 
 export function takeSigned(step: ClientStep, server: NodeId, message: ReceiptSigned): void {
-  const [asked, { receipt, signature }, { self: client, model, price }] = [
-    askedOf(step, server, message.ask),
-    message,
-    step.terms,
-  ];
+  const asked = askedOf(step, server, message.ask);
+  const { receipt, signature } = message;
+  const { self: client, model, price } = step.terms;
   // An honest server answers a repeated question twice, so this costs no reputation.
   if (asked === undefined) return step.reject('replayedReceipt', server);
   const { due, count } = asked;
@@ -278,11 +276,13 @@ export function takeSigned(step: ClientStep, server: NodeId, message: ReceiptSig
 }
 
 function countersigned(step: ClientStep, { server, message }: ClientQuestion, countersignature: Uint8Array): void {
-  const [asked, { receipt, signature }] = [askedOf(step, server, message.ask), message];
+  const asked = askedOf(step, server, message.ask);
+  const { receipt, signature } = message;
   if (asked === undefined) return;
   const { due, count } = asked;
   const { named, others } = splitByNames(due.accepted.slice(0, count), message.steps);
-  const [{ session, from, to, serial, units, amount }, before] = [receipt, reputationOf(step.state, server)];
+  const { session, from, to, serial, units, amount } = receipt;
+  const before = reputationOf(step.state, server);
   step.observe('receipt-countersigned', { server, request: due.request, session, from, to, serial, units, amount });
   rate(step, server, points.receipt, {
     units: before.units + unitsIn(named),
@@ -318,7 +318,8 @@ export const duesDueAt = ({ shares, forgivenAt, terms }: Dues): Micros =>
   );
 
 export function tickDues(step: ClientStep): void {
-  const [{ shares, reputations, forgivenAt, terms }, now] = [step.state, step.mono];
+  const { shares, reputations, forgivenAt, terms } = step.state;
+  const now = step.mono;
   if (now >= forgivenAt + terms.forgiveAfter) {
     noteForgiving(step);
     for (const server of Object.keys(reputations).sort()) {

@@ -65,7 +65,8 @@ export type ServerQuestion = {
   readonly message: Omit<ReceiptSigned, 'signature'> | ReceiptCountersigned;
 };
 
-const [totalsRecord, heldPrefix] = ['receipts-totals', 'receipt-'];
+const totalsRecord = 'receipts-totals';
+const heldPrefix = 'receipt-';
 const noDebt: Debt = { steps: [], lost: 0 };
 const bySerial = (held: readonly Held[]): Held[] => held.toSorted((a, b) => a.receipt.serial - b.receipt.serial);
 
@@ -159,7 +160,8 @@ function baseOf(
 
 /** `at` is the wall clock. */
 export function offerReceipt(step: ServerStep, client: NodeId, wanted: ReceiptWanted, at: Micros): void {
-  const [{ steps, lost }, { ask }] = [debtOf(step.state, client), wanted];
+  const { steps, lost } = debtOf(step.state, client);
+  const { ask } = wanted;
   const { named } = splitByNames(
     steps.filter((owed) => isSameShare(owed, wanted)),
     wanted.steps,
@@ -170,7 +172,8 @@ export function offerReceipt(step: ServerStep, client: NodeId, wanted: ReceiptWa
   }
   // A repeated question gets the same receipt.
   const receipt = extended(baseOf(step, client, wanted, named[0]!.offer?.serial, at), named, step.terms.price);
-  const [offer, covered] = [{ serial: receipt.serial, digest: digestOf(receipt) }, new Set(named)];
+  const offer = { serial: receipt.serial, digest: digestOf(receipt) };
+  const covered = new Set(named);
   setDebt(step, client, { lost, steps: steps.map((owed) => (covered.has(owed) ? { ...owed, offer } : owed)) });
   const question: ServerQuestion = {
     client,
@@ -226,7 +229,8 @@ function forgetOldest(step: ServerStep): void {
   const oldest =
     held.find((one) => !isUnsettled(one)) ?? held.find(({ receipt }) => bounced.includes(receipt.client)) ?? held[0]!;
   const { serial, client } = oldest.receipt;
-  const [before, debt] = [unpaidPositions(step.state, client), debtOf(step.state, client)];
+  const before = unpaidPositions(step.state, client);
+  const debt = debtOf(step.state, client);
   step.set({
     held: held.filter((one) => one !== oldest),
     totals: { ...totals, forgotten: Math.max(totals.forgotten, serial) },
@@ -241,7 +245,9 @@ function hold(
   payer: string | null,
 ): void {
   const { client, serial, units } = receipt;
-  const [before, digest, debt] = [heldOf(step.state, serial), digestOf(receipt), debtOf(step.state, client)];
+  const before = heldOf(step.state, serial);
+  const digest = digestOf(receipt);
+  const debt = debtOf(step.state, client);
   // Another offer for this serial number does not include this one's steps, so it cannot pay for its own on top of
   // them.
   const steps = debt.steps
@@ -309,7 +315,8 @@ export function nextToSettle(
  */
 function writeOff(step: ServerStep, held: Held, amount: number): void {
   const { client } = held.receipt;
-  const [before, debt] = [unpaidPositions(step.state, client), debtOf(step.state, client)];
+  const before = unpaidPositions(step.state, client);
+  const debt = debtOf(step.state, client);
   store(step, { ...held, settled: amount, since: step.mono });
   setDebt(step, client, { ...debt, lost: debt.lost + before - unpaidPositions(step.state, client) });
 }
@@ -332,7 +339,8 @@ export function writeOffSmall(step: ServerStep, isWorthFee: (amount: number) => 
 
 /** `reason` is why the ledger refused the receipt; null if it paid. Either may be told twice. */
 export function settlementEnded(step: ServerStep, { client, serial, amount }: Receipt, reason: string | null): void {
-  const [held, { bounced, totals }] = [heldOf(step.state, serial), step.state];
+  const held = heldOf(step.state, serial);
+  const { bounced, totals } = step.state;
   if (held === undefined || held.settled >= amount) return;
   const isPaid = reason === null || reason === 'alreadySettled';
   if (!isPaid) step.observe('receipt-bounced', { client, serial, amount: amount - held.settled, reason });
@@ -349,7 +357,8 @@ export const earningsDueAt = ({ debts, forgivenAt, terms }: Earnings): Micros =>
   );
 
 export function tickEarnings(step: ServerStep): void {
-  const [{ debts, forgivenAt, terms }, now] = [step.state, step.mono];
+  const { debts, forgivenAt, terms } = step.state;
+  const now = step.mono;
   const isForgiving = now >= forgivenAt + terms.forgiveAfter;
   if (isForgiving) step.set({ forgivenAt: now, bounced: [] });
   for (const [client, { steps, lost }] of Object.entries(debts)) {

@@ -82,7 +82,8 @@ export function splitByNames<Step extends Work>(
   steps: readonly Step[],
   names: readonly string[],
 ): { named: Step[]; others: Step[] } {
-  const [others, known] = [[...steps], steps.map(nameOf)];
+  const others = [...steps];
+  const known = steps.map(nameOf);
   const named = names.flatMap((name) => {
     const index = known.indexOf(name);
     if (index < 0) return [];

@@ -160,7 +160,8 @@ function askVault(step: LocalStep, ticket: Ticket | typeof countingTicket, calls
 }
 
 function countingCall(step: LocalStep, steps: number, round: number = 1): VaultCall {
-  const [{ options }, { host }] = [step.state, localOf(step)];
+  const { options } = step.state;
+  const { host } = localOf(step);
   const [call] = spendingCalls({ options, host }, { steps, round });
   return call ?? countSteps.call({ training: host.trainingNumber ?? 1, steps: costsBudget(options) ? steps : 0 });
 }

@@ -110,7 +110,8 @@ const asShare = (value: number): number => Math.max(0, Math.min(1, value));
 /** Pools the scores of one or more sites. Undefined if the noise hides the spread of a regression's targets. */
 export function estimateScores(all: readonly NoisedScores[], names: readonly string[]): EstimatedScores | undefined {
   const total = (key: 'persons' | 'variance'): number => addUp(all.map((scores) => scores[key]));
-  const [persons, deviation] = [total('persons'), Math.sqrt(total('variance'))];
+  const persons = total('persons');
+  const deviation = Math.sqrt(total('variance'));
   const size = { samples: persons, unit: 'person' } as const;
   const vectors = all.map(({ sums }) => sums);
   const [first = 0, ...rest] = addVectors(vectors, Math.min(...vectors.map(({ length }) => length)));

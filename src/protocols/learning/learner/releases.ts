@@ -64,7 +64,8 @@ function releasableFigures(options: LocalOptions, figures: Figures | undefined, 
 
   const allowedOf = (all: Readonly<Record<string, number>>): Record<string, number> =>
     Object.fromEntries(Object.entries(all).filter(([name]) => allowed.includes(prefix + name)));
-  const [kept, own] = [allowedOf(common), allowedOf(metrics)];
+  const kept = allowedOf(common);
+  const own = allowedOf(metrics);
   return Object.keys({ ...kept, ...own }).length === 0 ? undefined : { samples, ...kept, metrics: own, ...beside };
 }
 

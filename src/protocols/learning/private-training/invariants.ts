@@ -68,7 +68,8 @@ export const oneSumPerUpdate: Property<{ masked: { [worker: NodeId]: number }; s
         : satisfied;
     }
     const { survivors } = observation.data;
-    const [known, list] = [ofRound(sums, round), survivors.join(', ')];
+    const known = ofRound(sums, round);
+    const list = survivors.join(', ');
     const twice = survivors.find((worker) => (known[worker] ??= list) !== list);
     if (twice === undefined) return satisfied;
     return violated(

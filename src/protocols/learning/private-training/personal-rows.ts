@@ -140,7 +140,8 @@ function valueOf(
   decimal: Decimal,
   source: string,
 ): number | undefined {
-  const [cell, isNumeric] = [fields[at]!, names.length === 0];
+  const cell = fields[at]!;
+  const isNumeric = names.length === 0;
   const text = visibleText(cell);
   const placeIn = (list: readonly string[]): number =>
     list.indexOf(list.includes(text) ? text : categoryText(cell, decimal));
@@ -250,7 +251,8 @@ export function readPersonalRows(
   const text = openText(file, gunzip);
   const layout = layoutOf(name, text.pieces, form.outputs[0]);
   const { subject, outputs, features } = columnsOf(name, layout, form, subjectColumn);
-  const [read, width] = [[...outputs, ...features], layout.columns.length];
+  const read = [...outputs, ...features];
+  const width = layout.columns.length;
   const numeric = new Set(read.filter(({ names }) => names.length === 0).map(({ at }) => at));
   const decimal =
     form.decimal ?? decimalOf(name, text, layout, new Set([...layout.columns.keys()].filter((at) => !numeric.has(at))));

@@ -11,7 +11,8 @@ export function roundsWithinBudget(privacy: PrivacyOptions, persons: number, mos
   const fits = (rounds: number): boolean =>
     epsilonOfRounds(chargeOf(privacy, persons), rounds, privacy.delta) <= privacy.epsilon;
   if (fits(most)) return most;
-  let [low, high] = [0, most];
+  let low = 0;
+  let high = most;
   while (high - low > 1) {
     const middle = Math.floor((low + high) / 2);
     if (fits(middle)) low = middle;

@@ -123,12 +123,14 @@ const withdrawing = defineAct('privacy/withdraw', (input: Holding & { readonly r
     round,
     consent: { withdrawals = [] },
   } = input;
-  const [sealed, at] = [sealedRowsOf(input, vault), timestampOf(input.atUs)];
+  const sealed = sealedRowsOf(input, vault);
+  const at = timestampOf(input.atUs);
   const due = withdrawals.filter(
     (one) => one.round <= round && one.persons > 0 && (one.workers?.includes(node) ?? true),
   );
   const expired = deleteExpired(vault, at);
-  const [revoked, deleted]: [number[], number[]] = [[], []];
+  const revoked: number[] = [];
+  const deleted: number[] = [];
   for (const [place, person] of sealed.entries()) {
     const own = due.filter(({ persons }) => place < quorumOf(persons, sealed.length));
     if (own.length > 0 && revokePerson(vault, person, at)) revoked.push(place);

@@ -43,7 +43,8 @@ const runsOnce: Property<Plays> = property({
     }
 
     const fact = factOf(observation, `${node} played training ${number}`);
-    const [known, first] = [remembered[number], state.played[`${steward} ${id}`]];
+    const known = remembered[number];
+    const first = state.played[`${steward} ${id}`];
     remembered[number] ??= { id, hasEnded: false, fact };
     state.played[`${steward} ${id}`] ??= fact;
     if (known?.hasEnded === true) return violated(`${node} played training ${number} after its end`, known.fact, fact);

@@ -89,7 +89,9 @@ export class DealtWatch implements ResultWatch {
   }
 
   #describe(model: string, latest: Measures, read: ReadBlob): DeliveredResult {
-    const [section, round, weights] = [this.#section, this.#round, read(model)];
+    const section = this.#section;
+    const round = this.#round;
+    const weights = read(model);
     const { holder, scores } = this.#models.get(model) ?? {};
     if (holder === undefined || weights === undefined || section.test === null) {
       return scores === undefined ? { measures: latest } : replaceScores(latest, scores);
@@ -105,7 +107,8 @@ export class DealtWatch implements ResultWatch {
 
   #countWorkers(holder: NodeId, read: ReadBlob): Contributions | null {
     if (!this.#listsWorkers) return null;
-    const [section, { hasOwnModels, weighUpdates }] = [this.#section, this.#way];
+    const section = this.#section;
+    const { hasOwnModels, weighUpdates } = this.#way;
     // Consents decide in each round which rows count.
     if (section['consent'] !== undefined) return this.#rounds.count(holder, this.#round);
 

@@ -192,7 +192,8 @@ export function readSums(
   );
   if (classRows === undefined) return defined({ classes });
 
-  const [most, samples] = [Math.max(...classRows), addUp(classRows)];
+  const most = Math.max(...classRows);
+  const samples = addUp(classRows);
   return defined({ trivial: { accuracy: most / samples, samples, class: nameOf(classRows.indexOf(most)) }, classes });
 }
 

@@ -61,7 +61,8 @@ export function warnOfEarlyEnd(
 
 /** Behind masks a round may be empty. Where all sites miss the same rounds, none falls below the median. */
 function warnOfEmptyRounds({ round, resumedRounds = 0, sites = [] }: TrainingResult, training: Training): string[] {
-  const [most, all] = [Math.max(0, ...sites.map(({ rounds }) => rounds)), round - resumedRounds];
+  const most = Math.max(0, ...sites.map(({ rounds }) => rounds));
+  const all = round - resumedRounds;
   if (training.isMasked !== true || training.selectsSites || most === 0 || most >= all) return [];
   const why = 'Behind masks, a round is empty if too few sites stay, or if every training fails or changes nothing.';
   return [`No site counted in more than ${most} of ${all} rounds. ${why}`];

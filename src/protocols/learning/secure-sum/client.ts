@@ -122,7 +122,9 @@ function advertise({ options, self, length, request, training }: ClientInput, va
   if (sum.round <= ((vault.get(handles.lastMasked) ?? -1) as number)) refuse('alreadyMasked');
   if (!isQuorum(group, [...group.members.keys()])) refuse('belowThreshold');
   const { primitives } = vault;
-  const [seed, maskSecret, cipherSecret] = [vault.random(keyBytes), vault.random(keyBytes), vault.random(keyBytes)];
+  const seed = vault.random(keyBytes);
+  const maskSecret = vault.random(keyBytes);
+  const cipherSecret = vault.random(keyBytes);
   const answer = writeAdvert(vault, digestOfSum(vault, options, sum), {
     cipherKey: primitives.publicKey(cipherSecret),
     maskKey: primitives.publicKey(maskSecret),

@@ -87,7 +87,8 @@ const maskedBytesMax = 1024 * 1024 * 1024;
 function refuseLargeBlobs(options: SecureSumOptions, length: number): void {
   const beyond = (bytes: number, bytesMax: number): string =>
     `${Math.ceil(bytes / 1_048_576)} MiB, and a blob holds ${bytesMax / 1_048_576}`;
-  const [sums, body] = [options.groups * length * wordBytes, largestBodyOf(options, length)];
+  const sums = options.groups * length * wordBytes;
+  const body = largestBodyOf(options, length);
   if (sums > maskedBytesMax) {
     refuse(
       'groups',
@@ -113,7 +114,8 @@ export function prepareSecureSum(
   length: number = 0,
 ): SecureSumOptions {
   const { protocol, colluders, groups } = words;
-  const [size, largest] = [Math.floor(clients / groups), Math.ceil(most / groups)];
+  const size = Math.floor(clients / groups);
+  const largest = Math.ceil(most / groups);
   if (most > clientsMax) {
     refuse('protocol', `a secure sum takes at most ${clientsMax} workers, not ${most}: select fewer for a round`);
   }

@@ -110,7 +110,8 @@ export function openUnmasking(
     return { kind: 'belowThreshold' };
   }
   const asked = groupsOf(options, sum).flatMap((group, index) => {
-    const [seats, dealers] = [seatsOf(group, masked.survivors), new Map(groups[index]?.adverts)];
+    const seats = seatsOf(group, masked.survivors);
+    const dealers = new Map(groups[index]?.adverts);
     // Nothing can unmask the vector of a client that dealt no shares.
     if (!seats.every((seat) => dealers.has(seat))) return [];
     return isQuorum(group, seats) ? toAll(group, seats, blobs.write(writeSurvivors(seats))) : [];

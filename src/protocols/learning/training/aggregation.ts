@@ -249,7 +249,8 @@ export function aggregationAdvice(words: AggregationWords & { readonly quorum: n
       `training.aggregate ${words.aggregate} assumes no Byzantine workers: set training.byzantine to the number to tolerate.`,
     );
   }
-  const [least, quorum] = [leastUpdates(rule), quorumOf(words.quorum, workers)];
+  const least = leastUpdates(rule);
+  const quorum = quorumOf(words.quorum, workers);
   if (least > quorum && least <= workers) {
     const told = `training.aggregate ${words.aggregate} with byzantine ${rule.byzantine}`;
     advice.push(`${told} closes no round of fewer than ${least} updates, although the quorum is ${quorum}.`);

@@ -125,7 +125,8 @@ function setRareFeatures(size: number | null, encoding: Encoding): FittedTrigger
   }
   const cells = values.map((value, place) => {
     const { column, slot } = numbers[place]!;
-    const [mean, deviation] = [features!.means[slot]!, features!.deviations[slot]!];
+    const mean = features!.means[slot]!;
+    const deviation = features!.deviations[slot]!;
     // The cell is rounded to a thousandth of the deviation or less, so that a user can type it.
     const digits = 4 + String(Math.ceil(Math.min(1e12, Math.abs(mean) / deviation))).length;
     return [column, Number((mean + value * deviation).toPrecision(digits))] as const;

@@ -139,7 +139,8 @@ function fittedParts(parts: DatasetSplit, own: Encoding, earlier: Encoding | und
   }
   const { encoding, notes: differences } = fit;
   if (encoding === own) return { ...parts, encoding };
-  const [train, test] = [recoded(parts.train, own, encoding), recoded(parts.test, own, encoding)];
+  const train = recoded(parts.train, own, encoding);
+  const test = recoded(parts.test, own, encoding);
   return { train, test, scales: scalesOf(encoding), encoding, differences };
 }
 

@@ -68,7 +68,8 @@ export interface LearningOptions extends DataOptions, SiteOptions {
 
 /** Names of the files that a section asks for. */
 export function learningFiles(words: Pick<LearningWords, 'dataset' | 'model' | 'start'>): readonly string[] {
-  const [ofDataset, { start }] = [dataFiles(words), words];
+  const ofDataset = dataFiles(words);
+  const { start } = words;
   return start === 'drawn' ? ofDataset : [...ofDataset, start];
 }
 

@@ -139,7 +139,8 @@ export class TrainingProvenance implements NodeProvenance {
       [this.#parts.role, this.#parts.terms?.privacy],
       [parseNodeId(peer)?.role, terms?.privacy],
     ]);
-    const [promised, added] = [noises.get('aggregator'), noises.get('worker')];
+    const promised = noises.get('aggregator');
+    const added = noises.get('worker');
     if (!promised || added === undefined || added?.mechanism === promised.mechanism) return undefined;
     return `the worker has ${noiseDifference(added, promised)}: give both nodes the same training.privacy`;
   }

@@ -79,7 +79,8 @@ function whyOtherModel(
 /** The section with its data in the encoding of the records, or why they cannot be brought into it. */
 function inEncoding({ section, shared }: NodeAtStart, text: string | undefined, warnings: string[]): ValueMap | string {
   const { modelProvenance, consent } = trainedOf(section);
-  const [own, earlier] = [parseEncoding(modelProvenance?.encoding), parseEncoding(text)];
+  const own = parseEncoding(modelProvenance?.encoding);
+  const earlier = parseEncoding(text);
   if (own === undefined || earlier === undefined || isSame(own, earlier)) return section;
   const { sites }: SiteOptions = section;
   if (sites !== undefined) {

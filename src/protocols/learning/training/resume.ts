@@ -127,7 +127,8 @@ function keepUsableState(workers: Checkpoint['workers'], options: TrainingOption
 
 function fromModel(folder: string, options: TrainingOptions, input: PrepareInput): Continuation {
   const names = namesIn(folder);
-  const [model, measures] = [input.files.get(names.model), input.files.get(names.measures)];
+  const model = input.files.get(names.model);
+  const measures = input.files.get(names.measures);
   if (model === undefined) {
     refuse(
       `neither ${names.checkpoint} nor ${names.model} is under the folder of the scenario or of the data: ` +

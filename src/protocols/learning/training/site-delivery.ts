@@ -73,7 +73,8 @@ export const onlyFinalModel: Property<Newest> = {
   start: () => ({ round: 0, weights: '', isDelivered: false }),
   observe(state, observation) {
     const { kind, node, data } = observation;
-    const [round, weights] = [Number(data['round']), String(data['weights'])];
+    const round = Number(data['round']);
+    const weights = String(data['weights']);
     const broken = (words: string) => violated(words, factOf(observation, words));
     if (kind === 'model-received') {
       state.isDelivered = true;

@@ -311,7 +311,8 @@ function written(
 ): SiteData | SiteRefusal {
   if (parts instanceof SiteRefused) return { refused: parts.message };
   if ('packed' in parts) return { train: write(parts.packed), test: null, samples: 0, testSamples: 0 };
-  const [samples, testSamples] = [countUnits(parts.train), parts.test.labels.length];
+  const samples = countUnits(parts.train);
+  const testSamples = parts.test.labels.length;
   const test = testSamples === 0 ? null : write(encodeDataset(parts.test));
   const kept = test !== null && !parts.isTestReleasable && ({ keepsTestFigures: true } as const);
   const classes = hasFullResult(words) && parts.areClassesReleasable && ({ releasesClasses: true } as const);
@@ -337,7 +338,8 @@ export function dealSites(
 
   const plannedRows = (words.localSteps ?? Infinity) * (words.batch ?? 1);
   const entries = indices.map((index) => {
-    const [worker, site] = [makeNodeId(role, index), sites[index]];
+    const worker = makeNodeId(role, index);
+    const site = sites[index];
     if (site === undefined) {
       const found = `${folderOf(words)} has ${counted(sites.length, 'site')} (${fewOf(sites.map(({ name }) => name))})`;
       throw new SectionRefused(`${found}, so ${worker} has none: add a folder, or take fewer ${role}s`, ['sites']);

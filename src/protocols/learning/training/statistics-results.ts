@@ -113,7 +113,8 @@ function noisedDistribution({ scale }: StatisticsColumn, tally: Tally, cells: re
 
 function columnOf(model: StatisticsModel, column: StatisticsColumn, tally: Tally): Numbers | Categories {
   const { name, under, categories, fill } = column;
-  const [count, gaps] = [countIn(model, tally.count), countIn(model, tally.gaps)];
+  const count = countIn(model, tally.count);
+  const gaps = countIn(model, tally.gaps);
   const common = { name, under, sites: Number(tally.sites), count, gaps, ...(fill !== undefined && { fill }) };
 
   const cells = tally.cells.map((cell) => countIn(model, cell));
@@ -162,11 +163,13 @@ function ofColumns(model: StatisticsModel & { of: 'columns' }, sums: Sums): Pick
 
 function ofScores(model: StatisticsModel & { of: 'auc' }, sums: Sums): Pick<Statistics, 'auc' | 'classes' | 'notes'> {
   const sides = scoredClasses(model.scored.classes).map((chosen, at) => {
-    const [inside, outside] = [sums.tallies[2 * at]!, sums.tallies[2 * at + 1]!];
+    const inside = sums.tallies[2 * at]!;
+    const outside = sums.tallies[2 * at + 1]!;
     return { name: model.classNames[chosen]!, inside, outside, ...aucOf(inside, outside) };
   });
   const classes = sides.map(({ name, inside, outside, auc }): ScoredClass => {
-    const [positives, negatives] = [countIn(model, rowsIn(inside)), countIn(model, rowsIn(outside))];
+    const positives = countIn(model, rowsIn(inside));
+    const negatives = countIn(model, rowsIn(outside));
     if (auc === null) return { name, positives, negatives, auc, roc: [] };
     const noise = model.isNoised && { deviation: noiseOnAuc(inside, outside, auc, noiseOnCounts(sums) * personUnit) };
     return { name, positives, negatives, auc, ...noise, roc: rocCurveOf(inside, outside) };

@@ -193,7 +193,8 @@ export function statementOf({ from, message }: SignedFrame): UpdateStatement | u
 export function areEquivocal(first: SignedFrame, second: SignedFrame): boolean {
   // The common case; returning early saves two schema checks.
   if (first === second || first.message['round'] !== second.message['round']) return false;
-  const [a, b] = [statementOf(first), statementOf(second)];
+  const a = statementOf(first);
+  const b = statementOf(second);
   if (a === undefined || b === undefined || a.worker !== b.worker || a.round !== b.round) return false;
   return a.digest !== b.digest || a.samples !== b.samples;
 }

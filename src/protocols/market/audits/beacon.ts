@@ -121,7 +121,8 @@ function closeRound(
  */
 function membersOf({ parameters }: Books, byStake: readonly Candidate[]): string[] {
   const colluding = shareOf(sumOf(byStake.map(({ stake }) => stake)), parameters.assumedColludingBps);
-  let [count, held]: [number, Unsigned] = [0, 0];
+  let count: number = 0;
+  let held: Unsigned = 0;
   for (; count < byStake.length && (count < parameters.beaconMembers || !isLess(colluding, held)); count += 1) {
     held = plus(held, byStake[count]!.stake);
   }
@@ -134,7 +135,8 @@ function openRound(books: Books, beacon: Beacon): void {
     .active('auditor')
     .sort((a, b) => compareUnsigned(b.stake, a.stake) || compareText(a.account, b.account));
   if (candidates.length <= parameters.assumedWithholders) return;
-  const [round, members] = [beacon.round + 1, membersOf(books, candidates)];
+  const round = beacon.round + 1;
+  const members = membersOf(books, candidates);
   draft.set(candidatesKey, candidates);
   const open = { members, secrets: members.map(() => null), deadline: height + parameters.beaconBlocks };
   draft.set(beaconKey, { ...beacon, round, open });

@@ -40,7 +40,8 @@ function rangeOf({ parameters }: Books, { lease }: Leased, about: Calls['dispute
   if (typeof about !== 'number') {
     return { first: lease.first, steps: lease.steps, before: lease.artifact, after: lease.result! };
   }
-  const [index, ends] = [lease.challenge!.segments[about], lease.ends[about]];
+  const index = lease.challenge!.segments[about];
+  const ends = lease.ends[about];
   return index === undefined ? undefined : { ...segmentOf(lease, parameters.segments, index), ...ends! };
 }
 
@@ -49,7 +50,8 @@ function withRightUsed(books: Books, job: Leased, from: string, isDelivery: bool
   if (from !== job.sponsor) {
     return !isDelivery && hasOpenSeat(job.lease, from) ? withFinding(books, job, from, 'disputed') : 'noSeat';
   }
-  const [{ review }, used] = [job.lease, isDelivery ? ('demanded' as const) : ('disputed' as const)];
+  const { review } = job.lease;
+  const used = isDelivery ? ('demanded' as const) : ('disputed' as const);
   return review.includes('approved') || review.includes(used)
     ? 'alreadyReviewed'
     : withLease(job, { review: [...review, used] });
@@ -71,10 +73,8 @@ export const dispute: Handler<'dispute'> = (books, from, call) => {
   const job = withRightUsed(books, revealed, from, call.about === 'delivery');
   if (typeof job === 'string') return job;
   const { worker, seats, number } = job.lease;
-  const [subject, deposit] = [
-    typeof call.about === 'number' ? ('segment' as const) : call.about,
-    depositOf(books, job, from),
-  ];
+  const subject = typeof call.about === 'number' ? ('segment' as const) : call.about;
+  const deposit = depositOf(books, job, from);
   const confirmers =
     subject === 'segment' ? seats.filter(({ finding }) => finding === 'sound').map(({ account }) => account) : [];
   const defenders = [worker, ...confirmers];
@@ -134,13 +134,11 @@ export const split: Handler<'split'> = (books, from, call) => {
 export const choose: Handler<'choose'> = (books, from, call) => {
   const job = onTurn(books, from, call, 'choose');
   if (typeof job === 'string') return job;
-  const [
-    {
-      range: { first, steps, before, after },
-      middle,
-    },
-    half,
-  ] = [job.dispute, firstHalfOf(job.dispute.range).steps];
+  const {
+    range: { first, steps, before, after },
+    middle,
+  } = job.dispute;
+  const half = firstHalfOf(job.dispute.range).steps;
   const range =
     call.half === 'first'
       ? { first, steps: half, before, after: middle! }
@@ -204,7 +202,8 @@ function resolve(books: Books, job: Disputed, winner: string, by: Decider, spent
 /** A delivery refunds only the least fees of its parts, or a worker would gain by withholding its result. */
 function upholdDefender(books: Books, job: Disputed, by: Decider): void {
   const { draft } = books;
-  const [{ deposit, subject }, defender] = [job.dispute, defenderOf(job.dispute)];
+  const { deposit, subject } = job.dispute;
+  const defender = defenderOf(job.dispute);
   const isDelivery = subject === 'delivery';
   const spent = isDelivery ? least(deposit, checkedScale(draft.parameters.minimumFee, job.parts) ?? deposit) : deposit;
   const earned = isDelivery ? spent : shareOf(spent, 1, 2);

@@ -17,7 +17,8 @@ export function drawWeighted(seed: Digest, purpose: string, weights: readonly bi
 
 /** `count` different indices, or all that have a weight. */
 export function drawDistinct(seed: Digest, purpose: string, weights: readonly bigint[], count: number): number[] {
-  const [left, drawn] = [[...weights], [] as number[]];
+  const left = [...weights];
+  const drawn = [] as number[];
   while (drawn.length < count) {
     const index = drawWeighted(seed, `${purpose} ${drawn.length}`, left);
     if (index < 0) break;

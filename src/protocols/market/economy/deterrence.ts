@@ -74,11 +74,9 @@ function leastOf(parameters: MarketParameters): {
     bigint,
   ];
   // The inequality is rate · convicting · (whole² + stake · unreturned) > saved.
-  const [rate, unreturned, saved] = [
-    BigInt(auditRateBps),
-    whole - BigInt(bountyBps),
-    BigInt(assumedCostBps) * all * whole * whole,
-  ];
+  const rate = BigInt(auditRateBps);
+  const unreturned = whole - BigInt(bountyBps);
+  const saved = BigInt(assumedCostBps) * all * whole * whole;
   const leastAbove = (amount: bigint, factor: bigint): bigint | undefined => {
     if (amount < 0n) return 0n;
     return factor === 0n ? undefined : amount / factor + 1n;
@@ -109,7 +107,8 @@ export function deterrenceOf(parameters: MarketParameters): Deterrence {
     assumedCostBps,
     assumedWithholders,
   } = parameters;
-  const [audited, cost] = [auditRateBps / wholeBps, assumedCostBps / wholeBps];
+  const audited = auditRateBps / wholeBps;
+  const cost = assumedCostBps / wholeBps;
   const panelFails = Array.from({ length: panel }).reduce<number>(
     (product) => (product * assumedColludingBps) / wholeBps,
     1,
@@ -153,7 +152,8 @@ export function deterrenceRefusal(parameters: MarketParameters): string | undefi
   } = deterrenceOf(parameters);
   if (deters) return undefined;
   const { segments, samples } = parameters;
-  const [most, samplesLimit] = [Math.min(segments, marketParameterRules.samples.max), marketParameterRules.samples.max];
+  const most = Math.min(segments, marketParameterRules.samples.max);
+  const samplesLimit = marketParameterRules.samples.max;
   const sampleAll = samples < segments && deterrenceOf({ ...parameters, segments: most, samples: most }).deters;
   const remedies = [
     ...(auditRateBpsMin === null ? [] : [`raise auditRateBps from ${parameters.auditRateBps} to ${auditRateBpsMin}`]),

@@ -45,7 +45,8 @@ function richestOf(
 }
 
 function checkHeads({ workload, parameters: { panel, assumedWithholders }, heads }: Trade): void {
-  const [auditors, needed] = [heads('auditor'), Math.max(panel, assumedWithholders + 1)];
+  const auditors = heads('auditor');
+  const needed = Math.max(panel, assumedWithholders + 1);
   if (auditors.count < needed) {
     refuse(`${auditors.key} is ${auditors.count}, and the panel and the beacon need ${needed}: raise it`);
   }
@@ -62,13 +63,16 @@ function checkHeads({ workload, parameters: { panel, assumedWithholders }, heads
 
 function checkAmounts(trade: Trade): void {
   const { workload, parameters, stepGas } = trade;
-  const [fee, reward] = [Number(trade.ledger.minimumFee), rewardOf(workload, stepGas, parameters)];
+  const fee = Number(trade.ledger.minimumFee);
+  const reward = rewardOf(workload, stepGas, parameters);
   const stakes = {
     worker: trade.workerStake(richestOf(trade, 'worker').tokens),
     auditor: stakeOf(workload, 'auditor', stepGas, parameters),
   };
   for (const side of ['worker', 'auditor'] as const) {
-    const [stake, least, { tokens, words }] = [stakes[side], parameters[`${side}StakeMin`], richestOf(trade, side)];
+    const stake = stakes[side];
+    const least = parameters[`${side}StakeMin`];
+    const { tokens, words } = richestOf(trade, side);
     if (stake < least) {
       refuse(`market.${side}Stake is ${stake}, and ledger.market.${side}StakeMin is ${least}: raise the stake`);
     }
@@ -97,7 +101,8 @@ export function checkTrade(trade: Trade): void {
     parameters,
     stepGas,
   } = trade;
-  const [{ stepGasMax, unitsTarget, baseFee }, units] = [parameters, unitsOf(steps, stepGas, parameters)];
+  const { stepGasMax, unitsTarget, baseFee } = parameters;
+  const units = unitsOf(steps, stepGas, parameters);
   if (stepGas > stepGasMax) {
     refuse(`a step takes ${stepGas} gas, and ledger.market.stepGasMax is ${stepGasMax}: raise that`);
   }

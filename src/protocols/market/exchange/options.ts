@@ -147,7 +147,8 @@ function checkMarketOf(
   counts: PrepareInput['counts'],
   train: Dataset | undefined,
 ): void {
-  const [workload, ledger] = [workloadOf(beside), ledgerOptionsOf(beside)];
+  const workload = workloadOf(beside);
+  const ledger = ledgerOptionsOf(beside);
   const parameters = ledger.market ?? refuse('the ledger has no market for them: write `market: {}` under `ledger`');
   // Parties may join later, and `market.post` judges each job by the market of its day.
   if (jobCountOf(workload) === 0) return;
@@ -170,7 +171,8 @@ export const requesterDataOf = (section: ValueMap, input: Pick<PrepareInput, 'fi
 const needsData = (workload: Workload): boolean => workload.kind !== 'surrogate' && jobCountOf(workload) > 0;
 
 function prepare(section: ValueMap, input: PrepareInput): RequesterOptions {
-  const [words, { beside, counts }] = [wordsOf(section), input];
+  const words = wordsOf(section);
+  const { beside, counts } = input;
   const parts = beside === undefined || needsData(workloadOf(beside)) ? requesterDataOf(section, input) : undefined;
   if (beside !== undefined) checkMarketOf(words, beside, counts, parts?.train);
   const { seed, batch, hidden, rate, inFlight, purpose, retention, revokeAt } = words;

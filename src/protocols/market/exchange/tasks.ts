@@ -37,7 +37,8 @@ export function defineTask<Input extends ValueMap, Result extends Value>(
   return { name: `market/${verb}`, version: 1, work, small: (input) => work(input) <= smallGas, run, perform };
 }
 
-const [bytesType, listType] = [2, 4];
+const bytesType = 2;
+const listType = 4;
 
 /** The length that the CBOR head at `at` states, and the head's end. Undefined for a head of another major type. */
 function headAt(

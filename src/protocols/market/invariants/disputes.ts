@@ -52,8 +52,10 @@ export const depositsFollowPay = always('a deposit is its share of the pay, in t
     const priced = pays[dispute.job];
     if (priced === undefined || parameters === null) return undefined;
     const { pay, bonded } = priced;
-    const [share, least] = [(big(pay) * BigInt(parameters.depositBps)) / 10_000n, BigInt(parameters.depositMin)];
-    const [due, given] = [share > least ? share : least, big(dispute.deposit)];
+    const share = (big(pay) * BigInt(parameters.depositBps)) / 10_000n;
+    const least = BigInt(parameters.depositMin);
+    const due = share > least ? share : least;
+    const given = big(dispute.deposit);
     if (given < due && bonded.includes(dispute.challenger)) return true;
     return given === due || `${leaseWords(dispute)} pays ${big(pay)}, so a deposit is ${due}, but it was ${given}`;
   },
@@ -93,7 +95,8 @@ export const depositsAreLocked = always(
     // The sums are taken from the entries of the state, so they show a lock that no balance has paid for.
     'block-settled'({ height, minted, before, after }, { opened }) {
       if (opened.length === 0) return undefined;
-      const [unpaid, amounts] = [big(after) - big(before) - big(minted), opened.map(big)];
+      const unpaid = big(after) - big(before) - big(minted);
+      const amounts = opened.map(big);
       const isDeposit = unpaid > 0n && [...amounts, amounts.reduce((sum, amount) => sum + amount)].includes(unpaid);
       return !isDeposit || `block ${height} locked deposits of ${unpaid} that no account has paid`;
     },

@@ -64,7 +64,8 @@ export function always<Memory extends ValueMap>(
   function judgementOf(history: History<Memory>, observation: Observation): Judgement {
     const { kind, node, data } = observation;
     if (kind === 'world-restored') return void delete history.reporting[node];
-    const [height, index] = [Number(data['height']), kind === 'block-finalized' ? -1 : Number(data['index'])];
+    const height = Number(data['height']);
+    const index = kind === 'block-finalized' ? -1 : Number(data['index']);
     if (kind === 'block-finalized' && followsGap(history, node, height)) {
       [history.memory, history.isWhole] = [fresh(), false];
     }

@@ -67,7 +67,9 @@ export const rightParty = always('only the right party moves a job', (): ById<Pa
   'lease-offered': ({ job, worker }, jobs) => void Object.assign(jobs[job] ?? {}, { worker, auditors: [] }),
   'challenge-drawn': ({ job, auditors }, jobs) => void Object.assign(jobs[job] ?? {}, { auditors }),
   'job-moved'(move, jobs) {
-    const [{ height, by, deadline }, parties, chooser] = [move, jobs[move.job], chooserOf(move)];
+    const { height, by, deadline } = move;
+    const parties = jobs[move.job];
+    const chooser = chooserOf(move);
     if (parties === undefined) return undefined;
     if (height > parties.deadline) [parties.claimant, parties.claimedAt] = [by, height];
     parties.deadline = deadline;
@@ -91,7 +93,8 @@ export const deadlinesHold = always(
   (): ById<number> => ({}),
   {
     'job-moved'(move, deadlines) {
-      const [{ job, from, to, height, deadline }, due] = [move, deadlines[move.job]];
+      const { job, from, to, height, deadline } = move;
+      const due = deadlines[move.job];
       deadlines[job] = deadline;
       if (!Number.isSafeInteger(deadline) || deadline < height) {
         return `${moveWords(move)} at height ${height} with the deadline ${deadline}`;

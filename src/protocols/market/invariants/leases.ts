@@ -19,7 +19,8 @@ export const consentIsValid = always(
       jobs[job] = { sponsor, data, purpose };
     },
     'lease-begun'(lease, { granted, revoked, jobs }, { isWhole }) {
-      const [grant, use] = [granted[lease.consent], jobs[lease.job]];
+      const grant = granted[lease.consent];
+      const use = jobs[lease.job];
       const began = (words: string): string =>
         `${leaseWords(lease)} began under consent ${short(lease.consent)}, which ${words}`;
       if (revoked[lease.consent] === true) return began('was revoked');
@@ -66,7 +67,8 @@ export const paidBySteps = always('a lease is paid once, and exactly by its step
     jobs[job] = { reward, steps, done: 0, model: artifact, lease: null };
   },
   'lease-begun'(lease, jobs) {
-    const [{ worker, first, steps, pay, artifact }, job] = [lease, jobs[lease.job]];
+    const { worker, first, steps, pay, artifact } = lease;
+    const job = jobs[lease.job];
     if (job === undefined) return undefined;
     job.lease = { worker, steps, pay, result: '', isPaid: false };
     if (first !== job.done || artifact !== job.model) {

@@ -23,10 +23,8 @@ export const targetsFollowSchedule = always(
       if (target === null || parameters === null || !isWhole) return undefined;
       const ahead = Math.max(0, schedule.due - height);
       schedule.due = height + ahead + parameters.admissionBlocks;
-      const [given, due] = [
-        Number(BigInt(`0x${target}`)),
-        pow(2, 256 - ahead / parameters.admissionHalfLife) / parameters.ticketTries,
-      ];
+      const given = Number(BigInt(`0x${target}`));
+      const due = pow(2, 256 - ahead / parameters.admissionHalfLife) / parameters.ticketTries;
       const isScheduled = Math.abs(given - due) <= targetTolerance * due + 1;
       return (
         isScheduled ||

@@ -117,7 +117,8 @@ export function hiddenRevealOf(
 
 /** The part that the ledger expects next. `bytes` is the witness of the disputed step, or the result for a delivery. */
 export function nextPartOf({ id: job, move, parts: part }: MarketJob, bytes: Uint8Array): CallOf<'witness'> {
-  const [chunks, end] = [[] as Uint8Array[], Math.min(bytes.length, (part + 1) * partBytes)];
+  const chunks = [] as Uint8Array[];
+  const end = Math.min(bytes.length, (part + 1) * partBytes);
   for (let at = part * partBytes; at < end; at += chunkBytes) chunks.push(bytes.slice(at, at + chunkBytes));
   return { type: 'witness', job, move, part, chunks, isLast: end === bytes.length };
 }

@@ -21,7 +21,8 @@ export const draftJob: Handler<'draft'> = (books, from, call) => {
   const { draft, parameters, height } = books;
   const { number, node, terms, artifact, consent, purpose, steps, reward, speedMin, expiresAt } = call;
   const sponsor = draft.get(sponsorKey(from)) ?? { drafted: 0, jobs: [] };
-  const [units, sweep] = [unitsOf(steps, terms.stepGas, parameters), sweepKey(height % parameters.sweepBlocks)];
+  const units = unitsOf(steps, terms.stepGas, parameters);
+  const sweep = sweepKey(height % parameters.sweepBlocks);
   if (number !== sponsor.drafted) return 'wrongJobNumber';
   if (sponsor.jobs.length >= jobsPerSponsorMax) return 'tooManyJobs';
   if (terms.stepGas > parameters.stepGasMax) return 'stepTooLarge';
@@ -31,7 +32,8 @@ export const draftJob: Handler<'draft'> = (books, from, call) => {
   if (expiresAt <= height) return 'deadlinePassed';
   if (expiresAt > height + lifeBlocksMax) return 'deadlineTooFar';
   if (books.list(sweep).length >= jobsPerSweepMax) return 'blockFull';
-  const [id, deadline] = [jobIdOf(from, number), Math.min(expiresAt, height + parameters.draftBlocks)];
+  const id = jobIdOf(from, number);
+  const deadline = Math.min(expiresAt, height + parameters.draftBlocks);
   books.putJob({
     id,
     sponsor: from,
@@ -93,8 +95,10 @@ export const fund: Handler<'fund'> = (books, from, { job: id, baseFeeMax }) => {
   const job = books.jobIn(id, 'draft');
   if (typeof job === 'string') return job;
   if (from !== job.sponsor) return 'notSponsor';
-  const [{ baseFee, used }, units] = [draft.need(pricesKey), unitsOf(job.steps, job.terms.stepGas, parameters)];
-  const [escrow, fee] = [escrowOf(job.reward, parameters), checkedScale(baseFee, units)];
+  const { baseFee, used } = draft.need(pricesKey);
+  const units = unitsOf(job.steps, job.terms.stepGas, parameters);
+  const escrow = escrowOf(job.reward, parameters);
+  const fee = checkedScale(baseFee, units);
   if (escrow === undefined || fee === undefined) return 'overflow';
   if (isLess(baseFeeMax, baseFee)) return 'baseFeeTooHigh';
   if (draft.need(pricesKey).funded >= fundedMax && !makeRoomFor(books, job)) return 'marketFull';

@@ -131,7 +131,9 @@ export const accept: Handler<'accept'> = (books, from, call) => {
   const { node, standing } = books.member(from);
   const refusal = standing === 'banned' ? 'banned' : consentRefusal(books, job);
   if (refusal !== undefined) return refusal;
-  const [{ id, consent, artifact }, offer, number] = [job, job.offer!, job.leases + 1];
+  const { id, consent, artifact } = job;
+  const offer = job.offer!;
+  const number = job.leases + 1;
   const lease = {
     ...offer,
     number,

@@ -65,12 +65,14 @@ function afterFullBlocks(baseFee: Unsigned, blocks: number, { unitsTarget }: Mar
 export function estimateOf(plan: JobPlan, parameters: MarketParameters): Estimate | EstimateRefusal {
   const { steps, stepGas, reward, waitBlocks, speed } = plan;
   if (stepGas > parameters.stepGasMax) return 'stepTooLarge';
-  const [gas, units] = [steps * stepGas, unitsOf(steps, stepGas, parameters)];
+  const gas = steps * stepGas;
+  const units = unitsOf(steps, stepGas, parameters);
   if (units > 2 * parameters.unitsTarget) return 'jobTooLarge';
   if (isLess(reward, steps)) return 'rewardTooLow';
   const leaseSteps = Math.min(steps, stepsFor(speed, stepGas, parameters));
   const pay = payOf(plan, { first: 0, steps: leaseSteps });
-  const [escrow, stake] = [escrowOf(reward, parameters), stakeFor(pay, parameters)];
+  const escrow = escrowOf(reward, parameters);
+  const stake = stakeFor(pay, parameters);
   const fine = fineFor(pay, parameters);
   if (escrow === undefined || stake === undefined || fine === undefined) return 'overflow';
   const baseFee = isLess(plan.baseFee, parameters.baseFee) ? parameters.baseFee : plan.baseFee;

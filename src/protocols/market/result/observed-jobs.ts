@@ -112,7 +112,8 @@ export class ObservedJobs {
 type Rows = { readonly form: Form; readonly test: Dataset };
 
 function readWorkloadRows(state: Uint8Array, options: RequesterOptions, read: ReadBlob): Rows | undefined {
-  const [form, bytes] = [builtInForm(state), read(options.test?.blob ?? '')];
+  const form = builtInForm(state);
+  const bytes = read(options.test?.blob ?? '');
   if (form === null || bytes === undefined) return undefined;
   const test = decodeDataset(bytes, 'the test rows');
   // A cheater may have left a state of other shapes.

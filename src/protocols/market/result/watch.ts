@@ -58,7 +58,8 @@ class MarketWatch implements OrderedWorkWatch {
     this.#isOrdered ||= orderKinds.has(kind);
     if (kind === 'job-closed' || kind === 'data-lease-ended') this.#firstEndReason ||= ` (${String(data['reason'])})`;
 
-    const [ofJob, ofLease] = [this.#jobs.model, this.#leases.model];
+    const ofJob = this.#jobs.model;
+    const ofLease = this.#leases.model;
     this.#jobs.observe(observation, this.#listPosts);
     this.#leases.observe(observation);
     if (this.#jobs.model !== ofJob) this.model = this.#jobs.model;

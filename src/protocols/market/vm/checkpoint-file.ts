@@ -43,7 +43,8 @@ export function decodeCheckpoint(bytes: Uint8Array): Checkpoint | undefined {
   if (!isCheckpointFile(bytes) || bytes[magic.length] !== bytecodeVersion) return undefined;
   const [first, second, ...tensors] = decodeTensors(bytes.subarray(magic.length + 1)) ?? [];
   if (first?.shape.length !== 1 || second?.shape.length !== 1) return undefined;
-  const [code, registers] = [first.values, second.values];
+  const code = first.values;
+  const registers = second.values;
   if (!(code instanceof Uint8Array) || !(registers instanceof Int32Array) || registers.length < 4) return undefined;
   const [at = 0, steps = 0, high = 0, low = 0, ...numbers] = registers;
   const gas = high * gasHalf + low;

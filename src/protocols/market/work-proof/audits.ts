@@ -29,7 +29,8 @@ export function openSegment(work: Work, state: Uint8Array, segment: Span): Uint8
   let opening = new Uint8Array(end);
   new DataView(opening.buffer).setUint32(0, state.length, true);
   opening.set(state, lengthBytes);
-  let [reached, isFull] = [state, false];
+  let reached = state;
+  let isFull = false;
   for (let done = 0; done < segment.steps; done += 1) {
     // Most contracts have the same products in every step, so the first step tells the size.
     const expected = done === 1 ? end + (end - lengthBytes - state.length) * (segment.steps - 1) : 0;
@@ -76,7 +77,8 @@ export function checkSegment(
   // One vector serves all products, because only the first false one has to fail.
   const challenge = challengeOf(sha256(encode([seed, sha256(opening)])));
   let at = lengthBytes + state.length;
-  let [trusting, hasTrusted] = [true, false];
+  let trusting = true;
+  let hasTrusted = false;
   const reached = stateAfter(work, state, segment, (product, multiply) => {
     const bytes = product.rows * product.columns * Int32Array.BYTES_PER_ELEMENT;
     const entries = trusting ? checkedProduct(product, opening.subarray(at, at + bytes), challenge) : undefined;

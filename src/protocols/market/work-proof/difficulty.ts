@@ -47,7 +47,10 @@ export const ticketGas = side * side * side;
 /** Both factors of a try, with entries from −128 to 127, by Marsaglia's xorshift128. */
 function factorsOf(seed: Uint8Array): Int8Array {
   const words = new DataView(seed.buffer, seed.byteOffset, seed.length);
-  let [x, y, z, w] = [words.getInt32(0), words.getInt32(4), words.getInt32(8), words.getInt32(12)];
+  let x = words.getInt32(0);
+  let y = words.getInt32(4);
+  let z = words.getInt32(8);
+  let w = words.getInt32(12);
   const entries = new Int8Array(2 * side * side);
   for (let index = 0; index < entries.length; index += 1) {
     const mixed = x ^ (x << 11);

@@ -106,7 +106,8 @@ function network(kind: JobKind, options: JobOptions, stream: Stream): Made {
   if (data.targets !== undefined || 'vocabulary' in data) {
     throw new JobRefused(`${kind} needs data with features and classes`);
   }
-  const [features, batch] = [featuresPerSample(data), Math.min(wanted, data.labels.length)];
+  const features = featuresPerSample(data);
+  const batch = Math.min(wanted, data.labels.length);
   demandWithin('the number of features', features, networkLimits.features);
   demandWithin('the number of classes', data.classes, byteClassesMax);
   demandWithin('batch', batch, networkLimits.batch);

@@ -26,7 +26,8 @@ const bytesIn = (tensors: readonly Tensor[]): number => tensors.reduce((sum, { v
  * next state. Every input has a result: a trap, unreadable bytes or a state of another size leave the state as it was.
  */
 export function takeStep({ code, stepGas, state, batch, step }: Step, product?: ProductHook): Stepped {
-  const [held, given] = [decodeTensors(state), decodeTensors(batch)];
+  const held = decodeTensors(state);
+  const given = decodeTensors(batch);
   if (held === undefined) return { state, gas: 0, problem: 'unreadableState' };
   if (given === undefined) return { state, gas: 0, problem: 'unreadableBatch' };
   const outcome = execute(

@@ -26,7 +26,9 @@ const workUs = 2_000;
 
 function edgesOf({ clients, crossings, layers, meanDelay }: View): Edges {
   const indices = new Map(clients.map((client, index) => [client, index]));
-  const [entries, exits, latencies]: [End[], End[], number[]] = [[], [], []];
+  const entries: End[] = [];
+  const exits: End[] = [];
+  const latencies: number[] = [];
   for (const { from, to, sentAt, arrivedAt } of crossings) {
     if (indices.has(from)) entries.push({ client: indices.get(from)!, at: arrivedAt });
     else if (indices.has(to)) exits.push({ client: indices.get(to)!, at: sentAt });
@@ -57,7 +59,8 @@ function convolve(
 ): Scores {
   const { entries, exits, span, mean, deviation } = edges;
   const scores = view.clients.map(() => new Float64Array(view.clients.length));
-  const [rates, expected] = [new Float64Array(scores.length), new Float64Array(scores.length)];
+  const rates = new Float64Array(scores.length);
+  const expected = new Float64Array(scores.length);
   for (const { client } of entries) rates[client]! += 1 / span;
   let oldest = 0;
   for (const { client: receiver, at } of exits) {
@@ -100,7 +103,8 @@ export function correlateFlows(view: View): Scores {
  */
 export function discloseStatistically(view: View): Scores {
   const edges = edgesOf(view);
-  const [first, last] = [Math.max(0, edges.mean - 1.5 * edges.deviation), edges.mean + 1.5 * edges.deviation];
+  const first = Math.max(0, edges.mean - 1.5 * edges.deviation);
+  const last = edges.mean + 1.5 * edges.deviation;
   return convolve(
     view,
     edges,

@@ -214,7 +214,8 @@ export const mixnetScorer: Scorer = {
     'mix-message-received',
   ],
   score(observations) {
-    const [deliveries, sightings] = [deliveriesIn(observations), sightingsIn(observations)];
+    const deliveries = deliveriesIn(observations);
+    const sightings = sightingsIn(observations);
     const named = crossingsByName(sightings, observations);
     const view = sightings.length === 0 ? undefined : viewOf(observations, sightings, named);
     const figures: Figures = {

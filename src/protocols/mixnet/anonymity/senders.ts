@@ -57,11 +57,13 @@ export function traceSenders(view: View, reached: (crossing: number, chances: Fl
   for (const { index, leaves } of eventsOf(view)) {
     const { from, to } = crossings[index]!;
     if (leaves) {
-      const [pool, own] = [corrupt.has(from) ? undefined : pools.get(from), origins.get(from)!];
+      const pool = corrupt.has(from) ? undefined : pools.get(from);
+      const own = origins.get(from)!;
       const known = pool === undefined ? take(disclosed.get(index) ?? -1) : depart(pool, own, view);
       apart.set(index, known ?? new Float64Array(origins.size).fill(1, own, own + 1));
     } else if (!corrupt.has(to)) {
-      const [packet, pool] = [take(index)!, pools.get(to)];
+      const packet = take(index)!;
+      const pool = pools.get(to);
       if (pool === undefined) {
         reached(index, normalised(packet.subarray(0, clients.length)));
         continue;

@@ -41,7 +41,8 @@ export function writeHeader(
   }
   let header: Uint8Array | undefined;
   for (let index = path.length - 1; index >= 0; index -= 1) {
-    const [hop, { element, mac, stream }] = [path[index]!, keys[index]!];
+    const hop = path[index]!;
+    const { element, mac, stream } = keys[index]!;
     const own = new Uint8Array(hopBytes);
     let routing: Uint8Array;
     if (header === undefined) {

@@ -57,7 +57,8 @@ function kemKeys(primitives: Primitives, streamBytes: number, element: Uint8Arra
   const streamAt = 2 * keyBytes + payloadKeyBytes;
   const [seed] = hashesAfter(primitives, concatBytes(kemInfo, shared), [element]);
   const all = primitives.keystream(seed!, streamAt + streamBytes);
-  const [mac, tag] = [all.subarray(0, keyBytes), all.slice(keyBytes, 2 * keyBytes)];
+  const mac = all.subarray(0, keyBytes);
+  const tag = all.slice(keyBytes, 2 * keyBytes);
   return { element, mac, tag, payload: all.subarray(2 * keyBytes, streamAt), stream: all.subarray(streamAt) };
 }
 

@@ -10,7 +10,8 @@ const forwards = [1, 2, 3, 4].map((round) => Uint8Array.of(round));
 const backwards = forwards.toReversed();
 
 function applyRounds(primitives: Primitives, key: Uint8Array, block: Uint8Array, rounds: readonly Uint8Array[]): void {
-  const [left, right] = [block.subarray(0, keyBytes), block.subarray(keyBytes)];
+  const left = block.subarray(0, keyBytes);
+  const right = block.subarray(keyBytes);
   hashesAfter(primitives, key, rounds).forEach((roundKey, place) => {
     if (rounds[place]![0]! % 2 === 1) xorStream(primitives, xorInto(roundKey, left), right);
     else xorInto(left, primitives.mac('SHA256', roundKey, right));

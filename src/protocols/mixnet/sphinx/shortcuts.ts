@@ -9,7 +9,8 @@ export function xorInto(target: Uint8Array, mask: Uint8Array): Uint8Array {
   let at = 0;
   // By words, a payload takes a fifth of the time. A view of a small array would cost more than it saves.
   if (target.length > 64) {
-    const [words, masks] = [viewOf(target), viewOf(mask)];
+    const words = viewOf(target);
+    const masks = viewOf(mask);
     for (const last = target.length - 4; at <= last; at += 4) {
       words.setInt32(at, words.getInt32(at, true) ^ masks.getInt32(at, true), true);
     }

@@ -45,7 +45,8 @@ export const sealBundle = defineAct('bundles/seal', (input: InSession & BundleSo
     piece === null
       ? readTar(content)
       : [{ path: 'piece', bytes: content.subarray(piece * pieceBytes, (piece + 1) * pieceBytes) }];
-  const [root, archive] = [rootOf(vault.primitives, files), writeTar(files)];
+  const root = rootOf(vault.primitives, files);
+  const archive = writeTar(files);
   if (archive.length > bundleLimits.archiveBytesMax) refuseBundle('oversizeBundle');
   const config = new TextEncoder().encode(JSON.stringify({ format: 1, name, root }));
   return { kind: 'Deploy', root, bundle: vault.blobs.write(sealStim(vault, keyOf(vault, input), { config, archive })) };

@@ -79,7 +79,8 @@ const headerOf = (config: Uint8Array, archive: Uint8Array): Record<string, unkno
 });
 
 export function sealStim(vault: Sealer, key: Uint8Array, content: StimContent): Uint8Array {
-  const [config, archive] = [sealBox(vault, key, content.config), sealBox(vault, key, content.archive)];
+  const config = sealBox(vault, key, content.config);
+  const archive = sealBox(vault, key, content.archive);
   return concatBytes(
     magic,
     withLength(utf8.encode(JSON.stringify(headerOf(config, archive)))),

@@ -135,7 +135,8 @@ function readInTheEnd(
       isAnyRead ||= nodes.some((node) => Object.keys(seats[node]!.read).length > 0);
       for (const reader of nodes.filter((node) => seats[node]!.isIn && down[node] !== true)) {
         for (const author of nodes.filter((node) => node !== reader)) {
-          const [read, owed] = [seats[reader]!.read[author] ?? 0, owes(seats[author]!, reader, down[author] !== true)];
+          const read = seats[reader]!.read[author] ?? 0;
+          const owed = owes(seats[author]!, reader, down[author] !== true);
           if (read < owed) {
             return { ...unmet, because: `${reader} has read ${read} of ${owed} messages of ${author} in chat ${chat}` };
           }

@@ -174,7 +174,8 @@ export function onPrekeys(store: ChatStore, member: number, offered: ChatPrekeys
   const shared = initiate(primitives, identityOf(vault).secret, secret, fromHex(members[member]!.key), offered.prekeys);
   if (shared === undefined) throw new ActRefused('badPrekeys');
   const rsaKey = rsaPair(store)?.publicKey ?? null;
-  const [terms, rsa] = [termsOf(store, [own, member], offered, rsaKey), rsaWith(store, offered.rsaKey)];
+  const terms = termsOf(store, [own, member], offered, rsaKey);
+  const rsa = rsaWith(store, offered.rsaKey);
   const first = keysOf(primitives, {
     mode,
     isInitiator: true,
@@ -201,7 +202,8 @@ const firstReceipt = (store: ChatStore, keys: Keys, author: number): Uint8Array 
 
 function openChannel(store: ChatStore, member: number, keys: Keys): void {
   const { own } = store.chat;
-  const [lastSent, lastReceived] = [firstReceipt(store, keys, own), firstReceipt(store, keys, member)];
+  const lastSent = firstReceipt(store, keys, own);
+  const lastReceived = firstReceipt(store, keys, member);
   let channel: OpenChannel = {
     phase: 'open',
     keys,
@@ -242,7 +244,8 @@ export function onOpen(
     message.ephemeral,
   );
   if (shared === undefined) throw new ActRefused('badKey');
-  const [terms, rsa] = [termsOf(store, [member, own], channel.message, message.rsaKey), rsaWith(store, message.rsaKey)];
+  const terms = termsOf(store, [member, own], channel.message, message.rsaKey);
+  const rsa = rsaWith(store, message.rsaKey);
   const keys = keysOf(primitives, {
     mode,
     isInitiator: false,

@@ -23,13 +23,11 @@ const bytes = (minimum: number, maximum = minimum): Schema.Uint8Array =>
   Schema.Uint8Array.check(Schema.isMinLength(minimum), Schema.isMaxLength(maximum));
 const upTo = (maximum: number): Schema.Int => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum }));
 
-const [key, rsaBlock, nonce, count, member] = [
-  bytes(keyBytes),
-  bytes(256),
-  bytes(nonceBytes),
-  upTo(0xffff_ffff),
-  upTo(membersMax - 1),
-];
+const key = bytes(keyBytes);
+const rsaBlock = bytes(256);
+const nonce = bytes(nonceBytes);
+const count = upTo(0xffff_ffff);
+const member = upTo(membersMax - 1);
 const rsaKey = Schema.NullOr(rsaBlock);
 const sealed = Schema.Array(bytes(1, pieceBytes)).check(
   Schema.isMaxLength(Math.ceil((textBytesMax + tagBytes) / pieceBytes)),

@@ -42,8 +42,11 @@ export type RatchetHeader = { readonly key: Uint8Array; readonly previous: numbe
 export type RatchetMessage = RatchetHeader & { readonly nonce: Uint8Array; readonly sealed: Uint8Array };
 
 const utf8 = new TextEncoder();
-const [rootInfo, messageInfo] = [utf8.encode('WhisperRatchet'), utf8.encode('WhisperMessageKeys')];
-const [messageLabel, chainLabel, noSalt] = [Uint8Array.of(1), Uint8Array.of(2), new Uint8Array(keyBytes)];
+const rootInfo = utf8.encode('WhisperRatchet');
+const messageInfo = utf8.encode('WhisperMessageKeys');
+const messageLabel = Uint8Array.of(1);
+const chainLabel = Uint8Array.of(2);
+const noSalt = new Uint8Array(keyBytes);
 const unused = { ownSecret: null, theirKey: null, sending: null, receiving: null, previous: 0, skipped: [] };
 
 /** `signedPrekey` is the responder's public key, which X3DH has found valid. */

@@ -114,7 +114,8 @@ export const roundsOnlyGrow: Property<Record<string, { training: string; round: 
       if (seen.data.lost.length > 0) delete state[seen.node];
       return irrelevant;
     }
-    const [{ training, round }, last] = [seen.data, state[seen.node]];
+    const { training, round } = seen.data;
+    const last = state[seen.node];
     state[seen.node] = { training, round };
     return unless(
       last?.training === training && round <= last.round,

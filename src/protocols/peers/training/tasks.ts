@@ -142,7 +142,9 @@ export const splitTask = defineTask(
     csv === undefined ? 50_000 * samples : 50 * csv.bytes,
   (input, context): SplitData & Notes => {
     const { train, test, description, notes } = load(input, context);
-    const [{ keys }, samples, { samplesMax, shardBytesMax }] = [input, train.labels.length, trainingLimits];
+    const { keys } = input;
+    const samples = train.labels.length;
+    const { samplesMax, shardBytesMax } = trainingLimits;
     if (samples < keys.length || samples > samplesMax) {
       throw new TaskRefused(
         `the data have ${samples} training samples; ${keys.length} nodes need ${keys.length} to ${samplesMax}`,
@@ -293,7 +295,8 @@ export const nextModelTask = defineTask(
     start?: BlobRef | null;
   }) => parametersOf(settings) * (3 * updates.length + 2 * Math.ceil(test.bytes / settings.inputs)),
   ({ settings, test, updates, weights: current, start = null }, context): Evaluated => {
-    const [model, { seed }] = [builtModelOf(settings), settings];
+    const model = builtModelOf(settings);
+    const { seed } = settings;
     const { weights } = (
       current === null
         ? firstWeightsTask.run({ model, seed, start }, context)

@@ -45,7 +45,8 @@ const roundsInPlace = 16;
 
 function spansOf({ length, untrained }: AllReduceSettings, shares: readonly number[]): Span[] {
   const total = shares.reduce((sum, share) => sum + share, 0);
-  let [offset, before] = [0, 0];
+  let offset = 0;
+  let before = 0;
   return shares.map((share) => {
     before += share;
     const span = { offset, length: Math.round(length * (before / total)) - offset };

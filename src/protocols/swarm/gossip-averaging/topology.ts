@@ -25,7 +25,8 @@ export function degreeOf({ topology, neighbours = topology === 'ring' ? 2 : 4, l
  */
 export function neighboursOf(graph: Graph, self: NodeId, nodes: readonly NodeId[] = learnersOf(graph)): NodeId[] {
   const count = nodes.length;
-  const [degree, own] = [Math.min(degreeOf(graph), count - 1), nodes.indexOf(self)];
+  const degree = Math.min(degreeOf(graph), count - 1);
+  const own = nodes.indexOf(self);
   const stream = streamOf(childKey(seedKey(graph.seed, 0), 'neighbours'));
   const upTo = (length: number): number[] =>
     graph.topology === 'random' ? [...permutation(length, stream)] : Array.from({ length }, (_, index) => index);

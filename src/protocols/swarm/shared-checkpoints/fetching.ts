@@ -64,7 +64,8 @@ export function beginFetch(turn: Turn, stepMin: number): void {
 
 function askForOffers(turn: Turn): void {
   const { self, peers, search } = turn.state;
-  const [attempt, request] = [search!.attempt + 1, turn.state.request + 1];
+  const attempt = search!.attempt + 1;
+  const request = turn.state.request + 1;
   const own = sharesOf(turn.state).map(({ step, id, holders, isComplete }) => ({ step, id, holders, isComplete }));
   change(turn, { request });
   // The first tick may come at once, so it does not count.
@@ -81,7 +82,8 @@ function choose(turn: Turn): void {
   const { peers, options } = turn.state;
   const search = turn.state.search!;
   const silent = peers.filter((node) => search.offers[node] === undefined).length;
-  const [isOver, haveMostAnswered] = [search.ticksLeft === 0, silent <= thirdOf(peers.length + 1)];
+  const isOver = search.ticksLeft === 0;
+  const haveMostAnswered = silent <= thirdOf(peers.length + 1);
   if (!isOver && !haveMostAnswered) return;
   const candidates = candidatesOf(turn.state, search);
   const best = candidates.find(({ lacks }) => lacks === null);
@@ -154,7 +156,8 @@ function advance(turn: Turn, fields: Partial<Target>): void {
     awaited,
     late,
   } = target;
-  const [shares, needed] = [gotOf(search), neededOf(holders)];
+  const shares = gotOf(search);
+  const needed = neededOf(holders);
   if (shares.length >= needed) {
     const input: JoinInput = { step, holders, manifest: search.got!.manifest, shares: shares.slice(0, needed) };
     turn.commands.push({ type: 'compute', task: joinTask.name, key: `step ${step}`, input });

@@ -39,7 +39,8 @@ const ShareRecord = Schema.Struct({
   share: BlobRefSchema,
 });
 const CompleteRecord = Schema.Struct({ version, step: CountSchema, id: DigestSchema });
-const [acceptsShare, acceptsComplete] = [acceptanceOf(ShareRecord, 'refused'), acceptanceOf(CompleteRecord, 'refused')];
+const acceptsShare = acceptanceOf(ShareRecord, 'refused');
+const acceptsComplete = acceptanceOf(CompleteRecord, 'refused');
 const isShareRecord = (value: Value | undefined): value is typeof ShareRecord.Type => acceptsShare(value);
 const isCompleteRecord = (value: Value | undefined): value is typeof CompleteRecord.Type => acceptsComplete(value);
 
@@ -73,7 +74,8 @@ export function restore(turn: Turn, records: ValueMap, damaged: readonly string[
     const record = records[key];
     if (isShareRecord(record)) {
       const { step, holders, manifest, share } = record;
-      const [id, isComplete] = [manifest.blob, manifest.blob === complete?.id];
+      const id = manifest.blob;
+      const isComplete = manifest.blob === complete?.id;
       held.push({
         step,
         id,
@@ -142,7 +144,9 @@ function evict(turn: Turn): void {
 
 function saveShare(turn: Turn, { step, holders }: CutInput, { manifest, digest, shares }: Cut): void {
   const { self, early, options } = turn.state;
-  const [id, share, others] = [manifest.blob, shares[holders.indexOf(self)]!, without(holders, self)];
+  const id = manifest.blob;
+  const share = shares[holders.indexOf(self)]!;
+  const others = without(holders, self);
   if (heldOf(turn.state, id) !== undefined) return;
   evict(turn);
   const confirmed = others.filter((node) => early[node]?.includes(id));

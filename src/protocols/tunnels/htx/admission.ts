@@ -39,7 +39,8 @@ export const admissionLimits = {
 } as const;
 
 /** A mark is ten bytes that stand for a ticket, and two for the bucket of its source. */
-const [ticketMarkBytes, markBytes] = [10, 12];
+const ticketMarkBytes = 10;
+const markBytes = 12;
 /** A ticket is valid for three hours, so the two that 1.1 asks a server to remember are too few. */
 const hoursKept = 3;
 

@@ -45,7 +45,8 @@ export function front({ chunks }: ByteQueue, count: number): Uint8Array {
 /** Without the first `count` bytes. */
 export function dropped({ chunks, length }: ByteQueue, count: number): ByteQueue {
   if (count >= length) return emptyQueue;
-  let [index, rest] = [0, count];
+  let index = 0;
+  let rest = count;
   for (; rest >= chunks[index]!.length; index += 1) rest -= chunks[index]!.length;
   return { chunks: [chunks[index]!.subarray(rest), ...chunks.slice(index + 1)], length: length - count };
 }

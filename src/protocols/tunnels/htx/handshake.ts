@@ -66,7 +66,8 @@ export function readHandshake(
   before: Handshake,
   bytes: Uint8Array,
 ): { readonly state: Handshake; readonly limits: Limits | null } {
-  const [key, sealed] = [bytes.slice(0, parts[before.step]![0]), bytes.slice(parts[before.step]![0])];
+  const key = bytes.slice(0, parts[before.step]![0]);
+  const sealed = bytes.slice(parts[before.step]![0]);
   const message = before.step < 2 ? { ephemeral: key, payload: sealed } : { sealedKey: key, payload: sealed };
   const { state, payload } = orViolation(() => readMessage(primitives, before, message));
   if (before.step === 0) return { state, limits: null };

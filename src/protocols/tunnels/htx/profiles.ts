@@ -124,7 +124,8 @@ export const settingsMax: HtxSettings = {
 export function settingsOf(profile: ProfileName, chosen: Partial<HtxSettings> = {}): HtxSettings {
   const settings = { ...profiles[profile].defaults, ...chosen };
   for (const name of Object.keys(settingsMax) as (keyof HtxSettings)[]) {
-    const [value, max] = [settings[name], settingsMax[name]];
+    const value = settings[name];
+    const max = settingsMax[name];
     assert(
       Number.isInteger(value) && value >= 1 && value <= max,
       () => `HTX's ${name} is ${value}: give a whole number from 1 to ${max}`,

@@ -14,7 +14,8 @@ export type Padding = { readonly min: number; readonly max: number };
 
 export const ticketVersion = 1;
 const keyIdBytes = 8;
-const [keyIdAt, proofAt] = [1 + keyBytes, 1 + keyBytes + keyIdBytes + keyBytes];
+const keyIdAt = 1 + keyBytes;
+const proofAt = 1 + keyBytes + keyIdBytes + keyBytes;
 
 /** Without the padding. */
 export const ticketBytes: number = proofAt + keyBytes;

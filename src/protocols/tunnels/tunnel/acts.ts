@@ -90,7 +90,8 @@ export const installKeys = defineAct('tunnel/keys', (given: OwnersKeys, vault): 
     vault.put(keysHandle, { own, ticket, clients: given.clients.map(fromHex) }, 'memory');
     return null;
   }
-  const [serverKey, ticketKey] = [fromHex(given.serverKey), fromHex(given.ticketKey)];
+  const serverKey = fromHex(given.serverKey);
+  const ticketKey = fromHex(given.ticketKey);
   if ([serverKey, ticketKey].some((key) => vault.primitives.agree(own.secret, key) === undefined)) {
     throw new ActRefused('badKey');
   }
@@ -104,7 +105,8 @@ type Cast = { readonly self: NodeId; readonly server: NodeId; readonly clients: 
 export const scenarioKeys = defineAct('tunnel/scenario-keys', ({ self, server, clients }: Cast, vault): null => {
   if (vault.primitives.isDeployed === true) throw new ActRefused('scenarioIdentity');
   const named = (name: string): KeyPair => pairOf(vault, scenarioKey(vault.primitives, name));
-  const [own, ticket] = [named(self), named(`the tickets of ${server}`)];
+  const own = named(self);
+  const ticket = named(`the tickets of ${server}`);
   const keys: ClientKeys | ServerKeys =
     self === server
       ? { own, ticket, clients: clients.map((client) => named(client).publicKey) }

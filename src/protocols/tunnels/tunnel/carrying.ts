@@ -27,7 +27,8 @@ export function hasPlace(weight: number, weights: readonly number[]): boolean {
 /** Why the tunnels of a scenario cannot carry. */
 export function whyNoCarrier(section: ValueMap, counts: Readonly<Record<string, number>>): string | undefined {
   const { routes } = section as TunnelOptions;
-  const [servers, clients] = [counts['tunnel-server'] ?? 0, counts['tunnel-client'] ?? 0];
+  const servers = counts['tunnel-server'] ?? 0;
+  const clients = counts['tunnel-client'] ?? 0;
   if (servers !== 1) {
     return `tunnels carry through exactly one tunnel-server, not ${servers}: put a tunnel-client on each other machine`;
   }

@@ -31,7 +31,8 @@ export class NodeBackups {
     const { rule, blobs, stored: backup } = this.#taken.get(`${node} ${fault}`)!;
     this.#taken.delete(`${node} ${fault}`);
     const folder = join(this.#folder, node);
-    const [lost, stored] = [Object.keys(copyStorage(folder).stored.records), storedAfter(rule, backup, restore, atUs)];
+    const lost = Object.keys(copyStorage(folder).stored.records);
+    const stored = storedAfter(rule, backup, restore, atUs);
     await replaceStorage(folder, { stored, blobs });
     return fromBackup(lost, stored, restore);
   }

@@ -136,7 +136,8 @@ export class Validators {
 export function nextVotesOf(validators: Validators): (cast: number, certified: number) => readonly Move[] {
   const tables = new Map<number, Map<number, Move[]>>();
   const tableOf = (certified: number): Map<number, Move[]> => {
-    const [table, reached] = [new Map<number, Move[]>(), new Set([0])];
+    const table = new Map<number, Move[]>();
+    const reached = new Set([0]);
     for (const state of reached) {
       const { cast } = validators.at(state);
       const next = table.get(cast) ?? [];

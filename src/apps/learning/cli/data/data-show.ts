@@ -69,7 +69,8 @@ export async function showData(given: string, flags: DataShowFlags, { terminal }
   const { channels, height, width, classes } = train;
   const count = asked ?? Math.min(clients?.length ?? 10, limits.nodesMax);
   const shares = sharesOf(shown, partitionOf(flags, count), seed, count);
-  const [ofTraining, ofTesting] = [countsOf(train.labels, classes), countsOf(test.labels, classes)];
+  const ofTraining = countsOf(train.labels, classes);
+  const ofTesting = countsOf(test.labels, classes);
   const targets = train.targets && classNames;
   const named = Array.from({ length: targets === undefined ? classes : 0 }, (_, label) => ({
     name: classNames?.[label] ?? String(label),
@@ -181,7 +182,9 @@ function wordsOf(
   const listed = (found: readonly FeatureReading[], wordsFor: (feature: FeatureReading) => string): string =>
     found.slice(0, namesMax).map(wordsFor).join(', ') +
     (found.length > namesMax ? ` and ${found.length - namesMax} more` : '');
-  const [numbers, pairs, texts] = [ofKind('number'), ofKind('two texts'), ofKind('texts')];
+  const numbers = ofKind('number');
+  const pairs = ofKind('two texts');
+  const texts = ofKind('texts');
   return [
     isParquet
       ? 'Read as Parquet'

@@ -44,11 +44,10 @@ function formOf(encoding: Encoding | undefined): Form | undefined {
 function unscaled(values: Float32Array | Uint8Array, scale: Scale | undefined): (number | null)[] {
   return Array.from(values, (value, at) => {
     if (scale === undefined) return value;
-    const [mean, deviation] = [scale.means[at]!, scale.deviations[at]!];
-    const [magnitude, number] = [
-      Math.floor(Math.log10(Math.abs(mean) + Math.abs(value * deviation))),
-      value * deviation + mean,
-    ];
+    const mean = scale.means[at]!;
+    const deviation = scale.deviations[at]!;
+    const magnitude = Math.floor(Math.log10(Math.abs(mean) + Math.abs(value * deviation)));
+    const number = value * deviation + mean;
     // Adding 0 turns −0 into 0.
     return deviation === 0 ? null : Number(number.toFixed(Math.min(100, Math.max(0, 5 - magnitude)))) + 0;
   });
@@ -59,7 +58,8 @@ function unscaled(values: Float32Array | Uint8Array, scale: Scale | undefined): 
  * stored.
  */
 function rowsOf(data: Dataset, form: Form | undefined): Record<string, Cell | Cell[]>[] {
-  const [width, all] = [featuresPerSample(data), 'pixels' in data ? data.pixels : data.values];
+  const width = featuresPerSample(data);
+  const all = 'pixels' in data ? data.pixels : data.values;
   return Array.from(data.labels, (label, row) => {
     const values = unscaled(all.subarray(row * width, (row + 1) * width), form?.scales?.features);
     const targets =
@@ -92,7 +92,8 @@ export async function access(
   const { terminal } = surroundings;
   nameOf('The subject', subject);
   const folder = findWorkerFolder(given, flags.id);
-  const [node, at] = [workerOf(folder, flags.id), now()];
+  const node = workerOf(folder, flags.id);
+  const at = now();
   if (name === undefined && (parseNodeId(node)?.role !== 'owner' || flags.set.length > 0)) {
     throw new CommandRefused('name the scenario before the folder: only an owner of the market needs none');
   }
@@ -147,7 +148,8 @@ export async function access(
     }
     throw new CommandRefused(`${folder} holds nothing about ${subject}: see \`orrery privacy spent\``);
   }
-  const [text, { out }] = [JSON.stringify({ subject, worker: node, at, dataProducts }, null, 2), flags];
+  const text = JSON.stringify({ subject, worker: node, at, dataProducts }, null, 2);
+  const { out } = flags;
   if (out === undefined) terminal.result(text);
   else writePrivately(out, `${text}\n`);
   const rows = counted(

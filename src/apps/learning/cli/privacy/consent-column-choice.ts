@@ -159,7 +159,8 @@ export function chooseColumns(
     ...(named[polarity] === undefined ? [] : [named[polarity]]),
     ...applied.filter((finding) => finding.polarity === polarity).map(({ column }) => column),
   ];
-  const [answers, withdrawals] = [columnsOf('answers'), columnsOf('withdrawals')];
+  const answers = columnsOf('answers');
+  const withdrawals = columnsOf('withdrawals');
   const leftOut = new Set([
     ...answers.flatMap((column) => [...findUnconsenting(column, 'answers', subjects)]),
     ...withdrawals.flatMap((column) => [...findUnconsenting(column, 'withdrawals', subjects)]),

@@ -102,7 +102,8 @@ export function checked<Document extends { readonly hash: string }>(
   schema: LooseSchema,
   what: string,
 ): Document {
-  const [{ where, value }, given] = [found, schemaIdOf(found)];
+  const { where, value } = found;
+  const given = schemaIdOf(found);
   if (given !== id) {
     const isOtherVersion = typeof given === 'string' && given.startsWith(id.replace(/\d+$/u, ''));
     throw new CommandRefused(

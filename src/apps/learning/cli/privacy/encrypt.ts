@@ -28,7 +28,8 @@ export function encrypt(given: string, { remove = false }: EncryptFlags, { termi
 }
 
 function rewriteVault(folder: string, remove: boolean, terminal: Terminal): void {
-  const [path, variables] = [join(folder, 'vault'), variablesOf('VAULT').join(' or ')];
+  const path = join(folder, 'vault');
+  const variables = variablesOf('VAULT').join(' or ');
   if (!existsSync(path)) {
     const advice = `name the folder that \`data\` gives. A node that starts with ${variables} encrypts its new vault`;
     throw new CommandRefused(`${folder} has no vault: ${advice}`);

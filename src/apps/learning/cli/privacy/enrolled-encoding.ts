@@ -49,7 +49,8 @@ export function inOneEncoding(
   { kept, added }: Rows,
   encodings: Encodings,
 ): (Rows & { readonly encoding: string | undefined; readonly note?: string }) | string {
-  const [current, stored] = [parseEncoding(encodings.current), parseEncoding(encodings.stored)];
+  const current = parseEncoding(encodings.current);
+  const stored = parseEncoding(encodings.stored);
   const keepsSome = kept.some((rows) => rows.dataProduct === dataProduct);
   const unchanged = { kept, added, encoding: keepsSome ? encodings.stored : encodings.current };
   if (current === undefined || stored === undefined || isSame(current, stored)) return unchanged;

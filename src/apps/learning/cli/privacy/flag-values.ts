@@ -22,7 +22,8 @@ export function numberOf(
   throw refused(flag, `a ${kind} from ${min} to ${max}`, text);
 }
 
-const [isName, isTimestamp] = [Schema.is(Name), Schema.is(Timestamp)];
+const isName = Schema.is(Name);
+const isTimestamp = Schema.is(Timestamp);
 
 export function nameOf(flag: string, text: string): string {
   if (isName(text)) return text;

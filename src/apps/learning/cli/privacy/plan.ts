@@ -39,10 +39,8 @@ function stepsOf({ steps, epochs }: PlanFlags, samplingRate: number): number {
   if (epochs === undefined) {
     throw new CommandRefused('The plan needs the length of the training. Give --epochs or --steps.');
   }
-  const [count, max] = [
-    wholeAbove(numberOf('--epochs', epochs, [1e-9, 1e8]) / samplingRate),
-    accountingRanges.steps[1],
-  ];
+  const count = wholeAbove(numberOf('--epochs', epochs, [1e-9, 1e8]) / samplingRate);
+  const max = accountingRanges.steps[1];
   if (count > max) {
     throw new CommandRefused(`These epochs take ${count} steps, and the limit is ${max}. Plan larger batches.`);
   }

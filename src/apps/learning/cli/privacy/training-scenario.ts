@@ -57,7 +57,8 @@ export async function loadTraining(
   use: 'planned' | 'deployed',
   { terminal, engine }: Surroundings,
 ): Promise<LoadedTraining> {
-  const [file, { systems }] = [await scenarioFile(argument), await engine()];
+  const file = await scenarioFile(argument);
+  const { systems } = await engine();
   const loaded = await loadScenario({ file, overrides, systems });
   if (loaded.kind === 'refused') throw refused(loaded.problems);
   const { scenario, registry, place } = loaded;

@@ -33,7 +33,8 @@ function addTrainingCommands(node: Command, { terminal }: Surroundings, end: (ex
       const { withRegistrar } = await import('../../../../terminal/registrar-client.ts');
       const { trainingOperations } = await import('../../../../protocols/learning/training-operations.ts');
       const run = (await import('./requests.ts'))[name];
-      const [flags, argument] = [command.optsWithGlobals(), command.args[0]];
+      const flags = command.optsWithGlobals();
+      const argument = command.args[0];
       end(
         await withRegistrar(trainingOperations, flags, terminal.environment, (client) =>
           run({ client, argument, flags, terminal }),

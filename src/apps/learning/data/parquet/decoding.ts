@@ -39,7 +39,8 @@ function decodeItems(
   chunks: readonly Chunk[],
   rows: number,
 ): { readonly items: ValueCollector; readonly lengths: Int32Array } {
-  const [itemLevel, valueLevel] = [levelAt(field, repeatedAt(field)), levelAt(field, field.path.length)];
+  const itemLevel = levelAt(field, repeatedAt(field));
+  const valueLevel = levelAt(field, field.path.length);
   const items = new ValueCollector(field, countOf(chunks));
   const lengths = new Int32Array(rows);
   let row = -1;

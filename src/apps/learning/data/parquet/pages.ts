@@ -58,7 +58,8 @@ export function findPages(view: DataView, { meta_data: metadata }: ColumnChunk):
 
   const reader = { view, offset };
   const pages: Page[] = [];
-  let [values, unpackedBytes] = [0, 0];
+  let values = 0;
+  let unpackedBytes = 0;
   while (values < metadata.num_values && reader.offset < end) {
     checkThrift(view, reader.offset);
     const page = { header: parquetHeader(reader), offset: reader.offset };

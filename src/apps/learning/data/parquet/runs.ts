@@ -16,7 +16,8 @@ function checkRuns(view: DataView, offset: number, bits: number, count: number):
   const reader = { view, offset };
   for (let seen = 0; seen < count && reader.offset < view.byteLength;) {
     const header = readVarInt(reader);
-    const [isPacked, length] = [(header & 1) === 1, header >>> 1];
+    const isPacked = (header & 1) === 1;
+    const length = header >>> 1;
     seen += isPacked ? 8 * length : length;
     reader.offset += isPacked ? bits * length : Math.ceil(bits / 8);
     if (seen > count + paddingMax) throw new Error('a run is longer than its page');

@@ -77,7 +77,8 @@ export class ValueCollector {
 
   #placeOf(value: number | string): number {
     if (Number.isNaN(value)) return Number.NaN;
-    const [places, text] = [this.#places!, String(value)];
+    const places = this.#places!;
+    const text = String(value);
     const known = places.get(text);
     if (known !== undefined) return known;
 

@@ -73,7 +73,8 @@ export type Advertised = {
   readonly advert: Uint8Array | null;
 };
 
-const [round, length] = [1, 1];
+const round = 1;
+const length = 1;
 const mask = defineAct('model/mask', (_, vault) => maskVector(vault, round, new BigUint64Array(length)));
 const code = { name: 'client', acts: [answerRequest, mask] };
 const hash = (bytes: Uint8Array): Uint8Array => standInPrimitives.hash('SHA256', bytes);

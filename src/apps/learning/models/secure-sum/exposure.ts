@@ -53,6 +53,7 @@ export function exposureOf(clients: Clients, setting: Setting, ids: readonly num
       const shares = dealt === null ? 0 : giving((given) => has(given[kind], seat)) + colludersAt(seat);
       return shares >= group.sharesNeeded ? seats | (1 << seat) : seats;
     }, 0);
-  const [seeds, keys] = [restored('seeds'), restored('keys')];
+  const seeds = restored('seeds');
+  const keys = restored('keys');
   return { lists, bothSecrets: seeds & keys, sums: sumsOfPairwiseMasks(honest, seeds, keys) };
 }

@@ -65,7 +65,8 @@ async function overview(reader: Reader, sweepBlocks: number): Promise<Shown> {
   const {
     entry: { round, open },
   } = await reader.need(beaconKey);
-  const [workers, auditors] = [await membersIn(reader, 'worker'), await membersIn(reader, 'auditor')];
+  const workers = await membersIn(reader, 'worker');
+  const auditors = await membersIn(reader, 'auditor');
   const owners = await membersIn(reader, 'owner');
   const jobs = [];
   for (let remainder = 0; remainder < sweepBlocks; remainder += 1) {
@@ -150,7 +151,8 @@ function jobIdsOf(account: string, { drafted, jobs }: Sponsor): string[] {
 }
 
 async function shownParty(reader: Reader, account: string, sweepBlocks: number): Promise<Shown> {
-  const [entry, sponsor] = [await reader.entry(memberKey(account)), await reader.entry(sponsorKey(account))];
+  const entry = await reader.entry(memberKey(account));
+  const sponsor = await reader.entry(sponsorKey(account));
   if (entry === null && sponsor === null) {
     throw new ChainFailed(
       'declined',

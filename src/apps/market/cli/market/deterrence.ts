@@ -67,7 +67,8 @@ function shirkingLines(
 
 export async function deterrence(scenario: string, flags: MarketFlags, surroundings: Surroundings): Promise<number> {
   const { parameters } = await loadMarket(scenario, flags, surroundings);
-  const [figures, refusal] = [deterrenceOf(parameters), deterrenceRefusal(parameters)];
+  const figures = deterrenceOf(parameters);
+  const refusal = deterrenceRefusal(parameters);
   const shirking = shirkingOf(parameters);
   const unchecked = shirkingRefusal(parameters);
   const exitCode = figures.deters && unchecked === undefined ? exitCodes.pass : exitCodes.fail;

@@ -56,12 +56,14 @@ function contractOf(flags: EstimateFlags, job: ScenarioJob | undefined): Contrac
     };
   }
   const kind = flags.kind ?? job?.workload.kind ?? usual.kind;
-  const [shape, known] = [job?.shape ?? jobDefaults, job?.data ?? { ...usual, rows: Infinity }];
+  const shape = job?.shape ?? jobDefaults;
+  const known = job?.data ?? { ...usual, rows: Infinity };
   const features = countOr(flags.features, '--features', known.features, 1, networkLimits.features);
   const classes = countOr(flags.classes, '--classes', known.classes, 2, byteClassesMax);
   const hidden = countOr(flags.hidden, '--hidden', shape.hidden, 1, networkLimits.hidden);
   const batch = countOr(flags.batch, '--batch', Math.min(shape.batch, known.rows), 1, networkLimits.batch);
-  const [labels, values] = [new Uint8Array(batch), new Float32Array(batch * features)];
+  const labels = new Uint8Array(batch);
+  const values = new Float32Array(batch * features);
   const data = { channels: 1, height: 1, width: features, classes, labels, values };
   try {
     const declared = kind === 'surrogate' ? job?.workload.stepGas : undefined;
@@ -155,7 +157,8 @@ const jsonOf = (figures: ValueMap): ValueMap =>
 
 export async function estimate(scenario: string, flags: EstimateFlags, surroundings: Surroundings): Promise<number> {
   const market = await loadMarket(scenario, flags, surroundings);
-  const [{ parameters, loaded }, job] = [market, await jobOfScenario(market, surroundings)];
+  const { parameters, loaded } = market;
+  const job = await jobOfScenario(market, surroundings);
   const contract = contractOf(flags, job);
   const plan = planOf(flags, contract.stepGas, job, parameters);
   const found = estimateOf(plan, parameters);

@@ -66,7 +66,8 @@ export async function jobOfScenario(
   const { scenario, registry, place } = loaded;
   const { sections } = scenario;
   if (sections[workloadSection.key] === undefined) return undefined;
-  const [workload, requesters] = [workloadOf(sections), sections[requestersSection.key]];
+  const workload = workloadOf(sections);
+  const requesters = sections[requestersSection.key];
   if (requesters === undefined) return { workload };
   const shape = requesterOptionsOf(sections);
   if (workload.kind === 'surrogate') return { workload, shape };

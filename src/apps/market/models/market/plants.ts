@@ -76,7 +76,8 @@ export const lifeCyclePlants = {
   // Any account disputes like the sponsor, and without a deposit.
   P7: withCalls({
     dispute(books, from, call) {
-      const [refusal, job] = [sound.calls.dispute(books, from, call), books.job(call.job)];
+      const refusal = sound.calls.dispute(books, from, call);
+      const job = books.job(call.job);
       if (refusal !== 'noSeat') return refusal;
       books.putJob({ ...job!, sponsor: from });
       const second = sound.calls.dispute(withParameters(books, { depositBps: 0, depositMin: 0 }), from, call);

@@ -89,7 +89,8 @@ export function firstEntries(changes: Partial<MarketParameters>, steps: number):
     ...marketGenesis(parameters, jobId),
   ]);
   const admission = entryOf(genesis, admissionKey)!;
-  const [seed, target] = [admission.seeds[0]!, ticketTarget(admission, parameters, 1) / 2n];
+  const seed = admission.seeds[0]!;
+  const target = ticketTarget(admission, parameters, 1) / 2n;
   const asWorker = (party: Party, stake: number): Sent => [
     party,
     {

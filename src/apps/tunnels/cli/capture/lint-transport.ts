@@ -83,7 +83,8 @@ async function lintFiles(
   flags: LintFlags,
   terminal: Terminal,
 ): Promise<number> {
-  const [date, except] = [dateOf(flags), exceptedIds(flags)];
+  const date = dateOf(flags);
+  const except = exceptedIds(flags);
   const read = await readTunnelConfiguration(file);
   if (read.kind === 'refused') {
     const isUnreadable = read.problems.every(({ at }) => at.line === undefined);

@@ -36,11 +36,14 @@ function carriersOf(text: string): CarrierName[] {
 
 export function init(folder: string, flags: InitFlags, terminal: Terminal): Promise<number> {
   return reporting({}, terminal, async () => {
-    const [target, listen, carriers] = [endpointOf(flags.target), listenOf(flags.listen), carriersOf(flags.carriers)];
+    const target = endpointOf(flags.target);
+    const listen = listenOf(flags.listen);
+    const carriers = carriersOf(flags.carriers);
     const shaping = shapings.find((kind) => kind === flags.shaping);
     if (shaping === undefined) throw new CommandRefused(`--shaping: expected one of ${shapings.join(', ')}`);
     if (!target?.port) throw new CommandRefused('--target: expected PORT or HOST:PORT, such as 22 or 127.0.0.1:8000');
-    const [port, portMax] = [Number(flags.port), 65_536 - carriers.length];
+    const port = Number(flags.port);
+    const portMax = 65_536 - carriers.length;
     if (!Number.isInteger(port) || port < 1 || port > portMax) {
       throw new CommandRefused(`--port: expected a number from 1 to ${portMax}`);
     }

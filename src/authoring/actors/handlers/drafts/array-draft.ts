@@ -181,7 +181,8 @@ const methods = {
   indexOf: searching('indexOf'),
   lastIndexOf: searching('lastIndexOf'),
   at(this: Drafted, given: unknown): unknown {
-    const [draft, index] = [this[statePart], integerOf(given)];
+    const draft = this[statePart];
+    const index = integerOf(given);
     return draft.item(index < 0 ? draft.length + index : index);
   },
   push(this: Drafted, ...items: unknown[]): number {

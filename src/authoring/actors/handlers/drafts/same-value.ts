@@ -11,7 +11,8 @@ function isSameBytes(a: Uint8Array, b: Uint8Array): boolean {
   if (length !== b.length) return false;
   let at = 0;
   if (length >= wordwiseBytesMin) {
-    const [first, second] = [new DataView(a.buffer, a.byteOffset), new DataView(b.buffer, b.byteOffset)];
+    const first = new DataView(a.buffer, a.byteOffset);
+    const second = new DataView(b.buffer, b.byteOffset);
     for (; at + 4 <= length; at += 4) if (first.getInt32(at, true) !== second.getInt32(at, true)) return false;
   }
   for (; at < length; at += 1) if (a[at] !== b[at]) return false;
@@ -24,7 +25,8 @@ export function isSameValue(a: Value | undefined, b: Value | undefined): boolean
   if (a instanceof Uint8Array) return b instanceof Uint8Array && isSameBytes(a, b);
   if (isList(a)) return isList(b) && a.length === b.length && a.every((item, index) => isSameValue(item, b[index]));
   if (!isRecord(a) || !isRecord(b)) return false;
-  const [keys, others] = [Object.keys(a), Object.keys(b)];
+  const keys = Object.keys(a);
+  const others = Object.keys(b);
   if (keys.length !== others.length) return false;
   return keys.every((key, index) => key === others[index] && isSameValue(a[key], b[key]));
 }

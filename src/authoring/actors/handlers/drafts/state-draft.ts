@@ -35,7 +35,8 @@ export interface DraftStep {
 }
 
 /** A step gets advice once it has converted this many parts, in at least this many reads of `node.state`. */
-const [partsBeforeAdvice, readsBeforeAdvice] = [2_000_000, 16];
+const partsBeforeAdvice = 2_000_000;
+const readsBeforeAdvice = 16;
 /** The bytes that take about as long to copy and compare as one part takes to convert. */
 const bytesPerPart = 256;
 

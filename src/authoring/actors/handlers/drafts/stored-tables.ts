@@ -144,7 +144,8 @@ export function editedTable(
 function editedTree(table: LargeTable, removed: Iterable<unknown>, changes: Changes): StoredTable {
   const index = indexOf(table);
   const { count } = index;
-  const [entries, buckets] = [new TreeEditor(table), new TreeEditor(index.buckets)];
+  const entries = new TreeEditor(table);
+  const buckets = new TreeEditor(index.buckets);
   let { size, end } = table;
   for (const key of removed) {
     const position = find(entries, index, key);

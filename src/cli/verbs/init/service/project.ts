@@ -33,7 +33,8 @@ export function readText({ folder }: Pick<Project, 'folder'>, path: string): str
 
 /** Links are not followed, and a folder that cannot be read, such as a database's volume, is passed over. */
 function listFiles(folder: string): string[] {
-  const [files, folders]: [string[], string[]] = [[], ['']];
+  const files: string[] = [];
+  const folders: string[] = [''];
   for (const below of folders) {
     if (files.length + folders.length > filesMax) break;
     try {

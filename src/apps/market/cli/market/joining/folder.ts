@@ -79,7 +79,8 @@ export interface Contents {
 
 /** Makes the node sign for the account of its wallet. Either of them brings the other back if it is lost. */
 function shareWallet(folder: string, derived: Uint8Array, { role, wallet: given }: Contents): Wallet {
-  const [data, file] = [join(folder, 'data'), join(folder, 'wallets', `${role}.wallet`)];
+  const data = join(folder, 'data');
+  const file = join(folder, 'wallets', `${role}.wallet`);
   const entries = readVaultFile(data);
   const inVault = entries.find(({ handle }) => handle === givenAccountHandle)?.value;
   const kept = [

@@ -77,7 +77,8 @@ async function prepare(given: JoinCall, plan: Plan): Promise<Watching | undefine
     member: await reader.entry(memberKey(account)),
     balance: decimal((await reader.entry(accountKey(account)))?.balance ?? 0),
   }));
-  const [{ chain }, wallet] = [genesis, walletFileOf(role, call)];
+  const { chain } = genesis;
+  const wallet = walletFileOf(role, call);
   const words = `${node} is on the chain ${chain}.\nIts account ${account} has ${balance} tokens, and ${wallet} spends them.`;
   tell(call, 'ready', { node, chain, account, balance, wallet }, words);
   const fees = reserve.transactions * Number(toBigInt(parameters.minimumFee)) + reserve.disputes * plan.depositMin;

@@ -68,7 +68,8 @@ export async function leave(call: Call): Promise<Shown> {
   const node = new PartyNode(call, place, memberOperations);
   const wallet = isStrangerId(place.node) ? parseNodeId(place.node)!.role : place.node;
   const { account } = walletOf(wallet, call);
-  let [returned, told] = ['0', ''];
+  let returned = '0';
+  let told = '';
   while (!terminal.interrupted.aborted) {
     const { entry: member, header } = await readChain(call, patienceMs, (reader) => readMember(reader, account));
     const isRunning = await tellNode(node);

@@ -69,7 +69,8 @@ export async function updateMember(call: JoinCall, wallet: string, member: Membe
     throw new CommandRefused(`${decimal(member.stake)} tokens are staked, and a stake cannot be lowered: ${advice}`);
   }
   const { slots, commitment } = member;
-  const [added, priceMin] = [minus(stake, member.stake), wanted.price ?? member.priceMin];
+  const added = minus(stake, member.stake);
+  const priceMin = wanted.price ?? member.priceMin;
   if (added === 0 && priceMin === member.priceMin) return;
   await sendCall(call, wallet, { type: 'update', stake: added, slots, priceMin, commitment });
 }

@@ -70,7 +70,8 @@ function shownJoint(report: LeaseReport, members: NonNullable<LeaseReport['membe
     return reason === null ? [] : [`${statusWords({ status, reason })}.`];
   });
 
-  const [price, spent] = [decimal(report.price), decimal(report.spent)];
+  const price = decimal(report.price);
+  const spent = decimal(report.spent);
   const progress = `${report.done} of ${counted(report.rounds, 'round')} merged, ${spent} paid`;
   return {
     json: {
@@ -91,7 +92,8 @@ export function shownLease(report: LeaseReport): Shown {
   if (report.members !== undefined) return shownJoint(report, report.members);
 
   const { lease, status, hasEnded, rounds, done } = report;
-  const [price, spent] = [decimal(report.price), decimal(report.spent)];
+  const price = decimal(report.price);
+  const spent = decimal(report.spent);
   const json = { ...report, price, spent };
   const state = `Lease ${lease} is ${statusWords(report)}.`;
   if (status === 'declined') return { json, lines: [state, 'Nothing was paid or locked.'] };
