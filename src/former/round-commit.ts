@@ -15,12 +15,12 @@ import * as checkpoints from '../protocols/raft/checkpoints.ts';
 import * as diskRecords from '../protocols/raft/disk-records.ts';
 import { appendEntry as append } from '../protocols/raft/leading.ts';
 import type * as member from '../protocols/raft/member.ts';
-import type * as turns from '../protocols/raft/turn.ts';
+import type * as steps from '../protocols/raft/step.ts';
 
 export type SavingCheckpoint = member.SavingCheckpoint<CheckpointState>;
 export type StoredCheckpoint = checkpoints.StoredCheckpoint<CheckpointState>;
 export type LogRecord = diskRecords.LogRecord & Entry & { readonly model: BlobRef | null };
-export type Turn = turns.Turn<RoundCommitState>;
+export type Turn = steps.RaftStep<RoundCommitState>;
 
 export const electionTimedOut = (state: RoundCommitState, _nowUs: Micros): Outcome => committee.electionTimedOut(state);
 export const propose = (

@@ -16,20 +16,20 @@ import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { isEligible, latestConfiguration, membershipOf, quorumAmong } from './configurations.ts';
 import { answeringFollowers, appendEntry } from './leading.ts';
-import type { Configuration, RaftOptions, RaftState, Wish } from './member.ts';
+import type { Configuration, RaftOptions, RaftState, DesiredMembership } from './member.ts';
 import { membersMax } from './messages.ts';
 import { termAt } from './rules.ts';
+import { change, type RaftStep } from './step.ts';
 import { resign } from './terms.ts';
-import { change, type Turn } from './turn.ts';
 
 /** A node has caught up if it lacks at most this many committed entries. In a busy log some are always under way. */
 const lagEntriesMax = 2;
 
 /** Notes who the members should be. A wish is not saved: give it to every node, in each incarnation. */
-export function wishMembers(turn: Turn, { version, members }: Wish): void {
-  const membership = membershipOf(turn.state);
+export function wishMembers(step: RaftStep, { version, members }: DesiredMembership): void {
+  const membership = membershipOf(step.state);
   if (version <= (membership.wish?.version ?? 0)) return;
-  change(turn, { membership: { ...membership, wish: { version, members: inIdOrder(members) } } });
+  change(step, { membership: { ...membership, wish: { version, members: inIdOrder(members) } } });
 }
 
 export function hasUncommittedChange({ log, commitIndex }: RaftState): boolean {
@@ -39,11 +39,11 @@ export function hasUncommittedChange({ log, commitIndex }: RaftState): boolean {
 export const hasCommittedInTerm = (state: RaftState): boolean => termAt(state, state.commitIndex) === state.term;
 
 /** Appends a configuration with at most one member more or less, if this node leads and that is safe now. */
-export function proposeConfiguration(turn: Turn, configuration: Configuration): void {
-  const { state } = turn;
+export function proposeConfiguration(step: RaftStep, configuration: Configuration): void {
+  const { state } = step;
   if (state.standing !== 'leader' || hasUncommittedChange(state) || !hasCommittedInTerm(state)) return;
   assert(changedMembers(state.members, configuration.members).length <= 1, 'members change one at a time');
-  appendEntry(turn, { ...turn.contents.nothing, configuration });
+  appendEntry(step, { ...step.contents.nothing, configuration });
 }
 
 const without = (nodes: readonly NodeId[], others: readonly NodeId[]): readonly NodeId[] =>
@@ -55,10 +55,10 @@ export function changedMembers(before: readonly NodeId[], after: readonly NodeId
 }
 
 /** At a heartbeat, a leader takes the next step towards the wish, or resigns if its removal is committed (§4.2.2). */
-export function changeMembers(turn: Turn, options: RaftOptions, nowUs: Micros): void {
-  const { state } = turn;
+export function changeMembers(step: RaftStep, options: RaftOptions, nowUs: Micros): void {
+  const { state } = step;
   if (state.membership === undefined || state.standing !== 'leader') return;
-  if (!isEligible(state)) return resign(turn, 'removed');
+  if (!isEligible(state)) return resign(step, 'removed');
   const { wish } = state.membership;
   const latest = latestConfiguration(state);
   // An earlier leader may have followed a newer wish, which this one must not undo.
@@ -69,7 +69,7 @@ export function changeMembers(turn: Turn, options: RaftOptions, nowUs: Micros): 
   const members = nextMembers(state, wish.members, caughtUp);
   const learners = without(wish.members, members).slice(0, membersMax);
   if (members === state.members && changedMembers(latest.learners, learners).length === 0) return;
-  proposeConfiguration(turn, { members, learners, version: wish.version });
+  proposeConfiguration(step, { members, learners, version: wish.version });
 }
 
 /**

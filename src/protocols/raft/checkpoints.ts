@@ -19,7 +19,7 @@ import type { LogContents } from './contents.ts';
 import { logKey } from './disk-records.ts';
 import type { Checkpoint, HeldEntry, SavingCheckpoint } from './member.ts';
 import { acknowledgedIndex, termAt } from './rules.ts';
-import { change, note, store, type Turn } from './turn.ts';
+import { change, note, store, type RaftStep } from './step.ts';
 
 type RowsRecord = { readonly version: number; readonly index: number; readonly rows: Value };
 type HeaderRecord = Checkpoint & ValueMap & { readonly version: number; readonly chunks: number };
@@ -91,17 +91,17 @@ export function newestCheckpoint(found: readonly StoredCheckpoint[]): StoredChec
  * Writes a checkpoint of what this member has applied. Does nothing while another is being saved, or if this one is
  * beyond the commit index or not newer than the current one.
  */
-export function saveCheckpoint(turn: Turn, checkpoint: Checkpoint): void {
-  const { state } = turn;
+export function saveCheckpoint(step: RaftStep, checkpoint: Checkpoint): void {
+  const { state } = step;
   const { index } = checkpoint;
   if (state.savingCheckpoint !== null || index <= state.checkpoint.index || index > state.commitIndex) return;
   const configured = withConfiguration(checkpoint, changedConfigurationAt(state, index));
-  beginSaving(turn, configured, null, keysOf(state.log.filter((entry) => entry.index <= index)));
+  beginSaving(step, configured, null, keysOf(state.log.filter((entry) => entry.index <= index)));
 }
 
 /** Replaces this member's committed state with the leader's checkpoint (Figure 13, receiver 5 to 8). */
-export function installCheckpoint(turn: Turn, checkpoint: Checkpoint, from: NodeId): void {
-  const { state } = turn;
+export function installCheckpoint(step: RaftStep, checkpoint: Checkpoint, from: NodeId): void {
+  const { state } = step;
   const { index, term } = checkpoint;
   if (index <= state.commitIndex) return;
   // Receiver 6: if the log has the checkpoint's last entry, keep the entries after it. Receiver 7: otherwise discard
@@ -110,57 +110,57 @@ export function installCheckpoint(turn: Turn, checkpoint: Checkpoint, from: Node
   const obsolete = keysOf(state.log.filter((entry) => entry.index <= index));
   const replaced = state.log.filter((entry) => entry.index > index && kept.length === 0);
   const before = state.savingCheckpoint?.obsolete ?? [];
-  change(turn, { checkpoint, log: kept, commitIndex: index });
-  followConfiguration(turn);
-  for (const key of keysOf(replaced)) store(turn, key, null);
-  beginSaving(turn, checkpoint, from, [...new Set([...before, ...obsolete])].sort());
+  change(step, { checkpoint, log: kept, commitIndex: index });
+  followConfiguration(step);
+  for (const key of keysOf(replaced)) store(step, key, null);
+  beginSaving(step, checkpoint, from, [...new Set([...before, ...obsolete])].sort());
 }
 
 /** The records of entries that were saved. */
 const keysOf = (entries: readonly HeldEntry[]): readonly string[] =>
   entries.filter(({ verified }) => verified).map(({ index }) => logKey(index));
 
-function beginSaving(turn: Turn, checkpoint: Checkpoint, from: NodeId | null, obsolete: readonly string[]): void {
-  const version = turn.state.checkpointVersion + 1;
-  const rows = rowsRecords(checkpoint, version, turn.contents);
-  change(turn, {
+function beginSaving(step: RaftStep, checkpoint: Checkpoint, from: NodeId | null, obsolete: readonly string[]): void {
+  const version = step.state.checkpointVersion + 1;
+  const rows = rowsRecords(checkpoint, version, step.contents);
+  change(step, {
     savingCheckpoint: { checkpoint, missing: rows.map(([key]) => key), from, obsolete },
     // Abandon any checkpoint that was being written to this slot.
-    owedSaves: turn.state.owedSaves.filter(({ key }) => !key.startsWith(slotOf(version))),
+    owedSaves: step.state.owedSaves.filter(({ key }) => !key.startsWith(slotOf(version))),
   });
-  for (const [key, value] of rows) store(turn, key, value);
-  if (rows.length === 0) storeHeader(turn, checkpoint);
+  for (const [key, value] of rows) store(step, key, value);
+  if (rows.length === 0) storeHeader(step, checkpoint);
 }
 
-function storeHeader(turn: Turn, checkpoint: Checkpoint): void {
-  const version = turn.state.checkpointVersion + 1;
-  store(turn, headerKey(version), headerRecord(checkpoint, version, turn.contents));
+function storeHeader(step: RaftStep, checkpoint: Checkpoint): void {
+  const version = step.state.checkpointVersion + 1;
+  store(step, headerKey(version), headerRecord(checkpoint, version, step.contents));
 }
 
 /** A record of a checkpoint is on disk. */
-export function takeCheckpointRecord(turn: Turn, key: string): void {
-  const saving = turn.state.savingCheckpoint;
+export function takeCheckpointRecord(step: RaftStep, key: string): void {
+  const saving = step.state.savingCheckpoint;
   if (saving === null) return;
-  if (key === headerKey(turn.state.checkpointVersion + 1)) return finish(turn, saving);
+  if (key === headerKey(step.state.checkpointVersion + 1)) return finish(step, saving);
   const missing = saving.missing.filter((other) => other !== key);
-  change(turn, { savingCheckpoint: { ...saving, missing } });
-  if (missing.length === 0 && saving.missing.length > 0) storeHeader(turn, saving.checkpoint);
+  change(step, { savingCheckpoint: { ...saving, missing } });
+  if (missing.length === 0 && saving.missing.length > 0) storeHeader(step, saving.checkpoint);
 }
 
-function finish(turn: Turn, { checkpoint, from, obsolete }: SavingCheckpoint): void {
-  const before = acknowledgedIndex(turn.state);
+function finish(step: RaftStep, { checkpoint, from, obsolete }: SavingCheckpoint): void {
+  const before = acknowledgedIndex(step.state);
   const { index } = checkpoint;
-  const described = turn.contents.describeCheckpoint(checkpoint);
-  change(turn, {
+  const described = step.contents.describeCheckpoint(checkpoint);
+  change(step, {
     checkpoint,
-    log: turn.state.log.filter((entry) => entry.index > index),
-    checkpointVersion: turn.state.checkpointVersion + 1,
+    log: step.state.log.filter((entry) => entry.index > index),
+    checkpointVersion: step.state.checkpointVersion + 1,
     savingCheckpoint: null,
   });
-  for (const key of obsolete) store(turn, key, null as Value);
-  if (from === null) return note(turn, 'checkpoint-saved', { index, ...described });
-  note(turn, 'checkpoint-installed', { index, ...described, from });
-  noteReached(turn);
-  advanceCommit(turn);
-  acknowledge(turn, before);
+  for (const key of obsolete) store(step, key, null as Value);
+  if (from === null) return note(step, 'checkpoint-saved', { index, ...described });
+  note(step, 'checkpoint-installed', { index, ...described, from });
+  noteReached(step);
+  advanceCommit(step);
+  acknowledge(step, before);
 }

@@ -18,57 +18,57 @@ import {
   verifiedIndex,
   voteIsStored,
 } from './rules.ts';
-import { change, note, say, sayToOthers, type Turn } from './turn.ts';
+import { change, note, say, sayToOthers, type RaftStep } from './step.ts';
 
 /** Puts another version of an entry into the log. */
-export function replaceEntry(turn: Turn, entry: HeldEntry): void {
-  change(turn, { log: turn.state.log.map((held) => (held.index === entry.index ? entry : held)) });
+export function replaceEntry(step: RaftStep, entry: HeldEntry): void {
+  change(step, { log: step.state.log.map((held) => (held.index === entry.index ? entry : held)) });
 }
 
 /** Marks the first unverified entry as verified and saves it. */
-export function accept(turn: Turn, entry: HeldEntry): void {
+export function accept(step: RaftStep, entry: HeldEntry): void {
   const verified = { ...entry, verified: true };
-  replaceEntry(turn, verified);
-  storeEntry(turn, verified);
-  if (entry.configuration !== undefined) followConfiguration(turn);
+  replaceEntry(step, verified);
+  storeEntry(step, verified);
+  if (entry.configuration !== undefined) followConfiguration(step);
 }
 
 /** Accepts entries that the user need not verify, starting at the first unverified one. */
-export function acceptPlain(turn: Turn): void {
+export function acceptPlain(step: RaftStep): void {
   for (;;) {
-    const entry = firstUnverified(turn.state);
-    if (entry === undefined || turn.contents.mustVerify(entry)) return;
-    accept(turn, entry);
+    const entry = firstUnverified(step.state);
+    if (entry === undefined || step.contents.mustVerify(entry)) return;
+    accept(step, entry);
   }
 }
 
 /**
- * Answers the leader's newest frame. `before` is what this member had acknowledged when the turn began; if that index
+ * Answers the leader's newest frame. `before` is what this member had acknowledged when the step began; if that index
  * has grown, the other followers are notified too. Sends nothing while the term is not on disk: the answer follows once
  * it is.
  */
-export function acknowledge(turn: Turn, before: number): void {
-  const { leader, standing, term, sequence, crashVector } = turn.state;
-  if (leader === null || standing !== 'follower' || !voteIsStored(turn.state)) return;
-  const index = acknowledgedIndex(turn.state);
-  say(turn, leader, { kind: 'EntriesAnswered', term, sequence, accepted: true, index, crashVector });
-  if (index > before) sayToOthers(turn, { kind: 'EntriesStored', term, index, crashVector }, leader);
+export function acknowledge(step: RaftStep, before: number): void {
+  const { leader, standing, term, sequence, crashVector } = step.state;
+  if (leader === null || standing !== 'follower' || !voteIsStored(step.state)) return;
+  const index = acknowledgedIndex(step.state);
+  say(step, leader, { kind: 'EntriesAnswered', term, sequence, accepted: true, index, crashVector });
+  if (index > before) sayToOthers(step, { kind: 'EntriesStored', term, index, crashVector }, leader);
 }
 
 /** Clears `mustReach` once a recovered member's disk holds everything that it may have acknowledged before. */
-export function noteReached(turn: Turn): void {
-  const { mustReach } = turn.state;
-  if (mustReach !== null && isAtLeastAsAdvanced(lastStoredOf(turn.state), mustReach)) change(turn, { mustReach: null });
+export function noteReached(step: RaftStep): void {
+  const { mustReach } = step.state;
+  if (mustReach !== null && isAtLeastAsAdvanced(lastStoredOf(step.state), mustReach)) change(step, { mustReach: null });
 }
 
 /** Advances the commit index if possible, and emits an observation for each newly committed entry. */
-export function advanceCommit(turn: Turn): void {
-  const { commitIndex } = turn.state;
-  if (commitIndex >= heldIndex(turn.state)) return;
-  const next = Math.max(told(turn.state), counted(turn.state));
+export function advanceCommit(step: RaftStep): void {
+  const { commitIndex } = step.state;
+  if (commitIndex >= heldIndex(step.state)) return;
+  const next = Math.max(told(step.state), counted(step.state));
   if (next <= commitIndex) return;
-  change(turn, { commitIndex: next });
-  for (let index = commitIndex + 1; index <= next; index += 1) noteCommitted(turn, index);
+  change(step, { commitIndex: next });
+  for (let index = commitIndex + 1; index <= next; index += 1) noteCommitted(step, index);
 }
 
 /** The leader's commit index (Figure 2, AppendEntries RPC, receiver 5), capped at the last verified entry. */
@@ -100,23 +100,23 @@ function storedByMajority(state: RaftState): number {
   return highest;
 }
 
-function noteCommitted(turn: Turn, index: number): void {
-  const { state } = turn;
+function noteCommitted(step: RaftStep, index: number): void {
+  const { state } = step;
   const entry = entryAt(state, index);
   // Entries covered by a checkpoint were observed at the member that committed them.
   if (entry === undefined) return;
-  note(turn, 'entry-committed', {
+  note(step, 'entry-committed', {
     index,
     term: entry.term,
-    ...turn.contents.describe(entry),
+    ...step.contents.describe(entry),
     ...observedMembers(state),
   });
-  if (entry.configuration !== undefined) noteChange(turn, index, entry.configuration);
+  if (entry.configuration !== undefined) noteChange(step, index, entry.configuration);
 }
 
-function noteChange(turn: Turn, index: number, { members, learners }: Configuration): void {
-  const before = configurationAt(turn.state, index - 1).members;
+function noteChange(step: RaftStep, index: number, { members, learners }: Configuration): void {
+  const before = configurationAt(step.state, index - 1).members;
   const added = members.find((node) => !before.includes(node)) ?? null;
   const removed = before.find((node) => !members.includes(node)) ?? null;
-  note(turn, 'members-changed', { index, added, removed, before, members, learners });
+  note(step, 'members-changed', { index, added, removed, before, members, learners });
 }

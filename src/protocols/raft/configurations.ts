@@ -10,7 +10,7 @@
 import { inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { unheardFollower, type Configuration, type Membership, type RaftState } from './member.ts';
 import { majorityOf, storedIndex, verifiedIndex } from './rules.ts';
-import { change, type Turn } from './turn.ts';
+import { change, type RaftStep } from './step.ts';
 
 /** Until a state has a membership, its members are the founders. */
 export function membershipOf({ membership, members, quorum }: RaftState): Membership {
@@ -80,8 +80,8 @@ export function observedMembers({ members, membership }: RaftState): { members: 
 }
 
 /** Takes members, quorum and followers from the log. Call it when the log may have gained or lost a configuration. */
-export function followConfiguration(turn: Turn): void {
-  const { state } = turn;
+export function followConfiguration(step: RaftStep): void {
+  const { state } = step;
   const configuration = latestConfiguration(state);
   const { members } = configuration;
   if (state.membership === undefined && members === state.members && configuration.version === 0) return;
@@ -90,5 +90,5 @@ export function followConfiguration(turn: Turn): void {
   const followers = inIdOrder(nodesOf(configuration))
     .filter((node) => node !== state.self)
     .map((node) => state.followers.find((known) => known.node === node) ?? { ...unheardFollower(node), nextIndex });
-  change(turn, { membership: membershipOf(state), members, quorum: quorumAmong(state, members), followers });
+  change(step, { membership: membershipOf(state), members, quorum: quorumAmong(state, members), followers });
 }

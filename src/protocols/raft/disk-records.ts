@@ -11,7 +11,7 @@ import { withConfiguration } from './configurations.ts';
 import type { LogContents } from './contents.ts';
 import type { Checkpoint, CrashVector, Entry, HeldEntry, LogEnd, RaftState } from './member.ts';
 import { termAt } from './rules.ts';
-import { change, store, type Turn } from './turn.ts';
+import { change, store, type RaftStep } from './step.ts';
 
 const voteSlots = ['vote-even', 'vote-odd'] as const;
 
@@ -42,8 +42,8 @@ export function indexOfLogKey(key: string): number | undefined {
 }
 
 /** Saves the current term and vote. */
-export function storeVote(turn: Turn): void {
-  const { state } = turn;
+export function storeVote(step: RaftStep): void {
+  const { state } = step;
   const sequence = state.voteSequence + 1;
   const { term, votedFor, mustReach, crashVector } = state;
   const record: VoteRecord = {
@@ -54,8 +54,8 @@ export function storeVote(turn: Turn): void {
     mustReach,
     crashVector,
   };
-  change(turn, { voteSequence: sequence });
-  store(turn, voteSlots[sequence % voteSlots.length]!, record as Value);
+  change(step, { voteSequence: sequence });
+  store(step, voteSlots[sequence % voteSlots.length]!, record as Value);
 }
 
 /** The newest term and vote on a disk; undefined when there is none. */
@@ -67,15 +67,15 @@ export function newestVote(records: ValueMap): VoteRecord | undefined {
 }
 
 /** Saves an entry that the member has verified. */
-export function storeEntry(turn: Turn, entry: HeldEntry): void {
+export function storeEntry(step: RaftStep, entry: HeldEntry): void {
   const { index, term } = entry;
   const record: LogRecord = {
     index,
     term,
-    previousTerm: termAt(turn.state, index - 1) ?? 0,
-    ...turn.contents.saved(entry),
+    previousTerm: termAt(step.state, index - 1) ?? 0,
+    ...step.contents.saved(entry),
   };
-  store(turn, logKey(index), withConfiguration(record, entry.configuration) as unknown as Value);
+  store(step, logKey(index), withConfiguration(record, entry.configuration) as unknown as Value);
 }
 
 /** The entries of a disk that follow a checkpoint without a gap and in one chain of terms. */

@@ -12,8 +12,8 @@ import { appendEntry } from './leading.ts';
 import type { LogPosition, RaftOptions, RaftState } from './member.ts';
 import type { PreVoteAnswered, PreVoteRequested, VoteAnswered, VoteRequested } from './messages.ts';
 import { awaitsDisk, isAtLeastAsAdvanced, lastOf, storedIndex, verifiedIndex, voteIsStored } from './rules.ts';
+import { change, note, say, sayToOthers, type RaftStep } from './step.ts';
 import { enterTerm } from './terms.ts';
-import { change, note, say, sayToOthers, type Turn } from './turn.ts';
 
 /**
  * Whether this member may request pre-votes and become a candidate. It may not while it waits for its disk or lacks
@@ -40,14 +40,14 @@ export function mayStand(state: RaftState): boolean {
  * Starts a pre-vote after an election time-out without a leader's message or an election result. A candidate whose vote
  * is not yet on disk keeps waiting.
  */
-export function electionTimedOut(turn: Turn): void {
-  const { state } = turn;
+export function electionTimedOut(step: RaftStep): void {
+  const { state } = step;
   if (state.standing === 'leader' || state.standing === 'returning') return;
-  if (!mayStand(state)) return change(turn, { leader: null });
+  if (!mayStand(state)) return change(step, { leader: null });
   const attempt = state.attempt + 1;
-  change(turn, { standing: 'asking', leader: null, attempt, grantedBy: [state.self] });
-  if (isQuorum(state, [state.self])) return standForElection(turn);
-  sayToOthers(turn, { kind: 'PreVoteRequested', term: state.term + 1, attempt, ...lastOf(state) });
+  change(step, { standing: 'asking', leader: null, attempt, grantedBy: [state.self] });
+  if (isQuorum(state, [state.self])) return standForElection(step);
+  sayToOthers(step, { kind: 'PreVoteRequested', term: state.term + 1, attempt, ...lastOf(state) });
 }
 
 /**
@@ -62,81 +62,81 @@ function mayLead(state: RaftState, candidate: LogPosition): boolean {
 
 /** Answers whether a vote would be granted; refused if a leader was heard from recently (dissertation §4.2.3, §9.6). */
 export function hearPreVoteRequest(
-  turn: Turn,
+  step: RaftStep,
   from: NodeId,
   { term, attempt, lastIndex, lastTerm }: PreVoteRequested,
   { electionTimeout }: Pick<RaftOptions, 'electionTimeout'>,
   nowUs: Micros,
 ): void {
-  const { state } = turn;
+  const { state } = step;
   const hearsLeader = state.leader !== null && nowUs - state.heardLeaderUs < electionTimeout;
   const granted =
     state.standing !== 'leader' && !hearsLeader && term > state.term && mayLead(state, { lastIndex, lastTerm });
-  say(turn, from, { kind: 'PreVoteAnswered', term, attempt, currentTerm: state.term, granted });
+  say(step, from, { kind: 'PreVoteAnswered', term, attempt, currentTerm: state.term, granted });
 }
 
-export function hearPreVote(turn: Turn, from: NodeId, { term, attempt, granted }: PreVoteAnswered): void {
-  const { state } = turn;
+export function hearPreVote(step: RaftStep, from: NodeId, { term, attempt, granted }: PreVoteAnswered): void {
+  const { state } = step;
   if (state.standing !== 'asking' || attempt !== state.attempt || term !== state.term + 1 || !granted) return;
-  change(turn, { grantedBy: inIdOrder(new Set([...state.grantedBy, from])) });
-  if (isQuorum(state, turn.state.grantedBy) && mayStand(turn.state)) standForElection(turn);
+  change(step, { grantedBy: inIdOrder(new Set([...state.grantedBy, from])) });
+  if (isQuorum(state, step.state.grantedBy) && mayStand(step.state)) standForElection(step);
 }
 
 /** Figure 2, Candidates 1: increment currentTerm, vote for self; requests follow once both are on disk. */
-export function standForElection(turn: Turn): void {
-  enterTerm(turn, turn.state.term + 1, turn.state.self, 'candidate');
-  turn.heard = true;
+export function standForElection(step: RaftStep): void {
+  enterTerm(step, step.state.term + 1, step.state.self, 'candidate');
+  step.heard = true;
 }
 
 /** RequestVote RPC. */
-export function hearVoteRequest(turn: Turn, from: NodeId, { term, lastIndex, lastTerm }: VoteRequested): void {
-  const { state } = turn;
+export function hearVoteRequest(step: RaftStep, from: NodeId, { term, lastIndex, lastTerm }: VoteRequested): void {
+  const { state } = step;
   const deserved = mayLead(state, { lastIndex, lastTerm });
   if (term > state.term) {
-    enterTerm(turn, term, deserved ? from : null);
+    enterTerm(step, term, deserved ? from : null);
   } else if (term === state.term && state.votedFor === null && deserved) {
     // Receiver 2: if votedFor is null and candidate's log is at least as up-to-date, grant vote.
-    change(turn, { votedFor: from });
-    storeVote(turn);
+    change(step, { votedFor: from });
+    storeVote(step);
   }
   // Receiver 1: reply false if term < currentTerm. A vote that was granted before is granted again.
-  if (term < state.term || turn.state.votedFor !== from) {
-    say(turn, from, { kind: 'VoteAnswered', term: turn.state.term, granted: false, crashVector: state.crashVector });
+  if (term < state.term || step.state.votedFor !== from) {
+    say(step, from, { kind: 'VoteAnswered', term: step.state.term, granted: false, crashVector: state.crashVector });
     return;
   }
-  turn.heard = true;
-  change(turn, { voteOwed: from });
-  payVote(turn);
+  step.heard = true;
+  change(step, { voteOwed: from });
+  payVote(step);
 }
 
 /** Sends the granted vote that a candidate waits for, once it is on disk. */
-function payVote(turn: Turn): void {
-  const { voteOwed, term, crashVector } = turn.state;
-  if (voteOwed === null || !voteIsStored(turn.state)) return;
-  change(turn, { voteOwed: null });
-  note(turn, 'vote-granted', { term, candidate: voteOwed });
-  say(turn, voteOwed, { kind: 'VoteAnswered', term, granted: true, crashVector });
+function payVote(step: RaftStep): void {
+  const { voteOwed, term, crashVector } = step.state;
+  if (voteOwed === null || !voteIsStored(step.state)) return;
+  change(step, { voteOwed: null });
+  note(step, 'vote-granted', { term, candidate: voteOwed });
+  say(step, voteOwed, { kind: 'VoteAnswered', term, granted: true, crashVector });
 }
 
 /** Term and vote are on disk: a granted vote may be sent, and a candidate may request votes. */
-export function takeStoredVote(turn: Turn, nowUs: Micros): void {
-  payVote(turn);
-  const { standing, self, term, grantedBy } = turn.state;
+export function takeStoredVote(step: RaftStep, nowUs: Micros): void {
+  payVote(step);
+  const { standing, self, term, grantedBy } = step.state;
   if (standing !== 'candidate' || grantedBy.includes(self)) return;
-  note(turn, 'vote-granted', { term, candidate: self });
-  countVote(turn, self, nowUs);
-  if (turn.state.standing === 'candidate') sayToOthers(turn, { kind: 'VoteRequested', term, ...lastOf(turn.state) });
+  note(step, 'vote-granted', { term, candidate: self });
+  countVote(step, self, nowUs);
+  if (step.state.standing === 'candidate') sayToOthers(step, { kind: 'VoteRequested', term, ...lastOf(step.state) });
 }
 
-export function hearVote(turn: Turn, from: NodeId, { term, granted }: VoteAnswered, nowUs: Micros): void {
-  if (turn.state.standing === 'candidate' && term === turn.state.term && granted) countVote(turn, from, nowUs);
+export function hearVote(step: RaftStep, from: NodeId, { term, granted }: VoteAnswered, nowUs: Micros): void {
+  if (step.state.standing === 'candidate' && term === step.state.term && granted) countVote(step, from, nowUs);
 }
 
 /** Candidates 2: if votes received from majority of servers, become leader. */
-function countVote(turn: Turn, from: NodeId, nowUs: Micros): void {
-  const { grantedBy } = turn.state;
-  change(turn, { grantedBy: inIdOrder(new Set([...grantedBy, from])) });
-  if (isQuorum(turn.state, turn.state.grantedBy)) lead(turn, nowUs);
+function countVote(step: RaftStep, from: NodeId, nowUs: Micros): void {
+  const { grantedBy } = step.state;
+  change(step, { grantedBy: inIdOrder(new Set([...grantedBy, from])) });
+  if (isQuorum(step.state, step.state.grantedBy)) lead(step, nowUs);
 }
 
 /**
@@ -144,16 +144,16 @@ function countVote(turn: Turn, from: NodeId, nowUs: Micros): void {
  * it is on disk; until then the user's announcement, or else the next heartbeat, identifies the leader (Leaders 1).
  * Entries that the member never verified are not part of its log.
  */
-function lead(turn: Turn, nowUs: Micros): void {
-  const { term, grantedBy, self } = turn.state;
-  const last = verifiedIndex(turn.state);
-  const nextIndex = storedIndex(turn.state) + 1;
-  change(turn, {
+function lead(step: RaftStep, nowUs: Micros): void {
+  const { term, grantedBy, self } = step.state;
+  const last = verifiedIndex(step.state);
+  const nextIndex = storedIndex(step.state) + 1;
+  change(step, {
     standing: 'leader',
     leader: self,
     grantedBy: [],
-    log: turn.state.log.filter(({ index }) => index <= last),
-    followers: turn.state.followers.map(({ node }) => ({
+    log: step.state.log.filter(({ index }) => index <= last),
+    followers: step.state.followers.map(({ node }) => ({
       node,
       nextIndex,
       matchIndex: 0,
@@ -161,6 +161,6 @@ function lead(turn: Turn, nowUs: Micros): void {
       repairSequence: 0,
     })),
   });
-  note(turn, 'leader-elected', { term, votes: grantedBy, ...observedMembers(turn.state) });
-  appendEntry(turn, turn.contents.nothing);
+  note(step, 'leader-elected', { term, votes: grantedBy, ...observedMembers(step.state) });
+  appendEntry(step, step.contents.nothing);
 }

@@ -13,52 +13,52 @@ import { logKey } from './disk-records.ts';
 import type { Entry, RaftState } from './member.ts';
 import type { CheckpointSent, EntriesAppended } from './messages.ts';
 import { acknowledgedIndex, entryAt, heldIndex, termAt, withFollower } from './rules.ts';
-import { change, refuse, say, store, type Turn } from './turn.ts';
+import { change, refuse, say, store, type RaftStep } from './step.ts';
 
 /** AppendEntries RPC. The caller has entered the message's term if that was later. */
-export function hearEntries(turn: Turn, from: NodeId, message: EntriesAppended, nowUs: Micros): void {
-  if (!follow(turn, from, message, nowUs)) return;
+export function hearEntries(step: RaftStep, from: NodeId, message: EntriesAppended, nowUs: Micros): void {
+  if (!follow(step, from, message, nowUs)) return;
   const { previousIndex, previousTerm, entries, commitIndex } = message;
   if (entries.some(({ index }, place) => index !== previousIndex + 1 + place)) {
-    return refuse(turn, 'malformedEntries', { from });
+    return refuse(step, 'malformedEntries', { from });
   }
-  const before = acknowledgedIndex(turn.state);
+  const before = acknowledgedIndex(step.state);
   // Receiver 2: reply false if log doesn't contain an entry at prevLogIndex whose term matches prevLogTerm.
-  if (!agreesAt(turn.state, previousIndex, previousTerm)) return refuseFrame(turn, from, previousIndex);
-  const conflict = entries.find((entry) => conflicts(turn.state, entry));
-  if (conflict !== undefined && conflict.index <= turn.state.commitIndex) {
-    return refuse(turn, 'conflictsWithDecided', { from, index: conflict.index });
+  if (!agreesAt(step.state, previousIndex, previousTerm)) return refuseFrame(step, from, previousIndex);
+  const conflict = entries.find((entry) => conflicts(step.state, entry));
+  if (conflict !== undefined && conflict.index <= step.state.commitIndex) {
+    return refuse(step, 'conflictsWithDecided', { from, index: conflict.index });
   }
   // Receiver 3: if an existing entry conflicts with a new one, delete it and all that follow it.
-  if (conflict !== undefined) truncateFrom(turn, conflict.index);
+  if (conflict !== undefined) truncateFrom(step, conflict.index);
   // Receiver 4: append any new entries not already in the log.
-  if (entries.length > 0) takeEntries(turn, message);
-  learnOfLeader(turn, from, previousIndex + entries.length, commitIndex);
-  acceptPlain(turn);
-  advanceCommit(turn);
-  acknowledge(turn, before);
+  if (entries.length > 0) takeEntries(step, message);
+  learnOfLeader(step, from, previousIndex + entries.length, commitIndex);
+  acceptPlain(step);
+  advanceCommit(step);
+  acknowledge(step, before);
 }
 
 /** InstallSnapshot RPC. */
-export function hearCheckpoint(turn: Turn, from: NodeId, message: CheckpointSent, nowUs: Micros): void {
-  if (!follow(turn, from, message, nowUs)) return;
-  const before = acknowledgedIndex(turn.state);
-  installCheckpoint(turn, message.checkpoint, from);
+export function hearCheckpoint(step: RaftStep, from: NodeId, message: CheckpointSent, nowUs: Micros): void {
+  if (!follow(step, from, message, nowUs)) return;
+  const before = acknowledgedIndex(step.state);
+  installCheckpoint(step, message.checkpoint, from);
   const { index } = message.checkpoint;
-  learnOfLeader(turn, from, index, index);
-  acceptPlain(turn);
-  advanceCommit(turn);
-  acknowledge(turn, before);
+  learnOfLeader(step, from, index, index);
+  acceptPlain(step);
+  advanceCommit(step);
+  acknowledge(step, before);
 }
 
 /** Accepts the sender as leader of its term. Returns false if that term is stale or already has another leader. */
-function follow(turn: Turn, from: NodeId, frame: EntriesAppended | CheckpointSent, nowUs: Micros): boolean {
+function follow(step: RaftStep, from: NodeId, frame: EntriesAppended | CheckpointSent, nowUs: Micros): boolean {
   const { term, sequence } = frame;
-  const { state } = turn;
+  const { state } = step;
   // Receiver 1: reply false if term < currentTerm.
   if (term < state.term) {
     const { crashVector } = state;
-    say(turn, from, {
+    say(step, from, {
       kind: 'EntriesAnswered',
       term: state.term,
       sequence,
@@ -70,13 +70,13 @@ function follow(turn: Turn, from: NodeId, frame: EntriesAppended | CheckpointSen
   }
   // Election Safety (Figure 3) excludes it; only a member that breaks the protocol can do it.
   if (state.standing === 'leader' || (state.leader !== null && state.leader !== from)) {
-    refuse(turn, 'secondLeader', { from, term });
+    refuse(step, 'secondLeader', { from, term });
     return false;
   }
   // Rules for Servers, Candidates 3: on AppendEntries from a new leader, convert to follower.
-  const heard = turn.contents.heard(state, from, frame);
-  change(turn, { standing: 'follower', leader: from, heardLeaderUs: nowUs, grantedBy: [], sequence, ...heard });
-  turn.heard = true;
+  const heard = step.contents.heard(state, from, frame);
+  change(step, { standing: 'follower', leader: from, heardLeaderUs: nowUs, grantedBy: [], sequence, ...heard });
+  step.heard = true;
   return true;
 }
 
@@ -89,14 +89,14 @@ function agreesAt(state: RaftState, index: number, term: number): boolean {
  * Refuses a frame, and says where the logs may agree: at the end of a shorter log, or before all entries of the term
  * that conflicts (§5.3, last part), but not within the committed prefix.
  */
-function refuseFrame(turn: Turn, from: NodeId, previousIndex: number): void {
-  const { state } = turn;
+function refuseFrame(step: RaftStep, from: NodeId, previousIndex: number): void {
+  const { state } = step;
   const { term, sequence, crashVector } = state;
   const index = Math.min(previousIndex, heldIndex(state) + 1);
   const conflicting = termAt(state, index);
   const first = state.log.find((entry) => entry.term === conflicting)?.index ?? index;
   const next = Math.min(index, Math.max(first, state.commitIndex + 1));
-  say(turn, from, { kind: 'EntriesAnswered', term, sequence, accepted: false, index: next, crashVector });
+  say(step, from, { kind: 'EntriesAnswered', term, sequence, accepted: false, index: next, crashVector });
 }
 
 function conflicts(state: RaftState, { index, term }: Entry): boolean {
@@ -105,33 +105,33 @@ function conflicts(state: RaftState, { index, term }: Entry): boolean {
 }
 
 /** Deletes the entries from `index` on, from memory and, where they were saved, from the disk. */
-function truncateFrom(turn: Turn, index: number): void {
-  const { log, agreedIndex } = turn.state;
-  change(turn, { log: log.filter((entry) => entry.index < index), agreedIndex: Math.min(agreedIndex, index - 1) });
-  followConfiguration(turn);
-  for (const entry of log) if (entry.index >= index && entry.verified) store(turn, logKey(entry.index), null);
+function truncateFrom(step: RaftStep, index: number): void {
+  const { log, agreedIndex } = step.state;
+  change(step, { log: log.filter((entry) => entry.index < index), agreedIndex: Math.min(agreedIndex, index - 1) });
+  followConfiguration(step);
+  for (const entry of log) if (entry.index >= index && entry.verified) store(step, logKey(entry.index), null);
 }
 
-function takeEntries(turn: Turn, frame: EntriesAppended): void {
-  const log = [...turn.state.log];
-  const { index: first } = turn.state.checkpoint;
+function takeEntries(step: RaftStep, frame: EntriesAppended): void {
+  const log = [...step.state.log];
+  const { index: first } = step.state.checkpoint;
   for (const entry of frame.entries) {
     const { index, term } = entry;
     if (index <= first) continue;
     const place = index - first - 1;
     const held = log[place];
-    const fields = withConfiguration(turn.contents.received(entry, frame, held), entry.configuration);
+    const fields = withConfiguration(step.contents.received(entry, frame, held), entry.configuration);
     log[place] =
       held === undefined ? { index, term, verified: false, stored: false, ...fields } : { ...held, ...fields };
   }
-  change(turn, { log });
+  change(step, { log });
 }
 
 /** The leader sends only stored entries, so a frame also shows what is on the leader's disk. */
-function learnOfLeader(turn: Turn, leader: NodeId, upTo: number, commitIndex: number): void {
-  const { state } = turn;
+function learnOfLeader(step: RaftStep, leader: NodeId, upTo: number, commitIndex: number): void {
+  const { state } = step;
   const matchIndex = Math.max(upTo, state.followers.find(({ node }) => node === leader)?.matchIndex ?? 0);
-  change(turn, {
+  change(step, {
     agreedIndex: Math.max(state.agreedIndex, upTo),
     knownCommitted: Math.max(state.knownCommitted, Math.min(commitIndex, upTo)),
     followers: withFollower(state.followers, leader, { matchIndex }),

@@ -17,16 +17,16 @@ import { storeEntry } from './disk-records.ts';
 import type { Follower, HeldEntry, RaftOptions, RaftState } from './member.ts';
 import { entriesPerFrameMax, type EntriesAnswered } from './messages.ts';
 import { entriesAfter, heldIndex, storedIndex, termAt, withFollower } from './rules.ts';
+import { change, say, type RaftStep } from './step.ts';
 import { resign, watchDisk } from './terms.ts';
-import { change, say, type Turn } from './turn.ts';
 
 /** Appends an entry of this leader's term and saves it; it is sent once it is on disk. */
-export function appendEntry(turn: Turn, fields: object): void {
-  const { term, log } = turn.state;
-  const entry: HeldEntry = { ...fields, index: heldIndex(turn.state) + 1, term, verified: true, stored: false };
-  change(turn, { log: [...log, entry] });
-  storeEntry(turn, entry);
-  if (entry.configuration !== undefined) followConfiguration(turn);
+export function appendEntry(step: RaftStep, fields: object): void {
+  const { term, log } = step.state;
+  const entry: HeldEntry = { ...fields, index: heldIndex(step.state) + 1, term, verified: true, stored: false };
+  change(step, { log: [...log, entry] });
+  storeEntry(step, entry);
+  if (entry.configuration !== undefined) followConfiguration(step);
 }
 
 /** The followers that have answered within two election time-outs. */
@@ -38,23 +38,23 @@ export function answeringFollowers(state: RaftState, options: RaftOptions, nowUs
  * Sends heartbeats. A leader that has not heard from a majority for two election time-outs may have been replaced, and
  * steps down (dissertation §6.2); so does one whose disk does not respond.
  */
-export function heartbeatDue(turn: Turn, options: RaftOptions, nowUs: Micros): void {
-  watchDisk(turn, options, nowUs);
-  const { state } = turn;
+export function heartbeatDue(step: RaftStep, options: RaftOptions, nowUs: Micros): void {
+  watchDisk(step, options, nowUs);
+  const { state } = step;
   if (state.standing !== 'leader') return;
   const heard = answeringFollowers(state, options, nowUs).map(({ node }) => node);
-  if (isQuorum(state, [state.self, ...heard])) beat(turn, options, nowUs);
-  else resign(turn);
+  if (isQuorum(state, [state.self, ...heard])) beat(step, options, nowUs);
+  else resign(step);
 }
 
 /** Steps down; a no-op for members that do not lead. */
-export function giveUpLead(turn: Turn, reason: string): void {
-  if (turn.state.standing === 'leader') resign(turn, reason);
+export function giveUpLead(step: RaftStep, reason: string): void {
+  if (step.state.standing === 'leader') resign(step, reason);
 }
 
 /** Sends a frame to every other member, with what it lacks or empty. */
-export function sendToAll(turn: Turn): void {
-  for (const { node } of turn.state.followers) sendFrame(turn, node);
+export function sendToAll(step: RaftStep): void {
+  for (const { node } of step.state.followers) sendFrame(step, node);
 }
 
 /** Heartbeats without an answer, after which a follower may be waiting for blobs. */
@@ -65,16 +65,16 @@ const unansweredMax = 1.5;
  * them, so it gets a keep-alive that bypasses the queue. Once it answers, the next heartbeat is a regular frame again,
  * which reveals any loss.
  */
-function beat(turn: Turn, { heartbeatEvery }: RaftOptions, nowUs: Micros): void {
-  for (const follower of turn.state.followers) {
+function beat(step: RaftStep, { heartbeatEvery }: RaftOptions, nowUs: Micros): void {
+  for (const follower of step.state.followers) {
     const isLate = nowUs - follower.answeredUs > unansweredMax * heartbeatEvery;
-    if (isLate && hasBlobsUnderWay(turn, follower)) sendSignOfLife(turn, follower.node);
-    else sendFrame(turn, follower.node);
+    if (isLate && hasBlobsUnderWay(step, follower)) sendSignOfLife(step, follower.node);
+    else sendFrame(step, follower.node);
   }
 }
 
 /** Whether blobs or large messages may be in transit to a follower, with all log frames queued behind them. */
-function hasBlobsUnderWay({ state, contents }: Turn, { nextIndex, matchIndex }: Follower): boolean {
+function hasBlobsUnderWay({ state, contents }: RaftStep, { nextIndex, matchIndex }: Follower): boolean {
   const { log, checkpoint, commitIndex } = state;
   if (nextIndex - 1 <= matchIndex) return false;
   if (matchIndex < checkpoint.index) {
@@ -87,12 +87,12 @@ function hasBlobsUnderWay({ state, contents }: Turn, { nextIndex, matchIndex }: 
 }
 
 /** Sends a keep-alive. It carries no log information, so it may overtake frames that do (see `isSignOfLife`). */
-function sendSignOfLife(turn: Turn, node: NodeId): void {
-  const sequence = turn.state.sequence + 1;
-  change(turn, { sequence });
-  const { term, crashVector } = turn.state;
-  const beside = { ...turn.contents.announced(turn.state), ...turn.contents.sentWith([], 0) };
-  say(turn, node, {
+function sendSignOfLife(step: RaftStep, node: NodeId): void {
+  const sequence = step.state.sequence + 1;
+  change(step, { sequence });
+  const { term, crashVector } = step.state;
+  const beside = { ...step.contents.announced(step.state), ...step.contents.sentWith([], 0) };
+  say(step, node, {
     kind: 'EntriesAppended',
     term,
     sequence,
@@ -109,10 +109,10 @@ function sendSignOfLife(turn: Turn, node: NodeId): void {
  * Called when more of the leader's log is on disk: sends followers what they lack and tries to advance the commit
  * index.
  */
-export function sendStored(turn: Turn): void {
-  const stored = storedIndex(turn.state);
-  for (const { node, nextIndex } of turn.state.followers) if (nextIndex <= stored) sendFrame(turn, node);
-  advanceCommit(turn);
+export function sendStored(step: RaftStep): void {
+  const stored = storedIndex(step.state);
+  for (const { node, nextIndex } of step.state.followers) if (nextIndex <= stored) sendFrame(step, node);
+  advanceCommit(step);
 }
 
 function followerOf({ followers }: RaftState, node: NodeId): Follower {
@@ -123,30 +123,30 @@ function followerOf({ followers }: RaftState, node: NodeId): Follower {
 }
 
 /** Sends entries from the follower's nextIndex on, or the checkpoint if they are gone (§7). */
-function sendFrame(turn: Turn, node: NodeId): void {
-  const { checkpoint } = turn.state;
-  const sequence = turn.state.sequence + 1;
-  change(turn, { sequence });
-  if (followerOf(turn.state, node).nextIndex <= checkpoint.index) {
-    const { term, crashVector } = turn.state;
-    say(turn, node, {
+function sendFrame(step: RaftStep, node: NodeId): void {
+  const { checkpoint } = step.state;
+  const sequence = step.state.sequence + 1;
+  change(step, { sequence });
+  if (followerOf(step.state, node).nextIndex <= checkpoint.index) {
+    const { term, crashVector } = step.state;
+    say(step, node, {
       kind: 'CheckpointSent',
       term,
       sequence,
       checkpoint,
       crashVector,
-      ...turn.contents.announced(turn.state),
+      ...step.contents.announced(step.state),
     });
-    advance(turn, node, checkpoint.index + 1);
+    advance(step, node, checkpoint.index + 1);
   } else {
-    sendEntries(turn, node, sequence);
+    sendEntries(step, node, sequence);
   }
 }
 
 /** A frame takes no further entry once it has this size. */
 const batchBytes = 4 * 1_048_576;
 
-function firstBatch({ contents }: Turn, entries: readonly HeldEntry[]): readonly HeldEntry[] {
+function firstBatch({ contents }: RaftStep, entries: readonly HeldEntry[]): readonly HeldEntry[] {
   if (contents.bytesOf === undefined) return entries;
   let bytes = 0;
   for (const [index, entry] of entries.entries()) {
@@ -156,14 +156,14 @@ function firstBatch({ contents }: Turn, entries: readonly HeldEntry[]): readonly
   return entries;
 }
 
-function sendEntries(turn: Turn, node: NodeId, sequence: number): void {
-  const { state, contents } = turn;
+function sendEntries(step: RaftStep, node: NodeId, sequence: number): void {
+  const { state, contents } = step;
   const { term, commitIndex, crashVector } = state;
   const { nextIndex } = followerOf(state, node);
   const last = Math.min(storedIndex(state), nextIndex - 1 + entriesPerFrameMax);
-  const sent = firstBatch(turn, entriesAfter(state, nextIndex - 1, last));
+  const sent = firstBatch(step, entriesAfter(state, nextIndex - 1, last));
   const previousIndex = nextIndex - 1;
-  say(turn, node, {
+  say(step, node, {
     kind: 'EntriesAppended',
     term,
     sequence,
@@ -177,48 +177,48 @@ function sendEntries(turn: Turn, node: NodeId, sequence: number): void {
     ...contents.announced(state),
     ...contents.sentWith(sent, commitIndex),
   });
-  if (sent.length > 0) advance(turn, node, nextIndex + sent.length);
+  if (sent.length > 0) advance(step, node, nextIndex + sent.length);
 }
 
-function advance(turn: Turn, node: NodeId, nextIndex: number): void {
-  change(turn, { followers: withFollower(turn.state.followers, node, { nextIndex }) });
+function advance(step: RaftStep, node: NodeId, nextIndex: number): void {
+  change(step, { followers: withFollower(step.state.followers, node, { nextIndex }) });
 }
 
 /** An answer to a frame of this leader (Figure 2, Leaders 3 and 4). */
 export function hearAnswer(
-  turn: Turn,
+  step: RaftStep,
   from: NodeId,
   { term, sequence, accepted, index }: EntriesAnswered,
   nowUs: Micros,
 ): void {
-  const { state } = turn;
+  const { state } = step;
   if (state.standing !== 'leader' || term !== state.term) return;
   // A removed member may still answer.
   if (!state.followers.some(({ node }) => node === from)) return;
-  change(turn, { followers: withFollower(state.followers, from, { answeredUs: nowUs }) });
-  const follower = followerOf(turn.state, from);
-  if (accepted) takeAcknowledgement(turn, follower, Math.min(index, heldIndex(state)));
+  change(step, { followers: withFollower(state.followers, from, { answeredUs: nowUs }) });
+  const follower = followerOf(step.state, from);
+  if (accepted) takeAcknowledgement(step, follower, Math.min(index, heldIndex(state)));
   // Ignore rejections of frames sent before nextIndex was last lowered: that already addressed their cause.
   else if (sequence >= follower.repairSequence && index < follower.nextIndex) {
-    stepBack(turn, follower, Math.max(index, 1));
+    stepBack(step, follower, Math.max(index, 1));
   }
 }
 
 /** Leaders 3, if successful: update nextIndex and matchIndex. */
-function takeAcknowledgement(turn: Turn, { node, nextIndex, matchIndex }: Follower, index: number): void {
+function takeAcknowledgement(step: RaftStep, { node, nextIndex, matchIndex }: Follower, index: number): void {
   const match = Math.max(matchIndex, index);
   const next = Math.max(nextIndex, match + 1);
   if (match > matchIndex || next > nextIndex) {
-    change(turn, { followers: withFollower(turn.state.followers, node, { matchIndex: match, nextIndex: next }) });
+    change(step, { followers: withFollower(step.state.followers, node, { matchIndex: match, nextIndex: next }) });
   }
-  advanceCommit(turn);
-  if (next <= storedIndex(turn.state)) sendFrame(turn, node);
+  advanceCommit(step);
+  if (next <= storedIndex(step.state)) sendFrame(step, node);
 }
 
 /** Leaders 3, if refused: decrement nextIndex (here to where the follower says) and retry. */
-function stepBack(turn: Turn, { node }: Follower, nextIndex: number): void {
-  change(turn, {
-    followers: withFollower(turn.state.followers, node, { nextIndex, repairSequence: turn.state.sequence + 1 }),
+function stepBack(step: RaftStep, { node }: Follower, nextIndex: number): void {
+  change(step, {
+    followers: withFollower(step.state.followers, node, { nextIndex, repairSequence: step.state.sequence + 1 }),
   });
-  sendFrame(turn, node);
+  sendFrame(step, node);
 }

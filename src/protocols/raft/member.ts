@@ -16,13 +16,15 @@ import type { Micros } from '../../kernel/time.ts';
 import { majorityOf } from './rules.ts';
 
 /**
+ * The role that a member has in its term. The state stores it under the key `standing`.
+ *
  * - `returning`: restarted with persistent state that may be incomplete; it may not vote or campaign yet;
  * - `follower`, `candidate`, `leader`: as in Raft; `asking` is a follower that asks for pre-votes.
  */
-export type Standing = 'returning' | 'follower' | 'asking' | 'candidate' | 'leader';
+export type RaftRole = 'returning' | 'follower' | 'asking' | 'candidate' | 'leader';
 
 /** Who the members should be. Versions start at 1, and a later wish has a higher one. */
-export type Wish = { readonly version: number; readonly members: readonly NodeId[] };
+export type DesiredMembership = { readonly version: number; readonly members: readonly NodeId[] };
 
 /** Who takes part in a log, from some entry on (configurations.ts). Both lists are in id order. */
 export type Configuration = {
@@ -39,7 +41,7 @@ export type Membership = {
   readonly founders: readonly NodeId[];
   /** By how many members the founders' quorum exceeds a majority. Later quorums do so, too. */
   readonly beyondMajority: number;
-  readonly wish: Wish | null;
+  readonly wish: DesiredMembership | null;
 };
 
 /** A log entry as it is sent; additional fields hold the command. Indices start at 1. */
@@ -115,7 +117,7 @@ export type RaftState<Held extends HeldEntry = HeldEntry, State extends Checkpoi
   /** How many members make a majority: more than half. */
   readonly quorum: number;
   readonly life: number;
-  readonly standing: Standing;
+  readonly standing: RaftRole;
   /** Figure 2, persistent. Their record alternates between two slots; `voteSequence` counts its versions. */
   readonly term: number;
   readonly votedFor: NodeId | null;

@@ -25,19 +25,19 @@ import { firstState, type Outcome, type RaftOptions, type RaftState } from './me
 import type { EntriesStored, RaftMessage } from './messages.ts';
 import { askStandings, hearStanding, hearStandingRequest, learnCrashes } from './returning.ts';
 import { heldIndex, withFollower } from './rules.ts';
+import { change, refuse, type RaftStep } from './step.ts';
 import { restoreMember, saveAgain, takeSaved, takeSaveFailed } from './storage.ts';
 import { enterTerm, watchDisk } from './terms.ts';
-import { change, refuse, type Turn } from './turn.ts';
 
 /**
  * All inputs of a member for a log with these contents. Times are relative to the start of the member's incarnation.
  */
 export function raftOf<State extends RaftState>(contents: LogContents<State>) {
-  /** Runs `write` on a new turn and returns the outcome. */
-  const turnOf = (state: State, write: (turn: Turn<State>) => void): Outcome<State> => {
-    const turn: Turn<State> = { state, commands: [], heard: false, contents };
-    write(turn);
-    const { state: next, commands, heard } = turn;
+  /** Runs `write` on a new step and returns the outcome. */
+  const runStep = (state: State, write: (step: RaftStep<State>) => void): Outcome<State> => {
+    const step: RaftStep<State> = { state, commands: [], heard: false, contents };
+    write(step);
+    const { state: next, commands, heard } = step;
     // Figure 2, State: term and commit index increase monotonically. A member commits only entries that it holds.
     assert(next.term >= state.term, 'a member went back to an earlier term');
     assert(next.commitIndex >= state.commitIndex, 'a member took back what was decided');
@@ -45,14 +45,14 @@ export function raftOf<State extends RaftState>(contents: LogContents<State>) {
     return { state: next, commands, heard };
   };
   const input =
-    <Given extends readonly unknown[]>(take: (turn: Turn, ...given: Given) => void) =>
+    <Given extends readonly unknown[]>(take: (step: RaftStep, ...given: Given) => void) =>
     (state: State, ...given: Given): Outcome<State> =>
-      turnOf(state, (turn) => take(turn, ...given));
+      runStep(state, (step) => take(step, ...given));
   const takeMessage = input(receive);
   let latest: { readonly given: Parameters<typeof takeMessage>; readonly outcome: Outcome<State> } | undefined;
   return {
     contents,
-    turnOf,
+    turnOf: runStep,
     /** A member's state at startup, before it has read its disk. */
     firstMember: (self: NodeId, members: readonly NodeId[], life: number): State =>
       ({ ...firstState(self, members, life, contents.first), ...contents.beside }) as unknown as State,
@@ -67,17 +67,17 @@ export function raftOf<State extends RaftState>(contents: LogContents<State>) {
       return latest!.outcome;
     },
     electionTimedOut: input(electionTimedOut),
-    heartbeatDue: input((turn, options: RaftOptions, nowUs: Micros) => {
-      heartbeatDue(turn, options, nowUs);
-      changeMembers(turn, options, nowUs);
+    heartbeatDue: input((step, options: RaftOptions, nowUs: Micros) => {
+      heartbeatDue(step, options, nowUs);
+      changeMembers(step, options, nowUs);
     }),
     wishMembers: input(wishMembers),
     askStandings: input(askStandings),
     giveUpLead: input(giveUpLead),
     /** Proposes an entry with these fields, while this member leads. */
     propose: (state: State, fields: FieldsOf<State['log'][number]>) =>
-      turnOf(state, (turn) => {
-        if (state.standing === 'leader') appendEntry(turn, fields);
+      runStep(state, (step) => {
+        if (state.standing === 'leader') appendEntry(step, fields);
       }),
     saveCheckpoint: input(saveCheckpoint),
     takeSaved: input(takeSaved),
@@ -87,19 +87,19 @@ export function raftOf<State extends RaftState>(contents: LogContents<State>) {
 }
 
 /** Takes a message that `from` sent. */
-function receive(turn: Turn, from: NodeId, message: RaftMessage, options: RaftOptions, nowUs: Micros): void {
-  const { state } = turn;
-  if (from === state.self || !isPeer(state, from)) return refuse(turn, 'foreignMember', { from });
-  watchDisk(turn, options, nowUs);
+function receive(step: RaftStep, from: NodeId, message: RaftMessage, options: RaftOptions, nowUs: Micros): void {
+  const { state } = step;
+  if (from === state.self || !isPeer(state, from)) return refuse(step, 'foreignMember', { from });
+  watchDisk(step, options, nowUs);
   if ('crashVector' in message) {
-    if (!isWellFormed(state, message.crashVector)) return refuse(turn, 'malformedCrashVector', { from });
+    if (!isWellFormed(state, message.crashVector)) return refuse(step, 'malformedCrashVector', { from });
     // A message of a former incarnation, which its sender has forgotten.
     if (lifeIn(state, message.crashVector, from) < lifeIn(state, state.crashVector, from)) return;
-    learnCrashes(turn, message.crashVector);
+    learnCrashes(step, message.crashVector);
   }
-  if (turn.state.standing !== 'returning') hear(turn, from, message, options, nowUs);
-  else if (message.kind === 'StandingRequested') hearStandingRequest(turn, from, message);
-  else if (message.kind === 'StandingTold') hearStanding(turn, from, message);
+  if (step.state.standing !== 'returning') hear(step, from, message, options, nowUs);
+  else if (message.kind === 'StandingRequested') hearStandingRequest(step, from, message);
+  else if (message.kind === 'StandingTold') hearStanding(step, from, message);
 }
 
 /** The term that the sender is in; undefined where a message does not tell. */
@@ -111,29 +111,29 @@ function termOf(message: RaftMessage): number | undefined {
   return tellsNone ? undefined : message.term;
 }
 
-function hear(turn: Turn, from: NodeId, message: RaftMessage, options: RaftOptions, nowUs: Micros): void {
+function hear(step: RaftStep, from: NodeId, message: RaftMessage, options: RaftOptions, nowUs: Micros): void {
   // A request for a vote enters its term together with the vote, which takes one save instead of two.
-  if (message.kind === 'VoteRequested') return hearVoteRequest(turn, from, message);
+  if (message.kind === 'VoteRequested') return hearVoteRequest(step, from, message);
   // Figure 2, All Servers 2: if the message contains term T > currentTerm, set currentTerm = T.
   const term = termOf(message);
-  if (term !== undefined && term > turn.state.term) enterTerm(turn, term, null);
+  if (term !== undefined && term > step.state.term) enterTerm(step, term, null);
   switch (message.kind) {
     case 'PreVoteRequested':
-      return hearPreVoteRequest(turn, from, message, options, nowUs);
+      return hearPreVoteRequest(step, from, message, options, nowUs);
     case 'PreVoteAnswered':
-      return hearPreVote(turn, from, message);
+      return hearPreVote(step, from, message);
     case 'VoteAnswered':
-      return hearVote(turn, from, message, nowUs);
+      return hearVote(step, from, message, nowUs);
     case 'EntriesAppended':
-      return hearEntries(turn, from, message, nowUs);
+      return hearEntries(step, from, message, nowUs);
     case 'CheckpointSent':
-      return hearCheckpoint(turn, from, message, nowUs);
+      return hearCheckpoint(step, from, message, nowUs);
     case 'EntriesAnswered':
-      return hearAnswer(turn, from, message, nowUs);
+      return hearAnswer(step, from, message, nowUs);
     case 'EntriesStored':
-      return hearStored(turn, from, message);
+      return hearStored(step, from, message);
     case 'StandingRequested':
-      return hearStandingRequest(turn, from, message);
+      return hearStandingRequest(step, from, message);
     case 'StandingTold':
       return;
     default:
@@ -142,10 +142,10 @@ function hear(turn: Turn, from: NodeId, message: RaftMessage, options: RaftOptio
 }
 
 /** Another follower stored entries of this term. */
-function hearStored(turn: Turn, from: NodeId, { term, index }: EntriesStored): void {
-  const { standing, followers } = turn.state;
-  if (term !== turn.state.term || standing === 'leader') return;
+function hearStored(step: RaftStep, from: NodeId, { term, index }: EntriesStored): void {
+  const { standing, followers } = step.state;
+  if (term !== step.state.term || standing === 'leader') return;
   const matchIndex = Math.max(index, followers.find(({ node }) => node === from)?.matchIndex ?? 0);
-  change(turn, { followers: withFollower(followers, from, { matchIndex }) });
-  advanceCommit(turn);
+  change(step, { followers: withFollower(followers, from, { matchIndex }) });
+  advanceCommit(step);
 }

@@ -41,34 +41,34 @@ import { storeVote } from './disk-records.ts';
 import type { Configuration, CrashVector, LogEnd, RaftState } from './member.ts';
 import type { StandingRequested, StandingTold } from './messages.ts';
 import { isAtLeastAsAdvanced, lastOf, lastPromisedOf, voteIsStored, withFollower } from './rules.ts';
-import { change, note, say, type Turn } from './turn.ts';
+import { change, note, say, type RaftStep } from './step.ts';
 
 /**
  * Merges another member's crash vector, and discards the votes and acknowledgements of members that have since lost
  * state.
  */
-export function learnCrashes(turn: Turn, told: CrashVector): void {
-  const { self, crashVector } = turn.state;
+export function learnCrashes(step: RaftStep, told: CrashVector): void {
+  const { self, crashVector } = step.state;
   if (told.every((number, place) => number === crashVector[place])) return;
-  for (const node of nodesIn(turn.state, told)) {
-    const life = lifeIn(turn.state, told, node);
-    if (node === self || life <= lifeIn(turn.state, crashVector, node)) continue;
-    change(turn, {
-      crashVector: withLife(turn.state, node, life),
-      grantedBy: turn.state.grantedBy.filter((granter) => granter !== node),
-      followers: withFollower(turn.state.followers, node, { matchIndex: 0 }),
+  for (const node of nodesIn(step.state, told)) {
+    const life = lifeIn(step.state, told, node);
+    if (node === self || life <= lifeIn(step.state, crashVector, node)) continue;
+    change(step, {
+      crashVector: withLife(step.state, node, life),
+      grantedBy: step.state.grantedBy.filter((granter) => granter !== node),
+      followers: withFollower(step.state.followers, node, { matchIndex: 0 }),
     });
   }
 }
 
 /** Asks all others for their term and log position. Repeat it while this member is recovering. */
-export function askStandings(turn: Turn): void {
-  const { standing, life } = turn.state;
+export function askStandings(step: RaftStep): void {
+  const { standing, life } = step.state;
   if (standing !== 'returning') return;
-  const attempt = turn.state.attempt + 1;
-  change(turn, { attempt });
-  for (const node of possibleMembers(turn.state)) say(turn, node, { kind: 'StandingRequested', life, attempt });
-  concludeReturn(turn);
+  const attempt = step.state.attempt + 1;
+  change(step, { attempt });
+  for (const node of possibleMembers(step.state)) say(step, node, { kind: 'StandingRequested', life, attempt });
+  concludeReturn(step);
 }
 
 /** The other nodes that may be members. Those on this member's disk may all have been replaced. */
@@ -83,26 +83,26 @@ const configurationOf = (state: RaftState, log: LogEnd): Configuration =>
   log.configuration ?? firstConfiguration(state);
 
 /** Records on disk that another member lost state, and answers after that. */
-export function hearStandingRequest(turn: Turn, node: NodeId, { life, attempt }: StandingRequested): void {
-  const known = lifeIn(turn.state, turn.state.crashVector, node);
+export function hearStandingRequest(step: RaftStep, node: NodeId, { life, attempt }: StandingRequested): void {
+  const known = lifeIn(step.state, step.state.crashVector, node);
   if (life < known) return;
   if (life > known) {
-    learnCrashes(turn, withLife(turn.state, node, life));
-    storeVote(turn);
+    learnCrashes(step, withLife(step.state, node, life));
+    storeVote(step);
   }
-  const others = turn.state.standingsOwed.filter((owed) => owed.node !== node);
-  change(turn, { standingsOwed: [...others, { node, life, attempt }] });
-  payStandings(turn);
+  const others = step.state.standingsOwed.filter((owed) => owed.node !== node);
+  change(step, { standingsOwed: [...others, { node, life, attempt }] });
+  payStandings(step);
 }
 
 /** Answers pending recovery requests, once the requesters' loss of state is recorded on disk. */
-export function payStandings(turn: Turn): void {
-  if (!voteIsStored(turn.state)) return;
-  const { standingsOwed, term, standing, crashVector } = turn.state;
-  change(turn, { standingsOwed: [] });
+export function payStandings(step: RaftStep): void {
+  if (!voteIsStored(step.state)) return;
+  const { standingsOwed, term, standing, crashVector } = step.state;
+  change(step, { standingsOwed: [] });
   const returning = standing === 'returning';
   for (const { node, life, attempt } of standingsOwed) {
-    say(turn, node, { kind: 'StandingTold', life, attempt, term, ...promisedLog(turn.state), returning, crashVector });
+    say(step, node, { kind: 'StandingTold', life, attempt, term, ...promisedLog(step.state), returning, crashVector });
   }
 }
 
@@ -114,13 +114,13 @@ function promisedLog(state: RaftState): LogEnd {
   return withConfiguration(last, changedConfigurationAt(state, last.lastIndex));
 }
 
-export function hearStanding(turn: Turn, node: NodeId, message: StandingTold): void {
-  const { standing, life, told } = turn.state;
+export function hearStanding(step: RaftStep, node: NodeId, message: StandingTold): void {
+  const { standing, life, told } = step.state;
   if (standing !== 'returning' || message.life !== life) return;
   const { term, lastIndex, lastTerm, returning } = message;
   const report = withConfiguration({ node, term, lastIndex, lastTerm, returning }, message.configuration);
-  change(turn, { told: [...told.filter((one) => one.node !== node), report] });
-  concludeReturn(turn);
+  change(step, { told: [...told.filter((one) => one.node !== node), report] });
+  concludeReturn(step);
 }
 
 /** A configuration, and those that its members have reported. */
@@ -146,8 +146,8 @@ function furthestOf(state: RaftState, logs: readonly LogEnd[]): LogEnd {
 }
 
 /** Ends recovery once enough members have answered. */
-function concludeReturn(turn: Turn): void {
-  const { state } = turn;
+function concludeReturn(step: RaftStep): void {
+  const { state } = step;
   const { told } = state;
   const configuration = configurationOf(state, furthestOf(state, told));
   if (!haveEnoughReported(state, configuration)) return;
@@ -160,7 +160,7 @@ function concludeReturn(turn: Turn): void {
   const end = withConfiguration({ lastIndex, lastTerm }, furthest.configuration);
   const mustReach = isAtLeastAsAdvanced(lastOf(state), furthest) ? null : end;
   // This member may already have voted in that term; a candidate always campaigns in a later one.
-  change(turn, { standing: 'follower', term, votedFor: state.self, told: [], mustReach });
-  storeVote(turn);
-  note(turn, 'member-returned', { term, lastIndex });
+  change(step, { standing: 'follower', term, votedFor: state.self, told: [], mustReach });
+  storeVote(step);
+  note(step, 'member-returned', { term, lastIndex });
 }

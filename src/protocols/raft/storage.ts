@@ -22,7 +22,7 @@ import { sendStored } from './leading.ts';
 import type { OwedSave, RaftOptions, RaftState } from './member.ts';
 import { payStandings } from './returning.ts';
 import { acknowledgedIndex, heldIndex, voteIsStored } from './rules.ts';
-import { change, note, store, type Turn } from './turn.ts';
+import { change, note, store, type RaftStep } from './step.ts';
 
 /** What a member may assume of its disk. `isDiskUnused` is the host's word that it is empty and has lost nothing. */
 type DiskTrust = Pick<RaftOptions, 'trustDisk'> & { readonly isDiskUnused?: boolean | undefined };
@@ -32,7 +32,7 @@ type DiskTrust = Pick<RaftOptions, 'trustDisk'> & { readonly isDiskUnused?: bool
  * `returning` afterwards. `choose` selects one of the complete checkpoints.
  */
 export function restoreMember(
-  turn: Turn,
+  step: RaftStep,
   records: ValueMap,
   damaged: readonly string[],
   options: DiskTrust,
@@ -40,36 +40,36 @@ export function restoreMember(
   choose: (found: readonly StoredCheckpoint[]) => StoredCheckpoint | undefined = newestCheckpoint,
 ): void {
   const vote = newestVote(records);
-  const found = completeCheckpoints(records, turn.contents);
-  takeRecords(turn, records, vote, choose(found));
-  followConfiguration(turn);
-  noteReached(turn);
-  change(turn, { heardLeaderUs: nowUs });
-  if (mayHaveForgotten(turn.state, records, damaged, options) || vote?.returning === true) beginReturning(turn);
-  for (const key of leftoverKeys(records, turn.state)) store(turn, key, null);
-  const { life, checkpoint, log, standing } = turn.state;
-  note(turn, 'member-restored', {
+  const found = completeCheckpoints(records, step.contents);
+  takeRecords(step, records, vote, choose(found));
+  followConfiguration(step);
+  noteReached(step);
+  change(step, { heardLeaderUs: nowUs });
+  if (mayHaveForgotten(step.state, records, damaged, options) || vote?.returning === true) beginReturning(step);
+  for (const key of leftoverKeys(records, step.state)) store(step, key, null);
+  const { life, checkpoint, log, standing } = step.state;
+  note(step, 'member-restored', {
     life,
-    index: heldIndex(turn.state),
+    index: heldIndex(step.state),
     checkpoint: checkpoint.index,
-    ...turn.contents.describeCheckpoint(checkpoint),
+    ...step.contents.describeCheckpoint(checkpoint),
     checkpointsFound: found.map((one) => one.checkpoint.index),
     returning: standing === 'returning',
   });
   // A save that was not acknowledged before the crash may have reached the disk all the same.
-  for (const { index, term } of log) note(turn, 'entry-stored', { index, term });
+  for (const { index, term } of log) note(step, 'entry-stored', { index, term });
 }
 
 function takeRecords(
-  turn: Turn,
+  step: RaftStep,
   records: ValueMap,
   vote: VoteRecord | undefined,
   chosen: StoredCheckpoint | undefined,
 ): void {
-  const checkpoint = chosen?.checkpoint ?? turn.state.checkpoint;
-  const log = storedLog(records, checkpoint, turn.contents);
+  const checkpoint = chosen?.checkpoint ?? step.state.checkpoint;
+  const log = storedLog(records, checkpoint, step.contents);
   const sequence = vote?.sequence ?? 0;
-  change(turn, {
+  change(step, {
     checkpoint,
     checkpointVersion: chosen?.version ?? 0,
     log,
@@ -81,7 +81,7 @@ function takeRecords(
     voteSequence: sequence,
     voteStored: sequence,
     mustReach: vote?.mustReach ?? null,
-    crashVector: vote?.crashVector ?? turn.state.crashVector,
+    crashVector: vote?.crashVector ?? step.state.crashVector,
   });
 }
 
@@ -121,63 +121,63 @@ function isOnlyTorn(state: RaftState, kept: readonly string[], damaged: readonly
 }
 
 /** The loss of state must be recorded on disk first, or another crash would hide it. */
-function beginReturning(turn: Turn): void {
-  const { self, life } = turn.state;
-  change(turn, { standing: 'returning', crashVector: withLife(turn.state, self, life) });
-  storeVote(turn);
+function beginReturning(step: RaftStep): void {
+  const { self, life } = step.state;
+  change(step, { standing: 'returning', crashVector: withLife(step.state, self, life) });
+  storeVote(step);
 }
 
 /** A save of this protocol is on disk. */
-export function takeSaved(turn: Turn, key: string, ticket: string, nowUs: Micros): void {
-  if (turn.state.diskWait !== null) change(turn, { diskWait: null });
-  const { owedSaves } = turn.state;
+export function takeSaved(step: RaftStep, key: string, ticket: string, nowUs: Micros): void {
+  if (step.state.diskWait !== null) change(step, { diskWait: null });
+  const { owedSaves } = step.state;
   const owed = owedSaves.find((one) => one.key === key && one.ticket === ticket);
   // A later save of the same key has taken its place.
   if (owed === undefined) return;
-  change(turn, { owedSaves: owedSaves.filter((one) => one !== owed) });
+  change(step, { owedSaves: owedSaves.filter((one) => one !== owed) });
   const index = indexOfLogKey(key);
-  if (index !== undefined) takeStoredEntry(turn, index);
-  else if (isVoteKey(key)) takeVoteRecord(turn, owed, nowUs);
-  else takeCheckpointRecord(turn, key);
+  if (index !== undefined) takeStoredEntry(step, index);
+  else if (isVoteKey(key)) takeVoteRecord(step, owed, nowUs);
+  else takeCheckpointRecord(step, key);
 }
 
-function takeVoteRecord(turn: Turn, { value }: OwedSave, nowUs: Micros): void {
-  const before = acknowledgedIndex(turn.state);
+function takeVoteRecord(step: RaftStep, { value }: OwedSave, nowUs: Micros): void {
+  const before = acknowledgedIndex(step.state);
   const { sequence } = value as unknown as VoteRecord;
-  change(turn, { voteStored: Math.max(turn.state.voteStored, sequence) });
-  if (!voteIsStored(turn.state)) return;
-  takeStoredVote(turn, nowUs);
-  payStandings(turn);
-  advanceCommit(turn);
-  acknowledge(turn, before);
+  change(step, { voteStored: Math.max(step.state.voteStored, sequence) });
+  if (!voteIsStored(step.state)) return;
+  takeStoredVote(step, nowUs);
+  payStandings(step);
+  advanceCommit(step);
+  acknowledge(step, before);
 }
 
-function takeStoredEntry(turn: Turn, index: number): void {
-  const before = acknowledgedIndex(turn.state);
-  const entry = turn.state.log.find((held) => held.index === index);
+function takeStoredEntry(step: RaftStep, index: number): void {
+  const before = acknowledgedIndex(step.state);
+  const entry = step.state.log.find((held) => held.index === index);
   // A removal, or the record of an entry that a checkpoint has replaced.
   if (entry === undefined || !entry.verified) return;
-  change(turn, { log: turn.state.log.map((held) => (held === entry ? { ...entry, stored: true } : held)) });
-  note(turn, 'entry-stored', { index, term: entry.term });
-  noteReached(turn);
-  if (turn.state.standing === 'leader') return sendStored(turn);
-  advanceCommit(turn);
-  if (acknowledgedIndex(turn.state) > before) acknowledge(turn, before);
+  change(step, { log: step.state.log.map((held) => (held === entry ? { ...entry, stored: true } : held)) });
+  note(step, 'entry-stored', { index, term: entry.term });
+  noteReached(step);
+  if (step.state.standing === 'leader') return sendStored(step);
+  advanceCommit(step);
+  if (acknowledgedIndex(step.state) > before) acknowledge(step, before);
 }
 
 /** The disk refused a save; it remains pending. */
-export function takeSaveFailed(turn: Turn, key: string, ticket: string): void {
-  const { owedSaves } = turn.state;
-  change(turn, {
+export function takeSaveFailed(step: RaftStep, key: string, ticket: string): void {
+  const { owedSaves } = step.state;
+  change(step, {
     owedSaves: owedSaves.map((owed) => (owed.key === key && owed.ticket === ticket ? { ...owed, failed: true } : owed)),
   });
 }
 
 /** Tries the saves again that the disk refused, in their order. */
-export function saveAgain(turn: Turn): void {
-  const { owedSaves } = turn.state;
+export function saveAgain(step: RaftStep): void {
+  const { owedSaves } = step.state;
   for (const { key, value, ticket, failed } of owedSaves) {
-    if (failed) turn.commands.push({ type: 'save', key, value, ticket });
+    if (failed) step.commands.push({ type: 'save', key, value, ticket });
   }
-  change(turn, { owedSaves: owedSaves.map((owed) => ({ ...owed, failed: false })) });
+  change(step, { owedSaves: owedSaves.map((owed) => ({ ...owed, failed: false })) });
 }

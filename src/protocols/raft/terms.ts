@@ -13,17 +13,22 @@
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { storeVote } from './disk-records.ts';
-import type { RaftOptions, Standing } from './member.ts';
+import type { RaftOptions, RaftRole } from './member.ts';
 import { awaitsDisk } from './rules.ts';
-import { change, note, type Turn } from './turn.ts';
+import { change, note, type RaftStep } from './step.ts';
 
 /**
  * Enters a later term with a vote, or with none yet (Figure 2, Rules for Servers, All Servers 2). Resets the
  * acknowledgements and the leader of the previous term.
  */
-export function enterTerm(turn: Turn, term: number, votedFor: NodeId | null, standing: Standing = 'follower'): void {
-  if (turn.state.standing === 'leader') noteSteppedDown(turn, 'higherTerm');
-  change(turn, {
+export function enterTerm(
+  step: RaftStep,
+  term: number,
+  votedFor: NodeId | null,
+  standing: RaftRole = 'follower',
+): void {
+  if (step.state.standing === 'leader') noteSteppedDown(step, 'higherTerm');
+  change(step, {
     term,
     votedFor,
     standing,
@@ -32,39 +37,43 @@ export function enterTerm(turn: Turn, term: number, votedFor: NodeId | null, sta
     grantedBy: [],
     sequence: 0,
     agreedIndex: 0,
-    followers: turn.state.followers.map((follower) => ({
+    followers: step.state.followers.map((follower) => ({
       ...follower,
       nextIndex: 1,
       matchIndex: 0,
       repairSequence: 0,
     })),
   });
-  storeVote(turn);
+  storeVote(step);
 }
 
 /** The leader steps down and becomes a follower, by default because it hears from no majority (dissertation §6.2). */
-export function resign(turn: Turn, reason = 'noMajority'): void {
-  noteSteppedDown(turn, reason);
-  change(turn, { standing: 'follower', leader: null });
+export function resign(step: RaftStep, reason = 'noMajority'): void {
+  noteSteppedDown(step, reason);
+  change(step, { standing: 'follower', leader: null });
 }
 
-function noteSteppedDown(turn: Turn, reason: string): void {
-  note(turn, 'leader-stepped-down', { term: turn.state.term, reason });
+function noteSteppedDown(step: RaftStep, reason: string): void {
+  note(step, 'leader-stepped-down', { term: step.state.term, reason });
 }
 
 /** How many election time-outs a disk may take for one answer. */
 const patienceTimeouts = 2;
 
 /** Tracks how long the disk has been silent. Call it on regular events: heartbeats and messages. */
-export function watchDisk(turn: Turn, { electionTimeout }: Pick<RaftOptions, 'electionTimeout'>, nowUs: Micros): void {
-  const { diskWait } = turn.state;
-  if (!awaitsDisk(turn.state)) {
-    if (diskWait !== null) change(turn, { diskWait: null });
+export function watchDisk(
+  step: RaftStep,
+  { electionTimeout }: Pick<RaftOptions, 'electionTimeout'>,
+  nowUs: Micros,
+): void {
+  const { diskWait } = step.state;
+  if (!awaitsDisk(step.state)) {
+    if (diskWait !== null) change(step, { diskWait: null });
     return;
   }
   const sinceUs = diskWait?.sinceUs ?? nowUs;
   const isOverdue = nowUs - sinceUs > patienceTimeouts * electionTimeout;
   if (diskWait?.isOverdue === isOverdue) return;
-  change(turn, { diskWait: { sinceUs, isOverdue } });
-  if (isOverdue && turn.state.standing === 'leader') resign(turn, 'diskStuck');
+  change(step, { diskWait: { sinceUs, isOverdue } });
+  if (isOverdue && step.state.standing === 'leader') resign(step, 'diskStuck');
 }

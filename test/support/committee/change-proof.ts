@@ -8,7 +8,7 @@ import { hasCommittedInTerm, hasUncommittedChange } from '../../../src/protocols
 import { advanceCommit } from '../../../src/protocols/raft/commitment.ts';
 import { appendEntry } from '../../../src/protocols/raft/leading.ts';
 import type { RaftState } from '../../../src/protocols/raft/member.ts';
-import { change } from '../../../src/protocols/raft/turn.ts';
+import { change } from '../../../src/protocols/raft/step.ts';
 import { after, checkModel, type Checked } from './committee-proof.ts';
 
 const least: CommitteeChangeValues = {

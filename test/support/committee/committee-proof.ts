@@ -18,7 +18,7 @@ import { turnOf, type HeldEntry, type Outcome } from '../../../src/protocols/lea
 import { advanceCommit } from '../../../src/protocols/raft/commitment.ts';
 import { standForElection, takeStoredVote } from '../../../src/protocols/raft/elections.ts';
 import { entryAt, heldIndex, voteIsStored } from '../../../src/protocols/raft/rules.ts';
-import { change, note, type Turn } from '../../../src/protocols/raft/turn.ts';
+import { change, note, type RaftStep } from '../../../src/protocols/raft/step.ts';
 import { committeeOptions, CommitteeWorld } from './committee-world.ts';
 
 /** Nothing happens but what a check asks for. */
@@ -131,7 +131,7 @@ export function figure8Led(): CommitteeWorld {
   return world;
 }
 
-export const after = ({ state, commands, heard = false }: Outcome, write: (turn: Turn) => void): Outcome => {
+export const after = ({ state, commands, heard = false }: Outcome, write: (turn: RaftStep) => void): Outcome => {
   const more = turnOf(state, write);
   return { state: more.state, commands: [...commands, ...more.commands], heard };
 };

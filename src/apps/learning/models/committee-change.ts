@@ -18,7 +18,7 @@ import { proposeConfiguration } from '../../../protocols/raft/changing-members.t
 import { saveCheckpoint } from '../../../protocols/raft/checkpoints.ts';
 import { configurationAt, latestConfiguration } from '../../../protocols/raft/configurations.ts';
 import { majorityOf, termAt } from '../../../protocols/raft/rules.ts';
-import type { Turn } from '../../../protocols/raft/turn.ts';
+import type { RaftStep } from '../../../protocols/raft/step.ts';
 import type { Action as CommitteeAction } from './round-commit/actions.ts';
 import { Committee, type State } from './round-commit/committee.ts';
 import { emptyChannel } from './round-commit/parts.ts';
@@ -104,11 +104,11 @@ class ChangingCommittee {
       { ...values, ...unused, terms: values.candidacies + 1, network: 'streams', disks: 'prompt' },
       { ...timeless, ...planted, quorum: majorityOf(values.members), trustDisk: values.trustDisks },
     );
-    this.#changeInputs = nodes.map((node) => this.#inputOf((turn) => addOrRemove(turn, node, propose)));
+    this.#changeInputs = nodes.map((node) => this.#inputOf((step) => addOrRemove(step, node, propose)));
     this.#checkpointInput = this.#inputOf(takeCheckpoint);
   }
 
-  #inputOf(write: (turn: Turn) => void): number {
+  #inputOf(write: (step: RaftStep) => void): number {
     return this.committee.parts.addInput((state) => turnOf(state, write));
   }
 
@@ -120,7 +120,7 @@ class ChangingCommittee {
       .map((node) => firstSeat(node, members))
       .map((seat) => ({ ...seat, state: wishMembers(seat.state, { version: 1, members: committee.members }).state }));
     const led = committee.settled(committee.begin(seats, []), 0);
-    const addLearners = this.#inputOf((turn) => proposeConfiguration(turn, { members, learners, version: 1 }));
+    const addLearners = this.#inputOf((step) => proposeConfiguration(step, { members, learners, version: 1 }));
     return learners.length === 0 ? led : committee.quiet(committee.given(led, 0, addLearners));
   }
 
@@ -186,17 +186,17 @@ class ChangingCommittee {
   }
 }
 
-function addOrRemove(turn: Turn, node: NodeId, propose: typeof proposeConfiguration): void {
-  const { members, learners } = latestConfiguration(turn.state);
+function addOrRemove(step: RaftStep, node: NodeId, propose: typeof proposeConfiguration): void {
+  const { members, learners } = latestConfiguration(step.state);
   const isOther = (other: NodeId): boolean => other !== node;
-  if (members.includes(node)) propose(turn, { members: members.filter(isOther), learners, version: 1 });
+  if (members.includes(node)) propose(step, { members: members.filter(isOther), learners, version: 1 });
   if (!learners.includes(node)) return;
-  propose(turn, { members: inIdOrder([...members, node]), learners: learners.filter(isOther), version: 1 });
+  propose(step, { members: inIdOrder([...members, node]), learners: learners.filter(isOther), version: 1 });
 }
 
-function takeCheckpoint(turn: Turn): void {
-  const index = turn.state.commitIndex;
-  saveCheckpoint(turn, { ...turn.contents.first, index, term: termAt(turn.state, index) ?? 0 });
+function takeCheckpoint(step: RaftStep): void {
+  const index = step.state.commitIndex;
+  saveCheckpoint(step, { ...step.contents.first, index, term: termAt(step.state, index) ?? 0 });
 }
 
 function changeIsDecided(committee: Committee, founders: number): ModelProperty<State> {

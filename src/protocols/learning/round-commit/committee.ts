@@ -12,7 +12,7 @@ import { sendToAll } from '../../raft/leading.ts';
 import type { HeldEntry as RaftEntry, Outcome as RaftOutcome, RaftState } from '../../raft/member.ts';
 import { raftOf } from '../../raft/raft.ts';
 import { firstUnverified } from '../../raft/rules.ts';
-import { change, note } from '../../raft/turn.ts';
+import { change, note } from '../../raft/step.ts';
 import { spendingOf } from '../private-training/spending.ts';
 import { defined, serverStateOf, type ServerState } from './carried.ts';
 import { firstLedger, rowsOf, workersIn } from './ledger.ts';
@@ -201,10 +201,10 @@ export function offerEvidence(state: RoundCommitState, index: number, evidence: 
 
 /** Sends the list of serving members to all members immediately. */
 export function publish(state: RoundCommitState, bulletin: Bulletin): Outcome {
-  return turnOf(state, (turn) => {
+  return turnOf(state, (step) => {
     if (state.standing !== 'leader') return;
-    change(turn, { bulletin });
-    sendToAll(turn);
+    change(step, { bulletin });
+    sendToAll(step);
   });
 }
 
@@ -225,23 +225,23 @@ export function verify(
   model: BlobRef | null,
   server: ServerState = {},
 ): Outcome {
-  return turnOf(state, (turn) => {
+  return turnOf(state, (step) => {
     const entry = toVerify(state);
     if (entry === undefined || entry.index !== index || entry.term !== term) return;
-    accept(turn, { ...entry, model, ...serverStateOf(server) } as HeldEntry);
-    acceptPlain(turn);
-    advanceCommit(turn);
+    accept(step, { ...entry, model, ...serverStateOf(server) } as HeldEntry);
+    acceptPlain(step);
+    advanceCommit(step);
   });
 }
 
 /** The application computed a model that differs from the entry's, or none: the entry is never kept here. */
 export function dispute(state: RoundCommitState, index: number, term: number, reason: string): Outcome {
-  return turnOf(state, (turn) => {
+  return turnOf(state, (step) => {
     const entry = state.log.find((held) => held.index === index && held.term === term);
     if (entry === undefined || entry.verified || entry.disputed) return;
-    replaceEntry(turn, { ...entry, disputed: true } as HeldEntry);
+    replaceEntry(step, { ...entry, disputed: true } as HeldEntry);
     const round = 'round' in entry.decree ? entry.decree.round : 0;
-    note(turn, 'result-disputed', { index, term, round, leader: state.leader ?? '', reason });
+    note(step, 'result-disputed', { index, term, round, leader: state.leader ?? '', reason });
   });
 }
 
@@ -254,13 +254,13 @@ export function dispute(state: RoundCommitState, index: number, term: number, re
  * only its model, and may need this member to commit it.
  */
 export function forgetUnverified(state: RoundCommitState, leaderLacksInputs: boolean = false): Outcome {
-  return turnOf(state, (turn) => {
+  return turnOf(state, (step) => {
     const entry = firstUnverified(state);
     if (entry === undefined || entry.disputed || state.standing === 'leader') return;
     const comesWithModel = entry.index <= state.knownCommitted || (leaderLacksInputs && entry.term < state.term);
     if (!comesWithModel) return;
 
     const agreedIndex = Math.min(state.agreedIndex, entry.index - 1);
-    change(turn, { log: state.log.filter(({ index }) => index < entry.index), agreedIndex });
+    change(step, { log: state.log.filter(({ index }) => index < entry.index), agreedIndex });
   });
 }

@@ -12,7 +12,7 @@ import {
   type RoundCommitState,
 } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { applyEntry } from '../../../../src/protocols/learning/round-commit/ledger.ts';
-import type { Wish } from '../../../../src/protocols/raft/member.ts';
+import type { DesiredMembership } from '../../../../src/protocols/raft/member.ts';
 import { committedAfter, survives } from '../../../../src/protocols/raft/rules.ts';
 import { CommitteeWorld } from '../../../support/committee/committee-world.ts';
 
@@ -60,7 +60,7 @@ class Story {
   #proposals = 0;
   readonly #founders: number;
   /** Who the members should be. Each node hears of it at another time. */
-  wish: Wish;
+  wish: DesiredMembership;
 
   constructor(founders: number, lies: boolean, newcomers: number) {
     this.world = new CommitteeWorld(founders + newcomers, { trustDisk: !lies }, founders);
