@@ -5,7 +5,7 @@ import * as Schema from 'effect/Schema';
 import { runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { Evidence } from '../../src/analysis/results/evidence.ts';
-import { describeResult, isTrainingResult } from '../../src/protocols/learning/result/words.ts';
+import { describeResult, isTrainingResult } from '../../src/protocols/learning/result/description.ts';
 import { parseVerdictFile } from '../../src/run/folder/verdict-file.ts';
 
 const stored = (file: string) => join(import.meta.dirname, 'stored', 'attacks', file);

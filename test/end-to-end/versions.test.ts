@@ -3,7 +3,7 @@ import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { addVersion } from '../../src/platform/model-version.ts';
 import { version } from '../../src/platform/version.ts';
-import { marksIn } from '../../src/protocols/learning/training/provenance.ts';
+import { readMetadata } from '../../src/protocols/learning/training/provenance.ts';
 import { clinic, PrivateProject } from '../support/learning/private-project.ts';
 
 test.each(['sim', 'memory'])('verdict, report, models and artifact of a run in the world %s', async (world) => {
@@ -13,7 +13,7 @@ test.each(['sim', 'memory'])('verdict, report, models and artifact of a run in t
 
   expect(JSON.parse(project.read('run/verdict.json'))).toMatchObject({ orrery: version() });
   expect(/<dt>Orrery<\/dt><dd[^>]*>([^<]*)/u.exec(project.read('run/report.html'))?.[1]).toBe(version());
-  const models = globSync(project.path('run/**/*.safetensors')).map((path) => marksIn(readFileSync(path))!);
+  const models = globSync(project.path('run/**/*.safetensors')).map((path) => readMetadata(readFileSync(path))!);
   expect(new Set(models.map((marks) => marks['orrery.version']))).toEqual(new Set([version()]));
   const verified = await project.output('privacy verify run/artifact.json --model run/model.safetensors');
   expect(verified).toContain(`Orrery ${version()} wrote it.`);

@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { PolicyWords } from '../../src/protocols/learning/training/site-policy-words.ts';
+import { RawSitePolicy } from '../../src/protocols/learning/training/site-policy.ts';
 import { readSitePolicy } from '../../src/scenario/site-policy-file.ts';
 import { skipWithout } from '../support/platform.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -15,7 +15,7 @@ async function personsMinWith(files: Readonly<Record<string, string>>): Promise<
     mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), content);
   }
-  return (await readSitePolicy({ site: join(folder, 'site') }, PolicyWords))?.policy['personsMin'];
+  return (await readSitePolicy({ site: join(folder, 'site') }, RawSitePolicy))?.policy['personsMin'];
 }
 
 test.for([

@@ -28,7 +28,7 @@ import { judgeSilence, ruleInPeriods } from '../../protocols/learning/learner/si
 import { guardsRows } from '../../protocols/learning/learner/site.ts';
 import { joinCounts, replaceSpending } from '../../protocols/learning/private-training/spending.ts';
 import { addReasons, failingReason } from '../../protocols/learning/training/contributions.ts';
-import { wordsOf } from '../../protocols/learning/training/messages.ts';
+import { toShortText } from '../../protocols/learning/training/messages.ts';
 import { hasFullResult } from '../../protocols/learning/training/site-metrics.ts';
 import type { Server, ServerStep } from './serving.ts';
 import type { EventOf } from './step.ts';
@@ -206,7 +206,7 @@ const totalSpending = (server: Server) => joinCounts([server.model, attendanceOf
 /** Keeps the reason of an early end for the sites. */
 export function keepStopReason(step: ServerStep, reason: string): void {
   const { attendance } = step.state;
-  if (attendance !== undefined) change(step, { ending: { ...attendance.ending, stopped: wordsOf(reason) } });
+  if (attendance !== undefined) change(step, { ending: { ...attendance.ending, stopped: toShortText(reason) } });
 }
 
 /** Makes the present model the last one, because no buffer can be applied any more. */

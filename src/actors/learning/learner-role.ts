@@ -5,7 +5,7 @@ import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import type { RecoveryRule } from '../../kernel/storage/recovery.ts';
 import { notesOnDeclining, whySiteDeclines } from '../../protocols/learning/learner/site-limit.ts';
 import { guardsRows } from '../../protocols/learning/learner/site.ts';
-import { lostStepsWords, workerRecovery } from '../../protocols/learning/private-training/recovery.ts';
+import { lostStepsNotice, workerRecovery } from '../../protocols/learning/private-training/recovery.ts';
 import { countSpending, countSteps } from '../../protocols/learning/private-training/step-count.ts';
 import {
   applyWithdrawals,
@@ -50,7 +50,7 @@ export function learnerRole(
     notesIfUnwilling: (config, vault) => notesOnDeclining(config, vault, sectionKey),
     recovery: {
       ...workerRecovery,
-      about: `${ownRecovery.about}; it has no enrolled persons, and opens no privacy budget. ${lostStepsWords}`,
+      about: `${ownRecovery.about}; it has no enrolled persons, and opens no privacy budget. ${lostStepsNotice}`,
       omits: [workerRecovery, ownRecovery].flatMap(({ omits = [] }) => omits),
     },
   };

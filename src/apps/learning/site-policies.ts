@@ -4,7 +4,7 @@ import { printable } from '../../kernel/text/plain-words.ts';
 import type { PoliciesOfSites, SitePolicy } from '../../ml/data/sites/site-policy.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { isFolder, siteNamesIn } from '../../platform/site-folders.ts';
-import { PolicyWords } from '../../protocols/learning/training/site-policy-words.ts';
+import { RawSitePolicy } from '../../protocols/learning/training/site-policy.ts';
 import type { FoundFile } from '../../scenario/services.ts';
 import { readSitePolicy } from '../../scenario/site-policy-file.ts';
 
@@ -29,7 +29,7 @@ export async function readPolicies(parent: string, path: string): Promise<FoundF
   const files = new Set<string>();
   try {
     for (const name of orRefuse('read', folder, () => siteNamesIn(folder))) {
-      const read = await readSitePolicy({ site: join(folder, name) }, PolicyWords);
+      const read = await readSitePolicy({ site: join(folder, name) }, RawSitePolicy);
       if (read !== undefined) files.add(relative(parent, read.file));
       sites.push({ name, ...(read && { policy: read.policy as SitePolicy }) });
     }

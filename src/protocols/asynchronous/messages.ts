@@ -16,7 +16,7 @@ import {
 import type { ValueMap } from '../../kernel/codec.ts';
 import { updateBytes } from '../../ml/tasks/compressed-updates.ts';
 import { LeftOutSchema } from '../learning/learner/attendance.ts';
-import { lengthOf } from '../learning/learner/options.ts';
+import { modelLengthOf } from '../learning/learner/options.ts';
 import { SiteReportSchema } from '../learning/training/site-figures.ts';
 import { FinishedModelSchema } from '../learning/training/site-messages.ts';
 import { asynchronousOptionsOf, formOf } from './options.ts';
@@ -25,7 +25,7 @@ import { updateCounts } from './records.ts';
 const assignment = CountSchema;
 const version = CountSchema;
 const copies = CountSchema;
-const largestModel = (config: ValueMap): number => 4 * lengthOf(asynchronousOptionsOf(config));
+const largestModel = (config: ValueMap): number => 4 * modelLengthOf(asynchronousOptionsOf(config));
 const largestUpdate = (config: ValueMap): number => updateBytes(formOf(asynchronousOptionsOf(config)));
 
 /** Worker: I want a model to train on. `after` is the last assignment that I have finished or given up, or 0. */

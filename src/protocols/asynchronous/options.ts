@@ -19,19 +19,19 @@ import { leastUpdates, refusalOf, type AggregationRule } from '../../ml/rules/ag
 import { definitionOf } from '../../ml/strategies/strategy.ts';
 import type { UpdateForm } from '../../ml/tasks/compressed-updates.ts';
 import { sparsityAdvice } from '../learning/compression-options.ts';
-import { attendanceWords, idleAttendanceKeys } from '../learning/learner/attendance.ts';
+import { attendanceOptionFields, idleAttendanceKeys } from '../learning/learner/attendance.ts';
 import {
   learnerOptionsOf,
   learnerSection,
-  localLearnerWords,
-  lengthOf,
+  localLearnerOptionFields,
+  modelLengthOf,
   type LearnerOptions,
 } from '../learning/learner/options.ts';
 import { adviseOnSlowSteps, tableSteps, type SiteDefaultsInput } from '../learning/learner/site-defaults.ts';
 import {
   aggregationAdvice,
   aggregationModules,
-  aggregationWords,
+  aggregationOptionFields,
   prepareAggregation,
   ruleOf,
 } from '../learning/training/aggregation.ts';
@@ -40,7 +40,7 @@ import {
   prepareStrategy,
   strategyAdvice,
   strategyModules,
-  strategyWords,
+  strategyOptionFields,
   type StrategyOptions,
 } from '../learning/training/strategy.ts';
 import { toEachPeer } from '../learning/training/timeouts.ts';
@@ -49,11 +49,11 @@ import { toEachPeer } from '../learning/training/timeouts.ts';
 export const bufferMax = 1_000;
 
 // A buffer need not hold the update of any given worker, so none can be trusted.
-const { trustedWorker: _, ...ruleWords } = aggregationWords;
-const { strategy, strategies, serverRate, serverRateSchedule } = strategyWords;
+const { trustedWorker: _, ...ruleWords } = aggregationOptionFields;
+const { strategy, strategies, serverRate, serverRateSchedule } = strategyOptionFields;
 
 const AsynchronousWords = Schema.Struct({
-  ...localLearnerWords,
+  ...localLearnerOptionFields,
   rounds: described(
     withDefault(between(1, 1_000_000), 20),
     'How many buffers the server applies. Workers do not wait for them.',
@@ -90,7 +90,7 @@ const AsynchronousWords = Schema.Struct({
     withDefault(DurationUs, '1s'),
     'First wait before a worker asks again, or a failed task or save is repeated.',
   ),
-  ...attendanceWords,
+  ...attendanceOptionFields,
   ...ruleWords,
   strategy,
   strategies,
@@ -232,7 +232,7 @@ function advise(words: Words, counts: PrepareInput['counts']): readonly string[]
 }
 
 const transferOfModels = ({ sections, peers }: TransferInput): TimedTransfer =>
-  toEachPeer('models', 4 * lengthOf(learnerOptionsOf(sections, 'asynchronous')), peers);
+  toEachPeer('models', 4 * modelLengthOf(learnerOptionsOf(sections, 'asynchronous')), peers);
 
 const withWorkers = { from: 'parameter-server', to: ['async-worker'], transfer: transferOfModels };
 

@@ -19,24 +19,24 @@ const WithOptions = Schema.Struct({
   }),
 });
 
-export const compressionWords = {
+export const compressionOptionFields = {
   compression: Schema.optionalKey(Schema.Union([Name, WithOptions])).annotateKey({
     description: 'How vectors are compressed: top-k, qsgd, sign, int8 or ternary, as in { name: top-k, keep: 5% }.',
   }),
 } as const;
 
-export type CompressionWords = Schema.Struct.Type<typeof compressionWords>;
+export type RawCompressionOptions = Schema.Struct.Type<typeof compressionOptionFields>;
 
 /** The method with its defaults, or null for plain float32. Throws `SectionRefused`. */
-export function compressionOf({ compression = 'off' }: CompressionWords): Compression | null {
-  const words: typeof WithOptions.Type = typeof compression === 'string' ? { name: compression } : compression;
-  const { name, keep = 0.01, levels = 7, errorFeedback = name !== 'qsgd' && name !== 'int8' } = words;
+export function compressionOf({ compression = 'off' }: RawCompressionOptions): Compression | null {
+  const raw: typeof WithOptions.Type = typeof compression === 'string' ? { name: compression } : compression;
+  const { name, keep = 0.01, levels = 7, errorFeedback = name !== 'qsgd' && name !== 'int8' } = raw;
   if (name === 'off') return null;
   for (const [key, owner] of [
     ['keep', 'top-k'],
     ['levels', 'qsgd'],
   ] as const) {
-    if (words[key] === undefined || name === owner) continue;
+    if (raw[key] === undefined || name === owner) continue;
     throw new SectionRefused(`${key} is an option of ${owner}, and ${name} has no use for it: leave it out`, [
       'compression',
       key,
@@ -53,9 +53,9 @@ export function compressionOf({ compression = 'off' }: CompressionWords): Compre
 const trimmingRules: ReadonlySet<string> = new Set(['median', 'trimmed-mean', 'meamed', 'bulyan']);
 
 /** Where few workers send a coordinate, their values are its extremes, and such a rule leaves it at 0. */
-export function sparsityAdvice(words: CompressionWords & { readonly aggregate?: string }): readonly string[] {
-  const { aggregate = 'mean' } = words;
-  const method = trimmingRules.has(aggregate) ? compressionOf(words) : null;
+export function sparsityAdvice(raw: RawCompressionOptions & { readonly aggregate?: string }): readonly string[] {
+  const { aggregate = 'mean' } = raw;
+  const method = trimmingRules.has(aggregate) ? compressionOf(raw) : null;
   if (method?.name !== 'top-k' || method.keep > 0.5) {
     return [];
   }

@@ -11,7 +11,7 @@ import {
 } from '../../authoring/protocols/define.ts';
 import { ModelReportSchema } from '../learning/learner/pooling.ts';
 import { spendingFields } from '../learning/private-training/spending.ts';
-import { WordsSchema } from '../learning/training/messages.ts';
+import { ShortTextSchema } from '../learning/training/messages.ts';
 import { swarmOptionsOf } from './options.ts';
 import { missesMax, speedMax } from './rules.ts';
 import { stateBytes } from './state.ts';
@@ -23,7 +23,7 @@ const SiteStandingSchema = Schema.Struct({
   stepsCharged: CountSchema,
   isByPerson: spendingFields.isByPerson,
   /** Why it trains no more. */
-  leftOut: Schema.optionalKey(WordsSchema),
+  leftOut: Schema.optionalKey(ShortTextSchema),
   /** Under `result: full`: its latest training has failed. */
   isFailing: Schema.optionalKey(Schema.Literal(true)),
   /** Its latest evaluation, where figures may leave sites. */
@@ -45,7 +45,7 @@ const standing = {
   misses: between(0, missesMax),
   site: Schema.optionalKey(SiteStandingSchema),
   /** Where all-reduce has a grace: the latest group, if the peer reduces in it or has sent its result. */
-  group: Schema.optionalKey(WordsSchema),
+  group: Schema.optionalKey(ShortTextSchema),
 };
 
 export type Standing = Schema.Struct.Type<typeof standing>;

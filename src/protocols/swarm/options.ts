@@ -22,8 +22,8 @@ import {
   learnerOptionsOf,
   learnerSection,
   learnersOf,
-  lengthOf,
-  localLearnerWords,
+  modelLengthOf,
+  localLearnerOptionFields,
   type LearnerOptions,
 } from '../learning/learner/options.ts';
 import { adviseOnSlowSteps, tableSteps, type SiteDefaultsInput } from '../learning/learner/site-defaults.ts';
@@ -52,10 +52,10 @@ const Words = Schema.Struct({
     'diloco',
     'What a round averages: the result of local steps, or one gradient.',
   ),
-  ...localLearnerWords,
+  ...localLearnerOptionFields,
   localSteps: key(between(1, Math.floor(localStepsMax / stepsFactorMax)), 10, 'Inner steps of a round of diloco.'),
   optimizer: key(
-    localLearnerWords.optimizer.schema,
+    localLearnerOptionFields.optimizer.schema,
     'adamw',
     'The inner optimiser of diloco, or the shared one of synchronous steps.',
   ),
@@ -141,7 +141,7 @@ function transferOfParts({ sections, peers }: TransferInput): TimedTransfer {
 
 function transferOfState({ sections }: TransferInput): TimedTransfer {
   const options = swarmOptionsOf(sections);
-  return toEachPeer('weights and moments', 4 * lengthOf(options) * (1 + options.moments), 1);
+  return toEachPeer('weights and moments', 4 * modelLengthOf(options) * (1 + options.moments), 1);
 }
 
 const amongPeers = { from: 'swarm-peer', to: ['swarm-peer'] };
@@ -228,7 +228,7 @@ export const swarmSection = learnerSection({
       ]);
     }
     const allReduce = withUntrained(
-      allReduceSettingsOf(options, { compression, length: lengthOf(options), peers }),
+      allReduceSettingsOf(options, { compression, length: modelLengthOf(options), peers }),
       options.model,
     );
     checkGroupSizes({ minGroup: options.minGroup, maxGroup: groupSizeMax, rule: allReduce.rule }, peers);

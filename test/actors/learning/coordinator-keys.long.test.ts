@@ -1,13 +1,13 @@
 /** The extremes of every key that a coordinator sets, against a site's policy. */
 import { expect, test } from 'vitest';
 import { trainingSection } from '../../../src/protocols/learning/training/options.ts';
-import { Shape } from '../../../src/protocols/learning/training/site-shape.ts';
+import { SiteDataShape } from '../../../src/protocols/learning/training/site-shape.ts';
 import { extremes, others, overflowing, refused } from './coordinator-keys.ts';
 import { siteProject, stepsOfSite } from './site-releases.ts';
 
 test('every key is listed', () => {
   const { sites: _, ...fields } = (trainingSection.schema as unknown as { fields: Record<string, unknown> }).fields;
-  const keys = [...Object.keys(fields), ...Object.keys(Shape.fields).map((key) => `sites.${key}`)];
+  const keys = [...Object.keys(fields), ...Object.keys(SiteDataShape.fields).map((key) => `sites.${key}`)];
   const listed = [...Object.keys({ ...extremes, ...refused }), ...Object.values(others).join(' ').split(/\s+/u)];
   expect(listed.toSorted()).toEqual(keys.toSorted());
 });

@@ -2,7 +2,7 @@
 import { readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { encodingIn, marksIn } from '../../../src/protocols/learning/training/provenance.ts';
+import { encodingIn, readMetadata } from '../../../src/protocols/learning/training/provenance.ts';
 import { patients, SiteProject, tableSites } from '../../support/learning/site-project.ts';
 
 async function runEarlier(project: SiteProject, ...flags: string[]): Promise<void> {
@@ -30,6 +30,6 @@ test('truth values keep the places that they have in the earlier model, however 
     `training.sites=${JSON.stringify({ columns: { smoker: texts }, classes: texts })}`,
   );
   await project.run('--set', 'training.start=earlier/model.safetensors');
-  const marks = marksIn(readFileSync(join(project.folder, 'run/model.safetensors')))!;
+  const marks = readMetadata(readFileSync(join(project.folder, 'run/model.safetensors')))!;
   expect(encodingIn(marks)).toMatchObject({ columns: [{ texts }], outputs: texts });
 });

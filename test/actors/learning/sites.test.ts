@@ -2,7 +2,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { encodingIn, marksIn } from '../../../src/protocols/learning/training/provenance.ts';
+import { encodingIn, readMetadata } from '../../../src/protocols/learning/training/provenance.ts';
 import { patients, readingSites, SiteProject, tableSites } from '../../support/learning/site-project.ts';
 
 test('sites weigh as their rows, get no shard, and the run repeats without their folders', async () => {
@@ -13,7 +13,7 @@ test('sites weigh as their rows, get no shard, and the run repeats without their
   expect(new Set(weights)).toEqual(new Set(['32', '64', '160']));
   expect((await project.events('JoinAccepted')).join()).toMatch(/^(?!.*"blob").*"shard":null/u);
   expect(project.lastWeight()).not.toBe(0);
-  expect(encodingIn(marksIn(readFileSync(join(project.folder, 'run/model.safetensors')))!)).toMatchObject({
+  expect(encodingIn(readMetadata(readFileSync(join(project.folder, 'run/model.safetensors')))!)).toMatchObject({
     columns: [{ column: 'age' }, { column: 'sex', texts: ['m', 'f'] }],
     outputs: ['well', 'ill'],
     features: { means: [50, 0], deviations: [10, 1] },

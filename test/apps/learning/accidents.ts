@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
 import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
 import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
-import { deployedMarks } from '../../../src/protocols/learning/training/provenance.ts';
+import { deployedMetadataKeys } from '../../../src/protocols/learning/training/provenance.ts';
 import { below, copyStored } from '../../end-to-end/accidents/inputs.ts';
 import type { Commands } from '../../end-to-end/accidents/of-systems.ts';
 
@@ -24,7 +24,7 @@ function withDeployedModel(folder: string): void {
   withClinic(folder);
   const file = join(folder, 'model.safetensors');
   const { tensors, metadata } = readSafetensors(readFileSync(file));
-  const marks = { [deployedMarks.scenario]: 'clinic', [deployedMarks.round]: '2' };
+  const marks = { [deployedMetadataKeys.scenario]: 'clinic', [deployedMetadataKeys.round]: '2' };
   writeFileSync(file, writeSafetensors(tensors, { ...metadata, ...marks }));
 }
 

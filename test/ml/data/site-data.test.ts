@@ -6,11 +6,11 @@ import { unpackFolder, type FolderEntry } from '../../../src/ml/data/packed-fold
 import type { SiteParts } from '../../../src/ml/data/sites/site-data.ts';
 import { addSums, isReachable, meanOf, samplesUnitFor, sumUpdates } from '../../../src/ml/merging/merge.ts';
 import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
-import type { Shape } from '../../../src/protocols/learning/training/site-shape.ts';
+import type { SiteDataShape } from '../../../src/protocols/learning/training/site-shape.ts';
 import { file, readEntries } from './site-files.ts';
 
 /** These sites have too few rows for the default policy. */
-function read(sites: Shape, entries: readonly FolderEntry[], label?: string, protectsRows = false): SiteParts {
+function read(sites: SiteDataShape, entries: readonly FolderEntry[], label?: string, protectsRows = false): SiteParts {
   const policy = { personsMin: 1, groupMin: 1, heldOut: sites.heldOut ?? 0 };
   return readEntries(sites, entries, {
     policy,
@@ -20,7 +20,7 @@ function read(sites: Shape, entries: readonly FolderEntry[], label?: string, pro
   });
 }
 
-const table: Shape = {
+const table: SiteDataShape = {
   columns: { age: { mean: 50, deviation: 10 }, sex: ['m', 'f'], stage: [3, 1, 2] },
   classes: ['well', 'ill'],
 };
@@ -69,7 +69,7 @@ test('truth values match in any letter case', () => {
 });
 
 test('rows are held out once, unless the site has a test file', () => {
-  const shape: Shape = { columns: { x: 'number' }, targets: { y: { mean: 0, deviation: 2 } }, heldOut: 0.25 };
+  const shape: SiteDataShape = { columns: { x: 'number' }, targets: { y: { mean: 0, deviation: 2 } }, heldOut: 0.25 };
   const rows = file('x,y\n1,2\n2,4\n3,6\n4,8');
   const drawn = read(shape, [rows]);
   expect(drawn.test.targets).toHaveLength(1);
@@ -88,7 +88,7 @@ function npy(name: string, shape: string, values: readonly number[]): FolderEntr
 
 test('arrays are checked against shape, classes and vocabulary', () => {
   const files = [npy('x.npy', '2, 2', [1, 3, 5, 7]), npy('y.npy', '2,', [2, 2])];
-  const train = (more: Shape): unknown =>
+  const train = (more: SiteDataShape): unknown =>
     read({ format: 'numpy', shape: [2], classes: 300, ...more }, files, 'y.npy').train;
   expect(train({ scaling: { mean: 1, deviation: 2 } })).toMatchObject({
     labels: Uint16Array.of(2, 2),
@@ -101,7 +101,7 @@ test('arrays are checked against shape, classes and vocabulary', () => {
 });
 
 test('images of any depth take the declared classes, channels and scaling', () => {
-  const shape: Shape = { format: 'images', shape: [3, 1, 1], classes: ['dog', 'cat'] };
+  const shape: SiteDataShape = { format: 'images', shape: [3, 1, 1], classes: ['dog', 'cat'] };
   const grey = { name: 'cat/1.png', bytes: Uint8Array.of(51), size: { height: 1, width: 1 } };
   const pixels = Uint8Array.of(51, 51, 51);
   expect(read(shape, [grey]).train).toMatchObject({ labels: Uint8Array.of(1), pixels, mean: 0, deviation: 1 });
@@ -129,13 +129,13 @@ test('any counts give their weighted mean within the stated error, in every grou
 
 test('the sites that a run of commit 99024b2d stored are read whole, the one from Parquet too', () => {
   const bytes = readFileSync(new URL('../../compatibility/stored/sites.orrery-csv-sites', import.meta.url));
-  const shape: Shape = { columns: { age: 'number', smoker: [false, true] }, classes: 2 };
+  const shape: SiteDataShape = { columns: { age: 'number', smoker: [false, true] }, classes: 2 };
   const rowsOf = (site: FolderEntry): number => read(shape, unpackFolder(site)).train.labels.length;
   expect(unpackFolder({ name: 'sites', bytes }).map(rowsOf)).toEqual([30, 200, 90]);
 });
 
 test('under DP-SGD, a row that changes its class and place exchanges at most one row of the training set', () => {
-  const shape: Shape = { columns: { x: 'number' }, classes: 2, heldOut: 0.2 };
+  const shape: SiteDataShape = { columns: { x: 'number' }, classes: 2, heldOut: 0.2 };
   const rows = Array.from({ length: 100 }, (_, x) => `${x},${x % 2}`);
   const trained = (lines: readonly string[], protectsRows: boolean): number[] => {
     const { train } = read(shape, [file(['x,y', ...lines].join('\n'))], undefined, protectsRows);

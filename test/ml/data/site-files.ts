@@ -5,13 +5,13 @@ import { readSite, type SiteParts } from '../../../src/ml/data/sites/site-data.t
 import type { SiteReading } from '../../../src/ml/data/sites/site-opening.ts';
 import { defaultPolicy } from '../../../src/ml/data/sites/site-policy.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
-import { declaredEncoding, formatOf, type Shape } from '../../../src/protocols/learning/training/site-shape.ts';
+import { declaredEncoding, formatOf, type SiteDataShape } from '../../../src/protocols/learning/training/site-shape.ts';
 
 export const file = (text: string, name: string = 'rows.csv'): FolderEntry => ({ name, bytes: Buffer.from(text) });
 
 /** The classes are in the column `label`. */
 export function readEntries(
-  sites: Shape,
+  sites: SiteDataShape,
   entries: readonly FolderEntry[],
   { label = 'y', ...given }: Partial<SiteReading> & { label?: string } = {},
 ): SiteParts {

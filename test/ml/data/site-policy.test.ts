@@ -6,7 +6,7 @@ import type { SiteParts } from '../../../src/ml/data/sites/site-data.ts';
 import { allowsFile, defaultPolicy, type SitePolicy } from '../../../src/ml/data/sites/site-policy.ts';
 import { SiteRefused } from '../../../src/ml/data/sites/site-refused.ts';
 import { batchAtSite } from '../../../src/protocols/learning/training/site-options.ts';
-import type { Shape } from '../../../src/protocols/learning/training/site-shape.ts';
+import type { SiteDataShape } from '../../../src/protocols/learning/training/site-shape.ts';
 import { file, readEntries } from './site-files.ts';
 
 type Row = Record<'row' | 'patient' | 'age' | 'ward' | 'dose' | 'flag' | 'y', string | number>;
@@ -28,7 +28,12 @@ const classes = ['well', 'ill'];
 const byPatient = { ...defaultPolicy, person: 'patient' };
 
 /** The first feature is the row's number. */
-function read(columns: Shape['columns'], rows = visits, given: Given = {}, learned: Shape = { classes }): SiteParts {
+function read(
+  columns: SiteDataShape['columns'],
+  rows = visits,
+  given: Given = {},
+  learned: SiteDataShape = { classes },
+): SiteParts {
   return readEntries({ columns: { row: { mean: 0, deviation: 1 }, ...columns }, ...learned }, [file(csv(rows))], given);
 }
 
@@ -79,13 +84,17 @@ const oddities = fc.constantFrom<Partial<Row>>(
   { flag: 1 },
 );
 const probes = fc.record({
-  columns: fc.constantFrom<Shape['columns']>(
+  columns: fc.constantFrom<SiteDataShape['columns']>(
     { age: [40, 50, 60] },
     { age: [40, 50, 60, 89] },
     { age: { mean: 89, deviation: 1e-300 } },
     { ward: ['a', 'b'], flag: [0, 1] },
   ),
-  learned: fc.constantFrom<Shape>({ classes }, { classes: [...classes, 'dead'] }, { targets: { dose: 'number' } }),
+  learned: fc.constantFrom<SiteDataShape>(
+    { classes },
+    { classes: [...classes, 'dead'] },
+    { targets: { dose: 'number' } },
+  ),
   missing: fc.constantFrom(undefined, 'skip', 'refuse', 'fill' as const),
 });
 
@@ -130,7 +139,7 @@ test('the gaps of many persons drop their rows, or are filled, or refuse the sit
 test('no weight of an update belongs to one person, unless the owner lowers groupMin', () => {
   const [at] = rowsOf(read({}).train);
   const rows = changed(at!, { ward: 'z', flag: 1 });
-  const columns: Shape['columns'] = { ward: ['a', 'b', 'z'], flag: 'number' };
+  const columns: SiteDataShape['columns'] = { ward: ['a', 'b', 'z'], flag: 'number' };
   const firstRow = (policy: SitePolicy) => featuresOf(read(columns, rows, { policy }).train).slice(1, 5);
   expect(firstRow(defaultPolicy)).toEqual([1, 0, 0, 0]);
   expect(firstRow({ ...defaultPolicy, groupMin: 1 })).toEqual([0, 0, 1, 1]);

@@ -7,7 +7,7 @@ import { openSiteTable } from '../../../src/ml/data/sites/site-opening.ts';
 import { readSiteTable, type SiteTable, type WantedColumn } from '../../../src/ml/data/sites/site-table.ts';
 import type { TableOptions } from '../../../src/ml/data/table/reading.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
-import { declaredEncoding, type Shape } from '../../../src/protocols/learning/training/site-shape.ts';
+import { declaredEncoding, type SiteDataShape } from '../../../src/protocols/learning/training/site-shape.ts';
 
 const number = (name: string): WantedColumn => ({ name, as: 'number' });
 const category = (name: string): WantedColumn => ({ name, as: 'category' });
@@ -113,7 +113,7 @@ describe('the roles of files', () => {
 });
 
 describe('declared gaps', () => {
-  const declare = (columns: NonNullable<Shape['columns']>, missing: 'fill' | 'skip' = 'fill'): string =>
+  const declare = (columns: NonNullable<SiteDataShape['columns']>, missing: 'fill' | 'skip' = 'fill'): string =>
     JSON.stringify(
       declaredEncoding({ dataset: 'sites', model: 'mlp', label: 'y', missing, sites: { classes: 2, columns } }),
     );

@@ -9,7 +9,7 @@ import { packColumns, packHeldOut } from '../../../src/ml/statistics/site-sums.t
 import { addTotal, sumsIn, updateOf, type Sums } from '../../../src/ml/statistics/tallies.ts';
 import { trainTask } from '../../../src/ml/tasks/training-tasks.ts';
 import { mergeTotalsTask, trainPrivatelyTask } from '../../../src/protocols/learning/private-training/tasks.ts';
-import { pooledStatistics, statisticsOf } from '../../../src/protocols/learning/training/statistics-results.ts';
+import { pooledStatistics, computeStatistics } from '../../../src/protocols/learning/training/statistics-results.ts';
 import { randomBytes, randomFraction } from '../../support/random.ts';
 import { contextOf, makeStore } from '../federation.ts';
 
@@ -106,7 +106,7 @@ export function statedEpsilon(job: Job, privacy: ValueMap, stepsCharged: number)
 
 /** The content of statistics.json. */
 export const pooled = (job: Job, privacy?: object) =>
-  JSON.parse(JSON.stringify(statisticsOf(job.model, pooledSums(job, privacy))));
+  JSON.parse(JSON.stringify(computeStatistics(job.model, pooledSums(job, privacy))));
 
 /** What the job's first site sends if the coordinator makes up the result of the first round. */
 export function answerToForged({ model, sites }: Job, forged: Sums): Sums {

@@ -10,7 +10,7 @@ import { primitivesNode } from '../../../src/platform/primitives.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { chainRecoveryPhrases, validatorRecovery } from '../../../src/protocols/chain/recovery.ts';
 import { workerRecovery } from '../../../src/protocols/learning/private-training/recovery.ts';
-import { awaitingVector } from '../../../src/protocols/learning/secure-sum/client.ts';
+import { requireMaskableSum } from '../../../src/protocols/learning/secure-sum/client.ts';
 import { sphinxKeyRecovery } from '../../../src/protocols/mixnet/key-acts.ts';
 import { grantConsent } from '../../../src/protocols/personal-data/consent.ts';
 import { chargedBudget, enrolPerson } from '../../../src/protocols/personal-data/store.ts';
@@ -58,7 +58,7 @@ describe('a restored worker', () => {
     expect(chargedBudget(vault, 'worker-00', ada, { samplingRate: 1, noiseMultiplier: 2, steps: 1 }, limit)).toBe(
       'missingBudget',
     );
-    expect(() => awaitingVector(vault, 1_000_000)).toThrow('alreadyMasked');
+    expect(() => requireMaskableSum(vault, 1_000_000)).toThrow('alreadyMasked');
   });
 });
 

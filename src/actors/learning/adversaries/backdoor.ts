@@ -16,7 +16,7 @@ import type { Weakening } from '../../../ml/attacks/forge.ts';
 import { floatsOfBytes } from '../../../ml/floats.ts';
 import { backdoorSuccess } from '../../../protocols/learning/learner/observations.ts';
 import { readData, tryModel, type DealtOptions } from '../../../protocols/learning/result/dealt-data.ts';
-import { isTrainingResult, listBriefLines } from '../../../protocols/learning/result/words.ts';
+import { isTrainingResult, listBriefLines } from '../../../protocols/learning/result/description.ts';
 import { describeBackdoor, fitBackdoor, measureSuccess } from '../../../protocols/learning/training/backdoor.ts';
 import { trainingSectionKeys } from '../outline.ts';
 import { isTrained, trainingOf, type Training } from './lying.ts';

@@ -1,6 +1,6 @@
 import type { AdversaryDefinition, Wrapped } from '../../../authoring/actors/adversaries/define.ts';
 /** The names and options of forged updates. The arithmetic of each attack is src/ml/attacks. */
-import type { CompressionWords } from '../../../protocols/learning/compression-options.ts';
+import type { RawCompressionOptions } from '../../../protocols/learning/compression-options.ts';
 import type { Forgery } from './forging.ts';
 
 const krumFamily: ReadonlySet<string> = new Set(['krum', 'multi-krum', 'bulyan']);
@@ -11,7 +11,7 @@ function lacking(needed: number, wrapped: Wrapped | undefined, reason: string): 
   return `${reason}, so ${needed} must stay honest, and ${nodes} workers − ${liars} Byzantine = ${nodes - liars}`;
 }
 
-function whyNotEncodable({ compression = 'off' }: CompressionWords): string | undefined {
+function whyNotEncodable({ compression = 'off' }: RawCompressionOptions): string | undefined {
   if ((typeof compression === 'string' ? compression : compression.name) === 'off') return undefined;
   return 'no method of compression encodes NaN or infinity, so the forgery would never leave its worker: use scaling, or compression: off';
 }

@@ -15,10 +15,10 @@ import { joinSpending } from '../../../protocols/learning/private-training/spend
 import { addMaskedTask } from '../../../protocols/learning/private-training/tasks.ts';
 import type { CountedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
 import { countedLists } from '../../../protocols/learning/round-commit/worker-lists.ts';
-import { compressionField, wrongLengthWords } from '../../../protocols/learning/training/compression.ts';
+import { compressionField, describeWrongLength } from '../../../protocols/learning/training/compression.ts';
 import type { UpdateSubmitted } from '../../../protocols/learning/training/messages.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
-import { weightOf } from '../../../protocols/learning/training/rules.ts';
+import { cappedWeightOf } from '../../../protocols/learning/training/rules.ts';
 import { faultOfCount } from '../../../protocols/learning/training/site-options.ts';
 import { updateFields } from '../../../protocols/learning/training/strategy.ts';
 import { trialsPerPartMax, utilityMax, type PartOffered } from '../../../protocols/learning/work-sharing/messages.ts';
@@ -69,7 +69,7 @@ export const takeUpdate = step((draft, event) => {
   if (wrongCount !== undefined) return refuseSite(draft, from, wrongCount);
   // Its sender compresses in another way and would only repeat it, so the round does not wait.
   const isForeign = options.compression !== undefined && (fault === 'oversizedUpdate' || fault === 'misshapenUpdate');
-  if (isForeign) refuse(draft, from, fault, { detail: wrongLengthWords(options, message.update.bytes) });
+  if (isForeign) refuse(draft, from, fault, { detail: describeWrongLength(options, message.update.bytes) });
   else if (fault !== undefined) draft.commands.push(reject(fault, { from, round: message.round }));
   if (row === undefined) redirect(draft, from);
   const late = fault === 'lateUpdate' && options.compression?.errorFeedback === true && { late: true as const };
@@ -98,7 +98,7 @@ function withUtility(draft: Draft, { opened }: ServedWorker, taken: TakenUpdate,
 
 function takeInto(draft: Draft, row: ServedWorker, message: UpdateSubmitted, frame: SignedFrame): void {
   const { update: sent, samples: claimed, metrics } = message;
-  const samples = weightOf(claimed, row.samples);
+  const samples = cappedWeightOf(claimed, row.samples);
   const taken = { update: sent, samples, frame };
   const isRated = selectionNeedsMetrics(draft.context.options);
   update(draft, { ...row, update: isRated ? withUtility(draft, row, taken, metrics?.lossRms) : taken });

@@ -10,7 +10,7 @@ import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts
 import type { NodeId } from '../../../kernel/ids.ts';
 import { buggify } from '../../../kernel/node/buggify.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import { toVerify } from '../../../protocols/learning/round-commit/committee.ts';
+import { nextEntryToVerify } from '../../../protocols/learning/round-commit/committee.ts';
 import type { CountedUpdate, WeightedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
 import { updatesPerAnswerMax } from '../../../protocols/learning/work-sharing/messages.ts';
 import { partsNow } from '../../../protocols/learning/work-sharing/rules.ts';
@@ -78,7 +78,7 @@ function wantedUpdates(context: AggregatorContext): readonly Wanted[] {
   const ofParts = offered.flatMap(({ node, round, counted }) =>
     counted.filter(isLacking).map(({ digest }) => ({ round, digest, peers: [node] })),
   );
-  const entry = toVerify(agreement);
+  const entry = nextEntryToVerify(agreement);
   if (entry?.evidence?.kind !== 'updates' || entry.decree.kind !== 'roundClosed') return ofParts;
   const { round } = entry.decree;
   const ofEntry = entry.evidence.updates.filter(isLacking).map(({ worker, digest }) => ({
@@ -101,7 +101,9 @@ function updatesPerRequest({ context, dice }: Draft): number {
 
 /** Requests missing updates from peers that have no request pending. */
 export function fetchUpdates(draft: Draft): void {
-  if (!needsEachUpdate(draft.context) && toVerify(draft.context.agreement)?.evidence?.kind !== 'updates') return;
+  if (!needsEachUpdate(draft.context) && nextEntryToVerify(draft.context.agreement)?.evidence?.kind !== 'updates') {
+    return;
+  }
   for (const { round, digest, peers } of wantedUpdates(draft.context)) {
     const { fetches, lacking } = draft.context;
     if (fetches.rows.some(({ digests }) => digests.includes(digest))) continue;

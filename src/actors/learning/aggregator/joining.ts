@@ -11,7 +11,7 @@ import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
-import { beat, firstPulse } from '../../../protocols/learning/membership/suspicion.ts';
+import { recordHeartbeat, firstPulse } from '../../../protocols/learning/membership/suspicion.ts';
 import { enrolledWeightOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';
 import { admissionOf, countTakingPart, takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { workersPerEntryMax } from '../../../protocols/learning/round-commit/messages.ts';
@@ -268,7 +268,7 @@ export const hearHeartbeat = step((draft, event) => {
   const { openRound } = draft.context;
   if (message.failure !== undefined) return takeFailure(draft, row, message.round, message.failure);
   // It sends heartbeats only with its share on disk.
-  const heard = heardOf(draft, { ...row, holds: true, pulse: beat(row.pulse, draft.nowUs) });
+  const heard = heardOf(draft, { ...row, holds: true, pulse: recordHeartbeat(row.pulse, draft.nowUs) });
   update(draft, knowing(heard, message.round, draft.nowUs));
   if (heard.update === null) openFor(draft, from, message.answered >= openRound);
 });

@@ -8,7 +8,7 @@ import { record } from '../../../authoring/actors/define.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { judgeSilence } from '../../../protocols/learning/learner/silence.ts';
-import { beat, firstPulse } from '../../../protocols/learning/membership/suspicion.ts';
+import { recordHeartbeat, firstPulse } from '../../../protocols/learning/membership/suspicion.ts';
 import { publish } from '../../../protocols/learning/round-commit/committee.ts';
 import { partsNow } from '../../../protocols/learning/work-sharing/rules.ts';
 import { mapRows, rosterOf, rowOf, withRow, type Roster } from '../roster.ts';
@@ -117,7 +117,11 @@ export function hearMember(draft: Draft, from: NodeId, kind: string): void {
   if (member === undefined || kind !== 'EntriesAnswered') return;
   if (member.suspected) draft.commands.push(record('aggregator-returned', { aggregator: from }));
   patch(draft, {
-    watched: withRow(draft.context.watched, { ...member, pulse: beat(member.pulse, draft.nowUs), suspected: false }),
+    watched: withRow(draft.context.watched, {
+      ...member,
+      pulse: recordHeartbeat(member.pulse, draft.nowUs),
+      suspected: false,
+    }),
   });
 }
 

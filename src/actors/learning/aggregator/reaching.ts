@@ -9,7 +9,7 @@ import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { giveUpLead } from '../../../protocols/learning/round-commit/committee.ts';
 import { takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
-import { patienceUs } from '../../../protocols/learning/training/transfers.ts';
+import { retransmissionTimeoutUs } from '../../../protocols/learning/training/transfers.ts';
 import { findRow, putRow } from '../roster-tree.ts';
 import { rosterOf } from '../roster.ts';
 import { settle } from './agreement.ts';
@@ -62,7 +62,7 @@ function noteStray(draft: Draft, node: NodeId, round: number): void {
 
 /** How long the model may take to reach a worker, judged by one of this member's own. */
 function transferUsOf({ ledger, workers }: AggregatorContext): Micros {
-  return patienceUs({ bytes: ledger.model?.bytes ?? 0, tries: 1 }, workers.rows[0]?.pace ?? null, 0);
+  return retransmissionTimeoutUs({ bytes: ledger.model?.bytes ?? 0, tries: 1 }, workers.rows[0]?.pace ?? null, 0);
 }
 
 // As the member that it cannot reach.

@@ -10,9 +10,9 @@ import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { giveUpLead } from '../../../protocols/learning/round-commit/committee.ts';
-import { earlyEndWords, type Evaluation } from '../../../protocols/learning/training/early-stopping.ts';
+import { describeEarlyStop, type Evaluation } from '../../../protocols/learning/training/early-stopping.ts';
 import { describeRequestedStop } from '../../../protocols/learning/training/invariants.ts';
-import { wordsOf } from '../../../protocols/learning/training/messages.ts';
+import { toShortText } from '../../../protocols/learning/training/messages.ts';
 import { settle } from './agreement.ts';
 import { evaluateTask, reportEvaluation } from './assessing.ts';
 import { leads, patch, step, type AggregatorArguments, type AggregatorContext, type Draft } from './context.ts';
@@ -123,7 +123,7 @@ export const tellAllFinished = step((draft) => {
     ledger: { earlyEnd },
     options,
   } = draft.context;
-  const early = earlyEnd === undefined ? {} : { reason: earlyEndWords(earlyEnd, options.earlyStopping) };
+  const early = earlyEnd === undefined ? {} : { reason: describeEarlyStop(earlyEnd, options.earlyStopping) };
   draft.commands.push(record('training-finished', { rounds: message.rounds, weights: message.model.blob, ...early }));
   tellAll(draft, message);
 });
@@ -167,7 +167,7 @@ export const noteFailure = step((draft, event) => {
     draft.commands.push(record('task-failed', { task, reason }));
     return settle(draft, giveUpLead(agreement, deviceFailed));
   }
-  patch(draft, { stopReason: wordsOf(`${task} of ${key} was refused: ${reason}`), merging: null });
+  patch(draft, { stopReason: toShortText(`${task} of ${key} was refused: ${reason}`), merging: null });
   draft.commands.push(record('task-failed', { task, reason }));
 });
 

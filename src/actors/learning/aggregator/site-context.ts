@@ -3,16 +3,16 @@ import type { Spending } from '../../../authoring/protocols/results/artifacts.ts
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Pool, SiteReport } from '../../../protocols/learning/training/site-figures.ts';
-import type { Errand } from '../../../protocols/learning/training/site-messages.ts';
+import type { SiteRequest } from '../../../protocols/learning/training/site-messages.ts';
 
 /** The answers of a member's sites to its newest errand. */
 export type Survey = {
-  readonly errand: Errand;
+  readonly errand: SiteRequest;
   readonly announcedUs: Micros;
   readonly reports: { readonly [site: NodeId]: SiteReport };
 };
 
-export type OfferedPool = Errand & {
+export type OfferedPool = SiteRequest & {
   readonly term: number;
   readonly version: number;
   readonly complete: boolean;

@@ -17,14 +17,14 @@ import {
   shownEvaluation,
   type SiteReport,
 } from '../../../protocols/learning/training/site-figures.ts';
-import type { Errand, FinishedModel } from '../../../protocols/learning/training/site-messages.ts';
+import type { SiteRequest, FinishedModel } from '../../../protocols/learning/training/site-messages.ts';
 import { isAwaited } from '../../../protocols/learning/work-sharing/rules.ts';
 import { rowOf } from '../roster.ts';
 import { isOver, leads, patch, step, type AggregatorContext, type Draft } from './context.ts';
 import type { Survey } from './site-context.ts';
 
 /** What the sites are to do now, beside training. */
-export function errandOf(context: AggregatorContext): Errand | undefined {
+export function errandOf(context: AggregatorContext): SiteRequest | undefined {
   const { sites, resumed } = context.options;
   const { round, evaluation, stopReason } = context.ledger;
   if (sites === undefined || round === 0) return undefined;
@@ -32,7 +32,7 @@ export function errandOf(context: AggregatorContext): Errand | undefined {
   return isOver(context) ? { round, purpose: 'keep' } : undefined;
 }
 
-export const isSameErrand = (a: Errand, b: Errand | undefined): boolean =>
+export const isSameErrand = (a: SiteRequest, b: SiteRequest | undefined): boolean =>
   a.round === b?.round && a.purpose === b.purpose;
 
 /** The result of a training of sites that is over. */

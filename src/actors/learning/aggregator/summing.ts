@@ -30,7 +30,7 @@ import {
 import type { SecureSumOptions } from '../../../protocols/learning/secure-sum/options.ts';
 import type { Serving } from '../../../protocols/learning/secure-sum/server.ts';
 import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
-import { wordsOf } from '../../../protocols/learning/training/messages.ts';
+import { toShortText } from '../../../protocols/learning/training/messages.ts';
 import { workersPerRound } from '../../../protocols/learning/training/participation.ts';
 import { hasFullResult } from '../../../protocols/learning/training/site-metrics.ts';
 import { unitField } from '../../../protocols/learning/training/site-options.ts';
@@ -352,12 +352,12 @@ function skipRound(draft: Draft, reason: string, isFailure: boolean = true): voi
   patch(draft, { summing: null, failedAttempts: 0, failedSums: failedSums + Number(isFailure) });
   draft.commands.push(observe('round-skipped', { round, reason }));
   if (isFailure && failedSums + 1 >= failuresMax) {
-    return patch(draft, { stopReason: wordsOf(`${failuresMax} rounds in a row failed: ${reason}`) });
+    return patch(draft, { stopReason: toShortText(`${failuresMax} rounds in a row failed: ${reason}`) });
   }
   // Only a round with updates begins the lineage, which unlike `failedSums` outlasts a change of the leader.
   const areAllEmpty = hasFullResult(options) ? ledger.lineage === undefined : isFailure && failedSums + 1 === round;
   if (options.sites !== undefined && round >= options.rounds && areAllEmpty) {
-    return patch(draft, { stopReason: wordsOf(`no site contributed: ${reason}`) });
+    return patch(draft, { stopReason: toShortText(`no site contributed: ${reason}`) });
   }
   const { state, broadcast, best, clip } = ledger.carried ?? {};
   const model = present(ledger.model, 'the model of a round');

@@ -17,7 +17,7 @@ import { defined, type ServerState } from '../../../protocols/learning/round-com
 import {
   dispute,
   offerEvidence,
-  toVerify,
+  nextEntryToVerify,
   verify,
   type HeldEntry,
 } from '../../../protocols/learning/round-commit/committee.ts';
@@ -54,7 +54,7 @@ export const mergeTask = 'learning/merge';
 
 /** An entry that this member can recompute now. */
 function nextEntry(context: AggregatorContext): HeldEntry | undefined {
-  const entry = toVerify(context.agreement);
+  const entry = nextEntryToVerify(context.agreement);
   if (entry?.decree.kind !== 'roundClosed') return entry;
   const { evidence } = entry;
   if (evidence === null) return undefined;

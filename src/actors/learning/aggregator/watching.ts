@@ -3,7 +3,7 @@ import { record } from '../../../authoring/actors/define.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { resumeAfterPause, watcherPauseUs, type Pulse } from '../../../protocols/learning/membership/suspicion.ts';
-import { forgetUnverified, toVerify } from '../../../protocols/learning/round-commit/committee.ts';
+import { forgetUnverified, nextEntryToVerify } from '../../../protocols/learning/round-commit/committee.ts';
 import { logEntriesMax } from '../../../protocols/learning/round-commit/sizes.ts';
 import { mapRows } from '../roster.ts';
 import { settle } from './agreement.ts';
@@ -41,7 +41,7 @@ function forgiveOwnPause(draft: Draft): void {
 /** Drops an entry that still lacks updates for its recomputation, if the leader would resend it with its model. */
 function dropUnverifiable(draft: Draft): void {
   const { agreement, lacking } = draft.context;
-  const evidence = toVerify(agreement)?.evidence;
+  const evidence = nextEntryToVerify(agreement)?.evidence;
   if (evidence?.kind !== 'updates' || heldUpdates(draft.context, evidence.updates) !== undefined) return;
 
   const leaderLacksUpdates = lacking.some(({ node }) => node === agreement.leader);

@@ -9,7 +9,7 @@ import type { Combined } from '../../../ml/tasks/combine-task.ts';
  */
 import { makeStepsInput } from '../../../ml/tasks/local-training.ts';
 import { roundEvaluated, roundFinished } from '../../../protocols/learning/learner/observations.ts';
-import { shortNameOf, type MadeVector, type Term } from '../../../protocols/learning/own-roles/observations.ts';
+import { shortNameOf, type MadeVector, type VectorTerm } from '../../../protocols/learning/own-roles/observations.ts';
 import { drawNameOf, type OwnShare } from '../../../protocols/learning/own-roles/section.ts';
 import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';
 import { makeDeliveryRecord } from './delivery-records.ts';
@@ -21,13 +21,13 @@ type Planned = ReturnType<JobKind['plan']>;
 /** A trainer may report a loss that is not finite. */
 type Scores = { readonly accuracy: number; readonly loss: number };
 
-const termOf = (vector: Vector, factor: number, maker: NodeId | null = null): Term => [
+const termOf = (vector: Vector, factor: number, maker: NodeId | null = null): VectorTerm => [
   shortNameOf(vector.blob),
   factor,
   maker,
 ];
 
-const madeOf = (vector: Vector, terms: readonly Term[], isTrained: boolean = false): MadeVector => ({
+const madeOf = (vector: Vector, terms: readonly VectorTerm[], isTrained: boolean = false): MadeVector => ({
   name: shortNameOf(vector.blob),
   terms,
   isTrained,

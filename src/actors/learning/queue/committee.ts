@@ -11,7 +11,7 @@ import { memberIdsOf } from '../../../authoring/protocols/roster/signed-roster.t
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { currentOf, hasBegun } from '../../../protocols/learning/queue/list.ts';
+import { currentTrainingOf, hasBegun } from '../../../protocols/learning/queue/list.ts';
 import { CommitteeView, isAggregator, shortageWithout } from '../../../protocols/learning/queue/rules.ts';
 import type { Inspection } from '../../../protocols/learning/queue/supervision.ts';
 import type { QueuePart, QueueStep } from './step.ts';
@@ -45,7 +45,7 @@ function advance(step: QueueStep): void {
 
 function beginCheck(step: QueueStep): void {
   const leaving = membersToRemove(step).filter(isAggregator);
-  const training = currentOf(step.state.list);
+  const training = currentTrainingOf(step.state.list);
   if (leaving.length === 0 || training === undefined || !hasBegun(training)) return;
 
   const asked = memberIdsOf(step.state.roster!).filter(isAggregator);

@@ -1,6 +1,6 @@
 /** Brings the results of every ended training to a node, also of those that it missed, and deletes their inputs. */
 import type { Micros } from '../../../kernel/time.ts';
-import { inputsOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
+import { trainingFilesOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { hasEnded } from '../../../protocols/learning/training-operations.ts';
 import { isSubmitting } from './operations.ts';
 import { ownResultOf } from './peer-results.ts';
@@ -51,7 +51,7 @@ function beginTurn(step: QueueStep, turn: number): void {
 function pruneInputs(step: QueueStep): void {
   const { delivery, list } = step.state;
   step.set({ delivery: { ...delivery, isPruneDue: false } });
-  const kept = list.trainings.filter((training) => !hasEnded(training)).flatMap(inputsOf);
+  const kept = list.trainings.filter((training) => !hasEnded(training)).flatMap(trainingFilesOf);
   step.order('queue/prune', { kept });
 }
 

@@ -11,7 +11,7 @@ import type { Declined } from '../../../authoring/protocols/roster/acts.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { currentOf, hasBegun, turnOf } from '../../../protocols/learning/queue/list.ts';
+import { currentTrainingOf, hasBegun, currentTrainingNumberOf } from '../../../protocols/learning/queue/list.ts';
 import type { Inspection } from '../../../protocols/learning/queue/supervision.ts';
 import { hearNode, Report } from './attendance.ts';
 import { proposeToList } from './changes.ts';
@@ -91,8 +91,8 @@ function takeList(step: QueueStep, { peer, body, failure }: Reply, callback: Cal
 function pollEnded(step: QueueStep, problem: Pick<Declined, 'reason'> | null): void {
   const { list, polling, firstUnbegun } = step.state;
   if (problem === null) {
-    const current = currentOf(list);
-    const unbegun = current !== undefined && hasBegun(current) ? current.number + 1 : turnOf(list);
+    const current = currentTrainingOf(list);
+    const unbegun = current !== undefined && hasBegun(current) ? current.number + 1 : currentTrainingNumberOf(list);
     return step.set({ polling: { dueAt: 0, failures: 0, disputes: false }, firstUnbegun: firstUnbegun ?? unbegun });
   }
 

@@ -5,7 +5,12 @@ import type { ResultOf } from '../../../authoring/protocols/roster/supervision.t
 /** The registrar's decisions: when the current training is announced, begins and ends. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { abridged } from '../../../kernel/text/plain-words.ts';
-import { currentOf, hasBegun, reasonLengthMax, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
+import {
+  currentTrainingOf,
+  hasBegun,
+  reasonLengthMax,
+  type TrainingEntry,
+} from '../../../protocols/learning/queue/list.ts';
 import { isAggregator, isAmongPeers, learnersIn, whyCannotBegin } from '../../../protocols/learning/queue/rules.ts';
 import type { PlayResult, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
 import { declinesOf, silentAt } from './attendance.ts';
@@ -32,7 +37,7 @@ function advance(step: QueueStep): void {
     return;
   }
 
-  const training = currentOf(list);
+  const training = currentTrainingOf(list);
   if (training !== undefined && turn?.id === training.id) decide(step, training, turn);
 }
 
@@ -87,7 +92,7 @@ function endWith(step: QueueStep, { how, round, reason, files }: PlayResult): vo
 }
 
 function updateCurrent(step: QueueStep, changes: Partial<TrainingEntry>): void {
-  proposeToList(step, { kind: 'update', from: currentOf(step.state.list)!, changes }, ['decisionEnded']);
+  proposeToList(step, { kind: 'update', from: currentTrainingOf(step.state.list)!, changes }, ['decisionEnded']);
 }
 
 function decisionEnded(step: QueueStep, declined: Declined | null): void {
@@ -107,7 +112,7 @@ function addDeployed(step: QueueStep, { id, ...submission }: ResultOf<QueueOrder
 function announce(step: QueueStep, result: ResultOf<QueueOrders['queue/summarize']>): void {
   updateTurn(step, { phase: 'entered' });
   // A restored registrar may have learned in the meantime that it has announced the training before.
-  if (currentOf(step.state.list)!.state !== 'queued') return;
+  if (currentTrainingOf(step.state.list)!.state !== 'queued') return;
 
   if ('refusal' in result) declineTurn(step, result.refusal);
   else updateCurrent(step, { state: 'preparing', summary: result.summary });

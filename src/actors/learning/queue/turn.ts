@@ -9,7 +9,12 @@ import type { ResultOf } from '../../../authoring/protocols/roster/supervision.t
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { currentOf, hasBegun, turnOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
+import {
+  currentTrainingOf,
+  hasBegun,
+  currentTrainingNumberOf,
+  type TrainingEntry,
+} from '../../../protocols/learning/queue/list.ts';
 import { isAggregator, isAmongPeers } from '../../../protocols/learning/queue/rules.ts';
 import type { PlayEnd, PlayResult, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
 import { reportOwn } from './attendance.ts';
@@ -63,8 +68,8 @@ function continueTurn(step: QueueStep, result: unknown, { name, serial }: { name
 
 function advance(step: QueueStep): void {
   const { list, turn } = step.state;
-  const training = currentOf(list);
-  const isCurrent = turn?.number === turnOf(list) && (turn.id === null || turn.id === training?.id);
+  const training = currentTrainingOf(list);
+  const isCurrent = turn?.number === currentTrainingNumberOf(list) && (turn.id === null || turn.id === training?.id);
   if (!isCurrent) {
     if (turn?.phase === 'entering') return;
     if (!awaitsRegistrar(step, training)) return enter(step);
@@ -102,7 +107,7 @@ function awaitsRegistrar({ state }: QueueStep, training: TrainingEntry | undefin
 
 function enter(step: QueueStep): void {
   const { list, turn } = step.state;
-  const number = turnOf(list);
+  const number = currentTrainingNumberOf(list);
   const serial = (turn?.serial ?? 0) + 1;
   const progress = { failedDownloads: 0, downloadAt: 0, nodes: [], loadedAt: 0, crashes: 0, refusal: null, end: null };
   step.set({ turn: { serial, number, id: null, phase: 'entering', ...progress } });
@@ -136,12 +141,12 @@ function downloaded(step: QueueStep, isComplete: boolean): void {
 
 function load(step: QueueStep): void {
   updateTurn(step, { phase: 'loading' });
-  step.order('queue/load', { training: currentOf(step.state.list)! }, withinTurn(step, 'loaded'));
+  step.order('queue/load', { training: currentTrainingOf(step.state.list)! }, withinTurn(step, 'loaded'));
 }
 
 /** After the answer the node loads again, because its owner may have corrected the data or the policy. */
 function awaitOwner(step: QueueStep): void {
-  const training = currentOf(step.state.list)!;
+  const training = currentTrainingOf(step.state.list)!;
   const { number, id, name } = training;
   step.log('warn', `training ${number} (${name}) waits for this site's owner: run orrery node training approve`);
   observeOwn(step, 'queue-owner-awaited', { number, id });
@@ -172,7 +177,7 @@ export function isIndispensable(step: QueueStep, training: TrainingEntry): boole
 
 /** The node stays idle until the training is over. */
 export function declineTurn(step: QueueStep, refusal: string): void {
-  const training = currentOf(step.state.list)!;
+  const training = currentTrainingOf(step.state.list)!;
   updateTurn(step, { phase: 'over', refusal });
   if (!isIndispensable(step, training)) reportOwn(step, { number: training.number, reason: refusal });
 }

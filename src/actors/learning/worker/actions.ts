@@ -15,7 +15,7 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { nameTrainer } from '../../../ml/training/public-failures.ts';
 import { isAtSites } from '../../../protocols/learning/private-training/options.ts';
 import { failedTrialReason } from '../../../protocols/learning/private-training/trial.ts';
-import { wordsOf } from '../../../protocols/learning/training/messages.ts';
+import { toShortText } from '../../../protocols/learning/training/messages.ts';
 import { lostRoundsAdvice, rendezvousAvoiding } from '../../../protocols/learning/training/rules.ts';
 import { siteDataOf } from '../../../protocols/learning/training/site-options.ts';
 import { lostWithLink, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
@@ -226,8 +226,8 @@ export const giveUpRound = act<WorkerContext, WorkerEvent>(({ context, event }) 
   const trainer = nameTrainer(context.presence.self, context.round);
   const told = tellFailure(
     isPrivate(context) || context.options.sites !== undefined
-      ? { ...context, opened: null, failure: wordsOf(failureWords(event, trainer)) }
-      : { ...context, failure: wordsOf(event.reason) },
+      ? { ...context, opened: null, failure: toShortText(failureWords(event, trainer)) }
+      : { ...context, failure: toShortText(event.reason) },
   );
   return { wholeContext: told.context, commands: told.commands };
 });

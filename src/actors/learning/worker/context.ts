@@ -22,7 +22,7 @@ import type { TrainingMessage } from '../../../protocols/learning/training/messa
 import { trainingOptionsOf, type TrainingOptions } from '../../../protocols/learning/training/options.ts';
 import { resumedStateOf } from '../../../protocols/learning/training/resumed.ts';
 import type { Figures, SiteReport } from '../../../protocols/learning/training/site-figures.ts';
-import type { Errand } from '../../../protocols/learning/training/site-messages.ts';
+import type { SiteRequest } from '../../../protocols/learning/training/site-messages.ts';
 import type { Pace, Transfer } from '../../../protocols/learning/training/transfers.ts';
 import { firstPresence, type Leaving, type WithPresence } from '../presence.ts';
 
@@ -131,7 +131,7 @@ export interface WorkerContext extends WithPresence, HostSettings {
   readonly isTraining?: boolean;
   /** Only of a site: its newest evaluation, the model that it has asked for, and the round of its finished model. */
   readonly evaluation?: SiteEvaluation;
-  readonly wanted?: Errand & { readonly untilUs: Micros };
+  readonly wanted?: SiteRequest & { readonly untilUs: Micros };
   readonly keptRound?: number;
 }
 

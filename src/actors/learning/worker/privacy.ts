@@ -37,7 +37,7 @@ import { countingTicket, requestSpending, spendingCalls } from '../../../protoco
 import { spendingOf } from '../../../protocols/learning/private-training/spending.ts';
 import type { OwnSpending } from '../../../protocols/learning/private-training/step-count.ts';
 import { zeroUpdateTask } from '../../../protocols/learning/private-training/tasks.ts';
-import { checkSum, maskUpdate, refusalWords } from '../../../protocols/learning/private-training/worker-acts.ts';
+import { checkSum, maskUpdate, describeActRefusal } from '../../../protocols/learning/private-training/worker-acts.ts';
 import { answerRequest, type ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';
 import type { Place } from '../../../protocols/learning/secure-sum/messages.ts';
 import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
@@ -188,7 +188,7 @@ export const continueTraining = act<WorkerContext, WorkerEvent>(({ context, even
 
 export const noteRefusal = act<WorkerContext, WorkerEvent>(({ context: { round }, event }) =>
   event.type === 'vaultRefused'
-    ? { commands: [observe('release-refused', { round, reason: refusalWords(event.reason) })] }
+    ? { commands: [observe('release-refused', { round, reason: describeActRefusal(event.reason) })] }
     : {},
 );
 
@@ -200,7 +200,7 @@ export function failureWords(
   event: Extract<WorkerEvent, { type: 'computeFailed' | 'vaultRefused' }>,
   trainer?: string,
 ): string {
-  return event.type === 'vaultRefused' ? refusalWords(event.reason) : describePublicly(event.reason, trainer);
+  return event.type === 'vaultRefused' ? describeActRefusal(event.reason) : describePublicly(event.reason, trainer);
 }
 
 /**
@@ -269,7 +269,7 @@ export const answerSum = act<WorkerContext, WorkerEvent>(({ context, event }) =>
   const { from, ...place } = ticketOf(event) as Asked;
   if (event.type === 'vaultRefused') {
     if (event.reason === 'staleSum') return { commands: [reject(event.reason, { from })] };
-    const declined = { ...place, reason: refusalWords(event.reason) };
+    const declined = { ...place, reason: describeActRefusal(event.reason) };
     return {
       commands: [observe('sum-declined', declined), ...sendOut(context, from, { kind: 'SumDeclined', ...declined })],
     };

@@ -8,7 +8,7 @@ import { buggify } from '../../../kernel/node/buggify.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { trainPrivatelyTask, zeroUpdateTask } from '../../../protocols/learning/private-training/tasks.ts';
 import { redirectsAtOnceMax } from '../../../protocols/learning/training/rules.ts';
-import { isUnderWay, patienceUs } from '../../../protocols/learning/training/transfers.ts';
+import { isUnderWay, retransmissionTimeoutUs } from '../../../protocols/learning/training/transfers.ts';
 import { takeReading } from '../device-reports.ts';
 import { presenceDelays } from '../presence.ts';
 import {
@@ -278,7 +278,7 @@ export function workerSetup() {
       // Wait longer while an update may be in flight; all other requests are small.
       tryAgain: ({ context: { options, attempt, submitted, pace }, event }) => {
         const usualMs = retryDelayMs(options.retryAfter, attempt, event.dice);
-        const onItsWayMs = submitted === null ? 0 : patienceUs(submitted, pace, 0) / 1_000;
+        const onItsWayMs = submitted === null ? 0 : retransmissionTimeoutUs(submitted, pace, 0) / 1_000;
         return perhapsSooner(Math.max(usualMs, onItsWayMs), event.dice, 'asked again early');
       },
     },

@@ -12,7 +12,7 @@ import { requestSpending } from '../../../protocols/learning/learner/site-limit.
 import { joinSpending, replaceSpending } from '../../../protocols/learning/private-training/spending.ts';
 import { modelReceived } from '../../../protocols/learning/training/site-delivery.ts';
 import type { SiteReport } from '../../../protocols/learning/training/site-figures.ts';
-import type { Errand } from '../../../protocols/learning/training/site-messages.ts';
+import type { SiteRequest } from '../../../protocols/learning/training/site-messages.ts';
 import { siteOf, type SiteEvaluation, type WorkerArguments, type WorkerContext, type WorkerEvent } from './context.ts';
 import { sendOut } from './site-gate.ts';
 
@@ -21,7 +21,7 @@ const keyOf = (round: number): string => `site-${round}`;
 const reportTo = (
   context: WorkerContext,
   member: NodeId,
-  { round, purpose }: Errand,
+  { round, purpose }: SiteRequest,
   report: SiteReport = {},
 ): IssuedCommand[] => sendOut(context, member, { kind: 'SiteReported', round, purpose, report });
 

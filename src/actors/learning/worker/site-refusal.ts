@@ -2,7 +2,7 @@ import { act, record } from '../../../authoring/actors/define.ts';
 /** A site whose data or count cannot be used says why and leaves, so that the quorum of the others does not count it. */
 import { present } from '../../../kernel/assert.ts';
 import { whyNoUpdate } from '../../../protocols/learning/learner/releases.ts';
-import { wordsOf } from '../../../protocols/learning/training/messages.ts';
+import { toShortText } from '../../../protocols/learning/training/messages.ts';
 import type { WorkerArguments, WorkerContext, WorkerEvent } from './context.ts';
 import { sendOut } from './site-gate.ts';
 
@@ -15,7 +15,7 @@ function refusalOf({ options }: WorkerContext, event: WorkerEvent): string | und
 export const isSiteRefused = ({ context, event }: WorkerArguments): boolean => refusalOf(context, event) !== undefined;
 
 export const noteSiteRefusal = act<WorkerContext, WorkerEvent>(({ context, event }) => {
-  const reason = wordsOf(present(refusalOf(context, event), 'the refusal of a site'));
+  const reason = toShortText(present(refusalOf(context, event), 'the refusal of a site'));
   const warning = `this site leaves the training, because ${reason}: correct that, and start the node again`;
   return { context: { failure: reason, attempt: 0 }, commands: [record('site-left', { reason, warning })] };
 });

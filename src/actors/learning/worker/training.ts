@@ -13,7 +13,7 @@ import { makeStepsInput, type TrainResult } from '../../../ml/tasks/local-traini
 import { warnOfSmallCount } from '../../../protocols/learning/learner/releases.ts';
 import { enrolledWeightOf, rowsMaxOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
-import { figuresOf } from '../../../protocols/learning/training/site-figures.ts';
+import { measuredFiguresOf } from '../../../protocols/learning/training/site-figures.ts';
 import { batchAtSite, batchOfSteps, policyOf, siteDataOf } from '../../../protocols/learning/training/site-options.ts';
 import {
   basisOf,
@@ -112,7 +112,7 @@ export const takeTrained = act<WorkerContext, WorkerEvent>(({ context, event }) 
   const figures = finite({ rate: hyperparametersOf(options, round).rate, loss, ...metrics });
   const basis = options.secureAggregation && { basis: basisOf(context) };
   const tag = numerics === undefined ? {} : { numerics };
-  const measured = report && { measured: figuresOf(report, samples) };
+  const measured = report && { measured: measuredFiguresOf(report, samples) };
   const { weight, commands } = weigh(context, samples);
   const trained = { round, update, samples: weight, kept, figures, toEvaluate, ...basis, ...tag, ...measured };
   return {

@@ -1,6 +1,6 @@
 /** A site that cannot train is *left out*: it tells the others why, joins no groups, and follows their state. */
 import { leaveFor, releaseRefusal } from '../../../protocols/learning/learner/local-learner.ts';
-import { wordsOf } from '../../../protocols/learning/training/messages.ts';
+import { toShortText } from '../../../protocols/learning/training/messages.ts';
 import { announce, othersOf } from './presence.ts';
 import { changeSite, localStep } from './site.ts';
 import type { Turn } from './turn.ts';
@@ -8,7 +8,7 @@ import type { Turn } from './turn.ts';
 /** Ends this peer's training until its next start. The others hear `reason`, so it must quote nothing of the rows. */
 export function leaveOut(turn: Turn, reason: string): void {
   const { peer } = turn;
-  const told = wordsOf(reason);
+  const told = toShortText(reason);
   changeSite(turn, { leftOut: { ...peer.site!.leftOut, [peer.self]: told } });
   Object.assign(peer, { update: null, failures: 0 });
 

@@ -6,7 +6,7 @@ import { observe, save } from '../../../authoring/actors/define.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { describeMissingSites } from '../../../protocols/learning/learner/attendance.ts';
 import { judgeSilence } from '../../../protocols/learning/learner/silence.ts';
-import { wordsOf } from '../../../protocols/learning/training/messages.ts';
+import { toShortText } from '../../../protocols/learning/training/messages.ts';
 import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
 import { announce } from './presence.ts';
 import { proceed } from './rounds.ts';
@@ -72,5 +72,5 @@ function describeShortage({ setup, site }: Peer, remaining: readonly NodeId[]): 
     return { site: node, leftOut: reason === undefined ? null : { reason } };
   });
   const count = `${remaining.length} of ${setup.peers.length} sites can train`;
-  return wordsOf(`${count}, and a group needs ${leastMembers(setup)}. ${describeMissingSites(missing)}`);
+  return toShortText(`${count}, and a group needs ${leastMembers(setup)}. ${describeMissingSites(missing)}`);
 }

@@ -7,7 +7,7 @@ import { identityFileName } from '../../../live/node/storage/identity.ts';
 import { readOptionalFile } from '../../../platform/optional-file.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { replaceFile } from '../../../platform/whole-file.ts';
-import { PolicyWords } from '../../../protocols/learning/training/site-policy-words.ts';
+import { RawSitePolicy } from '../../../protocols/learning/training/site-policy.ts';
 import { policyPlaces, readSitePolicy, type PolicyFile, type SitePaths } from '../../../scenario/site-policy-file.ts';
 
 const lastPolicyName = 'last-policy.json';
@@ -40,7 +40,7 @@ function describeLoss(last: LastPolicy, current: PolicyFile | undefined): string
 /** Reads the policy of a deployed node, and remembers it in the node's folder `data`. Throws `FolderRefused`. */
 export async function loadPolicy(settings: SitePaths & { readonly data: string }): Promise<PolicyFile | undefined> {
   const { site, policy, data } = settings;
-  const current = await readSitePolicy({ site: site && resolve(site), policy }, PolicyWords);
+  const current = await readSitePolicy({ site: site && resolve(site), policy }, RawSitePolicy);
   const path = join(data, lastPolicyName);
   const last = readLastPolicy(path);
   const loss = last && describeLoss(last, current);

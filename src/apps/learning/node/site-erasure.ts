@@ -15,7 +15,7 @@ import { partitionKeysOf } from '../../../ml/data/table/partition-keys.ts';
 import { quoted } from '../../../ml/data/table/values.ts';
 import { gunzipData } from '../../../platform/gunzip.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
-import { PolicyWords } from '../../../protocols/learning/training/site-policy-words.ts';
+import { RawSitePolicy } from '../../../protocols/learning/training/site-policy.ts';
 import type { Revocation } from '../../../protocols/personal-data/revocation.ts';
 import { readSitePolicy, type SitePaths } from '../../../scenario/site-policy-file.ts';
 import { readSiteTables } from '../data/site-tables.ts';
@@ -105,7 +105,7 @@ type PersonColumn = { readonly site: string; readonly column: string } | { reado
 export async function findPersonColumn(location: SiteLocation): Promise<PersonColumn> {
   const { site } = location;
   if (site === undefined) return { whyNone: `only the site's trainer knows where its data are: ${byHand}` };
-  const column = (await readSitePolicy(location, PolicyWords))?.policy['person'];
+  const column = (await readSitePolicy(location, RawSitePolicy))?.policy['person'];
   if (typeof column === 'string') return { site, column };
   const remedy = `name the column of ids as person in its policy.yaml and repeat this, or ${byHand}`;
   return { whyNone: `the site cannot tell whose the rows in ${site} are: ${remedy}` };

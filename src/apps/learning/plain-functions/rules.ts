@@ -12,7 +12,7 @@ import type { OwnRuleContext } from '../../../ml/rules/own-rule.ts';
 import { excessOf } from '../../../ml/rules/rule-work.ts';
 import { streamOf } from '../../../ml/streams.ts';
 import { weightedSum } from '../../../ml/vector-arithmetic.ts';
-import { aggregationWords, ruleOf } from '../../../protocols/learning/training/aggregation.ts';
+import { aggregationOptionFields, ruleOf } from '../../../protocols/learning/training/aggregation.ts';
 import { toUpdates } from './updates.ts';
 
 /** A built-in rule with its keys, as in the section `training`. */
@@ -47,7 +47,7 @@ function decodeRule(words: RuleWords): AggregationRule {
     throw new TypeError('makeRule: give byzantine to the rule, as in rule(updates, { byzantine })');
   }
 
-  const rule = ruleOf(Schema.decodeUnknownSync(Schema.Struct(aggregationWords))(words));
+  const rule = ruleOf(Schema.decodeUnknownSync(Schema.Struct(aggregationOptionFields))(words));
   const steps = new Set([words.preAggregate ?? []].flat());
   const used = new Set(['aggregate', 'preAggregate', ...Object.keys(rule)]);
   if (steps.has('bucketing')) used.add('bucketSize');

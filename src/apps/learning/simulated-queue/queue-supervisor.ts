@@ -7,7 +7,7 @@ import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { siteAccountHandle, type SiteAccount } from '../../../protocols/learning/private-training/site-budget.ts';
-import { currentOf, type SignedList } from '../../../protocols/learning/queue/list.ts';
+import { currentTrainingOf, type SignedList } from '../../../protocols/learning/queue/list.ts';
 import type { QueueOrder } from '../../../protocols/learning/queue/supervision.ts';
 import { hasEnded, type TrainingFile } from '../../../protocols/learning/training-operations.ts';
 import type { SupervisedWork } from '../../../simulator/supervisor/invited-network.ts';
@@ -111,7 +111,7 @@ export class QueueSupervisor implements SupervisedWork {
 
   get isPending(): boolean {
     const list = this.#listOf(this.#supervisor.network.registrar);
-    return list === undefined || list.trainings.length === 0 || currentOf(list) !== undefined;
+    return list === undefined || list.trainings.length === 0 || currentTrainingOf(list) !== undefined;
   }
 
   describeLag(id: NodeId): string | undefined {
@@ -125,7 +125,7 @@ export class QueueSupervisor implements SupervisedWork {
     const { members } = this.#supervisor.stateOf(registrar);
     const exists = (file: TrainingFile): boolean =>
       members.some((peer) => this.#network.hasFile(peer, 'results', file));
-    const over = list.trainings.slice(0, (currentOf(list)?.number ?? Infinity) - 1).filter(hasEnded);
+    const over = list.trainings.slice(0, (currentTrainingOf(list)?.number ?? Infinity) - 1).filter(hasEnded);
     const missing = over.find((one) => !this.#portsOf(id).state.delivered.includes(one.id) && one.files.every(exists));
     return missing && `lacks the results of training ${missing.number}`;
   }

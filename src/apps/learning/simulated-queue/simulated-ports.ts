@@ -11,8 +11,8 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { forEachBlobRef } from '../../../kernel/storage/blobs.ts';
 import { whyNoUpdate } from '../../../protocols/learning/learner/releases.ts';
 import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
-import { withoutPlaceWords } from '../../../protocols/learning/queue/rules.ts';
-import type { OrderInput, Refusal, Submission } from '../../../protocols/learning/queue/supervision.ts';
+import { invitedTooLateReason } from '../../../protocols/learning/queue/rules.ts';
+import type { OrderInput, LoadRefusal, Submission } from '../../../protocols/learning/queue/supervision.ts';
 import type { TrainingFile } from '../../../protocols/learning/training-operations.ts';
 import { toAsciiName } from '../../../scenario/name.ts';
 import type { SimNode } from '../../../simulator/node/sim-node.ts';
@@ -174,13 +174,13 @@ export class SimulatedPorts implements QueuePorts {
     return { ...this.#network.submitted[scenario.sha256]!, id, number, decliners };
   }
 
-  #load(entry: TrainingEntry): LoadedTraining | Refusal {
+  #load(entry: TrainingEntry): LoadedTraining | LoadRefusal {
     if (!this.has('inputs', entry.scenario)) return { refusal: `it has no ${entry.scenario.name}` };
 
     const assignment = this.#assignmentOf(entry);
     const training = this.#network.trainings.prepare(assignment);
     if ('refusal' in training) return training;
-    if (!training.specifications.some(({ id }) => id === this.node)) return { refusal: withoutPlaceWords };
+    if (!training.specifications.some(({ id }) => id === this.node)) return { refusal: invitedTooLateReason };
 
     const specification = this.#network.trainings.specify(this.node, assignment);
     const vault = new Map(Object.entries(this.#simNode.secrets?.settledEntries() ?? {}));

@@ -3,7 +3,7 @@ import { dirname, resolve } from 'node:path';
 import { expectsAnswer } from '../../../faults/calls/plan.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { isEnabled } from '../../../protocols/learning/editions.ts';
-import type { Refusal } from '../../../protocols/learning/queue/supervision.ts';
+import type { LoadRefusal } from '../../../protocols/learning/queue/supervision.ts';
 import { withOneEdition } from '../../../scenario/edition-key.ts';
 import { planOf } from '../../../scenario/invitations/check.ts';
 import type { OpenedSource } from '../../../scenario/invitations/stewardship.ts';
@@ -83,7 +83,7 @@ export async function inlineSubmissions(written: SourceNode, file: string, regis
   return { kind: 'opened', root };
 }
 
-const refusalOf = (problems: readonly Pick<Problem, 'path' | 'message'>[]): Refusal => ({
+const refusalOf = (problems: readonly Pick<Problem, 'path' | 'message'>[]): LoadRefusal => ({
   refusal: problems.map(({ path, message }) => (path === '' ? message : `${path}: ${message}`)).join('; '),
 });
 
@@ -114,7 +114,7 @@ export function resolveSubmission(
   input: SubmitInput,
   network: ResolvedScenario,
   registry: Registry,
-): ResolvedScenario | Refusal {
+): ResolvedScenario | LoadRefusal {
   const nodes = Object.fromEntries(playingRolesOf(network, registry).map((role) => [role, network.nodes[role]!]));
   const key = JSON.stringify([input.scenario, input.set, nodes]);
   const known = resolutions.get(registry) ?? new Map<string, Resolution>();

@@ -13,7 +13,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { BlobStore } from '../../../kernel/storage/blobs.ts';
 import { isAggregator } from '../../../protocols/learning/queue/rules.ts';
-import type { Refusal } from '../../../protocols/learning/queue/supervision.ts';
+import type { LoadRefusal } from '../../../protocols/learning/queue/supervision.ts';
 import { planOf } from '../../../scenario/invitations/check.ts';
 import type { PreparedRun } from '../../../scenario/invitations/stewardship.ts';
 import { membersOf, prepareSections, specificationsOf, type Prepared } from '../../../scenario/prepare.ts';
@@ -72,7 +72,7 @@ export class Trainings {
   /** Without a client, the nodes of a training are fixed when it is submitted. */
   readonly hasClient: boolean;
   readonly #run: PreparedRun;
-  readonly #prepared = new Map<string, Training | Refusal>();
+  readonly #prepared = new Map<string, Training | LoadRefusal>();
 
   constructor(run: PreparedRun) {
     this.#run = run;
@@ -94,13 +94,13 @@ export class Trainings {
     return this.#run.scenario.calls?.written.find(({ name, input }) => name === submitOperation && isSame(input))?.id;
   }
 
-  resolve(call: Submitted['call']): ResolvedScenario | Refusal {
+  resolve(call: Submitted['call']): ResolvedScenario | LoadRefusal {
     const { scenario, registry } = this.#run;
     const line = scenario.calls?.written.find(({ id }) => id === call);
     return line === undefined ? scenario : resolveSubmission(line.input, scenario, registry);
   }
 
-  prepare({ call, nodes }: Submitted): Training | Refusal {
+  prepare({ call, nodes }: Submitted): Training | LoadRefusal {
     if (call === null) return { ...this.#run.prepared, scenario: this.#run.scenario };
 
     const key = [call, ...nodes].join();
@@ -117,7 +117,7 @@ export class Trainings {
     return training;
   }
 
-  #prepareSubmitted(call: string, members: readonly NodeId[]): Training | Refusal {
+  #prepareSubmitted(call: string, members: readonly NodeId[]): Training | LoadRefusal {
     const { registry, supplies } = this.#run;
     const resolved = this.resolve(call);
     if ('refusal' in resolved) return resolved;

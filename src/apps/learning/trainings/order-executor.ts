@@ -8,7 +8,7 @@ import { trainingWork } from '../../../actors/learning/training-work.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { inputsOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
+import { trainingFilesOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { wantsModels } from '../../../protocols/learning/queue/rules.ts';
 import {
   leftOperation,
@@ -100,7 +100,9 @@ export class OrderExecutor {
 
   *#listMissingInputs(training: TrainingEntry): Steps<TrainingFile[]> {
     const missing = [];
-    for (const file of inputsOf(training)) if (!(yield* wait(this.ports.files.hasInput(file)))) missing.push(file);
+    for (const file of trainingFilesOf(training)) {
+      if (!(yield* wait(this.ports.files.hasInput(file)))) missing.push(file);
+    }
     return missing;
   }
 

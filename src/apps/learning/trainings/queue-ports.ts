@@ -8,7 +8,12 @@ import type { Value } from '../../../kernel/codec.ts';
 import type { ComputeCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
-import type { Inspection, OrderInput, OrderResult, Refusal } from '../../../protocols/learning/queue/supervision.ts';
+import type {
+  Inspection,
+  OrderInput,
+  OrderResult,
+  LoadRefusal,
+} from '../../../protocols/learning/queue/supervision.ts';
 import type { TrainingFile } from '../../../protocols/learning/training-operations.ts';
 
 /** A result, or the promise of one. */
@@ -48,9 +53,9 @@ export interface ScenarioPort {
   store(input: OrderInput<'queue/store'>): Awaitable<OrderResult<'queue/store'>>;
   /** Makes and stores the summary; null if no node takes one. */
   summarize(training: TrainingEntry): Awaitable<TrainingFile | null>;
-  load(training: TrainingEntry): Awaitable<LoadedTraining | Refusal>;
+  load(training: TrainingEntry): Awaitable<LoadedTraining | LoadRefusal>;
   /** Tells the owner why the node declines a training, and gives what the registrar is told. */
-  decline(training: TrainingEntry, reason: string): Awaitable<Refusal>;
+  decline(training: TrainingEntry, reason: string): Awaitable<LoadRefusal>;
 }
 
 /** The owner of a site. */

@@ -11,7 +11,7 @@ import { appendFileSync, existsSync, mkdirSync, readdirSync, rmSync, statSync, t
 import { dirname, join } from 'node:path';
 import { orRefuse } from '../../../platform/refused.ts';
 import { publishDraft, replaceFile, syncFolder } from '../../../platform/whole-file.ts';
-import { inputsOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
+import { trainingFilesOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import type { TrainingFile } from '../../../protocols/learning/training-operations.ts';
 import { readPiece, receiveFile, sha256OfFile } from './pieces.ts';
 
@@ -71,7 +71,7 @@ export class TrainingFiles {
 
   /** Undefined unless this node has the very file that the list names. Its owner may have put another in its place. */
   async pieceOf(training: TrainingEntry, fileName: string, offset: number): Promise<Uint8Array | undefined> {
-    const input = inputsOf(training).find(({ name }) => name === fileName);
+    const input = trainingFilesOf(training).find(({ name }) => name === fileName);
     if (input !== undefined) return readPiece(this.inputPath(input), offset);
     const result = this.#resultsOf(training).find(({ name }) => name === fileName);
     if (result === undefined) return undefined;

@@ -9,8 +9,8 @@ import { NodeRefused } from '../../../live/service/node-refused.ts';
 import { loadNodeOf, type LoadedNode } from '../../../live/service/start/load-node.ts';
 import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
 import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
-import { withoutPlaceWords } from '../../../protocols/learning/queue/rules.ts';
-import type { Refusal } from '../../../protocols/learning/queue/supervision.ts';
+import { invitedTooLateReason } from '../../../protocols/learning/queue/rules.ts';
+import type { LoadRefusal } from '../../../protocols/learning/queue/supervision.ts';
 import type { Problem } from '../../../scenario/problems.ts';
 import type { SiteNode } from '../node/complete-node.ts';
 import { ReleaseLog } from '../node/release-log.ts';
@@ -70,7 +70,7 @@ export class TrainingLoader implements ScenarioPort, OwnerPort {
   }
 
   /** Logs why the node declines a training, and gives what the registrar may know of that. */
-  async declineFor({ number, name }: TrainingEntry, error: unknown): Promise<Refusal> {
+  async declineFor({ number, name }: TrainingEntry, error: unknown): Promise<LoadRefusal> {
     this.loaded = undefined;
     if (this.#parts.signal().aborted) return { refusal: 'it was interrupted' };
 
@@ -104,7 +104,7 @@ export class TrainingLoader implements ScenarioPort, OwnerPort {
     const installation = await participant.installation();
     const scenario = await admitScenario(this.#wordsOf(training), summaryPath !== null, installation);
     const hasPlace = nodeIdsOf(scenario.scenario.nodes).includes(installation.node);
-    if (!hasPlace && workingRoleOf(membership.roster) !== undefined) throw refusalOfSite(withoutPlaceWords);
+    if (!hasPlace && workingRoleOf(membership.roster) !== undefined) throw refusalOfSite(invitedTooLateReason);
 
     const options = { membership, dataFolders, summaryPath, config: { trainingRun: { number: training.number } } };
     const loading = await loadNodeOf(scenario, installation.configuration, options);

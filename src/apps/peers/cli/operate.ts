@@ -91,7 +91,7 @@ export function operate(operation: string, command: Command, terminal: Terminal)
 
 /** Writes a coordinator's result beside the saved model, and gives the lines for a terminal. */
 async function reportModel({ result, ...model }: Json, out: string | undefined, terminal: Terminal): Promise<string[]> {
-  const { isTrainingResult, listResultLines } = await import('../../../protocols/learning/result/words.ts');
+  const { isTrainingResult, listResultLines } = await import('../../../protocols/learning/result/description.ts');
   if (!isTrainingResult(result)) return resultLines(model);
   if (out !== undefined) writeResultBeside(out, result, terminal.words);
   return [...resultLines(model), ...listResultLines(result)];

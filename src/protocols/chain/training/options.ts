@@ -22,7 +22,7 @@ import { idleLearningKeys } from '../../learning/training/idle-keys.ts';
 import {
   learningAdvice,
   learningFiles,
-  learningWords,
+  learningOptionFields,
   prepareLearning,
   type LearningOptions,
 } from '../../learning/training/learning.ts';
@@ -35,7 +35,7 @@ const option = <S extends Schema.Top>(schema: S, usual: S['Encoded'], about: str
   described(withDefault(schema, usual), about);
 
 const Words = Schema.Struct({
-  ...learningWords,
+  ...learningOptionFields,
   seed: option(between(0, Number.MAX_SAFE_INTEGER), 1, 'Seed of data, first weights and batches.'),
   rounds: option(between(1, roundsMax), 10, 'Rounds of the job.'),
   localEpochs: option(between(1, 1_000), 1, 'Passes over its shard that a contributor makes a round.'),

@@ -6,7 +6,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
-import { wordsOf, WordsSchema } from '../training/messages.ts';
+import { toShortText, ShortTextSchema } from '../training/messages.ts';
 import { declinersOf } from '../training/options.ts';
 import { hasFullResult } from '../training/site-metrics.ts';
 import { releaseRefusal, type LocalStep } from './local-learner.ts';
@@ -15,7 +15,7 @@ import { learnersOf, type LearnerOptions } from './options.ts';
 import { whyNoUpdate } from './releases.ts';
 
 /** A section spreads these into its schema. */
-export const attendanceWords = {
+export const attendanceOptionFields = {
   awaitSites: described(
     Schema.optionalKey(DurationUs),
     'How long a silent site is awaited: at the start, at the end, and when no other can train. By default 5m.',
@@ -50,7 +50,7 @@ export function sitesAbsent(options: LearnerOptions, absent: readonly NodeId[]):
 /** Why a site trains no more. One that has trained before still evaluates, and gets the model. */
 export type LeftOut = typeof LeftOutSchema.Type;
 export const LeftOutSchema = Schema.Struct({
-  reason: WordsSchema,
+  reason: ShortTextSchema,
   wantsModel: Schema.Boolean,
   /** Under `result: full`: only its training fails, so its held-out rows still count. */
   evaluates: Schema.optionalKey(Schema.Literal(true)),
@@ -71,7 +71,7 @@ export function leaveTraining(step: LocalStep, { hasTrained, ...refusal }: Leavi
   const hasTakenPart = hasTrained || (local?.stepsCharged ?? 0) > 0;
   const evaluates = hasFullResult(options) && refusal.reason === failedTrainingsReason;
   const wantsModel = hasTakenPart && whyNoUpdate(options) === undefined;
-  return { reason: wordsOf(refusal.reason), wantsModel, ...(evaluates && { evaluates }) };
+  return { reason: toShortText(refusal.reason), wantsModel, ...(evaluates && { evaluates }) };
 }
 
 /** A site that does not train: it is left out, or else silent. */
@@ -86,4 +86,4 @@ export function describeMissingSites(missing: readonly Missing[]): string {
 
 /** The reason of a training that stops for lack of sites. */
 export const describeLackOfSites = (missing: readonly Missing[]): string =>
-  wordsOf(`too few sites can train (${describeMissingSites(missing)})`);
+  toShortText(`too few sites can train (${describeMissingSites(missing)})`);

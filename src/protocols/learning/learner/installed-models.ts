@@ -14,7 +14,7 @@ import { initializedModel, initializeRequest } from '../../../ml/training/traine
 import { unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
 import { Name } from '../../personal-data/documents.ts';
 import { modelFor } from '../training/model.ts';
-import { askingForNoise } from '../training/trainer.ts';
+import { withNoiseRequest } from '../training/trainer.ts';
 
 const builtInModels: readonly string[] = ['softmax', 'mlp', 'cnn'];
 /** The name by which an order asks for the model of the installed trainer. */
@@ -107,7 +107,7 @@ export function buildModel(
     return { model: modelFor(words, data, { counts: {}, module: () => ({ id: id!, exports: moduleOf(id!) }) }) };
   }
 
-  const answer = askProgram(() => askingForNoise(initializeRequest(data, order.seed), order));
+  const answer = askProgram(() => withNoiseRequest(initializeRequest(data, order.seed), order));
   if ('fault' in answer) throw new ModelRefused(`the trainer ${answer.fault}`);
   if (order.privacy && unconfirmedSetting(answer, order.privacy)) {
     throw new NoiseUnconfirmed('the trainer adds no noise');

@@ -19,7 +19,7 @@ import type { Revoked } from '../../personal-data/revocation.ts';
 import { personalRowsKey } from '../../personal-data/store.ts';
 import { replaceSpending, spendingOf } from '../private-training/spending.ts';
 import { countSteps, type OwnSpending } from '../private-training/step-count.ts';
-import { refusalWords, type Paid } from '../private-training/worker-acts.ts';
+import { describeActRefusal, type Paid } from '../private-training/worker-acts.ts';
 import type { SiteReport } from '../training/site-figures.ts';
 import { batchOfSteps, siteDataOf } from '../training/site-options.ts';
 import { evaluateCommand, trainCommand, type LocalSteps, type OwnShard, type Trained } from './commands.ts';
@@ -224,7 +224,7 @@ function takeVaultResults(step: LocalStep, ticket: Value, results: readonly Valu
 
 function takeVaultRefusal(step: LocalStep, event: Extract<VaultEvent, { type: 'vaultRefused' }>): Refusal {
   const { key, round } = event.ticket as Ticket;
-  const reason = refusalWords(event.reason);
+  const reason = describeActRefusal(event.reason);
   const hasDiskFailed = event.call < 0;
   step.commands.push(observation('release-refused', { round, reason }));
   return hasDiskFailed ? { key, reason, isFinal: false } : { key, ...leaveFor(step, reason) };

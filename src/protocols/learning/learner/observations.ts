@@ -6,7 +6,7 @@ import type { Measure, RunOutcome } from '../../../authoring/protocols/define.ts
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import { trainedModelFile, trainedOf } from '../training/provenance.ts';
+import { trainedModelFile, asTrainedSection } from '../training/provenance.ts';
 
 /** Federated rounds have these too. */
 export const commonRecords = {
@@ -64,7 +64,7 @@ export const learnerOutcome: RunOutcome = {
   roundField: 'round',
   modelField: 'weights',
   isExclusive: true,
-  modelFile: (section, weights) => trainedModelFile(trainedOf(section), weights),
+  modelFile: (section, weights) => trainedModelFile(asTrainedSection(section), weights),
 };
 
 /** The command that observes something. */

@@ -24,14 +24,14 @@ import { faultOfSchedule } from '../../../ml/strategies/schedules.ts';
 import { faultOfSteps } from '../../../ml/tasks/local-training.ts';
 import { localStepsMax } from '../../../ml/tasks/task-inputs.ts';
 import { partitionAdvice } from '../../data-sets/words.ts';
-import { compressionOf, compressionWords } from '../compression-options.ts';
+import { compressionOf, compressionOptionFields } from '../compression-options.ts';
 import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
 import {
   preparePrivate,
   withoutSiteDate,
   privacyHooks,
   privateAdvice,
-  privateWords,
+  privateOptionFields,
   type PrivateOptions,
 } from '../private-training/options.ts';
 import { dealTables, notesOnTables } from '../private-training/own-tables.ts';
@@ -41,7 +41,7 @@ import { idleLearningKeys, idlePrivacyKeys, idleSiteKeys } from '../training/idl
 import {
   learningAdvice,
   learningFiles,
-  learningWords,
+  learningOptionFields,
   prepareLearning,
   type LearningOptions,
 } from '../training/learning.ts';
@@ -49,22 +49,22 @@ import { modelModules } from '../training/model.ts';
 import {
   refuseUnmeasurable,
   siteMetricsAdvice,
-  siteMetricsWords,
+  siteMetricsOptionFields,
   withDefaultResult,
 } from '../training/site-metrics.ts';
 import type { TrainingWay } from '../training/site-options.ts';
-import { hasSites, siteWords, withPrediction } from '../training/site-shape.ts';
+import { hasSites, siteOptionFields, withPrediction } from '../training/site-shape.ts';
 import { refuseBesideSites, siteHooks } from '../training/sites.ts';
-import { strategyWords } from '../training/strategy.ts';
+import { strategyOptionFields } from '../training/strategy.ts';
 import { contradictedProtection } from '../training/summary-check.ts';
-import { simulatedTrainerKeys, trainerProgram, trainerWords } from '../training/trainer.ts';
+import { simulatedTrainerKeys, trainerProgram, trainerOptionFields } from '../training/trainer.ts';
 import { prepareWeighing } from '../training/weighing.ts';
 import { withSiteDefaults, type SiteDefaults } from './site-defaults.ts';
 
 /** A section spreads these into its schema, and may then give some of them another default or description. */
-export const learnerWords = {
-  ...learningWords,
-  ...trainerWords,
+export const learnerOptionFields = {
+  ...learningOptionFields,
+  ...trainerOptionFields,
   seed: described(withDefault(between(0, Number.MAX_SAFE_INTEGER), 1), 'Seed of data, first weights and batches.'),
   rounds: described(
     withDefault(between(1, 1_000_000), 20),
@@ -75,32 +75,32 @@ export const learnerWords = {
     'Steps of its optimiser that a worker takes between two exchanges.',
   ),
   batch: described(withDefault(between(1, 65_536), 32), 'Samples of one step.'),
-  optimizer: described(strategyWords.optimizer, 'The optimiser of the workers; sgd where it is left out.'),
+  optimizer: described(strategyOptionFields.optimizer, 'The optimiser of the workers; sgd where it is left out.'),
   momentum: described(
     withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })), 0.9),
     'Momentum of sgd.',
   ),
-  weightDecay: strategyWords.weightDecay,
-  rateSchedule: strategyWords.rateSchedule,
+  weightDecay: strategyOptionFields.weightDecay,
+  rateSchedule: strategyOptionFields.rateSchedule,
   evaluateEvery: described(
     withDefault(between(1, 1_000_000), 1),
     'Rounds between two evaluations; the last round always has one.',
   ),
-  ...compressionWords,
+  ...compressionOptionFields,
 } as const;
 
-export type LearnerWords = Schema.Struct.Type<typeof learnerWords>;
+export type RawLearnerOptions = Schema.Struct.Type<typeof learnerOptionFields>;
 
-/** In place of `learnerWords`, for a section whose role trains through the local learner, which applies these keys. */
-export const localLearnerWords = {
-  ...learnerWords,
-  ...siteWords,
-  ...siteMetricsWords,
-  ...privateWords,
-  secureAggregation: described(privateWords.secureAggregation, 'Refused: only the section training has masks.'),
+/** In place of `learnerOptionFields`, for a section whose role trains through the local learner, which applies these keys. */
+export const localLearnerOptionFields = {
+  ...learnerOptionFields,
+  ...siteOptionFields,
+  ...siteMetricsOptionFields,
+  ...privateOptionFields,
+  secureAggregation: described(privateOptionFields.secureAggregation, 'Refused: only the section training has masks.'),
 } as const;
 
-type LocalWords = Schema.Struct.Type<typeof localLearnerWords>;
+type RawLocalOptions = Schema.Struct.Type<typeof localLearnerOptionFields>;
 
 export interface Learners {
   readonly role: string;
@@ -109,7 +109,7 @@ export interface Learners {
   readonly indices?: readonly number[];
 }
 
-interface Prepared extends LearningOptions, PrivateOptions, Pick<LocalWords, 'siteMetrics' | 'result'> {
+interface Prepared extends LearningOptions, PrivateOptions, Pick<RawLocalOptions, 'siteMetrics' | 'result'> {
   readonly compression: Compression | null;
   /** The nodes of this role share the training set. */
   readonly learners: Learners;
@@ -117,28 +117,28 @@ interface Prepared extends LearningOptions, PrivateOptions, Pick<LocalWords, 'si
   readonly plannedTrainings?: number;
 }
 
-/** A prepared section with these words. */
-export type LearnerOptions<Words extends LearnerWords = LearnerWords> = Omit<Words, keyof Prepared> & Prepared;
+/** A prepared section with these keys. */
+export type LearnerOptions<Raw extends RawLearnerOptions = RawLearnerOptions> = Omit<Raw, keyof Prepared> & Prepared;
 
-interface LearnerSection<Words extends LearnerWords> {
+interface LearnerSection<Raw extends RawLearnerOptions> {
   readonly key: string;
   readonly about: string;
   /** The role that trains. */
   readonly role: string;
-  readonly schema: Schema.Codec<Words, unknown> & { readonly fields: object };
+  readonly schema: Schema.Codec<Raw, unknown> & { readonly fields: object };
   /**
    * Checks the section's own keys, and gives further or changed options. It gets `privacy` and `consent` as they were
    * written, because the noise follows from the `localSteps` that it leaves. Throws `SectionRefused`.
    */
-  readonly prepare?: (options: LearnerOptions<Words>, input: PrepareInput) => object;
+  readonly prepare?: (options: LearnerOptions<Raw>, input: PrepareInput) => object;
   /** For how many trainings of one node the default noise is planned; `rounds` if it is left out. */
-  readonly plannedTrainings?: (options: LearnerOptions<Words>) => number;
+  readonly plannedTrainings?: (options: LearnerOptions<Raw>) => number;
   readonly siteDefaults?: SiteDefaults;
   readonly idleKeys?: SectionDefinition['idleKeys'];
-  readonly advise?: (words: Words, counts: PrepareInput['counts']) => readonly string[];
+  readonly advise?: (raw: Raw, counts: PrepareInput['counts']) => readonly string[];
   readonly timeouts?: SectionDefinition['timeouts'];
   /** Modules beside the model's. */
-  readonly modules?: (words: Words) => readonly string[];
+  readonly modules?: (raw: Raw) => readonly string[];
 }
 
 /** Rewrites a sentence about `training` for the section `key`. A file name such as training.csv stays. */
@@ -150,18 +150,18 @@ function renameKeys(sentence: string, key: string, fields: object): string {
     .replace(/, or (?:use )?dp-fedavg$/u, '$& in the section training');
 }
 
-export function learnerSection<Words extends LearnerWords>(definition: LearnerSection<Words>): SectionDefinition {
+export function learnerSection<Raw extends RawLearnerOptions>(definition: LearnerSection<Raw>): SectionDefinition {
   const { key, about, role, schema } = definition;
   const way = { key, role };
   // A user's section may have keys such as `privacy` with a meaning of its own.
   const isLocal = Object.hasOwn(schema.fields, 'siteMetrics');
-  const wordsOf = (section: ValueMap): Words => section as ValueMap & Words;
+  const asRawOptions = (section: ValueMap): Raw => section as ValueMap & Raw;
   const renamed = (sentence: string): string => renameKeys(sentence, key, schema.fields);
 
-  function prepare(words: Words, input: PrepareInput): object {
-    if (isLocal) refuseWhatCannotWork(words);
-    const { prepared, rowsPerWorker } = prepareLearner(words, way, input);
-    const common = { ...withoutShape(words, isLocal), ...prepared };
+  function prepare(raw: Raw, input: PrepareInput): object {
+    if (isLocal) refuseWhatCannotWork(raw);
+    const { prepared, rowsPerWorker } = prepareLearner(raw, way, input);
+    const common = { ...withoutShape(raw, isLocal), ...prepared };
     const options = { ...common, ...definition.prepare?.(common, input) };
     if (!isLocal) return options;
 
@@ -169,9 +169,9 @@ export function learnerSection<Words extends LearnerWords>(definition: LearnerSe
     return {
       ...withoutSiteDate(options),
       // Unlike a federated round, a learner has no limit on its weight unless the scenario declares one.
-      ...((words as LocalWords).consent?.rowsAt && prepareWeighing(words, prepared, { ...input, way })),
-      ...prepareProtection(words, options, { rowsPerWorker, trainings }),
-      ...dealTables(words, input, role),
+      ...((raw as RawLocalOptions).consent?.rowsAt && prepareWeighing(raw, prepared, { ...input, way })),
+      ...prepareProtection(raw, options, { rowsPerWorker, trainings }),
+      ...dealTables(raw, input, role),
       ...(options.privacy && { plannedTrainings: trainings }),
     };
   }
@@ -182,23 +182,26 @@ export function learnerSection<Words extends LearnerWords>(definition: LearnerSe
     schema,
     sizes: ['rounds'],
     simulatedKeys: simulatedTrainerKeys,
-    ...siteHooks(way, (section) => learningFiles(wordsOf(section))),
+    ...siteHooks(way, (section) => learningFiles(asRawOptions(section))),
     ...(isLocal && privacyHooks(way)),
     ...(isLocal && {
       withDefaults: (section: ValueMap, input: DefaultsInput) =>
         withSiteDefaults(withDefaultResult(section, input), input, definition),
     }),
-    summaryFor: (section, node) => summaryUseOf(wordsOf(section), parseNodeId(node)?.role === role),
-    modules: (section) => [...modelModules(wordsOf(section)), ...(definition.modules?.(wordsOf(section)) ?? [])],
+    summaryFor: (section, node) => summaryUseOf(asRawOptions(section), parseNodeId(node)?.role === role),
+    modules: (section) => [
+      ...modelModules(asRawOptions(section)),
+      ...(definition.modules?.(asRawOptions(section)) ?? []),
+    ],
     notesOnFiles(section, input) {
-      const words = wordsOf(section);
-      const ofPersons = isLocal ? [...notesOnTables(words, { ...input, way }), ...notesOnDelta(words, input)] : [];
-      return [...notesOnData(words, { ...input, way }), ...ofPersons].map(renamed);
+      const raw = asRawOptions(section);
+      const ofPersons = isLocal ? [...notesOnTables(raw, { ...input, way }), ...notesOnDelta(raw, input)] : [];
+      return [...notesOnData(raw, { ...input, way }), ...ofPersons].map(renamed);
     },
-    program: (section) => programOf(wordsOf(section), role),
+    program: (section) => programOf(asRawOptions(section), role),
     prepare(section, input) {
       try {
-        return prepare(wordsOf(section), input) as ValueMap;
+        return prepare(asRawOptions(section), input) as ValueMap;
       } catch (error) {
         throw error instanceof SectionRefused ? new SectionRefused(renamed(error.message), error.path) : error;
       }
@@ -211,42 +214,42 @@ export function learnerSection<Words extends LearnerWords>(definition: LearnerSe
       ...(definition.idleKeys ?? []),
     ],
     advise(section, counts) {
-      const words = wordsOf(section);
-      const ofPrivacy = isLocal ? privacyAdvice(words, counts[role] ?? 0) : [];
-      const own = definition.advise?.(words, counts) ?? [];
-      return [...learningAdvice(words), ...partitionAdvice(words), ...ofPrivacy, ...own].map(renamed);
+      const raw = asRawOptions(section);
+      const ofPrivacy = isLocal ? privacyAdvice(raw, counts[role] ?? 0) : [];
+      const own = definition.advise?.(raw, counts) ?? [];
+      return [...learningAdvice(raw), ...partitionAdvice(raw), ...ofPrivacy, ...own].map(renamed);
     },
   };
 }
 
 /** Prepared options have the key `sites` only if there are sites, and then not as it was written. */
-function withoutShape<Words extends LocalWords>(words: Words, isLocal: boolean): Words {
-  const { sites: _, ...rest } = words;
-  return isLocal ? (rest as Words) : words;
+function withoutShape<Raw extends RawLocalOptions>(raw: Raw, isLocal: boolean): Raw {
+  const { sites: _, ...rest } = raw;
+  return isLocal ? (rest as Raw) : raw;
 }
 
-const privacyAdvice = (words: LocalWords, workers: number): string[] =>
-  words.secureAggregation === undefined
-    ? [...privateAdvice(words), ...siteMetricsAdvice(words), ...deltaAdvice(words, workers)]
+const privacyAdvice = (raw: RawLocalOptions, workers: number): string[] =>
+  raw.secureAggregation === undefined
+    ? [...privateAdvice(raw), ...siteMetricsAdvice(raw), ...deltaAdvice(raw, workers)]
     : [];
 
-function refuseWhatCannotWork(words: LocalWords): void {
+function refuseWhatCannotWork(raw: RawLocalOptions): void {
   const why = 'masks cancel only in the sum of a federated round';
-  if (words.secureAggregation !== undefined) {
+  if (raw.secureAggregation !== undefined) {
     const remedy = 'use the section training, or protect each update by privacy with dp-sgd';
     throw new SectionRefused(`${why}: ${remedy}`, ['secureAggregation']);
   }
-  if (words.privacy?.mechanism === 'dp-fedavg') {
+  if (raw.privacy?.mechanism === 'dp-fedavg') {
     const remedy = 'take dp-sgd, or use the section training';
     throw new SectionRefused(`dp-fedavg needs masks, and ${why}: ${remedy}`, ['privacy', 'mechanism']);
   }
-  if (hasSites(words)) refuseBesideSites(words);
-  refuseUnmeasurable(words);
+  if (hasSites(raw)) refuseBesideSites(raw);
+  refuseUnmeasurable(raw);
 }
 
-function programOf(words: LocalWords, role: string): ProgramDefinition | undefined {
-  const program = trainerProgram({ ...words, ...(hasSites(words) && { stretched: ['trainerTimeout'] }) }, role);
-  if (program === undefined || !isFlower(words.trainer)) return program;
+function programOf(raw: RawLocalOptions, role: string): ProgramDefinition | undefined {
+  const program = trainerProgram({ ...raw, ...(hasSites(raw) && { stretched: ['trainerTimeout'] }) }, role);
+  if (program === undefined || !isFlower(raw.trainer)) return program;
   return {
     ...program,
     opening() {
@@ -258,12 +261,12 @@ function programOf(words: LocalWords, role: string): ProgramDefinition | undefin
 
 /** Prepares `privacy` and `consent`. Throws `SectionRefused`. */
 function prepareProtection(
-  words: LocalWords,
+  raw: RawLocalOptions,
   { model, learners, localSteps }: Pick<LearnerOptions, 'model' | 'learners' | 'localSteps'>,
   { rowsPerWorker, trainings }: { readonly rowsPerWorker: number; readonly trainings: number },
 ): PrivateOptions {
   return preparePrivate(
-    { ...words, localEpochs: 1 },
+    { ...raw, localEpochs: 1 },
     {
       model,
       aggregate: { name: 'mean' },
@@ -278,25 +281,25 @@ function prepareProtection(
 }
 
 /** With sites, every deployed node takes the model and the first weights from `orrery deploy`. */
-function summaryUseOf(words: LocalWords, isSite: boolean): SummaryUse | undefined {
-  if (!hasSites(words)) return undefined;
+function summaryUseOf(raw: RawLocalOptions, isSite: boolean): SummaryUse | undefined {
+  if (!hasSites(raw)) return undefined;
   return {
     callsProgram: isSite,
     blobsUnder: ['model', 'start', 'modelProvenance'],
     isBinding: true,
     contradictedKey(section) {
       const prepared = section as ValueMap & LearnerOptions;
-      if (prepared.localSteps > words.localSteps) return 'localSteps';
+      if (prepared.localSteps > raw.localSteps) return 'localSteps';
       if (prepared.sites === undefined) return 'sites';
       // Neither figure matters once the noise is known.
       const plan = { rowsPerWorker: 0, trainings: 1 };
-      return contradictedProtection(words, prepared, (own) => prepareProtection(own, prepared, plan));
+      return contradictedProtection(raw, prepared, (own) => prepareProtection(own, prepared, plan));
     },
   };
 }
 
 function prepareLearner(
-  words: LearnerWords,
+  raw: RawLearnerOptions,
   way: TrainingWay,
   input: PrepareInput,
 ): { readonly prepared: Prepared; readonly rowsPerWorker: number } {
@@ -304,17 +307,17 @@ function prepareLearner(
   // Unlike the counts, the indices include nodes that are invited later.
   const count = input.indices?.[role]?.length ?? input.counts[role] ?? 0;
   if (count === 0) throw new SectionRefused(`a training needs at least one ${role}, and the scenario has none`, []);
-  const fault = faultOfSchedule(words.rateSchedule ?? 'constant');
+  const fault = faultOfSchedule(raw.rateSchedule ?? 'constant');
   if (fault !== undefined) throw new SectionRefused(fault, ['rateSchedule']);
 
   let rowsPerWorker = quadraticSamplesPerWorker;
   const inspectData = (train: Dataset): void => {
     rowsPerWorker = train.labels.length / count;
-    const tooLong = faultOfSteps(train, words.localSteps, Math.min(words.batch, train.labels.length));
+    const tooLong = faultOfSteps(train, raw.localSteps, Math.min(raw.batch, train.labels.length));
     if (tooLong !== undefined) throw new SectionRefused(tooLong, ['localSteps']);
   };
   const counts = { ...input.counts, worker: count };
-  const learning = prepareLearning(withPrediction(words), { ...input, counts, way }, inspectData);
+  const learning = prepareLearning(withPrediction(raw), { ...input, counts, way }, inspectData);
   if (learning.start !== null && learning.start.bytes > limits.blobBytesMax) {
     const sizes = `the model has ${learning.start.bytes / 4} weights, and this way of training takes ${limits.blobBytesMax / 4}`;
     throw new SectionRefused(`${sizes}: use federated rounds, or a smaller model`, []);
@@ -325,7 +328,7 @@ function prepareLearner(
   // A given partition assigns clients by a node's index, so each index must be among those that get some.
   const partition =
     learning.partition.name === 'given' ? { ...learning.partition, workers: last + 1 } : learning.partition;
-  return { prepared: { ...learning, partition, compression: compressionOf(words), learners }, rowsPerWorker };
+  return { prepared: { ...learning, partition, compression: compressionOf(raw), learners }, rowsPerWorker };
 }
 
 /** The prepared section `key` of a node's configuration. */
@@ -337,7 +340,7 @@ export const learnersOf = ({ learners: { role, count, indices } }: Pick<LearnerO
   Array.from({ length: count }, (_, place) => makeNodeId(role, indices?.[place] ?? place));
 
 /** How many numbers the model, and an update of it, has. */
-export const lengthOf = ({ model }: Pick<LearnerOptions, 'model'>): number => parameterCount(model);
+export const modelLengthOf = ({ model }: Pick<LearnerOptions, 'model'>): number => parameterCount(model);
 
 export const isEvaluated = (
   { rounds, evaluateEvery }: Pick<LearnerOptions, 'rounds' | 'evaluateEvery'>,

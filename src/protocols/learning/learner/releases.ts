@@ -10,7 +10,7 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { allows, defaultPolicy } from '../../../ml/data/sites/site-policy.ts';
 import type { HeldOutSums } from '../../../ml/training/held-out-sums.ts';
-import { byName, type Figures, type SiteReport } from '../training/site-figures.ts';
+import { figuresByName, type Figures, type SiteReport } from '../training/site-figures.ts';
 import { sharesMetrics } from '../training/site-metrics.ts';
 import { faultOfCount, policyOf, siteDataOf } from '../training/site-options.ts';
 import { observation } from './observations.ts';
@@ -119,7 +119,7 @@ export function reportEntry(round: number, report: SiteReport): ValueMap | undef
   return {
     what: 'metrics',
     round,
-    figures: byName(report),
+    figures: figuresByName(report),
     ...(test && { testSamples: test.samples }),
     ...(test?.sums && { sums: test.sums }),
     ...(training && { samples: training.samples }),

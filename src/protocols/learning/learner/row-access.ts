@@ -22,7 +22,7 @@ import {
   type Holding,
   type OpenedShard,
   type Paid,
-  type Terms,
+  type ConsentContext,
   type Withdrawn,
 } from '../private-training/worker-acts.ts';
 import { observation } from './observations.ts';
@@ -33,7 +33,7 @@ import { costsBudget, type LocalOptions, type Site } from './site.ts';
 export type OpenedRows = OpenedShard | ChargedSite | null;
 
 /** What all acts on persons take. */
-const consentTermsOf = ({ self, options }: Site, atUs: Micros): Terms => ({
+const consentTermsOf = ({ self, options }: Site, atUs: Micros): ConsentContext => ({
   node: self,
   consent: present(options.consent, 'the options of consent'),
   privacy: options.privacy ?? null,

@@ -39,7 +39,7 @@ export function withSiteDefaults(
   return { ...section, ...Object.fromEntries(defaults.filter(([word]) => !isWritten(word))) };
 }
 
-interface StepWords {
+interface RawStepOptions {
   readonly dataset: string;
   readonly rate: number | 'auto';
   readonly optimizer?: string;
@@ -51,8 +51,8 @@ interface StepWords {
 const slowStepsMin = 500;
 
 /** Warns of sites that take few `steps` in all at the automatic rate, with Adam or without momentum. */
-export function adviseOnSlowSteps(words: StepWords, key: string, steps: number): string[] {
-  const { dataset, rate, optimizer = 'sgd', momentum, privacy } = words;
+export function adviseOnSlowSteps(raw: RawStepOptions, key: string, steps: number): string[] {
+  const { dataset, rate, optimizer = 'sgd', momentum, privacy } = raw;
   const isSlow = optimizer !== 'sgd' || (momentum === 0 && privacy === undefined);
   if (dataset !== 'sites' || rate !== 'auto' || !isSlow || steps >= slowStepsMin) return [];
 

@@ -6,7 +6,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { TrainerReport } from '../../../ml/training/trainer-reports.ts';
 import { figuresRefused } from '../training/site-delivery.ts';
-import { byName, faultOfFigures, figuresOf, type SiteReport } from '../training/site-figures.ts';
+import { figuresByName, faultOfFigures, measuredFiguresOf, type SiteReport } from '../training/site-figures.ts';
 import { hasFullResult, sharesMetrics } from '../training/site-metrics.ts';
 import { siteDataOf } from '../training/site-options.ts';
 import { observation } from './observations.ts';
@@ -35,7 +35,7 @@ export function judgeEvaluation(
   result: Value,
 ): { readonly report: SiteReport; readonly warnings: readonly RecordCommand[] } {
   const measured = result as TrainerReport;
-  const test = figuresOf(measured, measured.samples ?? siteDataOf(site.options).testSamples);
+  const test = measuredFiguresOf(measured, measured.samples ?? siteDataOf(site.options).testSamples);
   // A trainer that evaluates nothing counts no samples.
   if (test.samples === 0) return { report: {}, warnings: [] };
 
@@ -50,6 +50,6 @@ export const observeEvaluation = (round: number, report: SiteReport, owner?: Nod
   observation('site-evaluated', {
     round,
     samples: report.test?.samples ?? 0,
-    figures: byName(report),
+    figures: figuresByName(report),
     ...(owner && { owner }),
   });

@@ -1,11 +1,11 @@
-/** A site's privacy limit, as its learner applies it to a training. */
+/** Applies the privacy limit that a site's owner has set to a training. */
 import { ActRefused, type ActContext } from '../../../crypto/acts.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { VaultCall, VaultCommand } from '../../../kernel/vault.ts';
 import { isAtSites } from '../private-training/options.ts';
 import { chargedSiteAccount, siteAccountIn, type SiteUse } from '../private-training/site-budget.ts';
 import { countSpending, type StepCount } from '../private-training/step-count.ts';
-import { refusalWords } from '../private-training/worker-acts.ts';
+import { describeActRefusal } from '../private-training/worker-acts.ts';
 import { hasFullResult, sharesMetrics } from '../training/site-metrics.ts';
 import { costsBudget, hostSettingsOf, type LocalOptions, type Site } from './site.ts';
 
@@ -100,7 +100,7 @@ function judgeTraining(config: ValueMap, vault: Pick<ActContext, 'get'>, section
   } catch (error) {
     if (!(error instanceof ActRefused)) throw error;
     const isOfLimit = ['noiseRequired', 'spentSiteBudget'].includes(error.message);
-    return { refused: refusalWords(error.message), notes: isOfLimit ? originOfLimit(use, vault) : [] };
+    return { refused: describeActRefusal(error.message), notes: isOfLimit ? originOfLimit(use, vault) : [] };
   }
 }
 

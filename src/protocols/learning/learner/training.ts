@@ -25,7 +25,7 @@ import { trainTask } from '../../../ml/tasks/training-tasks.ts';
 import { addUp } from '../../../ml/training/held-out-sums.ts';
 import { trainLocally } from '../../../ml/training/local-training.ts';
 import type { TrainingResult } from '../../../ml/training/training.ts';
-import { entropyOf } from '../private-training/entropy.ts';
+import { expandSeed } from '../private-training/entropy.ts';
 
 /** Without `rowsOfPersons`, the shard names its persons if it has any. */
 type Noise = Omit<DpSgdOptions, 'entropy' | 'rowsOfPersons'> & Partial<Pick<DpSgdOptions, 'rowsOfPersons'>>;
@@ -72,7 +72,7 @@ export function trainByDpSgd(
     throw new TaskRefused("rowsOfPersons: they do not add up to the shard's rows");
   }
   if (model.name === 'process') return trainInProcess({ model, privacy }, begun, seed);
-  const entropy = entropyOf(primitivesPure, seed);
+  const entropy = expandSeed(primitivesPure, seed);
   return trainPrivately(model, weights, data, options, { ...privacy, rowsOfPersons, entropy });
 }
 
@@ -86,7 +86,7 @@ export function trainOnOrder(order: TrainingOrder, context: TaskContext): TrainR
   if (model.name === 'statistics') {
     // A lower rate would be charged as if it hid who takes part.
     if (privacy.samplingRate !== 1) throw new TaskRefused('samplingRate: statistics take all rows');
-    const noise = { noiseMultiplier: privacy.noiseMultiplier, entropy: entropyOf(primitivesPure, seed) };
+    const noise = { noiseMultiplier: privacy.noiseMultiplier, entropy: expandSeed(primitivesPure, seed) };
     return sumAtSite({ ...order, model }, context, noise);
   }
 

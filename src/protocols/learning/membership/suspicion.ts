@@ -59,7 +59,7 @@ export function firstPulse(nowUs: Micros, expectedEveryUs: Micros): Pulse {
  * and variance", University of Cambridge 2009. The first weights are 1/5, 1/6, … as for a plain
  * mean over the assumed beats and the real ones.
  */
-export function beat(pulse: Pulse, nowUs: Micros): Pulse {
+export function recordHeartbeat(pulse: Pulse, nowUs: Micros): Pulse {
   assert(nowUs >= pulse.heardUs, () => `a beat at ${nowUs} µs came before the latest one at ${pulse.heardUs} µs`);
   const intervalUs = Math.min(nowUs - pulse.heardUs, intervalFactorMax * pulse.meanUs);
   const beats = pulse.beats + 1;

@@ -6,7 +6,7 @@
  */
 import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
 import type { Contributions } from '../training/contributions.ts';
-import { shortNameOf, type JobDone, type MadeVector, type Term } from './observations.ts';
+import { shortNameOf, type JobDone, type MadeVector, type VectorTerm } from './observations.ts';
 
 type Made = MadeVector & { readonly maker: NodeId; readonly round: number };
 
@@ -17,7 +17,7 @@ const factorMin = 1e-12;
 const vectorsMax = 1_000_000;
 
 /** The vectors of one run. */
-export class Lineage {
+export class VectorLineage {
   /** By name, and also by maker and name, because several nodes may make equal vectors. The first one stays. */
   readonly #vectors = new Map<string, Made>();
   #count = 0;
@@ -40,7 +40,7 @@ export class Lineage {
     }
   }
 
-  #find([name, , maker]: Term): Made | undefined {
+  #find([name, , maker]: VectorTerm): Made | undefined {
     return this.#vectors.get(`${maker} ${name}`) ?? this.#vectors.get(name);
   }
 

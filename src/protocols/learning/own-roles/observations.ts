@@ -36,10 +36,10 @@ export const learningObservations = {
 export type ModelEvaluated = Schema.Struct.Type<(typeof learningObservations)['model-evaluated']>;
 
 /** A part of a vector: the short name of another vector, its factor, and the node that is said to have made it. */
-export type Term = readonly [name: string, factor: number, maker: NodeId | null];
+export type VectorTerm = readonly [name: string, factor: number, maker: NodeId | null];
 
 /** A vector that a job has made: the sum of its terms, and of the update that the node has trained, if `isTrained`. */
-export type MadeVector = { readonly name: string; readonly terms: readonly Term[]; readonly isTrained: boolean };
+export type MadeVector = { readonly name: string; readonly terms: readonly VectorTerm[]; readonly isTrained: boolean };
 
 /** The data of `job-done`. */
 export type JobDone = { readonly job: string; readonly round: number; readonly made: readonly MadeVector[] };

@@ -7,11 +7,11 @@ import { observing, type Observation } from '../../../kernel/properties.ts';
 import { learnerOutcome } from '../learner/observations.ts';
 import { scoreModel, type DealtOptions, type Scores } from '../result/dealt-data.ts';
 import { replaceScores } from '../result/dealt-watch.ts';
+import { describeResult, isTrainingResult, listBriefLines } from '../result/description.ts';
 import { makeResult, type TrainingResult } from '../result/training-result.ts';
-import { describeResult, isTrainingResult, listBriefLines } from '../result/words.ts';
 import { defined } from '../round-commit/carried.ts';
 import { listedSitesMax, type Contributions } from '../training/contributions.ts';
-import { Lineage } from './lineage.ts';
+import { VectorLineage } from './lineage.ts';
 import type { LearningData, ModelEvaluated } from './observations.ts';
 import type { PreparedTraining } from './section.ts';
 
@@ -23,7 +23,7 @@ const { isKind } = observing<LearningData>();
 class OwnRolesWatch implements ResultWatch {
   readonly #section: Section;
   /** Undefined where the result lists no learners, because they are too many. */
-  readonly #lineage: Lineage | undefined;
+  readonly #lineage: VectorLineage | undefined;
   /** The models of the highest round, by their SHA-256. Each node of a decentralised training may deliver its own. */
   readonly #deliveries = new Map<string, Delivery>();
   readonly #named = new Map<string, ModelEvaluated>();
@@ -32,7 +32,7 @@ class OwnRolesWatch implements ResultWatch {
   constructor(section: ValueMap) {
     this.#section = section as Section;
     const { learners, firstWeights } = this.#section;
-    this.#lineage = learners.count <= listedSitesMax ? new Lineage(firstWeights.blob) : undefined;
+    this.#lineage = learners.count <= listedSitesMax ? new VectorLineage(firstWeights.blob) : undefined;
   }
 
   observe(observation: Observation): void {

@@ -26,35 +26,38 @@ import { holdOut } from '../../../ml/tasks/local-training.ts';
 import { localStepsMax } from '../../../ml/tasks/task-inputs.ts';
 import { firstWeightsTask } from '../../../ml/tasks/training-tasks.ts';
 import { datasetWord } from '../../data-sets/words.ts';
-import { learnerSection, learnersOf, learnerWords, type LearnerOptions } from '../learner/options.ts';
+import { learnerSection, learnersOf, learnerOptionFields, type LearnerOptions } from '../learner/options.ts';
 import {
   aggregationAdvice,
   aggregationModules,
-  aggregationWords,
+  aggregationOptionFields,
   prepareAggregation,
   refuseUnservable,
 } from '../training/aggregation.ts';
 import { isFlower } from '../training/flower.ts';
 import { idleRuleKeys } from '../training/idle-keys.ts';
 import { makeDeployedShares } from './deployed-shares.ts';
-import { unsupportedWords, whyNoSites } from './unsupported.ts';
+import { unsupportedOptionFields, whyNoSites } from './unsupported.ts';
 
-const OwnWords = Schema.Struct({
-  ...learnerWords,
-  ...aggregationWords,
+const SupportedOptions = Schema.Struct({
+  ...learnerOptionFields,
+  ...aggregationOptionFields,
   // The word `sites` passes here, so that the check below can refuse it with a reason.
   dataset: datasetWord('sites'),
-  rounds: described(learnerWords.rounds, 'How many rounds the roles are to train. They read it from their options.'),
+  rounds: described(
+    learnerOptionFields.rounds,
+    'How many rounds the roles are to train. They read it from their options.',
+  ),
   localEpochs: described(withDefault(between(1, 1_000), 2), 'Passes over its share that a learner makes in one job.'),
   localSteps: described(Schema.optionalKey(between(1, localStepsMax)), 'So many batches, in place of localEpochs.'),
   clientTest: described(Schema.optionalKey(Share), 'The part of its share that each learner holds out of training.'),
 });
-type OwnWords = typeof OwnWords.Type;
+type SupportedOptions = typeof SupportedOptions.Type;
 
 const whyNoFlower =
   'a Flower client has its own loop and its own state: write a trainer with orrery_trainer, or use the built-in roles';
 
-const Words = Schema.Struct({ ...OwnWords.fields, ...unsupportedWords }).check(
+const RawOptions = Schema.Struct({ ...SupportedOptions.fields, ...unsupportedOptionFields }).check(
   Schema.makeFilter(({ dataset, trainer }) => {
     if (dataset === 'sites') return { path: ['dataset'], issue: whyNoSites };
     return isFlower(trainer) ? { path: ['trainer'], issue: whyNoFlower } : undefined;
@@ -157,7 +160,7 @@ function rememberWrites(input: PrepareInput): TaskContext {
   };
 }
 
-function refuseUnfitHoldOut({ clientTest, model }: OwnWords): void {
+function refuseUnfitHoldOut({ clientTest, model }: SupportedOptions): void {
   if (clientTest === 1) {
     throw new SectionRefused('holding out 100% leaves nothing to train on; 20% is usual', ['clientTest']);
   }
@@ -178,23 +181,23 @@ function refuseUnknownRoles({ learners, testers = [] }: DataRoles, { counts }: P
 }
 
 function prepare(common: SectionDefinition, roles: DataRoles, section: ValueMap, input: PrepareInput): ValueMap {
-  const words = section as ValueMap & OwnWords;
-  refuseUnfitHoldOut(words);
+  const raw = section as ValueMap & SupportedOptions;
+  refuseUnfitHoldOut(raw);
   refuseUnknownRoles(roles, input);
   const blobs = rememberWrites(input);
   // The common preparation checks that the rows of `localSteps` fit into memory. Whole passes need no such room.
   const prepared = common.prepare!({ localSteps: 1, ...section }, { ...input, write: blobs.write });
-  const options = prepared as ValueMap & LearnerOptions & Pick<OwnWords, 'localEpochs'>;
+  const options = prepared as ValueMap & LearnerOptions & Pick<SupportedOptions, 'localEpochs'>;
   const { model, seed, start, learners, test } = options;
 
-  refuseUnservable(words, learners.count);
+  refuseUnservable(raw, learners.count);
   const asInRounds = { ...input, counts: { worker: learners.count }, read: blobs.read };
-  const aggregate = prepareAggregation(words, options, learners.count, asInRounds);
+  const aggregate = prepareAggregation(raw, options, learners.count, asInRounds);
   const { weights: firstWeights } = firstWeightsTask.run({ model, seed, start }, blobs) as { weights: BlobRef };
   const { localSteps: _, ...others } = prepared;
   return {
     ...others,
-    ...(words.localSteps !== undefined && { localSteps: words.localSteps }),
+    ...(raw.localSteps !== undefined && { localSteps: raw.localSteps }),
     aggregate,
     updatesMin: leastUpdates(aggregate),
     firstWeights,
@@ -204,20 +207,20 @@ function prepare(common: SectionDefinition, roles: DataRoles, section: ValueMap,
     samples: 0,
     heldOutSamples: 0,
     testSamples: test === null ? 0 : decodeDataset(blobs.read(test), 'test set').labels.length,
-    ofNodes: cutShares(options, words.clientTest ?? 0, blobs),
+    ofNodes: cutShares(options, raw.clientTest ?? 0, blobs),
   };
 }
 
 /** The section `training` for the roles of one `learning` protocol. */
 export function makeTrainingSection(roles: DataRoles): SectionDefinition {
-  const wordsOf = (section: object): OwnWords => section as OwnWords;
+  const asRawOptions = (section: object): SupportedOptions => section as SupportedOptions;
   const common = learnerSection({
     key: 'training',
     about: `What the nodes of the role ${roles.learners} train, and how updates are merged.`,
     role: roles.learners,
-    schema: OwnWords as never,
-    modules: (words) => aggregationModules(wordsOf(words)),
-    advise: (words, counts) => aggregationAdvice({ ...wordsOf(words), quorum: 1 }, counts[roles.learners] ?? 0),
+    schema: SupportedOptions as never,
+    modules: (raw) => aggregationModules(asRawOptions(raw)),
+    advise: (raw, counts) => aggregationAdvice({ ...asRawOptions(raw), quorum: 1 }, counts[roles.learners] ?? 0),
     idleKeys: [
       ...idleRuleKeys,
       idleIf(['localEpochs'], ({ at }) => at('localSteps') !== undefined, 'localSteps takes its place'),
@@ -225,10 +228,12 @@ export function makeTrainingSection(roles: DataRoles): SectionDefinition {
   });
   return {
     ...common,
-    schema: Words as never,
+    schema: RawOptions as never,
     prepare: (section, input) => prepare(common, roles, section, input),
     // The quadratic model has no rows.
     shares: (section, indices) =>
-      wordsOf(section).model === 'bowl' ? undefined : makeDeployedShares(roles.learners, listTesters(roles, indices)),
+      asRawOptions(section).model === 'bowl'
+        ? undefined
+        : makeDeployedShares(roles.learners, listTesters(roles, indices)),
   };
 }

@@ -52,7 +52,7 @@ const keysByReason: readonly (readonly [reason: string, keys: readonly string[]]
 ];
 
 /** Fields for the schema of the section. Each refuses every value. */
-export const unsupportedWords: Schema.Struct.Fields = Object.fromEntries(
+export const unsupportedOptionFields: Schema.Struct.Fields = Object.fromEntries(
   keysByReason.flatMap(([reason, keys]) => {
     const refusing = Schema.Unknown.check(Schema.makeFilter(() => reason));
     return keys.map((key) => [key, Schema.optionalKey(refusing)]);

@@ -20,7 +20,7 @@ import { isStepsAssumption, stepsAssumption } from './artifact-steps.ts';
 import { chargeOf, type PrivacyOptions } from './options.ts';
 import { epsilonOfRounds, payableRounds } from './round-costs.ts';
 import { joinSpending } from './spending.ts';
-import { isNoised, termsOf, type PrivateTerms } from './terms.ts';
+import { isNoised, trainingTermsOf, type PrivateTerms } from './terms.ts';
 
 export const artifactSchemaId = 'urn:orrery:schema:artifact:1';
 
@@ -97,7 +97,7 @@ const protectsOnlyRows = ({ isAtSites, privacy, namesPersons }: UnitTerms): bool
 type PrivateTraining = TrainingOptions & { readonly privacy: PrivacyOptions };
 
 export function privateTermsOf(options: PrivateTraining): PrivateTerms {
-  const terms = termsOf(options);
+  const terms = trainingTermsOf(options);
   assert(isNoised(terms), 'a training with privacy has noise in its terms');
   return terms;
 }
@@ -334,7 +334,7 @@ const observers = {
   outsider: 'an outsider, if that learns neither who takes part nor how many',
 } as const;
 
-export function guaranteeWords({ observer, unit, epsilon, assumes }: Guarantee, delta: number): string {
+export function describeGuarantee({ observer, unit, epsilon, assumes }: Guarantee, delta: number): string {
   // Earlier versions wrote `person` for a row, beside this assumption.
   const person = unit === 'row' || assumes.includes(caveats.row) ? 'one row in this training' : 'a person';
   const whose = unit === 'worker' ? "a worker's whole data" : person;
@@ -348,7 +348,7 @@ export function guaranteeWords({ observer, unit, epsilon, assumes }: Guarantee, 
 export function artifactLines({ guarantees, delta, notPrivateBecause }: Artifact): string[] {
   const verdict = notPrivateBecause.length === 0 ? [] : [`Not private: ${printable(notPrivateBecause.join('; '))}.`];
   const source = guarantees[0]?.assumes.includes(caveats.trainer) ? ['The trainer added the noise.'] : [];
-  return [...guarantees.map((guarantee) => guaranteeWords(guarantee, delta)), ...source, ...verdict];
+  return [...guarantees.map((guarantee) => describeGuarantee(guarantee, delta)), ...source, ...verdict];
 }
 
 /** A line each. One that only a later guarantee needs names it. */

@@ -6,7 +6,7 @@ import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import { loadParts } from '../training/data.ts';
 import { isAtSites, type ConsentOptions, type PrivacyOptions } from './options.ts';
 
-type Words = Parameters<typeof loadParts>[0] & {
+type RawOptions = Parameters<typeof loadParts>[0] & {
   readonly privacy?: Pick<PrivacyOptions, 'mechanism' | 'delta'>;
   readonly consent?: ConsentOptions;
 };
@@ -30,39 +30,39 @@ export function largeDelta(
 }
 
 /** Of dealt rows; undefined where a worker's whole share is one person's. */
-const rowsPerPersonOf = ({ privacy, consent }: Words): number | undefined =>
+const rowsPerPersonOf = ({ privacy, consent }: RawOptions): number | undefined =>
   consent?.rowsPerPerson ?? (privacy?.mechanism === 'dp-sgd' ? 1 : undefined);
 
 /** What can be said without the data. */
-export function deltaAdvice(words: Words, workers: number): string[] {
-  if (words.privacy === undefined) return [];
-  const { delta, mechanism } = words.privacy;
+export function deltaAdvice(raw: RawOptions, workers: number): string[] {
+  if (raw.privacy === undefined) return [];
+  const { delta, mechanism } = raw.privacy;
   const ofWorkers = mechanism === 'dp-fedavg' ? largeDelta(delta, workers, 'worker') : [];
   if (ofWorkers.length > 0) return ofWorkers;
-  if (isAtSites(words)) {
+  if (isAtSites(raw)) {
     const found = `training.privacy.delta ${delta} is too large if the sites have ${Math.ceil(1 / delta)} or more rows`;
     return delta > enrolledDeltaMax ? [`${found}. Choose it well below 1 / rows of all sites.`] : [];
   }
-  if (words.consent?.rows === 'enrolled') {
+  if (raw.consent?.rows === 'enrolled') {
     const found = `training.privacy.delta ${delta} is too large if ${Math.ceil(1 / delta)} or more persons are enrolled`;
     return delta > enrolledDeltaMax ? [`${found}. Choose it well below 1 / persons of all workers.`] : [];
   }
-  const rowsPerPerson = rowsPerPersonOf(words);
-  if (words.model !== 'bowl' || rowsPerPerson === undefined) return [];
+  const rowsPerPerson = rowsPerPersonOf(raw);
+  if (raw.model !== 'bowl' || rowsPerPerson === undefined) return [];
   return largeDelta(delta, workers * Math.ceil(quadraticSamplesPerWorker / rowsPerPerson), 'person');
 }
 
 /** What follows from the number of dealt rows. */
-export function notesOnDelta(words: Words, input: Pick<PrepareInput, 'files' | 'gunzip'>): string[] {
-  if (isAtSites(words)) return [];
-  const { privacy, consent, model, dataset } = words;
-  const rowsPerPerson = rowsPerPersonOf(words);
+export function notesOnDelta(raw: RawOptions, input: Pick<PrepareInput, 'files' | 'gunzip'>): string[] {
+  if (isAtSites(raw)) return [];
+  const { privacy, consent, model, dataset } = raw;
+  const rowsPerPerson = rowsPerPersonOf(raw);
   if (privacy === undefined || rowsPerPerson === undefined || consent?.rows === 'enrolled' || model === 'bowl') {
     return [];
   }
   if (ownName(dataset) === undefined && privacy.delta < 1 / builtInRowsMax) return [];
   try {
-    const persons = Math.ceil(loadParts(words, input).train.labels.length / rowsPerPerson);
+    const persons = Math.ceil(loadParts(raw, input).train.labels.length / rowsPerPerson);
     return largeDelta(privacy.delta, persons, 'person').map((sentence) => `warning: ${sentence}`);
   } catch (error) {
     if (error instanceof SectionRefused) return []; // Preparing the section reports it.

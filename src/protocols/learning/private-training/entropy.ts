@@ -6,7 +6,7 @@ import type { Entropy } from '../../../ml/privacy/samplers.ts';
  * Each call takes the next key from its own stream (D. J. Bernstein, "Fast-key-erasure random-number generators",
  * 2017).
  */
-export function entropyOf(primitives: Pick<Primitives, 'keystream'>, seed: Uint8Array): Entropy {
+export function expandSeed(primitives: Pick<Primitives, 'keystream'>, seed: Uint8Array): Entropy {
   let key = seed;
   return (bytes) => {
     const stream = primitives.keystream(key, keyBytes + bytes);

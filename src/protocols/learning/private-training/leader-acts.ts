@@ -1,4 +1,4 @@
-/** What the leader of a committee does as the server of a round's secure sum. */
+/** The acts by which the leader of a committee plays the server of a round's secure sum. */
 import { defineAct, type AnyAct } from '../../../crypto/acts.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';

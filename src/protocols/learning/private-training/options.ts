@@ -24,7 +24,7 @@ import { refusalOf, type AggregationRule } from '../../../ml/rules/aggregation-r
 import { Delta, Epsilon, isWithin, type Charge, type Limit } from '../../personal-data/budget.ts';
 import { DayOrTimestamp, Name } from '../../personal-data/documents.ts';
 import { personsMax } from '../../personal-data/store.ts';
-import { prepareSecureSum, SecureSumWords, type SecureSumOptions } from '../secure-sum/options.ts';
+import { prepareSecureSum, RawSecureSumOptions, type SecureSumOptions } from '../secure-sum/options.ts';
 import { workersPerRound, type SelectionOptions } from '../training/participation.ts';
 import { whyMetricsLeak } from '../training/site-metrics.ts';
 import type { TrainingWay } from '../training/site-options.ts';
@@ -39,7 +39,7 @@ const Positive = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1));
 /** A charge may halve it (`chargeOf`), and must stay within the accountant's range. */
 export const noiseRange = [2 * accountingRanges.noiseMultiplier[0], 1_000] as const;
 
-const PrivacyWords = Schema.Struct({
+const RawPrivacy = Schema.Struct({
   mechanism: described(
     Schema.Literals(['dp-sgd', 'dp-fedavg']),
     'Noise in each step of a worker, or in the secure sum of each round.',
@@ -90,7 +90,7 @@ const Table = Schema.Struct({
   subjectColumn: described(withDefault(Schema.NonEmptyString, 'subject'), 'The column that names the person of a row.'),
 });
 
-const ConsentWords = Schema.Struct({
+const RawConsent = Schema.Struct({
   purpose: described(withDefault(Name, 'training'), 'The purpose that a consent must name.'),
   dataProduct: described(withDefault(Name, 'training-data'), 'The data product that a consent must name.'),
   rows: described(
@@ -117,26 +117,26 @@ const ConsentWords = Schema.Struct({
   ),
 });
 
-export const privateWords = {
+export const privateOptionFields = {
   secureAggregation: optional(
-    switchable(SecureSumWords, { word: 'protocol' }),
+    switchable(RawSecureSumOptions, { word: 'protocol' }),
     'Aggregators see only sums of updates.',
   ),
   privacy: optional(
-    switchable(PrivacyWords, { word: 'mechanism' }),
+    switchable(RawPrivacy, { word: 'mechanism' }),
     'Differential privacy, with a budget for each person.',
   ),
   consent: optional(
-    switchable(ConsentWords, { word: 'rows' }),
+    switchable(RawConsent, { word: 'rows' }),
     'Workers keep rows encrypted for each person, and train only on those that a consent covers.',
   ),
 } as const;
 
-export type PrivateWords = Schema.Struct.Type<typeof privateWords>;
+export type RawPrivateOptions = Schema.Struct.Type<typeof privateOptionFields>;
 
-export type ConsentOptions = typeof ConsentWords.Type;
+export type ConsentOptions = typeof RawConsent.Type;
 
-export type PrivacyOptions = typeof PrivacyWords.Type & {
+export type PrivacyOptions = typeof RawPrivacy.Type & {
   readonly noiseMultiplier: number;
   readonly samplingRate: number;
   /** Noisy steps in a round. */
@@ -159,7 +159,7 @@ export type PrivateOptions = {
 
 /** Whether a node's configuration, or the sections of a scenario, have any of these keys. */
 export function isPrivate(config: ValueMap): boolean {
-  const { secureAggregation, privacy, consent } = (config['training'] ?? {}) as PrivateWords;
+  const { secureAggregation, privacy, consent } = (config['training'] ?? {}) as RawPrivateOptions;
   return (secureAggregation ?? privacy ?? consent) !== undefined;
 }
 
@@ -168,7 +168,7 @@ export const hasRealPersons = (consent: ConsentOptions | undefined): boolean =>
   consent?.rows === 'enrolled' || consent?.tables !== undefined;
 
 /** The data files of `consent.tables`. */
-export const tableFiles = ({ consent }: PrivateWords): string[] =>
+export const tableFiles = ({ consent }: RawPrivateOptions): string[] =>
   (consent?.tables ?? []).flatMap(({ rows, consents = [] }) => [rows, consents].flat());
 
 type Source = { readonly dataset?: string };
@@ -179,7 +179,7 @@ export const isAtSites = ({ dataset }: Source): boolean => dataset === 'sites';
 /** A scenario does not know the sizes of sites, so `batch` cannot give the rate. */
 const siteSamplingRate = 0.1;
 
-export const sumsSecurely = ({ secureAggregation, privacy }: PrivateWords): boolean =>
+export const sumsSecurely = ({ secureAggregation, privacy }: RawPrivateOptions): boolean =>
   secureAggregation !== undefined || privacy?.mechanism === 'dp-fedavg';
 
 /**
@@ -202,7 +202,7 @@ export const maySharePersons = (options: Source & { readonly consent?: ConsentOp
   isAtSites(options) || hasRealPersons(options.consent) || options.consent?.rowsPerPerson !== undefined;
 
 /** The other keys of the section. */
-type Words = PrivateWords &
+type RawOptions = RawPrivateOptions &
   Source & {
     readonly rounds: number;
     readonly batch: number;
@@ -233,7 +233,7 @@ function refuse(message: string, ...path: string[]): never {
   throw new SectionRefused(message, path);
 }
 
-function refuseLeaks({ selection, clientMetrics, clientTest }: Words, promise: string): void {
+function refuseLeaks({ selection, clientMetrics, clientTest }: RawOptions, promise: string): void {
   if (selection?.by === 'oort') {
     refuse(`Oort is told each worker's loss, which ${promise} hides: select by random`, 'selection', 'by');
   }
@@ -245,29 +245,29 @@ function refuseLeaks({ selection, clientMetrics, clientTest }: Words, promise: s
 }
 
 function statesOnlyDate({ date, ...others }: ConsentOptions): boolean {
-  const defaults: Readonly<Record<string, unknown>> = Schema.decodeUnknownSync(ConsentWords)({});
+  const defaults: Readonly<Record<string, unknown>> = Schema.decodeUnknownSync(RawConsent)({});
   return date !== undefined && Object.entries(others).every(([key, value]) => value === defaults[key]);
 }
 
 /** At sites, `consent` only dates the reading of their files. Nodes must not get it, or they would look for enrolled rows. */
-export function withoutSiteDate<Section extends PrivateWords & Source>(section: Section): Section {
+export function withoutSiteDate<Section extends RawPrivateOptions & Source>(section: Section): Section {
   if (!isAtSites(section)) return section;
   const { consent: _, ...others } = section;
   return others as Section;
 }
 
 function prepareConsent(
-  words: Words,
+  raw: RawOptions,
   { model, workers, rowsPerWorker, role = 'worker' }: Training,
 ): ConsentOptions | undefined {
-  if (isAtSites(words)) {
-    if (words.consent === undefined || statesOnlyDate(words.consent)) return undefined;
+  if (isAtSites(raw)) {
+    if (raw.consent === undefined || statesOnlyDate(raw.consent)) return undefined;
     refuse(
       "a site's owner decides which rows are in its file, and enrols none: remove this key or keep only its date, or name a public dataset and consent.tables",
       'consent',
     );
   }
-  const consent = words.consent ?? Schema.decodeUnknownSync(ConsentWords)({});
+  const consent = raw.consent ?? Schema.decodeUnknownSync(RawConsent)({});
   if (consent.date !== undefined && consent.tables === undefined) {
     const why = 'only consent.tables and simulated sites are judged by this day, and a deployed worker reads its clock';
     refuse(`${why}: remove this key`, 'consent', 'date');
@@ -292,16 +292,16 @@ function prepareConsent(
       'withdrawals',
     );
   }
-  const late = consent.withdrawals?.find(({ round }) => round > words.rounds);
+  const late = consent.withdrawals?.find(({ round }) => round > raw.rounds);
   if (late !== undefined) {
-    refuse(`the training ends with round ${words.rounds}, before round ${late.round}`, 'consent', 'withdrawals');
+    refuse(`the training ends with round ${raw.rounds}, before round ${late.round}`, 'consent', 'withdrawals');
   }
   if (consent.tables !== undefined) {
     if (model.name === 'bowl') refuse('the quadratic model learns from no rows: remove this key', 'consent', 'tables');
     if ('rowsPerPerson' in consent) refuse('the tables name the persons: remove this key', 'consent', 'rowsPerPerson');
     return consent;
   }
-  const { rowsPerPerson = words.privacy?.mechanism === 'dp-sgd' ? 1 : undefined } = consent;
+  const { rowsPerPerson = raw.privacy?.mechanism === 'dp-sgd' ? 1 : undefined } = consent;
   if (rowsPerPerson !== undefined && rowsPerWorker / rowsPerPerson > personsMax) {
     refuse(`a worker holds at most ${personsMax} persons: use more workers, or more rowsPerPerson`, 'consent');
   }
@@ -328,21 +328,21 @@ export function planNoise(
 }
 
 /** The rounds that a budget is planned for. A worker that is sampled more often than mean + 2σ sits out the rest. */
-function roundsOfWorker({ rounds }: Words, share: number): number {
+function roundsOfWorker({ rounds }: RawOptions, share: number): number {
   return Math.min(rounds, Math.ceil(rounds * share + 2 * Math.sqrt(rounds * share * (1 - share))));
 }
 
 function samplingOf(
-  words: Words,
+  raw: RawOptions,
   { model, rowsPerWorker, plan }: Training,
   consent: ConsentOptions | undefined,
 ): Omit<Charge, 'noiseMultiplier'> {
-  const { mechanism, samplingRate, adaptiveClip } = words.privacy!;
+  const { mechanism, samplingRate, adaptiveClip } = raw.privacy!;
   if (samplingRate !== undefined && samplingRate < 1e-6) {
     refuse('a sampling rate must be at least 0.0001%', 'privacy', 'samplingRate');
   }
   if (mechanism === 'dp-fedavg') {
-    if (samplingRate === undefined || words.selection === undefined) {
+    if (samplingRate === undefined || raw.selection === undefined) {
       return { samplingRate: samplingRate ?? 1, steps: 1 };
     }
     refuse(
@@ -359,29 +359,29 @@ function samplingOf(
     refuse('only a worker knows how many persons it has, so batch gives no sampling rate: set samplingRate', 'privacy');
   }
   const persons = consent && Math.ceil(rowsPerWorker / consent.rowsPerPerson!);
-  const rate = samplingRate ?? (persons === undefined ? siteSamplingRate : Math.min(1, words.batch / persons));
+  const rate = samplingRate ?? (persons === undefined ? siteSamplingRate : Math.min(1, raw.batch / persons));
   return {
     samplingRate: rate,
-    steps: plan?.steps ?? words.localSteps ?? Math.max(1, Math.round(words.localEpochs / rate)),
+    steps: plan?.steps ?? raw.localSteps ?? Math.max(1, Math.round(raw.localEpochs / rate)),
   };
 }
 
 function preparePrivacy(
-  words: Words,
+  raw: RawOptions,
   training: Training,
   consent: ConsentOptions | undefined,
   perRound: number,
 ): PrivacyOptions {
-  refuseLeaks(words, 'privacy');
-  const given = words.privacy!;
+  refuseLeaks(raw, 'privacy');
+  const given = raw.privacy!;
   const { mechanism, epsilon, delta } = given;
-  const sampling = samplingOf(words, training, consent);
-  const sharesPersons = maySharePersons({ ...words, consent });
+  const sampling = samplingOf(raw, training, consent);
+  const sharesPersons = maySharePersons({ ...raw, consent });
   const unit = chargeOf({ ...given, ...sampling, noiseMultiplier: 1 }, sharesPersons ? 2 : 1);
-  const steps = unit.steps * (training.plan?.trainings ?? roundsOfWorker(words, perRound / training.workers));
+  const steps = unit.steps * (training.plan?.trainings ?? roundsOfWorker(raw, perRound / training.workers));
   if (steps > accountingRanges.steps[1]) {
     refuse(
-      `${steps} steps are too many to account for: ${(training.plan ?? words.localSteps) ? 'take fewer' : 'raise samplingRate'}`,
+      `${steps} steps are too many to account for: ${(training.plan ?? raw.localSteps) ? 'take fewer' : 'raise samplingRate'}`,
       'privacy',
     );
   }
@@ -413,7 +413,7 @@ function preparePrivacy(
       'mechanism',
     );
   }
-  const expected = perRound / (words.secureAggregation?.groups ?? 1);
+  const expected = perRound / (raw.secureAggregation?.groups ?? 1);
   return {
     ...privacy,
     expected,
@@ -422,25 +422,25 @@ function preparePrivacy(
 }
 
 function prepareSums(
-  words: Words,
+  raw: RawOptions,
   { aggregate, workers, model, vectors }: Training,
   perRound: number,
 ): SecureSumOptions {
-  refuseLeaks(words, 'secure aggregation');
-  if (words.selection?.availability !== undefined) {
+  refuseLeaks(raw, 'secure aggregation');
+  if (raw.selection?.availability !== undefined) {
     refuse(
       'secure aggregation does not read availability traces: take workers away by faults',
       'selection',
       'availability',
     );
   }
-  if (words.selection?.devices !== undefined) {
+  if (raw.selection?.devices !== undefined) {
     refuse('secure aggregation draws its workers without their reports: remove this key', 'selection', 'devices');
   }
-  if (words.trustedWorker !== undefined) {
+  if (raw.trustedWorker !== undefined) {
     refuse('a rule sees only sums of groups, and no single worker: remove this key', 'trustedWorker');
   }
-  const given = words.secureAggregation ?? Schema.decodeUnknownSync(SecureSumWords)({});
+  const given = raw.secureAggregation ?? Schema.decodeUnknownSync(RawSecureSumOptions)({});
   const unservable = refusalOf(aggregate, given.groups, 'Byzantine worker');
   if (unservable !== undefined || (aggregate.name !== 'mean' && given.groups === 1)) {
     const why = unservable ?? 'one sum leaves it nothing to compare';
@@ -451,34 +451,33 @@ function prepareSums(
   }
   // A Poisson sample is next to never six deviations above its mean.
   const most =
-    words.selection === undefined ? Math.min(workers, Math.ceil(perRound + 6 * Math.sqrt(perRound))) : perRound;
+    raw.selection === undefined ? Math.min(workers, Math.ceil(perRound + 6 * Math.sqrt(perRound))) : perRound;
   return prepareSecureSum(given, Math.round(perRound), most, contributionLength(vectors * parameterCount(model)));
 }
 
 /** Throws `SectionRefused`. Each round of a secure sum has a selection, which lists the workers that hold keys. */
 export function preparePrivate(
-  words: Words,
+  raw: RawOptions,
   training: Training,
 ): PrivateOptions & { readonly selection?: SelectionOptions } {
-  const poissonRate = words.privacy?.mechanism === 'dp-fedavg' ? words.privacy.samplingRate : undefined;
-  const perRound =
-    poissonRate === undefined ? workersPerRound(words, training.workers) : poissonRate * training.workers;
-  const consent = (words.consent ?? words.privacy) && prepareConsent(words, training);
+  const poissonRate = raw.privacy?.mechanism === 'dp-fedavg' ? raw.privacy.samplingRate : undefined;
+  const perRound = poissonRate === undefined ? workersPerRound(raw, training.workers) : poissonRate * training.workers;
+  const consent = (raw.consent ?? raw.privacy) && prepareConsent(raw, training);
   return {
     ...(consent && { consent }),
-    ...(words.privacy && { privacy: preparePrivacy(words, training, consent, perRound) }),
-    ...(sumsSecurely(words) && {
-      secureAggregation: prepareSums(words, training, perRound),
-      ...(words.selection === undefined && { selection: { by: 'random', fraction: 1 } }),
+    ...(raw.privacy && { privacy: preparePrivacy(raw, training, consent, perRound) }),
+    ...(sumsSecurely(raw) && {
+      secureAggregation: prepareSums(raw, training, perRound),
+      ...(raw.selection === undefined && { selection: { by: 'random', fraction: 1 } }),
     }),
   };
 }
 
 /** Why these keys are unsafe on a real network. */
-export function whyUndeployable(words: PrivateWords & Source): string | undefined {
-  const { privacy, consent } = words;
+export function whyUndeployable(raw: RawPrivateOptions & Source): string | undefined {
+  const { privacy, consent } = raw;
   if (privacy?.mock === true) return 'privacy.mock (MOCK_DP=1) adds no noise, and is only for development: remove it';
-  if ((privacy ?? consent) === undefined || consent?.rows === 'enrolled' || isAtSites(words)) return undefined;
+  if ((privacy ?? consent) === undefined || consent?.rows === 'enrolled' || isAtSites(raw)) return undefined;
   return 'every node holds the rows that are dealt, and their consents are made up: set consent.rows to enrolled, or dataset to sites';
 }
 
@@ -487,12 +486,12 @@ export const privacyHooks = ({
   key,
 }: TrainingWay): Pick<SectionDefinition, 'switches' | 'whyNotAccelerated' | 'undeployable'> => ({
   switches: { MOCK_DP: ['privacy', 'mock'] },
-  whyNotAccelerated: ({ privacy }: PrivateWords) =>
+  whyNotAccelerated: ({ privacy }: RawPrivateOptions) =>
     privacy?.mechanism === 'dp-sgd' ? 'DP-SGD runs only on the WebAssembly kernels' : undefined,
   undeployable: (section) => whyUndeployable(section) ?? whyMetricsLeak(section, key),
 });
 
-export function privateAdvice({ privacy }: PrivateWords): readonly string[] {
+export function privateAdvice({ privacy }: RawPrivateOptions): readonly string[] {
   return privacy?.mock === true
     ? ['MOCK_DP: this training adds no noise and charges no budget. Its model is not private.']
     : [];

@@ -22,7 +22,7 @@ import {
 } from '../../personal-data/screening.ts';
 import { hasWrongSignature } from '../../personal-data/signatures.ts';
 import { federatedRounds, type WithWay } from '../training/site-options.ts';
-import type { ConsentOptions, PrivateWords } from './options.ts';
+import type { ConsentOptions, RawPrivateOptions } from './options.ts';
 import { readPersonalRows, rowFormOf, type PersonalRows, type RowForm } from './personal-rows.ts';
 
 /** A run has no site's key, so it does not check for which site a manifest is signed. */
@@ -39,7 +39,7 @@ function readManifests({ name, bytes }: NamedFile): AnyConsent[] {
 }
 
 type Files = Pick<PrepareInput, 'files' | 'gunzip'>;
-type TableWords = Parameters<typeof rowFormOf>[0] & PrivateWords;
+type RawTableOptions = Parameters<typeof rowFormOf>[0] & RawPrivateOptions;
 type Verdicts = ReadonlyMap<string, Verdict>;
 
 /** A run reads no clock, so without `consent.date` it can only say what the dates are. */
@@ -134,13 +134,13 @@ function readTable(consent: ConsentOptions, index: number, form: RowForm, input:
 }
 
 /** Says which tables, persons and rows are left out. Empty for unusable tables, which `dealTables` reports. */
-export function notesOnTables(words: TableWords, input: WithWay<Files & Pick<PrepareInput, 'indices'>>): string[] {
-  const { consent } = words;
+export function notesOnTables(raw: RawTableOptions, input: WithWay<Files & Pick<PrepareInput, 'indices'>>): string[] {
+  const { consent } = raw;
   if (consent?.tables === undefined) return [];
   const { role } = input.way ?? federatedRounds;
   const workers = new Set(input.indices?.[role] ?? consent.tables.keys());
   try {
-    const form = rowFormOf(words, input);
+    const form = rowFormOf(raw, input);
     const notes = consent.tables.flatMap(({ rows }, index) => {
       if (workers.has(index)) return readTable(consent, index, form, input).notes;
       const remedy = `raise nodes.${role}, or remove the table`;
@@ -154,10 +154,10 @@ export function notesOnTables(words: TableWords, input: WithWay<Files & Pick<Pre
 }
 
 /** The options `ownPersons` of the nodes with this role. Throws `SectionRefused`. */
-export function dealTables(words: TableWords, input: PrepareInput, role: string): { ofNodes?: ValueMap } {
-  const { consent } = words;
+export function dealTables(raw: RawTableOptions, input: PrepareInput, role: string): { ofNodes?: ValueMap } {
+  const { consent } = raw;
   if (consent?.tables === undefined) return {};
-  const form = rowFormOf(words, input);
+  const form = rowFormOf(raw, input);
   const indices = input.indices?.[role] ?? [...Array(input.counts[role]).keys()];
   try {
     const entries = indices.map((index) => {

@@ -20,10 +20,10 @@ function withoutTrainingNumbers(vault: ValueMap): ValueMap {
 }
 
 /** What step-count.ts does about the charges that a backup lacks. */
-export const lostStepsWords = 'The artifacts of its next private training count a whole budget more';
+export const lostStepsNotice = 'The artifacts of its next private training count a whole budget more';
 
 export const workerRecovery: RecoveryRule = {
-  about: `trains again, but has no enrolled persons, opens no privacy budget and joins no secure sum. ${lostStepsWords}`,
+  about: `trains again, but has no enrolled persons, opens no privacy budget and joins no secure sum. ${lostStepsNotice}`,
   // A backup with a person's key would undo the deletion of that person.
   omits: ['personal/', personalRowsKey],
   amend: ({ records, vault }, { atUs }) => ({

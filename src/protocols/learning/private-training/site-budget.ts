@@ -77,7 +77,7 @@ export function siteAccountIn(vault: Entries): SiteAccount {
 }
 
 /** When the vault was last restored from a backup; null if never. */
-export const restoreIn = (vault: Entries): string | null =>
+export const lastRestoreIn = (vault: Entries): string | null =>
   (vault.get(personalHandles.restored) ?? null) as string | null;
 
 function limitOf({ limit }: SiteAccount, { epsilonMax }: SiteUse, noise: Limit | null): Limit | null {
@@ -95,7 +95,7 @@ export function chargedSiteAccount(vault: Entries, use: SiteUse): SiteAccount {
     if (limit !== null) throw new ActRefused('noiseRequired');
     return { ...account, limit, hasUnnoised: true };
   }
-  if (restoreIn(vault) !== account.acceptedRestore) throw new ActRefused('restoredAccount');
+  if (lastRestoreIn(vault) !== account.acceptedRestore) throw new ActRefused('restoredAccount');
   if (use.training < account.training) throw new ActRefused('earlierTraining');
   // A row is one of several at its site.
   const charge = chargeOf(noise, 2);
@@ -116,7 +116,7 @@ export function chargedSiteAccount(vault: Entries, use: SiteUse): SiteAccount {
  */
 export function resetSiteAccount(vault: ActContext): boolean {
   const account = siteAccountIn(vault);
-  const acceptedRestore = restoreIn(vault);
+  const acceptedRestore = lastRestoreIn(vault);
   if (account === newAccount && acceptedRestore === null) return false;
   vault.put(siteAccountHandle, { ...account, training: 0, chargesOfTraining: [], acceptedRestore }, 'disk');
   return acceptedRestore !== account.acceptedRestore;

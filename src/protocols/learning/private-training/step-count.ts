@@ -3,7 +3,7 @@ import type { Spending } from '../../../authoring/protocols/results/artifacts.ts
 import { defineAct, type ActContext } from '../../../crypto/acts.ts';
 import type { PrivacyOptions } from './options.ts';
 import { payableRounds } from './round-costs.ts';
-import { restoreIn } from './site-budget.ts';
+import { lastRestoreIn } from './site-budget.ts';
 
 /** The entry of the vault with a site's count. The budgets of enrolled persons do not tell trainings apart. */
 export const stepCountHandle = 'site/steps';
@@ -49,7 +49,7 @@ const lostRoundsMax = 1_000_000;
 /** A restored site may have spent this training's whole budget after its backup, so its first charge adds that. */
 function boundLostSteps(vault: ActContext, { steps, privacy }: Charging): number {
   const { restoredAt = null } = (vault.get(stepCountHandle) ?? {}) as Partial<StoredCount>;
-  const isFirstCharge = steps > 0 && restoredAt !== restoreIn(vault);
+  const isFirstCharge = steps > 0 && restoredAt !== lastRestoreIn(vault);
   return isFirstCharge && privacy ? privacy.steps * payableRounds(privacy, lostRoundsMax) : 0;
 }
 
@@ -62,7 +62,7 @@ export const countSpending = defineAct('privacy/count-spending', (charging: Char
   const isByPerson = steps > 0 && [before, charge].every((part) => !part?.steps || part.isByPerson === true);
   const spansReset = lostSteps > 0 || before?.isReset === true || before?.spansReset === true;
 
-  const restoredAt = restoreIn(vault);
+  const restoredAt = lastRestoreIn(vault);
   const count = { ...charge, steps, isByPerson, spansReset, ...(restoredAt !== null && { restoredAt }) };
   if (charge.steps > 0) vault.put(stepCountHandle, count, 'disk');
   else if (before && charge.isFinished) vault.put(stepCountHandle, { ...before, isFinished: true }, 'disk');

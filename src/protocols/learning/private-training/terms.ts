@@ -6,7 +6,7 @@ import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { accountingRanges } from '../../../ml/privacy/mechanism.ts';
 import { Delta, Epsilon } from '../../personal-data/budget.ts';
 import type { TrainingOptions } from '../training/options.ts';
-import { provenanceMarks, trainedModelFile } from '../training/provenance.ts';
+import { provenanceMetadataKeys, trainedModelFile } from '../training/provenance.ts';
 import { isAtSites, maySharePersons } from './options.ts';
 
 const within = ([minimum, maximum]: readonly [number, number]): Schema.Finite =>
@@ -62,11 +62,14 @@ function noiseOf({ privacy, secureAggregation }: TrainingOptions): Noise | null 
   return { mechanism, epsilon, delta, clip, noiseMultiplier, samplingRate, steps, colluders, mock };
 }
 
-/** Whether learners count what they spend, because no committee counts their rounds. Only a committee has followers. */
-const countsSteps = (options: object): boolean =>
+/**
+ * Whether the options are those of a training without a committee, such as a swarm. No committee counts its rounds, so
+ * the learners count their noisy steps themselves. Only the options of a committee have `followEvery`.
+ */
+const hasNoCommittee = (options: object): boolean =>
   'learners' in options && 'localSteps' in options && !('followEvery' in options);
 
-export function termsOf(options: TrainingOptions): Terms {
+export function trainingTermsOf(options: TrainingOptions): Terms {
   const { consent, train, start, resumed, seed, modelProvenance } = options;
   const fresh = start === null ? 'drawn' : 'given';
   return {
@@ -82,7 +85,7 @@ export function termsOf(options: TrainingOptions): Terms {
     },
     ...(isAtSites(options) && { isAtSites: true }),
     ...(consent?.tables !== undefined && { hasTables: true }),
-    ...(countsSteps(options) && { countsSteps: true }),
+    ...(hasNoCommittee(options) && { countsSteps: true }),
     ...(options.privacy?.mechanism === 'dp-sgd' && options.model.name === 'process' && { trustsTrainer: true }),
   };
 }
@@ -95,7 +98,7 @@ export const termsText = (all: readonly RecordedTerms[]): string =>
 
 /** The model file of rounds that all had the terms of these options. */
 export const federatedModelFile = (options: TrainingOptions, weights: Uint8Array): Uint8Array =>
-  trainedModelFile(options, weights, { [provenanceMarks.privacy]: termsText([termsOf(options)]) });
+  trainedModelFile(options, weights, { [provenanceMetadataKeys.privacy]: termsText([trainingTermsOf(options)]) });
 
 export const isNoised = (terms: Terms): terms is PrivateTerms => terms.privacy !== null;
 

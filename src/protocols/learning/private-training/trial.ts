@@ -1,4 +1,7 @@
-/** A training on made-up rows. Its failure says nothing about a site's own rows, so the site may tell it. */
+/**
+ * A trial training on made-up rows. Its failure reveals nothing about a site's own rows, so the site may tell others
+ * the reason.
+ */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
 import type { TaskContext, TaskDefinition } from '../../../kernel/node/tasks.ts';

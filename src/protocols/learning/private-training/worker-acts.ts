@@ -1,4 +1,4 @@
-/** What a worker does with personal rows and with its update, in its vault. */
+/** The acts of a worker's vault: they seal and open personal rows, charge privacy budgets, and mask the update. */
 import { ActRefused, defineAct, type ActContext, type AnyAct } from '../../../crypto/acts.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
 import { decode, encode } from '../../../kernel/codec.ts';
@@ -31,11 +31,11 @@ import {
   type SealedRows,
 } from '../../personal-data/store.ts';
 import { joinPersons, mostSpent, openPersons, storeCharges, type OpenedPerson } from '../learner/persons.ts';
-import { answerRequest, awaitingVector, maskVector, sumRefusals } from '../secure-sum/client.ts';
+import { answerRequest, requireMaskableSum, maskVector, sumRefusals } from '../secure-sum/client.ts';
 import type { Sum } from '../secure-sum/rules.ts';
 import { wordsOfIntegers } from '../secure-sum/words.ts';
 import { quorumOf } from '../training/rules.ts';
-import { entropyOf } from './entropy.ts';
+import { expandSeed } from './entropy.ts';
 import { chargeOf, hasRealPersons, type ConsentOptions, type PrivacyOptions } from './options.ts';
 import { chargedSiteAccount, siteAccountHandle, siteAccountIn, siteRefusals, type SiteUse } from './site-budget.ts';
 
@@ -51,7 +51,7 @@ const refusals: Readonly<Record<string, string>> = {
 };
 
 /** The reason of a refusal of these acts, as the aggregators are told it. */
-export const refusalWords = (reason: string): string =>
+export const describeActRefusal = (reason: string): string =>
   `${refusals[reason] ?? `the vault refused (${reason})`}, so nothing is released`;
 
 function refusing<Result>(reason: string, work: () => Result): Result {
@@ -64,18 +64,18 @@ function refusing<Result>(reason: string, work: () => Result): Result {
 
 // Personal rows. Observations name a person by their place among the sealed rows, so that journals hold no subjects.
 
-export type Terms = {
+export type ConsentContext = {
   readonly node: NodeId;
   readonly consent: ConsentOptions;
   readonly privacy: PrivacyOptions | null;
   readonly atUs: Micros;
 };
-export type Holding = Terms & { readonly rows: BlobRef | null };
+export type Holding = ConsentContext & { readonly rows: BlobRef | null };
 
 const dayUs = 86_400_000_000;
 const none = new Uint8Array(0);
 
-type Sealing = Terms & { readonly shard: BlobRef | null };
+type Sealing = ConsentContext & { readonly shard: BlobRef | null };
 
 /** Pairs of a subject and their encoded rows. Under `consent.tables` the shard is that list; others are divided. */
 function personsIn({ node, shard, consent }: Sealing, vault: ActContext): (readonly [string, Uint8Array])[] {
@@ -243,8 +243,8 @@ export const chargeSite = defineAct('privacy/charge-site', (use: SiteUse, vault)
 export type Basis = { readonly round: number; readonly model: string; readonly broadcast: string };
 
 /** A server that gave each worker another model could make all updates but one zero (Pasquini et al., CCS 2022). */
-function sumOf({ round, model, broadcast }: Basis, vault: ActContext): ReturnType<typeof awaitingVector> {
-  const awaiting = awaitingVector(vault, round);
+function sumOf({ round, model, broadcast }: Basis, vault: ActContext): ReturnType<typeof requireMaskableSum> {
+  const awaiting = requireMaskableSum(vault, round);
   if (awaiting.sum.about['model'] !== model || awaiting.sum.about['broadcast'] !== broadcast) {
     throw new ActRefused('otherModel');
   }
@@ -273,7 +273,7 @@ function noisyContribution(
   addDiscreteGaussian(
     contribution,
     noiseDeviation(privacy.noiseMultiplier, honest),
-    entropyOf(vault.primitives, vault.random(keyBytes)),
+    expandSeed(vault.primitives, vault.random(keyBytes)),
   );
   return contribution;
 }

@@ -38,15 +38,16 @@ export const documentOfList = (version: number, body: Trainings): Document => ({
 export const hasBegun = ({ state }: TrainingEntry): boolean => state !== 'queued' && state !== 'preparing';
 
 /** The files from which a node loads a training. */
-export const inputsOf = ({ scenario, summary }: TrainingEntry): TrainingFile[] =>
+export const trainingFilesOf = ({ scenario, summary }: TrainingEntry): TrainingFile[] =>
   summary === null ? [scenario] : [scenario, summary];
 
 /** The first training that has not ended. */
-export const currentOf = ({ trainings }: SignedList): TrainingEntry | undefined =>
+export const currentTrainingOf = ({ trainings }: SignedList): TrainingEntry | undefined =>
   trainings.find((training) => !hasEnded(training));
 
 /** The number of the current training, or else of the next one to be submitted. */
-export const turnOf = (list: SignedList): number => currentOf(list)?.number ?? list.trainings.length + 1;
+export const currentTrainingNumberOf = (list: SignedList): number =>
+  currentTrainingOf(list)?.number ?? list.trainings.length + 1;
 
 /** A `problem` continues a sentence that begins with "the list". */
 export type CheckedList = { readonly list: SignedList } | { readonly problem: string };

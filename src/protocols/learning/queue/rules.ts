@@ -23,8 +23,9 @@ export const isAmongPeers = (roster: Pick<SignedRoster, 'registrar' | 'roles'>):
 export const learnersIn = (roster: SignedRoster): NodeId[] =>
   memberIdsOf(roster).filter((id) => roleOf({ id }) === workingRoleOf(roster));
 
-/** Without a client, the learners of a training are fixed when it is submitted. Any other declines it with these words. */
-export const withoutPlaceWords = 'it was invited after this training was submitted, and takes part from the next one';
+/** Without a client, the learners of a training are fixed when it is submitted. Any other declines it for this reason. */
+export const invitedTooLateReason =
+  'it was invited after this training was submitted, and takes part from the next one';
 
 /**
  * The result that the list names: the registrar's own, or else the first with the model that most peers have. One that

@@ -20,7 +20,7 @@ export const leftOperation = 'training.left';
 export type Submission = Pick<TrainingEntry, 'name' | 'scenario' | 'summary'>;
 
 /** Why a node cannot load a training, in words for the registrar. */
-export type Refusal = { readonly refusal: string };
+export type LoadRefusal = { readonly refusal: string };
 
 type OfTraining = { readonly training: TrainingEntry };
 
@@ -62,7 +62,7 @@ export interface QueueOrders extends RosterOrders {
     input: (typeof trainingOperations)['training.submit']['input']['Type'] & { readonly nodes: readonly NodeId[] },
   ): { readonly submission: Submission; readonly takenNames: readonly string[] } | { readonly declined: Declined };
   /** At the registrar: checks that the inputs are still there, and makes the summary if there is none. */
-  'queue/summarize'(input: OfTraining): Pick<TrainingEntry, 'summary'> | Refusal;
+  'queue/summarize'(input: OfTraining): Pick<TrainingEntry, 'summary'> | LoadRefusal;
   /**
    * Interrupts all loading and playing. Records of an earlier training are replaced by none, and the vault stays. Gives
    * the number of the training that the records belong to, which is higher if the list is behind.
@@ -76,7 +76,10 @@ export interface QueueOrders extends RosterOrders {
    */
   'queue/load'(
     input: OfTraining,
-  ): { readonly nodes: readonly NodeId[]; readonly absentMax?: number } | { readonly needsApproval: true } | Refusal;
+  ):
+    | { readonly nodes: readonly NodeId[]; readonly absentMax?: number }
+    | { readonly needsApproval: true }
+    | LoadRefusal;
   /** Waits until the owner has approved or declined the training. */
   'queue/await-owner'(input: OfTraining): null;
   /** Runs the node's actor in the loaded training, until that ends. Its frames count in no other training. */

@@ -9,9 +9,9 @@ import { isEnabled } from '../editions.ts';
 import { defined } from '../round-commit/carried.ts';
 import { listedSitesMax, type Contributions } from '../training/contributions.ts';
 import { countRows, differsFromFirst, scoreModel, type DealtOptions, type Scores } from './dealt-data.ts';
+import { listBriefLines } from './description.ts';
 import { ObservedRounds, type WeighUpdates } from './observed-rounds.ts';
 import { listExpectedSites, makeResult, type ResultWay } from './training-result.ts';
-import { listBriefLines } from './words.ts';
 
 type Measures = DeliveredResult['measures'];
 

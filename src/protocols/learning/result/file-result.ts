@@ -8,24 +8,24 @@ import { defined } from '../round-commit/carried.ts';
 import { sumWeights, type Contributions } from '../training/contributions.ts';
 import { modelForms } from '../training/provenance.ts';
 import { measureModel } from './dealt-data.ts';
+import { describeResult, isTrainingResult, listResultLines } from './description.ts';
 import { readSums, type ResultFigures, type TrainingResult } from './training-result.ts';
 import { listWarnings } from './warnings.ts';
-import { describeResult, isTrainingResult, listResultLines } from './words.ts';
 
 /** A model that Orrery computes without a user's code. */
 export type BuiltInModel = NetworkModel | LayersModel;
 
-/** The inverse of `modelWords`, for samples like `data`. Undefined for a model that is not built in. */
-export function parseModelWords(words: string, data: Dataset): BuiltInModel | undefined {
+/** The inverse of `describeModel`, for samples like `data`. Undefined for a model that is not built in. */
+export function parseModelDescription(description: string, data: Dataset): BuiltInModel | undefined {
   const { channels, height, width, classes } = data;
   const fitted = fittedTo(data);
-  if (words === 'softmax') return { name: 'softmax', inputs: fitted.inputs, classes };
-  if (words === 'cnn') return { name: 'cnn', channels, height, width, classes };
+  if (description === 'softmax') return { name: 'softmax', inputs: fitted.inputs, classes };
+  if (description === 'cnn') return { name: 'cnn', channels, height, width, classes };
 
-  const [hidden = ''] = readForm(modelForms.mlp, words) ?? [];
+  const [hidden = ''] = readForm(modelForms.mlp, description) ?? [];
   if (/^\d{1,5}$/u.test(hidden)) return { name: 'mlp', inputs: fitted.inputs, hidden: Number(hidden), classes };
 
-  const [layers = '', written] = readForm(modelForms.layers, words) ?? [];
+  const [layers = '', written] = readForm(modelForms.layers, description) ?? [];
   const loss = LayersModel.fields.loss.literals.find((name) => name === written);
   return loss && { name: 'layers', layers: layers.split(', '), loss, ...fitted };
 }
@@ -89,6 +89,6 @@ export const stateResult = (result: TrainingResult): NonNullable<DeliveredResult
   lines: listResultLines(result),
 });
 
-/** The words of a metrics.json; undefined if it is damaged. */
+/** Describes a metrics.json for the terminal; undefined if it is damaged. */
 export const describeDocument = (document: unknown): ResultWords | undefined =>
   isTrainingResult(document) ? describeResult(document) : undefined;

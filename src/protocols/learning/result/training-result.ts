@@ -8,7 +8,7 @@ import { addUp, HeldOutSums } from '../../../ml/training/held-out-sums.ts';
 import type { Learners } from '../learner/options.ts';
 import { defined } from '../round-commit/carried.ts';
 import { findContribution, LineageSchema, sumWeights } from '../training/contributions.ts';
-import { trainedOf } from '../training/provenance.ts';
+import { asTrainedSection } from '../training/provenance.ts';
 import { siteMeanNames } from '../training/site-figures.ts';
 import { hasFullResult, sharesMetrics } from '../training/site-metrics.ts';
 import type { WeighUpdates } from './observed-rounds.ts';
@@ -156,7 +156,7 @@ function selectsSites({ selection, privacy }: ValueMap): boolean {
 export function listMisnamed(section: ValueMap, way: ResultWay): (keyof typeof siteMeanNames)[] {
   if (hasFullResult(section) || section['sites'] === undefined) return [];
   if (way.hasOwnModels?.(section) === true) return ['accuracy', 'loss'];
-  return parseEncoding(trainedOf(section).modelProvenance?.encoding)?.predicts === 'numbers' ? ['accuracy'] : [];
+  return parseEncoding(asTrainedSection(section).modelProvenance?.encoding)?.predicts === 'numbers' ? ['accuracy'] : [];
 }
 
 function makeFigures(
@@ -175,7 +175,7 @@ function makeFigures(
   }
   if (sums === undefined) return figures;
 
-  const names = parseEncoding(trainedOf(section).modelProvenance?.encoding)?.outputs ?? [];
+  const names = parseEncoding(asTrainedSection(section).modelProvenance?.encoding)?.outputs ?? [];
   return { ...figures, ...readSums(sums, names) };
 }
 

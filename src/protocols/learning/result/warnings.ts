@@ -1,4 +1,4 @@
-/** What a user must not overlook in the result of a training. */
+/** Lists the warnings about the result of a training, so that a user does not overlook them. */
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { siteMeanNames } from '../training/site-figures.ts';

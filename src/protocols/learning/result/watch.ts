@@ -7,6 +7,7 @@ import { defined } from '../round-commit/carried.ts';
 import { siteMeanNames } from '../training/site-figures.ts';
 import { hasFullResult } from '../training/site-metrics.ts';
 import { DealtWatch } from './dealt-watch.ts';
+import { describeResult, isTrainingResult, listResultLines } from './description.ts';
 import { ObservedRounds } from './observed-rounds.ts';
 import {
   listMisnamed,
@@ -17,7 +18,6 @@ import {
   type ResultWay,
 } from './training-result.ts';
 import { warnOfEarlyEnd } from './warnings.ts';
-import { describeResult, isTrainingResult, listResultLines } from './words.ts';
 
 type Measures = DeliveredResult['measures'];
 

@@ -1,4 +1,7 @@
-/** What the committee agrees on beside the model. All of it is absent from a training that uses none of it. */
+/**
+ * The state that the committee agrees on beside the model, such as that of the server optimiser and of the selection
+ * of workers. Each field is absent from a training that does not use it.
+ */
 import * as Schema from 'effect/Schema';
 import { BlobRefSchema, CountSchema } from '../../../authoring/protocols/define.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';

@@ -209,7 +209,7 @@ export function publish(state: RoundCommitState, bulletin: Bulletin): Outcome {
 }
 
 /** The entry that the application should recompute next; undefined when there is none. */
-export function toVerify(state: RoundCommitState): HeldEntry | undefined {
+export function nextEntryToVerify(state: RoundCommitState): HeldEntry | undefined {
   const entry = firstUnverified(state);
   return entry === undefined || entry.disputed ? undefined : entry;
 }
@@ -226,7 +226,7 @@ export function verify(
   server: ServerState = {},
 ): Outcome {
   return turnOf(state, (step) => {
-    const entry = toVerify(state);
+    const entry = nextEntryToVerify(state);
     if (entry === undefined || entry.index !== index || entry.term !== term) return;
     accept(step, { ...entry, model, ...serverStateOf(server) } as HeldEntry);
     acceptPlain(step);

@@ -268,7 +268,7 @@ export function forgetRounds(vault: ActContext): void {
 }
 
 /** The sum of a round for which this client can mask a vector now. Throws `ActRefused`. */
-export function awaitingVector(vault: ActContext, round: number): Pick<Session, 'sum' | 'group'> {
+export function requireMaskableSum(vault: ActContext, round: number): Pick<Session, 'sum' | 'group'> {
   if (round <= ((vault.get(handles.lastMasked) ?? -1) as number)) refuse('alreadyMasked');
   const session = vault.get(handles.session) as Session | undefined;
   return session?.sum.round === round && session.answered.deliver !== undefined ? session : refuse('unknownSum');
@@ -278,7 +278,7 @@ export function awaitingVector(vault: ActContext, round: number): Pick<Session, 
  * Masks `vector` in place, within an act. The round is on disk before the result leaves the vault. Throws `ActRefused`.
  */
 export function maskVector(vault: ActContext, round: number, vector: BigUint64Array): BlobRef {
-  const session = awaitingVector(vault, round) as Session;
+  const session = requireMaskableSum(vault, round) as Session;
   const { options, group, seat, secrets, neighbours } = session;
   assert(vector.length === group.length, 'a vector has the length of its sum');
   const others = new Map(neighbours!.filter((one) => one.seat !== seat).map((one) => [one.seat, one]));

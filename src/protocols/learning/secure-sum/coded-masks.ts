@@ -12,7 +12,7 @@ import type { Primitives } from '../../../crypto/primitives.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { Group } from './rules.ts';
 import type { Scheme } from './scheme.ts';
-import { addWords, applyMask, bytesOfWords, subtractWords, wordBytes, wordsOf } from './words.ts';
+import { addWords, applyMask, bytesOfWords, subtractWords, wordBytes, viewAsWords } from './words.ts';
 
 /**
  * `width` ring elements side by side, as `prime` rows of coefficients. Adding one row to all rows does not change them.
@@ -47,7 +47,7 @@ class ArrayCode {
 
   /** The mask comes first, and the last T pieces hide it from T holders. */
   piecesOf(primitives: Primitives, seed: Uint8Array): BigUint64Array {
-    return wordsOf(primitives.keystream(seed, this.#needed * this.shareWords * wordBytes));
+    return viewAsWords(primitives.keystream(seed, this.#needed * this.shareWords * wordBytes));
   }
 
   #zero(): Symbols {
@@ -141,7 +141,7 @@ export const codedMasks: Scheme = {
 
   reveal(group, held, survivors) {
     const sum = new BigUint64Array(new ArrayCode(group).shareWords);
-    for (const survivor of survivors) addWords(sum, wordsOf(held.get(survivor)!));
+    for (const survivor of survivors) addWords(sum, viewAsWords(held.get(survivor)!));
     return bytesOfWords(sum);
   },
 
@@ -149,7 +149,7 @@ export const codedMasks: Scheme = {
     const code = new ArrayCode(group);
     const shares = [...revealed].filter(([, bytes]) => bytes.length === code.shareWords * wordBytes);
     if (shares.length < group.threshold) return false;
-    const pieces = code.decode(shares.slice(0, group.threshold).map(([seat, bytes]) => [seat, wordsOf(bytes)]));
+    const pieces = code.decode(shares.slice(0, group.threshold).map(([seat, bytes]) => [seat, viewAsWords(bytes)]));
     subtractWords(total, pieces.subarray(0, total.length));
     // No client has committed to its mask, so only the spare shares can show a wrong one.
     return shares

@@ -13,7 +13,7 @@ export const holdersMax = sharesMax;
 const count = (minimum: number): Schema.Int => Schema.Int.check(Schema.isBetween({ minimum, maximum: clientsMax }));
 const about = (description: string): { description: string } => ({ description });
 
-export const SecureSumWords = Schema.Struct({
+export const RawSecureSumOptions = Schema.Struct({
   protocol: withDefault(Schema.Literals(['secagg', 'secagg+', 'lightsecagg']), 'secagg').annotateKey(
     about('Masks between all pairs (Bonawitz et al.), between neighbours on a graph, or coded masks.'),
   ),
@@ -36,7 +36,7 @@ export const SecureSumWords = Schema.Struct({
   ),
 });
 
-export type SecureSumOptions = typeof SecureSumWords.Type & { readonly threshold: number };
+export type SecureSumOptions = typeof RawSecureSumOptions.Type & { readonly threshold: number };
 
 /** The least t with 2t > n + colluders: any two sets of t clients then have an honest one in common. */
 export const safeThreshold = (clients: number, colluders: number): number => Math.floor((clients + colluders) / 2) + 1;
@@ -45,7 +45,7 @@ function refuse(key: string, message: string): never {
   throw new SectionRefused(message, ['secureAggregation', key]);
 }
 
-function neighboursFor({ neighbours, colluders }: typeof SecureSumWords.Type, size: number): number {
+function neighboursFor({ neighbours, colluders }: typeof RawSecureSumOptions.Type, size: number): number {
   const least = 2 * (colluders + 1);
   const chosen = neighbours ?? least + 2 * (32 - Math.clz32(size));
   if (chosen % 2 === 1) {
@@ -108,12 +108,12 @@ function refuseLargeBlobs(options: SecureSumOptions, length: number): void {
  * larger group than planned raises its own threshold. Throws `SectionRefused`.
  */
 export function prepareSecureSum(
-  words: typeof SecureSumWords.Type,
+  raw: typeof RawSecureSumOptions.Type,
   clients: number,
   most: number = clients,
   length: number = 0,
 ): SecureSumOptions {
-  const { protocol, colluders, groups } = words;
+  const { protocol, colluders, groups } = raw;
   const size = Math.floor(clients / groups);
   const largest = Math.ceil(most / groups);
   if (most > clientsMax) {
@@ -126,9 +126,9 @@ export function prepareSecureSum(
       `a sum of ${size} with ${colluders} colluders hides nothing, since it needs 2 honest workers: use more workers or fewer ${key}`,
     );
   }
-  if (words.stepTimeout === 0) refuse('stepTimeout', 'no worker can answer in no time: 2s is usual');
+  if (raw.stepTimeout === 0) refuse('stepTimeout', 'no worker can answer in no time: 2s is usual');
   const least = safeThreshold(size, colluders);
-  const { threshold = least } = words;
+  const { threshold = least } = raw;
   if (threshold < least) {
     refuse(
       'threshold',
@@ -139,9 +139,9 @@ export function prepareSecureSum(
   if (threshold > size) {
     refuse('threshold', `a sum of ${size} workers never reaches a threshold of ${threshold}: use ${least} to ${size}`);
   }
-  refuseLargeBlobs({ ...words, threshold }, length);
-  if (protocol === 'secagg+') return { ...words, threshold, neighbours: neighboursFor(words, size) };
-  if (words.neighbours !== undefined) {
+  refuseLargeBlobs({ ...raw, threshold }, length);
+  if (protocol === 'secagg+') return { ...raw, threshold, neighbours: neighboursFor(raw, size) };
+  if (raw.neighbours !== undefined) {
     refuse('neighbours', `in ${protocol} all workers are neighbours: remove it, or use protocol: secagg+`);
   }
   if (largest > holdersMax) {
@@ -150,5 +150,5 @@ export function prepareSecureSum(
       `${protocol} takes ${holdersMax} workers in a group, not ${largest}: use secagg+ or more groups`,
     );
   }
-  return { ...words, threshold };
+  return { ...raw, threshold };
 }

@@ -25,7 +25,7 @@ import type { Place, SumStep } from './messages.ts';
 import type { SecureSumOptions } from './options.ts';
 import { groupsOf, holdersOf, isQuorum, seatsOf, type Group, type Sum } from './rules.ts';
 import type { BySeat } from './scheme.ts';
-import { addWords, bytesOfWords, wordBytes, wordsOf } from './words.ts';
+import { addWords, bytesOfWords, wordBytes, viewAsWords } from './words.ts';
 
 export type Bodies = { readonly [client: NodeId]: BlobRef };
 
@@ -93,7 +93,7 @@ export function addMasked(
   const sums = new BigUint64Array(options.groups * sum.length);
   for (const [index, { members }] of groupsOf(options, sum).entries()) {
     for (const member of members) {
-      if (member in vectors) addWords(sums.subarray(index * sum.length), wordsOf(blobs.read(vectors[member]!)));
+      if (member in vectors) addWords(sums.subarray(index * sum.length), viewAsWords(blobs.read(vectors[member]!)));
     }
   }
   return blobs.write(bytesOfWords(sums));
@@ -190,7 +190,7 @@ function unmask(
     const total = new BigUint64Array(group.length);
     const bytes = group.length * wordBytes;
     for (const part of parts) {
-      addWords(total, wordsOf(vault.blobs.read(part).subarray(index * bytes, (index + 1) * bytes)));
+      addWords(total, viewAsWords(vault.blobs.read(part).subarray(index * bytes, (index + 1) * bytes)));
     }
     const dealers = new Map(Array.from(adverts, ([seat, advert]) => [seat, readAdvert(advert)]));
     if (schemeOf(options).unmask(vault.primitives, group, { dealers, survivors, revealed }, total)) {

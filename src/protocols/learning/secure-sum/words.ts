@@ -11,7 +11,7 @@ export const wordBytes = 8;
 const halfWord = 4_294_967_296;
 
 /** A view, unless the bytes are not aligned. */
-export function wordsOf(bytes: Uint8Array): BigUint64Array {
+export function viewAsWords(bytes: Uint8Array): BigUint64Array {
   assertLittleEndian();
   assert(bytes.length % wordBytes === 0, 'a vector consists of whole words');
   const aligned = bytes.byteOffset % wordBytes === 0 ? bytes : new Uint8Array(bytes);
@@ -60,7 +60,7 @@ export function applyMask(
   vector: BigUint64Array,
 ): void {
   const stream = primitives.keystream(seed, vector.byteLength);
-  combine(kernel, vector, wordsOf(stream));
+  combine(kernel, vector, viewAsWords(stream));
   (stream.buffer as ArrayBuffer).transfer(0);
 }
 

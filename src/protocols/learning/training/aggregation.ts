@@ -47,7 +47,7 @@ const RuleFile = Schema.String.annotate({ expected: fileForm, description: fileF
 const Step = Schema.Literals(preAggregationNames);
 
 /** The part of the section `training` that is about the rule. */
-export const aggregationWords = {
+export const aggregationOptionFields = {
   aggregate: withDefault(Schema.Union([Schema.Literals(aggregationRuleNames), RuleFile]), 'mean').annotateKey(
     about('The rule by which updates become one.'),
   ),
@@ -92,26 +92,26 @@ export const aggregationWords = {
   aggregateOptions: optional(aggregationFields.options, 'What the rule of a TypeScript file gets as its options.'),
 } as const;
 
-const AggregationWords = Schema.Struct(aggregationWords);
-type AggregationWords = typeof AggregationWords.Type;
+const RawAggregationOptions = Schema.Struct(aggregationOptionFields);
+type RawAggregationOptions = typeof RawAggregationOptions.Type;
 
 /** The rule that a section describes, without what `prepareAggregation` takes from data and files. */
-export function ruleOf(words: AggregationWords): AggregationRule {
-  const { aggregate, byzantine, bucketSize: size = 2, clippingNorm: norm = 2, aggregateOptions: options = {} } = words;
-  const steps = [words.preAggregate ?? []].flat().map((name): PreAggregation => {
+export function ruleOf(raw: RawAggregationOptions): AggregationRule {
+  const { aggregate, byzantine, bucketSize: size = 2, clippingNorm: norm = 2, aggregateOptions: options = {} } = raw;
+  const steps = [raw.preAggregate ?? []].flat().map((name): PreAggregation => {
     if (name === 'bucketing') return { name, size };
     return name === 'static-clipping' ? { name, norm } : { name };
   });
   const rule: AggregationRule = isModulePath(aggregate)
     ? { name: 'file', byzantine, file: aggregate, module: '', options, least: 1 }
-    : aggregationRuleOf(aggregate as AggregationRuleName, words);
+    : aggregationRuleOf(aggregate as AggregationRuleName, raw);
   if (steps.length === 0) return rule;
   // A mixed update has no number of samples to be weighed by.
   return rule.name === 'mean' ? { name: 'average', byzantine, preAggregate: steps } : { ...rule, preAggregate: steps };
 }
 
 /** The path of the user's rule, if the section names one. */
-export function aggregationModules({ aggregate }: Pick<AggregationWords, 'aggregate'>): readonly string[] {
+export function aggregationModules({ aggregate }: Pick<RawAggregationOptions, 'aggregate'>): readonly string[] {
   return isModulePath(aggregate) ? [aggregate] : [];
 }
 
@@ -138,18 +138,18 @@ const unlimited: ReadonlySet<string> = new Set([
 
 /** The rule as the committee runs it on up to this many `updates` a round. Throws `SectionRefused`. */
 export function prepareAggregation(
-  words: AggregationWords,
+  raw: RawAggregationOptions,
   training: Training,
   updates: number,
   input: Input,
 ): AggregationRule {
-  const rule = ruleOf(words);
+  const rule = ruleOf(raw);
   if (rule.name === 'mean' || (unlimited.has(rule.name) && rule.preAggregate === undefined)) return rule;
   const { seed, model } = training;
   const excess = excessOf(rule, updates, parameterCount(model));
   if (excess !== undefined) throw new SectionRefused(excess, ['aggregate']);
   if (rule.name === 'monna') refuseUntrustable(rule, input.counts['worker'] ?? 0);
-  if (rule.name === 'fltrust') return { ...rule, seed, root: rootTrainingOf(words, training, input) };
+  if (rule.name === 'fltrust') return { ...rule, seed, root: rootTrainingOf(raw, training, input) };
   return { ...(rule.name === 'file' ? loaded(rule, model, updates, input) : rule), seed };
 }
 
@@ -173,7 +173,7 @@ function refuseUntrustable(rule: Extract<RobustRule, { name: 'monna' }>, workers
  * Draws the root data set from the training data. As in the paper, the committee takes about as many steps as a worker.
  */
 function rootTrainingOf(
-  { rootSamples }: AggregationWords,
+  { rootSamples }: RawAggregationOptions,
   training: Training,
   { counts, read, write }: Input,
 ): RootTraining {
@@ -224,8 +224,8 @@ function loaded(named: Extract<RobustRule, { name: 'file' }>, model: Model, upda
 }
 
 /** Throws `SectionRefused`, with the arithmetic, for a rule that needs more updates than there are workers. */
-export function refuseUnservable(words: AggregationWords, workers: number): void {
-  const refusal = refusalOf(ruleOf(words), workers, 'Byzantine worker');
+export function refuseUnservable(raw: RawAggregationOptions, workers: number): void {
+  const refusal = refusalOf(ruleOf(raw), workers, 'Byzantine worker');
   if (refusal !== undefined) throw new SectionRefused(refusal, ['byzantine']);
 }
 
@@ -239,20 +239,20 @@ const blindToByzantine: ReadonlySet<string> = new Set([
 ]);
 
 /** Warnings about settings that may not do what the user expects. */
-export function aggregationAdvice(words: AggregationWords & { readonly quorum: number }, workers: number): string[] {
-  const rule = ruleOf(words);
-  const used: readonly string[] = [rule.name, ...[words.preAggregate ?? []].flat()];
+export function aggregationAdvice(raw: RawAggregationOptions & { readonly quorum: number }, workers: number): string[] {
+  const rule = ruleOf(raw);
+  const used: readonly string[] = [rule.name, ...[raw.preAggregate ?? []].flat()];
   const advice: string[] = [];
   if (rule.name === 'mean') return advice;
   if (rule.byzantine === 0 && !used.every((name) => blindToByzantine.has(name))) {
     advice.push(
-      `training.aggregate ${words.aggregate} assumes no Byzantine workers: set training.byzantine to the number to tolerate.`,
+      `training.aggregate ${raw.aggregate} assumes no Byzantine workers: set training.byzantine to the number to tolerate.`,
     );
   }
   const least = leastUpdates(rule);
-  const quorum = quorumOf(words.quorum, workers);
+  const quorum = quorumOf(raw.quorum, workers);
   if (least > quorum && least <= workers) {
-    const told = `training.aggregate ${words.aggregate} with byzantine ${rule.byzantine}`;
+    const told = `training.aggregate ${raw.aggregate} with byzantine ${rule.byzantine}`;
     advice.push(`${told} closes no round of fewer than ${least} updates, although the quorum is ${quorum}.`);
   }
   return advice;

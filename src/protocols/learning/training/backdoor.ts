@@ -11,10 +11,10 @@ import type { DataModel } from '../../../ml/models/models.ts';
 import type { Trigger } from '../../../ml/tasks/task-inputs.ts';
 import { outputsOf } from '../../../ml/training/local-training.ts';
 import type { BackdoorResult } from '../result/training-result.ts';
-import { trainedOf } from './provenance.ts';
+import { asTrainedSection } from './provenance.ts';
 
 /** The options that say what the backdoor is, as a scenario writes them. */
-export interface BackdoorWords {
+export interface RawBackdoorOptions {
   readonly target?: string | number | null;
   readonly trigger?: number | Readonly<Record<string, string | number>> | null;
 }
@@ -36,7 +36,7 @@ const rareDeviations = 4;
 const defaultFeaturesMax = 3;
 
 /** Throws `SectionRefused`, whose path is the option. `section` is the prepared section of a training on dealt data. */
-export function fitBackdoor({ target = null, trigger = null }: BackdoorWords, section: ValueMap): FittedBackdoor {
+export function fitBackdoor({ target = null, trigger = null }: RawBackdoorOptions, section: ValueMap): FittedBackdoor {
   const encoding = findEncoding(section);
   if (encoding.predicts === 'numbers') {
     throw new SectionRefused('backdoor needs a target class, and a regression has none: use label-flip', ['as']);
@@ -50,7 +50,7 @@ export function fitBackdoor({ target = null, trigger = null }: BackdoorWords, se
 
 /** A built-in data set stores no encoding. Its numbers are standardised already, so it gets one without columns. */
 function findEncoding(section: ValueMap): Encoding {
-  const { model, dataset = '', modelProvenance } = trainedOf(section);
+  const { model, dataset = '', modelProvenance } = asTrainedSection(section);
   const own = parseEncoding(modelProvenance?.encoding);
   if (own !== undefined) return own;
 
@@ -73,7 +73,7 @@ function refuseTrigger(reason: string): never {
   throw new SectionRefused(printable(reason), ['trigger']);
 }
 
-function fitTrigger(trigger: NonNullable<BackdoorWords['trigger']> | null, encoding: Encoding): FittedTrigger {
+function fitTrigger(trigger: NonNullable<RawBackdoorOptions['trigger']> | null, encoding: Encoding): FittedTrigger {
   if (trigger !== null && typeof trigger === 'object') return setColumns(trigger, encoding);
   if (encoding.features === null && encoding.kind !== 'pixels') {
     const remedy = encoding.columns === null ? 'standardise them' : 'write its values, as in trigger: { age: 120 }';

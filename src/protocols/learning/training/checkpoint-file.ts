@@ -19,8 +19,8 @@ import { CarriedSchema } from '../round-commit/carried.ts';
 import type { Resumed } from './resumed.ts';
 
 const format = 1;
-const mark = new TextEncoder().encode(`orrery checkpoint ${format}\n`);
-const digestStart = mark.length + 4;
+const magicLine = new TextEncoder().encode(`orrery checkpoint ${format}\n`);
+const digestStart = magicLine.length + 4;
 const headerStart = digestStart + 32;
 
 export type Checkpoint = Resumed & {
@@ -63,7 +63,7 @@ export function blobsIn(value: Value): BlobRef[] {
 }
 
 /** The file in chunks; undefined where a blob is gone. */
-export function writeCheckpoint(
+export function encodeCheckpointFile(
   checkpoint: Checkpoint,
   modelFile: Uint8Array,
   named: BlobsByName,
@@ -73,18 +73,18 @@ export function writeCheckpoint(
   const header = encode({ checkpoint, modelBytes: modelFile.length });
   const length = new Uint8Array(4);
   new DataView(length.buffer).setUint32(0, header.length, true);
-  return [mark, length, sha256Pure(header), header, modelFile, ...blobs];
+  return [magicLine, length, sha256Pure(header), header, modelFile, ...blobs];
 }
 
 /** Parses a checkpoint file. On failure, returns the error as text to follow the file's name. */
-export function readCheckpoint(file: Uint8Array): ReadCheckpoint | string {
+export function parseCheckpointFile(file: Uint8Array): ReadCheckpoint | string {
   const found = /^orrery checkpoint (\d+)\n/u.exec(new TextDecoder().decode(file.subarray(0, 32)))?.[1];
   if (found === undefined) return 'is not an Orrery checkpoint';
   if (found !== String(format)) return `has format ${found}, and this version of Orrery reads format ${format}`;
   if (file.length < headerStart) return 'is damaged: it ends before its header';
   let at = headerStart;
   const take = (count: number): Uint8Array => file.subarray(at, (at += count));
-  const bytes = take(new DataView(file.buffer, file.byteOffset).getUint32(mark.length, true));
+  const bytes = take(new DataView(file.buffer, file.byteOffset).getUint32(magicLine.length, true));
   const header: unknown = equalBytes(sha256Pure(bytes), file.subarray(digestStart, headerStart))
     ? decode(bytes)
     : undefined;

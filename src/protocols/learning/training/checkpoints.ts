@@ -16,9 +16,9 @@ import { bytesOfFloats } from '../../../ml/floats.ts';
 import { firstWeights } from '../../../ml/models/first-weights.ts';
 import { federatedModelFile } from '../private-training/terms.ts';
 import type { Carried } from '../round-commit/carried.ts';
-import { blobsIn, writeCheckpoint } from './checkpoint-file.ts';
+import { blobsIn, encodeCheckpointFile } from './checkpoint-file.ts';
 import type { TrainingOptions } from './options.ts';
-import { strategyWordsOf } from './resume.ts';
+import { describeStrategy } from './resume.ts';
 import { isKind } from './site-delivery.ts';
 
 /** A node's observation of a round, with the bytes of its blobs: the store frees those once the node has moved on. */
@@ -151,10 +151,10 @@ class TrainingCheckpoints implements CheckpointWatch {
       Array.from(this.#workers, ([worker, { value }]) => [worker, withoutLostResidual(value, named)]),
     );
     const modelFile = federatedModelFile(this.#options, model);
-    const checkpoint = { round, weights, modelBefore, carried, workers, strategy: strategyWordsOf(this.#options) };
+    const checkpoint = { round, weights, modelBefore, carried, workers, strategy: describeStrategy(this.#options) };
     const best = this.#best && 'best' in carried ? named(this.#best.weights) : undefined;
     const bestModel = best && { bestModel: { blob: this.#best!.weights, bytes: best.length } };
-    const pieces = writeCheckpoint({ ...checkpoint, ...bestModel }, modelFile, named);
+    const pieces = encodeCheckpointFile({ ...checkpoint, ...bestModel }, modelFile, named);
     return (
       pieces && { round, pieces, modelFile, ...(best && { bestModelFile: federatedModelFile(this.#options, best) }) }
     );

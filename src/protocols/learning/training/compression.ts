@@ -21,7 +21,7 @@ import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { compressionName, type Compression } from '../../../ml/compression/compression.ts';
 import { updateBytes, type UpdateForm } from '../../../ml/tasks/compressed-updates.ts';
-import { compressionOf, type CompressionWords } from '../compression-options.ts';
+import { compressionOf, type RawCompressionOptions } from '../compression-options.ts';
 import { sumsSecurely, withoutSiteDate } from '../private-training/options.ts';
 
 /** What a prepared section has in place of the key: both fields, or neither. */
@@ -31,28 +31,28 @@ export interface CompressionOptions {
   readonly compressedBytes?: number;
 }
 
-type Words = CompressionWords & Parameters<typeof sumsSecurely>[0];
+type RawOptions = RawCompressionOptions & Parameters<typeof sumsSecurely>[0];
 
 function refuse(message: string): never {
   throw new SectionRefused(message, ['compression']);
 }
 
 /** Throws `SectionRefused`. */
-export function prepareCompression(words: Words, form: UpdateForm): CompressionOptions {
-  const compression = compressionOf(words);
+export function prepareCompression(raw: RawOptions, form: UpdateForm): CompressionOptions {
+  const compression = compressionOf(raw);
   if (compression === null) return {};
-  if (sumsSecurely(words)) {
+  if (sumsSecurely(raw)) {
     const other =
-      words.secureAggregation === undefined
+      raw.secureAggregation === undefined
         ? 'dp-fedavg adds its noise inside a secure sum'
         : 'secure aggregation is set';
-    const remedy = words.secureAggregation === undefined ? 'use dp-sgd' : 'remove secureAggregation';
+    const remedy = raw.secureAggregation === undefined ? 'use dp-sgd' : 'remove secureAggregation';
     refuse(
       `${other}, whose masks cancel only where all workers send every coordinate on one scale: set compression to off, or ${remedy}`,
     );
   }
   // Under dp-sgd the residual is made of updates that have their noise, and have been charged for.
-  if (compression.errorFeedback && withoutSiteDate(words).consent !== undefined && words.privacy === undefined) {
+  if (compression.errorFeedback && withoutSiteDate(raw).consent !== undefined && raw.privacy === undefined) {
     const remedy = `write { name: ${compression.name}, errorFeedback: false }, or add privacy with dp-sgd`;
     refuse(
       `the residual of error feedback would carry a person's rows into updates after their consent has ended: ${remedy}`,
@@ -72,6 +72,6 @@ export const compressionField = ({ compression }: CompressionOptions): Pick<Comp
   compression === undefined ? {} : { compression };
 
 /** Why an update of another length is refused. */
-export const wrongLengthWords = ({ compression, compressedBytes }: CompressionOptions, bytes: number): string =>
+export const describeWrongLength = ({ compression, compressedBytes }: CompressionOptions, bytes: number): string =>
   `an update has ${bytes} bytes, but one in ${compressionName(compression ?? null)} has ${compressedBytes}; ` +
   'give every node the same model, strategy and compression';

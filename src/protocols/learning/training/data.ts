@@ -13,18 +13,18 @@ import { modelColumnsOf } from '../../../ml/data/table/earlier-model.ts';
 import { mergedSamplesMax } from '../../../ml/merging/merge.ts';
 import { ownOptionsOf, requireFittingWords, type ReadingWords, type WrittenData } from '../../data-sets/words.ts';
 import {
-  earlierMarks,
+  readStartMetadata,
   encodingIn,
   isPersonal,
-  provenanceMarks,
+  provenanceMetadataKeys,
   type SectionProvenance,
-  type StartWords,
+  type RawStartOptions,
 } from './provenance.ts';
 import type { WithWay } from './site-options.ts';
 import { hasSites } from './site-shape.ts';
 import { dealSites, fittedShape, notesOnSites, sitesOf } from './sites.ts';
 
-type DataWords = WrittenData & StartWords & { readonly seed: number; readonly model: unknown };
+type RawDataOptions = WrittenData & RawStartOptions & { readonly seed: number; readonly model: unknown };
 
 /** What a prepared section has in place of these options. */
 export interface DataOptions {
@@ -36,53 +36,57 @@ export interface DataOptions {
 }
 
 /** Names of the files of the data set. */
-export const dataFiles = (words: ReadingWords & Pick<DataWords, 'model'>): readonly string[] =>
-  words.model === 'bowl' ? [] : (findDataset(words.dataset, ownOptionsOf(words))?.files ?? []);
+export const dataFiles = (raw: ReadingWords & Pick<RawDataOptions, 'model'>): readonly string[] =>
+  raw.model === 'bowl' ? [] : (findDataset(raw.dataset, ownOptionsOf(raw))?.files ?? []);
 
 /** The scenario's options, with the columns of the model of `start` or `resume`. */
-export function readingOptionsOf(words: DataWords, files: PrepareInput['files']): OwnOptions {
-  const marks = earlierMarks(words, files) ?? {};
-  const columns = modelColumnsOf(encodingIn(marks), 'orrery.version' in marks);
-  return { ...ownOptionsOf(words), ...(columns.size > 0 && { modelColumns: [...columns] }) };
+export function readingOptionsOf(raw: RawDataOptions, files: PrepareInput['files']): OwnOptions {
+  const metadata = readStartMetadata(raw, files) ?? {};
+  const columns = modelColumnsOf(encodingIn(metadata), 'orrery.version' in metadata);
+  return { ...ownOptionsOf(raw), ...(columns.size > 0 && { modelColumns: [...columns] }) };
 }
 
 /** Loads the data and writes them as blobs. The quadratic model has none. Throws `SectionRefused`. */
 export function prepareData(
-  words: DataWords,
+  raw: RawDataOptions,
   input: WithWay<PrepareInput>,
   workers: number,
 ): { readonly options: DataOptions; readonly train?: Dataset } {
-  const partition = partitionOf(words, workers);
-  if (words.model === 'bowl') return { options: { partition, train: null, test: null } };
-  if (hasSites(words)) return prepareSites(words, input, workers);
-  const { train, test, ...fitted } = loadParts(words, input);
+  const partition = partitionOf(raw, workers);
+  if (raw.model === 'bowl') return { options: { partition, train: null, test: null } };
+  if (hasSites(raw)) return prepareSites(raw, input, workers);
+  const { train, test, ...fitted } = loadParts(raw, input);
   const parts = { train: input.write(encodeDataset(train)), test: input.write(encodeDataset(test)) };
-  return { options: { partition, ...parts, ...provenanceOf(fitted, words, input) }, train };
+  return { options: { partition, ...parts, ...provenanceOf(fitted, raw, input) }, train };
 }
 
 /** The model is fitted to a probe of the declared shape. */
-function prepareSites(words: DataWords, input: WithWay<PrepareInput>, workers: number): ReturnType<typeof prepareData> {
-  const shape = fittedShape(words, input.files);
+function prepareSites(
+  raw: RawDataOptions,
+  input: WithWay<PrepareInput>,
+  workers: number,
+): ReturnType<typeof prepareData> {
+  const shape = fittedShape(raw, input.files);
   const options = {
     partition: { name: 'iid' },
     train: null,
     test: null,
-    sites: sitesOf(words, workers, input.way),
-    ...dealSites(words, shape?.encoding, input),
-    ...provenanceOf(shape ?? {}, words, input),
+    sites: sitesOf(raw, workers, input.way),
+    ...dealSites(raw, shape?.encoding, input),
+    ...provenanceOf(shape ?? {}, raw, input),
   } as const;
   return { options, ...(shape && { train: shape.probe }) };
 }
 
 function provenanceOf(
   { encoding, misfit }: Pick<LoadedParts, 'encoding' | 'misfit'>,
-  words: DataWords,
+  raw: RawDataOptions,
   input: PrepareInput,
 ): Pick<DataOptions, 'modelProvenance'> {
   const modelProvenance = {
     ...(encoding && { encoding: JSON.stringify(encoding) }),
     ...(misfit !== undefined && { misfit }),
-    ...(isPersonal(earlierMarks(words, input.files) ?? {}) && { startsPersonal: true }),
+    ...(isPersonal(readStartMetadata(raw, input.files) ?? {}) && { startsPersonal: true }),
   };
   return Object.keys(modelProvenance).length > 0 ? { modelProvenance } : {};
 }
@@ -91,15 +95,15 @@ function provenanceOf(
  * Notes on how the data were interpreted and what was skipped. Empty for unreadable data, which `prepareData` reports.
  */
 export function notesOnData(
-  words: DataWords,
+  raw: RawDataOptions,
   input: WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRules'>>,
 ): readonly string[] {
-  if (words.model === 'bowl') return [];
+  if (raw.model === 'bowl') return [];
   try {
-    if (hasSites(words)) return notesOnSites(words, input);
-    const samples = findDataset(words.dataset, readingOptionsOf(words, input.files))?.samples?.(input);
+    if (hasSites(raw)) return notesOnSites(raw, input);
+    const samples = findDataset(raw.dataset, readingOptionsOf(raw, input.files))?.samples?.(input);
     const notes = samples?.notes.map((note) => `${samples.name}: ${note}`) ?? [];
-    return [...notes, ...notesOnEarlierModel(words, input)].map((note) => printable(note));
+    return [...notes, ...notesOnEarlierModel(raw, input)].map((note) => printable(note));
   } catch (error) {
     if (error instanceof DatasetRefused || error instanceof SectionRefused) return [];
     throw error;
@@ -107,17 +111,17 @@ export function notesOnData(
 }
 
 /** How the data differ from those of the model that the training starts from. */
-function notesOnEarlierModel(words: DataWords, input: Pick<PrepareInput, 'files' | 'gunzip'>): readonly string[] {
-  const marks = earlierMarks(words, input.files);
-  if (marks === undefined) return [];
-  const format = ownName(words.dataset)?.format;
-  const hasEncoding = encodingIn(marks) !== undefined;
+function notesOnEarlierModel(raw: RawDataOptions, input: Pick<PrepareInput, 'files' | 'gunzip'>): readonly string[] {
+  const metadata = readStartMetadata(raw, input.files);
+  if (metadata === undefined) return [];
+  const format = ownName(raw.dataset)?.format;
+  const hasEncoding = encodingIn(metadata) !== undefined;
   if (hasEncoding && format !== undefined) {
-    const { differences = [] } = loadParts(words, input);
+    const { differences = [] } = loadParts(raw, input);
     return differences.length === 0 ? [] : [`The earlier model was trained on other data. ${differences.join(' ')}`];
   }
-  const earlier = hasEncoding ? 'data of your own' : marks[provenanceMarks.dataset];
-  if (earlier === words.dataset) return [];
+  const earlier = hasEncoding ? 'data of your own' : metadata[provenanceMetadataKeys.dataset];
+  if (earlier === raw.dataset) return [];
   const byPosition = 'features and classes are matched by position';
   if (earlier !== undefined) return [`The earlier model was trained on ${earlier.slice(0, 60)}, so ${byPosition}.`];
   return format === undefined ? [] : [`The earlier model does not record its columns and scaling, so ${byPosition}.`];
@@ -145,17 +149,17 @@ function fittedParts(parts: DatasetSplit, own: Encoding, earlier: Encoding | und
 }
 
 /** The training and the test set, encoded as the model of `start` or `resume` needs them. Throws `SectionRefused`. */
-export function loadParts(words: DataWords, { files, gunzip }: Pick<PrepareInput, 'files' | 'gunzip'>): LoadedParts {
-  if (hasSites(words)) throw new SectionRefused('this needs a data set, and sites keep their data', ['dataset']);
-  requireFittingWords(words);
-  const definition = present(findDataset(words.dataset, readingOptionsOf(words, files)), `dataset ${words.dataset}`);
+export function loadParts(raw: RawDataOptions, { files, gunzip }: Pick<PrepareInput, 'files' | 'gunzip'>): LoadedParts {
+  if (hasSites(raw)) throw new SectionRefused('this needs a data set, and sites keep their data', ['dataset']);
+  requireFittingWords(raw);
+  const definition = present(findDataset(raw.dataset, readingOptionsOf(raw, files)), `dataset ${raw.dataset}`);
   try {
-    const parts = definition.load({ files, gunzip, seed: words.seed });
+    const parts = definition.load({ files, gunzip, seed: raw.seed });
     refuseTooMany(parts.train.labels.length);
     const samples = definition.samples?.({ files, gunzip });
     if (samples === undefined) return parts;
-    const earlier = encodingIn(earlierMarks(words, files) ?? {});
-    return fittedParts(parts, encodingOf(samples, parts, ownOptionsOf(words)), earlier);
+    const earlier = encodingIn(readStartMetadata(raw, files) ?? {});
+    return fittedParts(parts, encodingOf(samples, parts, ownOptionsOf(raw)), earlier);
   } catch (error) {
     if (error instanceof DatasetRefused) throw new SectionRefused(error.message, ['dataset']);
     throw error;
@@ -171,7 +175,7 @@ function refuseTooMany(samples: number): void {
   );
 }
 
-function partitionOf({ partition, alpha, gamma }: DataWords, workers: number): Partition {
+function partitionOf({ partition, alpha, gamma }: RawDataOptions, workers: number): Partition {
   switch (partition) {
     case 'column':
     case 'files':

@@ -14,7 +14,7 @@ const OwnMetric = Schema.String.annotate({ expected: ownForm }).check(
 const MetricSchema = Schema.Union([Schema.Literals(['loss', 'accuracy']), OwnMetric]);
 const NotNegative = Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0));
 
-const EarlyStoppingWords = Schema.Struct({
+const RawEarlyStopping = Schema.Struct({
   metric: Schema.optionalKey(MetricSchema).annotateKey(
     about('What is watched on the test set; the loss unless it is set.'),
   ),
@@ -27,10 +27,10 @@ const EarlyStoppingWords = Schema.Struct({
   minDelta: Schema.optionalKey(NotNegative).annotateKey(about('An improvement counts only if it is larger than this.')),
   target: Schema.optionalKey(NotNegative).annotateKey(about('The value of the metric at which the training finishes.')),
 });
-export type EarlyStopping = typeof EarlyStoppingWords.Type;
+export type EarlyStopping = typeof RawEarlyStopping.Type;
 
-export const earlyStoppingWords = {
-  earlyStopping: Schema.optionalKey(switchable(EarlyStoppingWords, { number: 'patience' })).annotateKey(
+export const earlyStoppingOptionFields = {
+  earlyStopping: Schema.optionalKey(switchable(RawEarlyStopping, { number: 'patience' })).annotateKey(
     about('When the training finishes before its last round.'),
   ),
 } as const;
@@ -88,6 +88,9 @@ export function progressAfter(
   return progressOf(options, before, round, options.metric === 'accuracy' ? accuracy : loss);
 }
 
-export function earlyEndWords(end: EarlyEnd, { metric = 'loss', patience = 0, target }: EarlyStopping = {}): string {
+export function describeEarlyStop(
+  end: EarlyEnd,
+  { metric = 'loss', patience = 0, target }: EarlyStopping = {},
+): string {
   return `the ${metric} ${end === 'target' ? `reached its target of ${target}` : `did not improve for ${counted(patience, 'round')}`}`;
 }

@@ -5,11 +5,11 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import { builtInStrategies } from '../../../ml/strategies/built-in.ts';
 import type { Strategy } from '../../../ml/strategies/strategy.ts';
-import { compressionOf, type CompressionWords } from '../compression-options.ts';
-import type { StrategyWords } from './strategy.ts';
+import { compressionOf, type RawCompressionOptions } from '../compression-options.ts';
+import type { RawStrategyOptions } from './strategy.ts';
 
-export type FlowerWords = StrategyWords &
-  CompressionWords & {
+export type RawFlowerOptions = RawStrategyOptions &
+  RawCompressionOptions & {
     readonly trainer?: string;
     readonly rounds?: number;
     readonly aggregate?: unknown;
@@ -27,52 +27,52 @@ const builtInForm = /^flower:\w+$/u;
 export const isFlower = (word: unknown): word is `flower:${string}` =>
   typeof word === 'string' && word.startsWith(prefix);
 
-const choiceOf = ({ strategy = {} }: StrategyWords): Readonly<Record<string, string | number>> =>
+const choiceOf = ({ strategy = {} }: RawStrategyOptions): Readonly<Record<string, string | number>> =>
   typeof strategy === 'string' ? { name: strategy } : strategy;
 
 /** The name of the scenario's strategy, if it is one of Flower's. */
-export const flowerStrategyName = (words: StrategyWords): string | undefined =>
-  [choiceOf(words)['name']].find(isFlower);
+export const flowerStrategyName = (raw: RawStrategyOptions): string | undefined =>
+  [choiceOf(raw)['name']].find(isFlower);
 
 /** The shell command for the value of `trainer`. */
 export const commandOfTrainer = (trainer: string): string =>
   codeForm.test(trainer) ? `exec "\${ORRERY_PYTHON:-python3}" -m orrery_trainer.flower ${trainer}` : trainer;
 
 /** What a Flower strategy gets: the aggregate of a round, each update, or each with the metrics of its client. */
-function givenToStrategy(words: FlowerWords): NonNullable<Strategy['process']> {
-  const { aggregate, preAggregate, secureAggregation, privacy, siteMetrics } = words;
+function givenToStrategy(raw: RawFlowerOptions): NonNullable<Strategy['process']> {
+  const { aggregate, preAggregate, secureAggregation, privacy, siteMetrics } = raw;
   if (aggregate !== 'mean' || (preAggregate ?? secureAggregation ?? privacy) !== undefined) return 'aggregate';
-  return compressionOf(words) === null && siteMetrics !== 'local' ? 'notes' : 'updates';
+  return compressionOf(raw) === null && siteMetrics !== 'local' ? 'notes' : 'updates';
 }
 
 /** Throws `SectionRefused`. */
-export function flowerStrategy(name: string, words: FlowerWords): Strategy {
-  if (!isFlower(words.trainer)) {
+export function flowerStrategy(name: string, raw: RawFlowerOptions): Strategy {
+  if (!isFlower(raw.trainer)) {
     throw new SectionRefused('a Flower strategy needs Flower clients, as in trainer: flower:client_app:app', [
       'strategy',
     ]);
   }
   for (const key of ['serverRate', 'serverRateSchedule', 'personal'] as const) {
-    if (words[key] === undefined) continue;
+    if (raw[key] === undefined) continue;
     throw new SectionRefused('a Flower strategy takes the whole step of the server: leave this key out', [key]);
   }
-  if (words.aggregate === 'centered-clipping') {
+  if (raw.aggregate === 'centered-clipping') {
     throw new SectionRefused('this rule needs the last aggregate, which a Flower strategy does not keep', [
       'aggregate',
     ]);
   }
   const plain = { options: {}, updateVectors: 1, stateVectors: 0, personal: [], averagePersonal: false } as const;
-  return { ...plain, name, samples: 1, process: givenToStrategy(words) };
+  return { ...plain, name, samples: 1, process: givenToStrategy(raw) };
 }
 
-function refuseUnfit({ trainer = '', ...words }: FlowerWords, readsItself: boolean): void {
+function refuseUnfit({ trainer = '', ...raw }: RawFlowerOptions, readsItself: boolean): void {
   const forms = 'flower:MODULE:NAME or flower:SCRIPT.py';
   if (!codeForm.test(trainer)) throw new SectionRefused(`expected ${forms}, as in flower:client_app:app`, ['trainer']);
   if (!readsItself) {
     const remedy = 'under training, write dataset: sites, without columns, shape or format';
     throw new SectionRefused(`a Flower client reads its own data: ${remedy}`, ['trainer']);
   }
-  const name = String(choiceOf(words)['name']);
+  const name = String(choiceOf(raw)['name']);
   if (isFlower(name) && !codeForm.test(name) && !builtInForm.test(name)) {
     throw new SectionRefused(`expected a strategy of Flower's, as in flower:FedAdam, or ${forms}`, ['strategy']);
   }
@@ -94,12 +94,12 @@ interface Surroundings {
 
 /** The key `flower` of the first request. Throws `SectionRefused`. */
 export function flowerOpening(
-  words: FlowerWords,
+  raw: RawFlowerOptions,
   { workers, readsItself, earlier, isResumed }: Surroundings,
 ): ValueMap {
-  refuseUnfit(words, readsItself);
-  const { name, ...options } = choiceOf(words);
-  const given = isFlower(name) ? givenToStrategy(words) : 'aggregate';
+  refuseUnfit(raw, readsItself);
+  const { name, ...options } = choiceOf(raw);
+  const given = isFlower(name) ? givenToStrategy(raw) : 'aggregate';
   const start = Object.entries(earlier ?? {})
     .sort(([a], [b]) => compareText(a, b))
     .flatMap(([tensor, entry]) =>
@@ -108,9 +108,9 @@ export function flowerOpening(
   return {
     workers,
     isResumed,
-    rounds: words.rounds ?? 1,
-    isPrivate: words.privacy !== undefined,
-    choosesAggregation: name !== undefined || words.aggregate !== 'mean',
+    rounds: raw.rounds ?? 1,
+    isPrivate: raw.privacy !== undefined,
+    choosesAggregation: name !== undefined || raw.aggregate !== 'mean',
     getsEach: given !== 'aggregate',
     sharesMetrics: given === 'notes',
     ...(isFlower(name) && { strategy: name.slice(prefix.length), options }),

@@ -12,11 +12,13 @@ import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
 import { dataWords, wordsOfFormats } from '../../data-sets/words.ts';
 import { isFlower } from './flower.ts';
-import { formatOf as formatOfSites, type Shape } from './site-shape.ts';
+import { formatOf as formatOfSites, type SiteDataShape } from './site-shape.ts';
 import { idleStatisticsKeys } from './statistics.ts';
 
 const formatOf = ({ at }: Settings): string | null | undefined =>
-  at('dataset') === 'sites' ? formatOfSites(at('sites') as Shape | undefined) : ownName(String(at('dataset')))?.format;
+  at('dataset') === 'sites'
+    ? formatOfSites(at('sites') as SiteDataShape | undefined)
+    : ownName(String(at('dataset')))?.format;
 
 const strategyOf = ({ at }: Settings): string => String(at('strategy.name') ?? at('strategy') ?? 'fedavg');
 

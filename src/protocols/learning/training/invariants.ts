@@ -82,7 +82,7 @@ export const closedWithoutFullAttendance: Property<null> = {
 };
 
 /** What an observation `training-stopped` says. */
-export const stoppedWords = ({ round, reason }: ValueMap): string =>
+export const describeTrainingStop = ({ round, reason }: ValueMap): string =>
   `the training was stopped ${round === 0 ? 'before a round was closed' : `after round ${String(round)}`}: ${String(reason)}`;
 
 /** The reason of a stop that a node has asked for. Pinned traces contain it, and have no room for a code beside it. */
@@ -103,7 +103,7 @@ export const trainingFinished: Property<null> = {
     if (observation.kind === 'training-finished') return satisfied;
     const { round } = observation.data;
     if (observation.kind === 'training-stopped') {
-      const stopped = stoppedWords(observation.data);
+      const stopped = describeTrainingStop(observation.data);
       return { ...unmet, because: stopped, facts: [factOf(observation, stopped)] };
     }
     const because = round === undefined ? 'the training started' : `the training came to round ${String(round)}`;

@@ -18,7 +18,7 @@ import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { dataWords, filePath } from '../../data-sets/words.ts';
 import { dataFiles, prepareData, type DataOptions } from './data.ts';
-import { modelFor, ModelWord } from './model.ts';
+import { modelFor, RawModel } from './model.ts';
 import { withMisfit } from './provenance.ts';
 import type { SiteOptions, WithWay } from './site-options.ts';
 import { modelOfTrainer } from './trainer.ts';
@@ -33,9 +33,9 @@ const Start = Schema.String.annotate({ expected: startForm, description: startFo
 );
 
 /** The part of the section `training` that is about what is learned. */
-export const learningWords = {
+export const learningOptionFields = {
   ...dataWords,
-  model: withDefault(ModelWord, 'mlp').annotateKey(
+  model: withDefault(RawModel, 'mlp').annotateKey(
     about(
       'What learns: two layers, one layer, two small convolutions, a surrogate without data, your own layers or file.',
     ),
@@ -53,8 +53,8 @@ export const learningWords = {
   ),
 } as const;
 
-const LearningWords = Schema.Struct({ ...learningWords, seed: Schema.Int, momentum: Schema.Finite });
-type LearningWords = typeof LearningWords.Type;
+const RawLearningOptions = Schema.Struct({ ...learningOptionFields, seed: Schema.Int, momentum: Schema.Finite });
+type RawLearningOptions = typeof RawLearningOptions.Type;
 
 /** What a prepared section has in place of these options. */
 export interface LearningOptions extends DataOptions, SiteOptions {
@@ -67,13 +67,15 @@ export interface LearningOptions extends DataOptions, SiteOptions {
 }
 
 /** Names of the files that a section asks for. */
-export function learningFiles(words: Pick<LearningWords, 'dataset' | 'model' | 'start'>): readonly string[] {
-  const ofDataset = dataFiles(words);
-  const { start } = words;
+export function learningFiles(raw: Pick<RawLearningOptions, 'dataset' | 'model' | 'start'>): readonly string[] {
+  const ofDataset = dataFiles(raw);
+  const { start } = raw;
   return start === 'drawn' ? ofDataset : [...ofDataset, start];
 }
 
-type RateWords = Pick<LearningWords, 'model' | 'rate' | 'momentum' | 'predict'> & { readonly optimizer?: string };
+type RawRateOptions = Pick<RawLearningOptions, 'model' | 'rate' | 'momentum' | 'predict'> & {
+  readonly optimizer?: string;
+};
 
 /** rate / (1 − momentum) beyond which federated training of the cnn on `digits` was measured to oscillate. */
 const cnnStepMax = 0.6;
@@ -82,7 +84,7 @@ const cnnStepMax = 0.6;
  * A cnn's gradients sum over all positions of an image, so it gets a lower rate; so do custom layers, which may be as
  * deep.
  */
-function rateOf({ model, rate, predict, optimizer = 'sgd' }: RateWords): number {
+function rateOf({ model, rate, predict, optimizer = 'sgd' }: RawRateOptions): number {
   if (rate !== 'auto') return rate;
   if (optimizer !== 'sgd') return 0.001;
   // The gradient of a squared error has no bound, and diverges at the classification rates where features are
@@ -92,30 +94,29 @@ function rateOf({ model, rate, predict, optimizer = 'sgd' }: RateWords): number 
 }
 
 /** Warnings about valid but probably unintended settings, one sentence each. */
-export function learningAdvice(words: RateWords): readonly string[] {
-  const { model, momentum } = words;
-  const rate = rateOf(words);
+export function learningAdvice(raw: RawRateOptions): readonly string[] {
+  const { model, momentum } = raw;
+  const rate = rateOf(raw);
   if (model !== 'cnn' || rate <= cnnStepMax * (1 - momentum)) return [];
   return [`A cnn seldom learns steadily at training.rate ${rate} with momentum ${momentum}; 0.03 with 0.9 does.`];
 }
 
 /** Loads the data and initial weights as blobs. Throws `SectionRefused`. */
 export function prepareLearning(
-  words: LearningWords,
+  raw: RawLearningOptions,
   input: WithWay<PrepareInput>,
   checkData?: (train: Dataset) => void,
 ): LearningOptions {
-  const { options, train } = prepareData(words, input, input.counts['worker'] ?? 1);
+  const { options, train } = prepareData(raw, input, input.counts['worker'] ?? 1);
   if (train !== undefined) checkData?.(train);
-  if (words.model !== 'bowl' && 'trainer' in words) {
-    const { model, weights } = modelOfTrainer(input, train ?? {}, words);
-    const start = startOf(words, model, options, input) ?? input.write(bytesOfFloats(weights));
-    return { ...options, model, rate: rateOf(words), start };
+  if (raw.model !== 'bowl' && 'trainer' in raw) {
+    const { model, weights } = modelOfTrainer(input, train ?? {}, raw);
+    const start = startOf(raw, model, options, input) ?? input.write(bytesOfFloats(weights));
+    return { ...options, model, rate: rateOf(raw), start };
   }
-  const model: Model =
-    train === undefined ? { name: 'bowl', dimensions: words.dimensions } : modelFor(words, train, input);
+  const model: Model = train === undefined ? { name: 'bowl', dimensions: raw.dimensions } : modelFor(raw, train, input);
   const weight = train === undefined ? quadraticWeight(input) : {};
-  return { ...options, model, rate: rateOf(words), start: startOf(words, model, options, input), ...weight };
+  return { ...options, model, rate: rateOf(raw), start: startOf(raw, model, options, input), ...weight };
 }
 
 /** Many workers of the quadratic model claim fewer samples each, so that a round can weigh them all. */
@@ -125,7 +126,7 @@ function quadraticWeight({ counts }: PrepareInput): Pick<LearningOptions, 'sampl
 }
 
 function startOf(
-  { start }: LearningWords,
+  { start }: RawLearningOptions,
   model: Model,
   data: DataOptions,
   { files, write }: PrepareInput,

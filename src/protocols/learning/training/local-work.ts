@@ -6,11 +6,11 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
 import { faultOfSteps } from '../../../ml/tasks/local-training.ts';
 import { localStepsMax, WorkerMomentum } from '../../../ml/tasks/task-inputs.ts';
-import { isAtSites, type PrivateWords } from '../private-training/options.ts';
+import { isAtSites, type RawPrivateOptions } from '../private-training/options.ts';
 import { isFlower } from './flower.ts';
 
 /** The part of the section `training` that this file is about. */
-export const localWorkWords = {
+export const localWorkOptionFields = {
   localSteps: Schema.optionalKey(
     Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: localStepsMax })),
   ).annotateKey({ description: 'Steps that a worker takes a round, in place of localEpochs.' }),
@@ -19,8 +19,8 @@ export const localWorkWords = {
   }),
 } as const;
 
-type Words = Schema.Struct.Type<typeof localWorkWords> &
-  PrivateWords & { readonly dataset: string; readonly batch: number; readonly trainer?: string };
+type RawOptions = Schema.Struct.Type<typeof localWorkOptionFields> &
+  RawPrivateOptions & { readonly dataset: string; readonly batch: number; readonly trainer?: string };
 
 /**
  * Removes the default of `localEpochs` beside `localSteps`, so that a run's own file has only one of them. Throws
@@ -40,22 +40,22 @@ export const withEpochs = (section: ValueMap): ValueMap =>
   section['localSteps'] === undefined ? section : { ...section, localEpochs: 1 };
 
 /** Throws `SectionRefused` if one of these keys cannot work beside the other keys. */
-export function refuseUnfitLocalWork(words: Words): void {
-  if (words.localSteps !== undefined && isFlower(words.trainer)) {
+export function refuseUnfitLocalWork(raw: RawOptions): void {
+  if (raw.localSteps !== undefined && isFlower(raw.trainer)) {
     const remedy = 'remove this key, and give the client its steps under trainerConfig';
     throw new SectionRefused(`a Flower client has its own loop: ${remedy}`, ['localSteps']);
   }
 
   // Under DP-SGD, the momentum is made of updates that have their noise and have been paid for.
-  if (!words.workerMomentum || words.privacy?.mechanism === 'dp-sgd') return;
-  const hasPersons = words.consent !== undefined || (isAtSites(words) && words.privacy !== undefined);
+  if (!raw.workerMomentum || raw.privacy?.mechanism === 'dp-sgd') return;
+  const hasPersons = raw.consent !== undefined || (isAtSites(raw) && raw.privacy !== undefined);
   if (!hasPersons) return;
   const why = "a worker's momentum has no noise, and would carry a person's rows past their budget and consent";
   throw new SectionRefused(`${why}: remove this key, or set privacy.mechanism to dp-sgd`, ['workerMomentum']);
 }
 
 /** Throws `SectionRefused` if the samples of a round's steps do not fit into memory. DP-SGD holds one step at a time. */
-export function refuseTooManySteps({ localSteps, batch, privacy }: Words, train: Dataset): void {
+export function refuseTooManySteps({ localSteps, batch, privacy }: RawOptions, train: Dataset): void {
   if (localSteps === undefined || privacy?.mechanism === 'dp-sgd') return;
   const fault = faultOfSteps(train, localSteps, Math.min(batch, train.labels.length));
   if (fault !== undefined) throw new SectionRefused(fault, ['localSteps']);

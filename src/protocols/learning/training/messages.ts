@@ -21,15 +21,15 @@ import { PooledEvaluationSchema } from './site-figures.ts';
 import { FinishedModelSchema, siteMessages } from './site-messages.ts';
 
 const BlobNameSchema = Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u));
-const wordsMax = 512;
+const shortTextMax = 512;
 /** Human-readable text. */
-export const WordsSchema = Schema.String.check(Schema.isMaxLength(wordsMax));
+export const ShortTextSchema = Schema.String.check(Schema.isMaxLength(shortTextMax));
 /**
  * Truncates a text to as many bytes, so that it also fits into a record. A lone surrogate, which cannot be encoded, is
  * replaced.
  */
-export const wordsOf = (text: string): string =>
-  text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(wordsMax)).read).toWellFormed();
+export const toShortText = (text: string): string =>
+  text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(shortTextMax)).read).toWellFormed();
 
 /** What selection by utility needs to know of a worker's training: the root mean square of its samples' losses. */
 export type UpdateMetrics = Writable<typeof UpdateMetricsSchema.Type>;
@@ -75,7 +75,7 @@ const stopRequested = defineMessage('StopRequested', { attempt: CountSchema }, [
 export type TrainingStopped = Writable<typeof trainingStopped.Type>;
 const trainingStopped = defineMessage(
   'TrainingStopped',
-  { round: CountSchema, reason: WordsSchema, result },
+  { round: CountSchema, reason: ShortTextSchema, result },
   ['round'],
   { largestBlob: largestModel },
 );
@@ -122,7 +122,7 @@ const reachConfirmed = defineMessage('ReachConfirmed', {}, [], { isUrgent: () =>
 export type HeartbeatSent = Writable<typeof heartbeatSent.Type>;
 const heartbeatSent = defineMessage(
   'HeartbeatSent',
-  { sequence: CountSchema, round: CountSchema, answered: CountSchema, failure: Schema.optionalKey(WordsSchema) },
+  { sequence: CountSchema, round: CountSchema, answered: CountSchema, failure: Schema.optionalKey(ShortTextSchema) },
   ['sequence'],
   { isUrgent: () => true },
 );
@@ -183,7 +183,7 @@ const updateReceived = defineMessage(
 
 /** Worker to aggregator: announces a graceful departure. A site that cannot take part gives the `reason`. */
 export type WorkerLeft = Writable<typeof workerLeft.Type>;
-const workerLeft = defineMessage('WorkerLeft', { round: CountSchema, reason: Schema.optionalKey(WordsSchema) }, [
+const workerLeft = defineMessage('WorkerLeft', { round: CountSchema, reason: Schema.optionalKey(ShortTextSchema) }, [
   'round',
 ]);
 

@@ -18,7 +18,7 @@ import { defaultLoss } from '../../../ml/training/losses.ts';
 
 const fileForm = 'the path of a TypeScript file';
 
-export const ModelWord = Schema.Union([
+export const RawModel = Schema.Union([
   // Traces name the quadratic model by its alias `bowl`, so both spellings give the same run.
   Schema.Union([
     ...Schema.Literals(['mlp', 'softmax', 'cnn', 'bowl']).members,
@@ -37,8 +37,8 @@ export const ModelWord = Schema.Union([
   }),
 ]);
 
-interface ModelWords {
-  readonly model: typeof ModelWord.Type;
+interface RawModelOptions {
+  readonly model: typeof RawModel.Type;
   readonly hidden: number;
   readonly seed: number;
   readonly batch?: number;
@@ -48,21 +48,21 @@ interface ModelWords {
 type ModelInput = Pick<PrepareInput, 'counts' | 'module'>;
 
 /** The file of a model that has one. */
-export function modelModules({ model }: Pick<ModelWords, 'model'>): readonly string[] {
+export function modelModules({ model }: Pick<RawModelOptions, 'model'>): readonly string[] {
   return typeof model === 'string' && isModulePath(model) ? [model] : [];
 }
 
 /** The model of a section, with the inputs and outputs of the data. Throws `SectionRefused`. */
-export function modelFor(words: ModelWords, data: Dataset, input: ModelInput): DataModel {
+export function modelFor(raw: RawModelOptions, data: Dataset, input: ModelInput): DataModel {
   try {
-    return fittedModel(words, data, input);
+    return fittedModel(raw, data, input);
   } catch (error) {
     throw error instanceof ModelRefused ? new SectionRefused(error.message, ['model', ...error.path]) : error;
   }
 }
 
 function fittedModel(
-  { model, hidden, seed, batch = 1, privacy }: ModelWords,
+  { model, hidden, seed, batch = 1, privacy }: RawModelOptions,
   data: Dataset,
   input: ModelInput,
 ): DataModel {

@@ -13,11 +13,11 @@ import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { noiseDifference, RecordedTerms } from '../private-training/terms.ts';
-import { marksIn } from './provenance.ts';
+import { readMetadata } from './provenance.ts';
 import { findWayOfRole } from './site-options.ts';
 import {
   areEqual,
-  Period,
+  TermsPeriod,
   periodsMax,
   storedModelFile,
   unrecorded,
@@ -28,7 +28,7 @@ import {
 const DataDigests = Schema.NullOr(
   Schema.Struct({ names: Schema.String, order: Schema.String, scaling: Schema.String }),
 );
-const Statement = Schema.Struct({ terms: RecordedTerms, periods: Schema.Array(Period), data: DataDigests });
+const Statement = Schema.Struct({ terms: RecordedTerms, periods: Schema.Array(TermsPeriod), data: DataDigests });
 type Statement = typeof Statement.Type;
 
 function digestsOf({ columns, outputs, features, targets }: Encoding): Statement['data'] {
@@ -65,7 +65,7 @@ export class TrainingProvenance implements NodeProvenance {
   hasOtherSettings = false;
   readonly #parts: ProvenanceParts;
   readonly #data: Statement['data'];
-  readonly #periods: Period[] = [];
+  readonly #periods: TermsPeriod[] = [];
   #latest: ProvenanceParts['latest'];
 
   constructor(parts: ProvenanceParts) {
@@ -97,7 +97,7 @@ export class TrainingProvenance implements NodeProvenance {
     const { role, terms: own } = this.#parts;
     const peerRole = parseNodeId(peer)?.role;
     if (peerRole === 'aggregator' && own !== null) {
-      const differs = ({ terms }: Period): boolean => !areEqual(terms?.privacy ?? null, own.privacy);
+      const differs = ({ terms }: TermsPeriod): boolean => !areEqual(terms?.privacy ?? null, own.privacy);
       this.hasOtherSettings ||= (statement?.periods ?? [unrecorded]).some(differs);
     }
     // A peer of an earlier Orrery states nothing, and adds no noise outside of federated rounds.
@@ -118,7 +118,7 @@ export class TrainingProvenance implements NodeProvenance {
   }
 
   /** Returns whether the terms are new. Terms with two beginnings apply to every model. */
-  #add(period: Period): boolean {
+  #add(period: TermsPeriod): boolean {
     const { terms, since } = period;
     const place = this.#periods.findIndex((known) => areEqual(known.terms, terms));
     if (place < 0 && terms !== null && this.#periods.length >= periodsMax) return this.#add(unrecorded);
@@ -173,6 +173,6 @@ export class TrainingProvenance implements NodeProvenance {
       if (error instanceof SafetensorsRefused) return false;
       throw error;
     }
-    return this.#parts.hasState && marksIn(file)?.['orrery'] !== undefined;
+    return this.#parts.hasState && readMetadata(file)?.['orrery'] !== undefined;
   }
 }

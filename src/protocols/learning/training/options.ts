@@ -22,14 +22,14 @@ import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { takesEachUpdate } from '../../../ml/strategies/strategy.ts';
 import { partitionAdvice } from '../../data-sets/words.ts';
-import { compressionWords, sparsityAdvice } from '../compression-options.ts';
+import { compressionOptionFields, sparsityAdvice } from '../compression-options.ts';
 import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
 import {
   isPrivate,
   preparePrivate,
   withoutSiteDate,
   privateAdvice,
-  privateWords,
+  privateOptionFields,
   sumsSecurely,
   privacyHooks,
   type PrivateOptions,
@@ -39,7 +39,7 @@ import { workersMax } from '../round-commit/sizes.ts';
 import {
   aggregationAdvice,
   aggregationModules,
-  aggregationWords,
+  aggregationOptionFields,
   prepareAggregation,
   refuseUnservable,
   ruleOf,
@@ -47,12 +47,18 @@ import {
 import { simulatedBlobBytes } from './blob-sizes.ts';
 import { prepareCompression, type CompressionOptions } from './compression.ts';
 import { notesOnData } from './data.ts';
-import { earlyStoppingWords, refuseEndless } from './early-stopping.ts';
+import { earlyStoppingOptionFields, refuseEndless } from './early-stopping.ts';
 import { flowerStrategyName } from './flower.ts';
 import { idleTrainingKeys } from './idle-keys.ts';
-import { learningAdvice, learningFiles, learningWords, prepareLearning, type LearningOptions } from './learning.ts';
 import {
-  localWorkWords,
+  learningAdvice,
+  learningFiles,
+  learningOptionFields,
+  prepareLearning,
+  type LearningOptions,
+} from './learning.ts';
+import {
+  localWorkOptionFields,
   refuseTooManySteps,
   refuseUnfitLocalWork,
   withEpochs,
@@ -61,44 +67,44 @@ import {
 import { modelModules } from './model.ts';
 import {
   participationFiles,
-  participationWords,
+  participationOptionFields,
   prepareParticipation,
   workersPerRound,
   type ParticipationOptions,
 } from './participation.ts';
-import { notesOnResume, resumeFiles, resumeWords, withResumed } from './resume.ts';
+import { notesOnResume, resumeFiles, resumeOptionFields, withResumed } from './resume.ts';
 import { withoutResumedWorkers, type ResumeOptions } from './resumed.ts';
 import { quorumOf } from './rules.ts';
 import {
   hasFullResult,
   refuseUnmeasurable,
   siteMetricsAdvice,
-  siteMetricsWords,
+  siteMetricsOptionFields,
   withDefaultResult,
 } from './site-metrics.ts';
 import { federatedRounds } from './site-options.ts';
-import { hasSites, siteWords, withPrediction } from './site-shape.ts';
+import { hasSites, siteOptionFields, withPrediction } from './site-shape.ts';
 import { policyFiles, refuseBesideSites, siteHooks } from './sites.ts';
-import { asStatistics, refuseUnsummable, statisticsWords, withStatistics } from './statistics.ts';
+import { asStatistics, refuseUnsummable, statisticsOptionFields, withStatistics } from './statistics.ts';
 import {
   keepsWorkerState,
   prepareStrategy,
   strategyAdvice,
   StrategyFiles,
   strategyModules,
-  strategyWords,
+  strategyOptionFields,
   vectorsOfUpdate,
   type StrategyOptions,
 } from './strategy.ts';
 import { contradictedKey } from './summary-check.ts';
 import {
   carriedTrainingTimeouts,
-  timeoutWords,
+  timeoutOptionFields,
   withDefaultTimeouts,
   withStretchedTimeouts,
   type TimeoutOptions,
 } from './timeouts.ts';
-import { simulatedTrainerKeys, trainerProgram, trainerWords } from './trainer.ts';
+import { simulatedTrainerKeys, trainerProgram, trainerOptionFields } from './trainer.ts';
 import { prepareWeighing, weighingAdvice, withShareOfRound } from './weighing.ts';
 import { prepareWithoutData, whyAllHoldData, type WithoutDataOptions } from './without-data.ts';
 
@@ -106,11 +112,11 @@ const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.is
 const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 const about = (text: string) => ({ description: text });
 
-const TrainingWords = Schema.Struct({
-  ...learningWords,
-  ...siteWords,
-  ...statisticsWords,
-  ...trainerWords,
+const RawTrainingOptions = Schema.Struct({
+  ...learningOptionFields,
+  ...siteOptionFields,
+  ...statisticsOptionFields,
+  ...trainerOptionFields,
   seed: withDefault(integer(0, Number.MAX_SAFE_INTEGER), 1).annotateKey(
     about('Seed of data, first weights and batches.'),
   ),
@@ -122,21 +128,21 @@ const TrainingWords = Schema.Struct({
   joinTimeout: withDefault(DurationUsOrOff, '10s').annotateKey(
     about('How long the first round waits for all workers.'),
   ),
-  ...timeoutWords,
-  ...siteMetricsWords,
-  ...participationWords,
-  ...earlyStoppingWords,
-  ...resumeWords,
-  ...aggregationWords,
+  ...timeoutOptionFields,
+  ...siteMetricsOptionFields,
+  ...participationOptionFields,
+  ...earlyStoppingOptionFields,
+  ...resumeOptionFields,
+  ...aggregationOptionFields,
   localEpochs: withDefault(integer(1, 1_000), 2).annotateKey(
     about('Passes over its shard that a worker makes a round.'),
   ),
-  ...localWorkWords,
+  ...localWorkOptionFields,
   batch: withDefault(integer(1, 65_536), 32).annotateKey(about('Samples of one step.')),
   momentum: withDefault(number(0, 1), 0.9).annotateKey(about('Momentum, reset each round.')),
-  ...strategyWords,
-  ...compressionWords,
-  ...privateWords,
+  ...strategyOptionFields,
+  ...compressionOptionFields,
+  ...privateOptionFields,
   heartbeatEvery: withDefault(DurationUsOrOff, '1s').annotateKey(about('How often a worker says that it lives.')),
   suspectAt: withDefault(Schema.Union([number(0.1, 1_000), Off]), 8).annotateKey(
     about('How unlikely a silence must be, as the power of ten φ, before a node is not waited for.'),
@@ -151,11 +157,11 @@ const TrainingWords = Schema.Struct({
   ),
 });
 
-type Words = typeof TrainingWords.Type;
+type RawOptions = typeof RawTrainingOptions.Type;
 
 /** `config.training` of every role that speaks the protocol. */
 export type TrainingOptions = Omit<
-  Words,
+  RawOptions,
   keyof LearningOptions | keyof PrivateOptions | 'aggregate' | 'strategy' | 'selection' | 'compression'
 > &
   LearningOptions &
@@ -186,31 +192,31 @@ export function declaredCount(config: ValueMap, role: string): number {
   return (config['counts'] as { readonly [role: string]: number })[role] ?? 0;
 }
 
-function refuseWhatCannotWork(words: Words, counts: PrepareInput['counts']): void {
+function refuseWhatCannotWork(raw: RawOptions, counts: PrepareInput['counts']): void {
   for (const role of ['bootstrap', 'aggregator', 'worker', 'client']) {
     if ((counts[role] ?? 0) > 0) continue;
     throw new SectionRefused(`a training needs at least one ${role}, and the scenario has none`, []);
   }
   const workers = counts['worker'] ?? 0;
-  if (words.quorum <= 0) {
+  if (raw.quorum <= 0) {
     throw new SectionRefused(`a quorum of 0 of ${workers} workers would close rounds in which nothing was learned`, [
       'quorum',
     ]);
   }
-  if (words.quorum > 1) {
-    const needed = quorumOf(words.quorum, workers);
+  if (raw.quorum > 1) {
+    const needed = quorumOf(raw.quorum, workers);
     throw new SectionRefused(`a quorum of ${needed} of ${workers} workers can never be met`, ['quorum']);
   }
   if (workers > workersMax) {
     throw new SectionRefused(`a committee serves at most ${workersMax} workers, and the scenario has ${workers}`, []);
   }
-  refuseUnsummable(words, workers);
-  if (hasSites(words)) refuseBesideSites(words);
-  refuseUnservable(words, workersPerRound(words, workers));
-  if (words.earlyStopping !== undefined) refuseEndless(words.earlyStopping);
-  refuseUnmeasurable(words);
-  refuseUnfitLocalWork(words);
-  if (words.heartbeatEvery === null && words.suspectAt !== null) {
+  refuseUnsummable(raw, workers);
+  if (hasSites(raw)) refuseBesideSites(raw);
+  refuseUnservable(raw, workersPerRound(raw, workers));
+  if (raw.earlyStopping !== undefined) refuseEndless(raw.earlyStopping);
+  refuseUnmeasurable(raw);
+  refuseUnfitLocalWork(raw);
+  if (raw.heartbeatEvery === null && raw.suspectAt !== null) {
     throw new SectionRefused('without heartbeats every worker would be suspected: set suspectAt: off too', [
       'heartbeatEvery',
     ]);
@@ -220,41 +226,39 @@ function refuseWhatCannotWork(words: Words, counts: PrepareInput['counts']): voi
 /** Makes `TrainingOptions` of the decoded section. Throws `SectionRefused`. */
 function prepareTraining(given: ValueMap, input: PrepareInput): ValueMap {
   const section = withEpochs(given);
-  const words = section as unknown as Words;
-  refuseWhatCannotWork(words, input.counts);
+  const raw = section as unknown as RawOptions;
+  refuseWhatCannotWork(raw, input.counts);
   const written = new Map<string, Uint8Array>();
   const write = (bytes: Uint8Array): BlobRef => {
     const ref = input.write(bytes);
     written.set(ref.blob, bytes);
     return ref;
   };
-  const loaded = prepareLearning(withPrediction(words), { ...input, write }, (train) =>
-    refuseTooManySteps(words, train),
-  );
-  const learned = withStatistics(words, loaded, input);
-  const learning = { aggregate: ruleOf(words), ...learned };
+  const loaded = prepareLearning(withPrediction(raw), { ...input, write }, (train) => refuseTooManySteps(raw, train));
+  const learned = withStatistics(raw, loaded, input);
+  const learning = { aggregate: ruleOf(raw), ...learned };
   const samplesIn = (data: BlobRef): number => decodeDataset(written.get(data.blob)!, 'training set').labels.length;
   const read = ({ blob }: BlobRef): Uint8Array => written.get(blob)!;
   const workers = input.counts['worker'] ?? 0;
-  const weighing = prepareWeighing(words, learning, input);
+  const weighing = prepareWeighing(raw, learning, input);
   const strategy = withShareOfRound(
-    prepareStrategy(words, { ...learning, ...weighing }, input, samplesIn),
-    words,
+    prepareStrategy(raw, { ...learning, ...weighing }, input, samplesIn),
+    raw,
     weighing,
     workers,
   );
-  const compressed = prepareCompression(words, { model: learning.model, ...strategy });
+  const compressed = prepareCompression(raw, { model: learning.model, ...strategy });
   const secrecy =
     isPrivate({ training: section }) &&
-    preparePrivate(words, {
+    preparePrivate(raw, {
       ...learning,
       workers,
       vectors: vectorsOfUpdate(strategy),
       keepsState: keepsWorkerState(strategy),
       rowsPerWorker: learning.train === null ? quadraticSamplesPerWorker : samplesIn(learning.train) / workers,
     });
-  const training = { ...words, ...learning, rootSteps: words.localSteps };
-  learning.aggregate = prepareAggregation(words, training, updatesPerRound(words, workers), {
+  const training = { ...raw, ...learning, rootSteps: raw.localSteps };
+  learning.aggregate = prepareAggregation(raw, training, updatesPerRound(raw, workers), {
     ...input,
     read,
   });
@@ -267,28 +271,28 @@ function prepareTraining(given: ValueMap, input: PrepareInput): ValueMap {
     ...learning,
     ...weighing,
     ...strategy,
-    ...prepareParticipation(words, input),
+    ...prepareParticipation(raw, input),
     ...prepareWithoutData(input),
     ...secrecy,
-    ...dealTables(words, input, 'worker'),
+    ...dealTables(raw, input, 'worker'),
     ...compressed,
-    ...(hasFullResult(words) && {
+    ...(hasFullResult(raw) && {
       learners: { role: 'worker', count: indices?.length ?? workers, ...(indices && { indices }) },
     }),
   };
 }
 
 /** How many updates the rule gets. Behind masks, each is the mean of a group. */
-const updatesPerRound = (words: Words, workers: number): number =>
-  sumsSecurely(words) ? (words.secureAggregation?.groups ?? 1) : workersPerRound(words, workers);
+const updatesPerRound = (raw: RawOptions, workers: number): number =>
+  sumsSecurely(raw) ? (raw.secureAggregation?.groups ?? 1) : workersPerRound(raw, workers);
 
 const sharedFiles = (section: ValueMap): readonly string[] =>
-  [learningFiles, participationFiles, resumeFiles].flatMap((filesOf) => filesOf(section as unknown as Words));
+  [learningFiles, participationFiles, resumeFiles].flatMap((filesOf) => filesOf(section as unknown as RawOptions));
 
 export const trainingSection: SectionDefinition = {
   key: 'training',
   about: 'What is trained, by whom, and in how many rounds.',
-  schema: TrainingWords,
+  schema: RawTrainingOptions,
   sizes: ['rounds'],
   withDefaults: (section, input) => {
     const local = withoutIdleEpochs(asStatistics(section), input);
@@ -296,16 +300,16 @@ export const trainingSection: SectionDefinition = {
   },
   dealsData: { role: 'worker', whyAllHoldData },
   ...siteHooks(federatedRounds, sharedFiles),
-  takesSiteRules: (section) => hasSites(section as unknown as Words) && section['statistics'] !== 'columns',
-  optionalFiles: (section) => [...resumeFiles(section), ...policyFiles(section as unknown as Words)],
+  takesSiteRules: (section) => hasSites(section as unknown as RawOptions) && section['statistics'] !== 'columns',
+  optionalFiles: (section) => [...resumeFiles(section), ...policyFiles(section as unknown as RawOptions)],
   // Aggregators send the shares and the models. A worker that resumes reads its own state from the checkpoint.
   summaryFor(section, node) {
     const role = parseNodeId(node)?.role;
     const check: Pick<SummaryUse, 'contradictedKey'> = {
       contradictedKey: (prepared, { worker = 0 }) =>
-        contradictedKey(section as unknown as Words, prepared as unknown as TrainingOptions, worker),
+        contradictedKey(section as unknown as RawOptions, prepared as unknown as TrainingOptions, worker),
     };
-    if (hasSites(section as unknown as Words)) {
+    if (hasSites(section as unknown as RawOptions)) {
       const blobsUnder = ['model', 'start', 'resumed', 'resumedWorkers', 'modelProvenance', 'selection'];
       const takesStep = role === 'aggregator' && flowerStrategyName(section) !== undefined;
       return { callsProgram: role === 'worker' || takesStep, blobsUnder, isBinding: true, ...check };
@@ -315,28 +319,33 @@ export const trainingSection: SectionDefinition = {
   },
   topLevel: { strategies: StrategyFiles },
   modules: (section) =>
-    [modelModules, strategyModules, aggregationModules].flatMap((modulesOf) => modulesOf(section as unknown as Words)),
+    [modelModules, strategyModules, aggregationModules].flatMap((modulesOf) =>
+      modulesOf(section as unknown as RawOptions),
+    ),
   notesOnFiles: (section, input) =>
     [notesOnData, notesOnTables, notesOnResume, notesOnDelta].flatMap((notesOf) =>
-      notesOf(section as unknown as Words, input),
+      notesOf(section as unknown as RawOptions, input),
     ),
-  program: (section) => trainerProgram(section as unknown as Words),
+  program: (section) => trainerProgram(section as unknown as RawOptions),
   prepare: (section, input) => withResumed(withStretchedTimeouts(prepareTraining(section, input), input.counts), input),
   simulationBytesMin: (prepared, { worker = 0 }) =>
-    simulatedBlobBytes(prepared as unknown as TrainingOptions, workersPerRound(prepared as unknown as Words, worker)),
+    simulatedBlobBytes(
+      prepared as unknown as TrainingOptions,
+      workersPerRound(prepared as unknown as RawOptions, worker),
+    ),
   timeouts: carriedTrainingTimeouts,
   isBetweenSites: ({ dataset }) => dataset === 'sites',
   idleKeys: idleTrainingKeys,
   advise: (section, counts, _beside, siteRules) => {
-    const words = section as unknown as Words;
-    const perRound = workersPerRound(words, counts['worker'] ?? 0);
+    const raw = section as unknown as RawOptions;
+    const perRound = workersPerRound(raw, counts['worker'] ?? 0);
     const ofPrivacy = [
-      ...privateAdvice(words),
-      ...siteMetricsAdvice(words, siteRules),
-      ...deltaAdvice(words, counts['worker'] ?? 0),
+      ...privateAdvice(raw),
+      ...siteMetricsAdvice(raw, siteRules),
+      ...deltaAdvice(raw, counts['worker'] ?? 0),
     ];
-    const ofRule = [...aggregationAdvice(words, perRound), ...weighingAdvice(words), ...sparsityAdvice(words)];
-    return [...learningAdvice(words), ...partitionAdvice(words), ...strategyAdvice(words), ...ofRule, ...ofPrivacy];
+    const ofRule = [...aggregationAdvice(raw, perRound), ...weighingAdvice(raw), ...sparsityAdvice(raw)];
+    return [...learningAdvice(raw), ...partitionAdvice(raw), ...strategyAdvice(raw), ...ofRule, ...ofPrivacy];
   },
   ...privacyHooks(federatedRounds),
   simulatedKeys: {

@@ -12,7 +12,7 @@ import { quorumOf } from './rules.ts';
 
 const about = (text: string): { description: string } => ({ description: text });
 
-const SelectionWords = Schema.Struct({
+const RawSelection = Schema.Struct({
   fraction: Schema.optionalKey(Share).annotateKey(
     about('Share of the admitted workers that train in a round, rounded up.'),
   ),
@@ -33,18 +33,18 @@ const SelectionWords = Schema.Struct({
   ),
 });
 
-export const participationWords = {
+export const participationOptionFields = {
   selection: Schema.optionalKey(
-    switchable(SelectionWords, { word: 'by', number: 'workers', share: 'fraction' }),
+    switchable(RawSelection, { word: 'by', number: 'workers', share: 'fraction' }),
   ).annotateKey(about('Which workers train in a round; without it, all do.')),
 } as const;
 
-type Words = { readonly selection?: typeof SelectionWords.Type };
-export type SelectionOptions = Omit<typeof SelectionWords.Type, 'availability'> & { readonly availability?: BlobRef };
+type RawOptions = { readonly selection?: typeof RawSelection.Type };
+export type SelectionOptions = Omit<typeof RawSelection.Type, 'availability'> & { readonly availability?: BlobRef };
 export type ParticipationOptions = { readonly selection?: SelectionOptions };
 
 /** How many of this many workers a round asks for. */
-export function workersPerRound({ selection }: Words | ParticipationOptions, admitted: number): number {
+export function workersPerRound({ selection }: RawOptions | ParticipationOptions, admitted: number): number {
   const { fraction, workers } = selection ?? {};
   return Math.min(
     admitted,
@@ -52,17 +52,17 @@ export function workersPerRound({ selection }: Words | ParticipationOptions, adm
   );
 }
 
-export const participationFiles = ({ selection }: Words): readonly string[] =>
+export const participationFiles = ({ selection }: RawOptions): readonly string[] =>
   selection?.availability === undefined ? [] : [selection.availability];
 
-function refuseIdleWords({
+function refuseIdleKeys({
   fraction,
   workers,
   by,
   stragglerPenalty,
   availability,
   devices,
-}: typeof SelectionWords.Type): void {
+}: typeof RawSelection.Type): void {
   if (fraction === 0) {
     throw new SectionRefused('a fraction of 0% selects no worker: give a larger one', ['selection', 'fraction']);
   }
@@ -81,9 +81,9 @@ function refuseIdleWords({
 }
 
 /** Reads the traces into a blob. Throws `SectionRefused`. */
-export function prepareParticipation({ selection }: Words, input: PrepareInput): ParticipationOptions {
+export function prepareParticipation({ selection }: RawOptions, input: PrepareInput): ParticipationOptions {
   if (selection === undefined) return {};
-  refuseIdleWords(selection);
+  refuseIdleKeys(selection);
   const { availability: name, ...rest } = selection;
   if (name === undefined) return { selection: rest };
   const bytes = present(input.files.get(name), 'the file of availability traces');

@@ -14,7 +14,7 @@ import {
   finishedEarly,
   isRequestedStop,
   oneModelPerRound,
-  stoppedWords,
+  describeTrainingStop,
   trainingFinished,
   trainingStopped,
   updateMissedRound,
@@ -113,7 +113,7 @@ export const trainingProtocol = defineProtocol({
     warned: 'site-refused',
     stopped: {
       kind: 'training-stopped',
-      words: stoppedWords,
+      words: describeTrainingStop,
       isRequested: isRequestedStop,
     },
     modelFile: (section, weights) => federatedModelFile(section as ValueMap & TrainingOptions, weights),

@@ -11,9 +11,9 @@ import type { Model } from '../../../ml/models/models.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import type { Metadata } from '../../../ml/models/safetensors.ts';
 import type { PrivateOptions } from '../private-training/options.ts';
-import { readCheckpoint } from './checkpoint-file.ts';
+import { parseCheckpointFile } from './checkpoint-file.ts';
 
-export const provenanceMarks = {
+export const provenanceMetadataKeys = {
   model: 'orrery.model',
   /** The name of a built-in data set, or the `Encoding` of a user's. */
   dataset: 'orrery.dataset',
@@ -25,7 +25,7 @@ export const provenanceMarks = {
 } as const;
 
 /** The keys of the file's metadata from which `orrery privacy artifact` learns what it describes. */
-export const deployedMarks = {
+export const deployedMetadataKeys = {
   round: 'orrery.deployed.round',
   scenario: 'orrery.deployed.scenario',
   steps: 'orrery.deployed.steps',
@@ -44,13 +44,13 @@ export type SectionProvenance = {
 };
 
 /** What the prepared sections of all ways of training have in common. */
-export type Trained = Pick<PrivateOptions, 'consent'> & {
+export type TrainedSection = Pick<PrivateOptions, 'consent'> & {
   readonly model: Model;
   readonly dataset?: string;
   readonly modelProvenance?: SectionProvenance;
 };
 
-export const trainedOf = (section: ValueMap): ValueMap & Trained => section as ValueMap & Trained;
+export const asTrainedSection = (section: ValueMap): ValueMap & TrainedSection => section as ValueMap & TrainedSection;
 
 /** Adds its probable cause to a message about tensors that do not fit. */
 export const withMisfit = (message: string, { misfit }: SectionProvenance = {}): string =>
@@ -59,31 +59,31 @@ export const withMisfit = (message: string, { misfit }: SectionProvenance = {}):
 /** How a model file names a model that has settings. Stored files are read by these forms, so they must not change. */
 export const modelForms = { mlp: 'mlp with {} hidden units', layers: 'layers ({}) with the loss {}' } as const;
 
-export function modelWords(model: Model): string {
+export function describeModel(model: Model): string {
   if (model.name === 'layers') return fillForm(modelForms.layers, model.layers.join(', '), model.loss);
   return model.name === 'mlp' ? fillForm(modelForms.mlp, model.hidden) : model.name;
 }
 
-export function marksOf({ model, dataset, consent, modelProvenance = {} }: Trained): Metadata {
+export function buildMetadata({ model, dataset, consent, modelProvenance = {} }: TrainedSection): Metadata {
   const { encoding, startsPersonal = false } = modelProvenance;
   const isNamed = dataset !== undefined && dataset !== 'sites';
   const isBuiltIn = isNamed && ownName(dataset) === undefined && model.name !== 'bowl';
   return {
     ...modelFileMarks,
-    [provenanceMarks.model]: modelWords(model),
-    ...(isBuiltIn && { [provenanceMarks.dataset]: dataset }),
-    ...(encoding !== undefined && { [provenanceMarks.encoding]: encoding }),
+    [provenanceMetadataKeys.model]: describeModel(model),
+    ...(isBuiltIn && { [provenanceMetadataKeys.dataset]: dataset }),
+    ...(encoding !== undefined && { [provenanceMetadataKeys.encoding]: encoding }),
     ...((startsPersonal || consent?.rows === 'enrolled' || dataset === 'sites') && {
-      [provenanceMarks.personal]: 'true',
+      [provenanceMetadataKeys.personal]: 'true',
     }),
   };
 }
 
-export const trainedModelFile = (trained: Trained, weights: Uint8Array, more: Metadata = {}): Uint8Array =>
-  modelFileOf(trained.model, weights, { ...marksOf(trained), ...more });
+export const trainedModelFile = (trained: TrainedSection, weights: Uint8Array, more: Metadata = {}): Uint8Array =>
+  modelFileOf(trained.model, weights, { ...buildMetadata(trained), ...more });
 
 /** Undefined for a file that cannot be read. */
-export function marksIn(file: Uint8Array): Metadata | undefined {
+export function readMetadata(file: Uint8Array): Metadata | undefined {
   try {
     return readSafetensors(file).metadata;
   } catch (error) {
@@ -93,9 +93,9 @@ export function marksIn(file: Uint8Array): Metadata | undefined {
 }
 
 /** A peer's model file describes its table under the key `data` instead. */
-export function encodingIn(marks: Metadata): Encoding | undefined {
-  if (provenanceMarks.encoding in marks) return parseEncoding(marks[provenanceMarks.encoding]);
-  const { classes, features, means, deviations }: Record<string, unknown> = Object(parseJson(marks['data']));
+export function encodingIn(metadata: Metadata): Encoding | undefined {
+  if (provenanceMetadataKeys.encoding in metadata) return parseEncoding(metadata[provenanceMetadataKeys.encoding]);
+  const { classes, features, means, deviations }: Record<string, unknown> = Object(parseJson(metadata['data']));
   return parseEncoding(
     JSON.stringify({
       kind: 'columns',
@@ -111,23 +111,27 @@ export function encodingIn(marks: Metadata): Encoding | undefined {
 }
 
 /** The files of a run's folder from which a training resumes. */
-export function namesIn(folder: string): Readonly<Record<'checkpoint' | 'model' | 'measures', string>> {
+export function resumePathsIn(folder: string): Readonly<Record<'checkpoint' | 'model' | 'measures', string>> {
   const parts = folder.split('/').filter((part) => part !== '' && part !== '.');
   const under = (name: string): string => [...parts, name].join('/');
   return { checkpoint: under(checkpointFile), model: under('model.safetensors'), measures: under('measures.csv') };
 }
 
-export type StartWords = { readonly start?: string; readonly resume?: string };
+export type RawStartOptions = { readonly start?: string; readonly resume?: string };
 
 /** The metadata of the model that a training starts from, if any. The reader of its weights reports a bad file. */
-export function earlierMarks({ start = '', resume }: StartWords, files: PrepareInput['files']): Metadata | undefined {
-  const checkpoint = resume === undefined ? undefined : files.get(namesIn(resume).checkpoint);
-  const read = checkpoint && readCheckpoint(checkpoint);
+export function readStartMetadata(
+  { start = '', resume }: RawStartOptions,
+  files: PrepareInput['files'],
+): Metadata | undefined {
+  const checkpoint = resume === undefined ? undefined : files.get(resumePathsIn(resume).checkpoint);
+  const read = checkpoint && parseCheckpointFile(checkpoint);
   if (typeof read === 'string') return undefined;
-  const file = read?.modelFile ?? files.get(resume === undefined ? start : namesIn(resume).model);
-  return file && marksIn(file);
+  const file = read?.modelFile ?? files.get(resume === undefined ? start : resumePathsIn(resume).model);
+  return file && readMetadata(file);
 }
 
 /** A deployed model of an earlier Orrery does not say whether its rows were enrolled, so they may have been. */
-export const isPersonal = (marks: Metadata): boolean =>
-  provenanceMarks.personal in marks || (deployedMarks.round in marks && !(provenanceMarks.model in marks));
+export const isPersonal = (metadata: Metadata): boolean =>
+  provenanceMetadataKeys.personal in metadata ||
+  (deployedMetadataKeys.round in metadata && !(provenanceMetadataKeys.model in metadata));

@@ -11,22 +11,22 @@ import { recoded } from '../../../ml/data/recoding.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { personalRowsKey, readRowEncodings } from '../../personal-data/store.ts';
 import { guardsRows } from '../learner/site.ts';
-import { noiseDifference, termsOf, type Terms } from '../private-training/terms.ts';
+import { noiseDifference, trainingTermsOf, type Terms } from '../private-training/terms.ts';
 import { blobsIn } from './checkpoint-file.ts';
 import { TrainingProvenance } from './node-provenance.ts';
 import type { TrainingOptions } from './options.ts';
-import { marksOf, provenanceMarks, trainedOf } from './provenance.ts';
+import { buildMetadata, provenanceMetadataKeys, asTrainedSection } from './provenance.ts';
 import { findWayOfRole, type SiteOptions } from './site-options.ts';
 import {
   areEqual,
   distinct,
   haveSameTensors,
   newestModelIn,
-  sizedModelWords,
+  describeSizedModel,
   StoredProvenance,
   termsBehind,
   unrecorded,
-  type Period,
+  type TermsPeriod,
 } from './stored-provenance.ts';
 
 /** What a node's records have of a training. */
@@ -67,10 +67,10 @@ function whyOtherModel(
   earlier: StoredProvenance | undefined,
   held: BlobRef | null,
 ): string | undefined {
-  const { model } = trainedOf(node.section);
-  const wanted = `than that of the scenario (${sizedModelWords(model)})`;
+  const { model } = asTrainedSection(node.section);
+  const wanted = `than that of the scenario (${describeSizedModel(model)})`;
   if (earlier !== undefined && !haveSameTensors(earlier.model, model)) {
-    return `it holds another model (${sizedModelWords(earlier.model)}) ${wanted}`;
+    return `it holds another model (${describeSizedModel(earlier.model)}) ${wanted}`;
   }
   if (held === null || held.bytes === 4 * parameterCount(model)) return undefined;
   return `it holds another model (${held.bytes / 4} parameters) ${wanted}`;
@@ -78,7 +78,7 @@ function whyOtherModel(
 
 /** The section with its data in the encoding of the records, or why they cannot be brought into it. */
 function inEncoding({ section, shared }: NodeAtStart, text: string | undefined, warnings: string[]): ValueMap | string {
-  const { modelProvenance, consent } = trainedOf(section);
+  const { modelProvenance, consent } = asTrainedSection(section);
   const own = parseEncoding(modelProvenance?.encoding);
   const earlier = parseEncoding(text);
   if (own === undefined || earlier === undefined || isSame(own, earlier)) return section;
@@ -108,13 +108,13 @@ function continuedSection(
   earlier: StoredProvenance | undefined,
   warnings: string[],
 ): ValueMap | string {
-  const marks = marksOf(trainedOf(node.section));
-  for (const key of earlier === undefined ? [] : [provenanceMarks.model, provenanceMarks.dataset]) {
+  const marks = buildMetadata(asTrainedSection(node.section));
+  for (const key of earlier === undefined ? [] : [provenanceMetadataKeys.model, provenanceMetadataKeys.dataset]) {
     const [before = 'data of your own', now = 'data of your own'] = [earlier?.marks[key], marks[key]];
     if (before !== now) warnings.push(`this training began with ${before}, and continues with ${now}`);
   }
   try {
-    return inEncoding(node, earlier?.marks[provenanceMarks.encoding], warnings);
+    return inEncoding(node, earlier?.marks[provenanceMetadataKeys.encoding], warnings);
   } catch (error) {
     if (error instanceof DatasetRefused) return error.message;
     throw error;
@@ -123,7 +123,7 @@ function continuedSection(
 
 /** The encoding of a worker's enrolled rows, where it was recorded. */
 function enrolledEncoding({ section, records, blobs }: NodeAtStart): string | undefined {
-  const { consent } = trainedOf(section);
+  const { consent } = asTrainedSection(section);
   const [rows] = blobsIn(records[personalRowsKey] ?? null);
   return consent?.rows === 'enrolled' && rows ? readRowEncodings(blobs.get(rows)).get(consent.dataProduct) : undefined;
 }
@@ -134,8 +134,8 @@ function periodsOf(
   earlier: StoredProvenance | undefined,
   progress: Progress,
   warnings: string[],
-): { readonly terms: Terms; readonly periods: readonly Period[] } {
-  const own = termsOf(section as ValueMap & TrainingOptions);
+): { readonly terms: Terms; readonly periods: readonly TermsPeriod[] } {
+  const own = trainingTermsOf(section as ValueMap & TrainingOptions);
   // The first weights are in the records by now.
   const terms = { ...own, origin: earlier?.periods[0]?.terms?.origin ?? own.origin };
   const ofAggregator = progress.round > 0 ? progress.model!.blob : '';
@@ -159,9 +159,9 @@ function periodsOf(
 }
 
 /** Outside of federated rounds no node hears of all others' terms, so a training keeps its first ones. */
-function lastingTermsOf({ section }: NodeAtStart): { readonly terms: Terms | null; readonly periods: Period[] } {
+function lastingTermsOf({ section }: NodeAtStart): { readonly terms: Terms | null; readonly periods: TermsPeriod[] } {
   if (section['privacy'] === undefined) return { terms: null, periods: [] };
-  const terms = termsOf(section as ValueMap & TrainingOptions);
+  const terms = trainingTermsOf(section as ValueMap & TrainingOptions);
   return { terms, periods: [{ terms, since: '' }] };
 }
 
@@ -193,9 +193,9 @@ function open(node: NodeAtStart, isFederated: boolean): ReturnType<OpenProvenanc
   const otherTerms = isFederated ? undefined : whyOtherTerms(node, stored, terms);
   if (otherTerms !== undefined) return refusal(node, otherTerms);
 
-  const trained = trainedOf(section);
-  const wasPersonal = earlier !== undefined && provenanceMarks.personal in earlier.marks;
-  const marks = { ...marksOf(trained), ...(wasPersonal && { [provenanceMarks.personal]: 'true' }) };
+  const trained = asTrainedSection(section);
+  const wasPersonal = earlier !== undefined && provenanceMetadataKeys.personal in earlier.marks;
+  const marks = { ...buildMetadata(trained), ...(wasPersonal && { [provenanceMetadataKeys.personal]: 'true' }) };
   // A worker's dealt rows come encoded from its aggregator.
   const usesOwnData = !isFederated || role === 'aggregator' || 'sites' in section;
   return new TrainingProvenance({

@@ -12,9 +12,9 @@ import { bytesOfFloats } from '../../../ml/floats.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import type { Carried } from '../round-commit/carried.ts';
-import { readCheckpoint, type Checkpoint } from './checkpoint-file.ts';
+import { parseCheckpointFile, type Checkpoint } from './checkpoint-file.ts';
 import type { TrainingOptions } from './options.ts';
-import { namesIn, withMisfit } from './provenance.ts';
+import { resumePathsIn, withMisfit } from './provenance.ts';
 import type { Resumed } from './resumed.ts';
 
 const folderForm =
@@ -23,7 +23,7 @@ const Folder = Schema.String.annotate({ expected: folderForm }).check(
   Schema.isPattern(/^(?!\/)(?!(?:.*\/)?\.\.(?:\/|$))[^\p{Cc}]+$/u, { expected: folderForm }),
 );
 
-export const resumeWords = {
+export const resumeOptionFields = {
   resume: Schema.optionalKey(Folder).annotateKey({
     description: 'The folder of a run or checkpoint from which the training continues.',
   }),
@@ -32,7 +32,7 @@ export const resumeWords = {
   }),
 } as const;
 
-type Words = { readonly resume?: string };
+type RawOptions = { readonly resume?: string };
 type Continuation = {
   readonly start: BlobRef;
   readonly resumed: Resumed;
@@ -40,11 +40,11 @@ type Continuation = {
 };
 
 /** The files to resume from; each may be missing. */
-export const resumeFiles = ({ resume }: Words): readonly string[] =>
-  resume === undefined ? [] : Object.values(namesIn(resume));
+export const resumeFiles = ({ resume }: RawOptions): readonly string[] =>
+  resume === undefined ? [] : Object.values(resumePathsIn(resume));
 
-export function notesOnResume({ resume }: Words, { files }: Pick<PrepareInput, 'files'>): readonly string[] {
-  if (resume === undefined || files.has(namesIn(resume).checkpoint)) return [];
+export function notesOnResume({ resume }: RawOptions, { files }: Pick<PrepareInput, 'files'>): readonly string[] {
+  if (resume === undefined || files.has(resumePathsIn(resume).checkpoint)) return [];
   return [
     'The earlier run has no checkpoint: the training continues from its model and round, and any other state is reset.',
   ];
@@ -54,7 +54,7 @@ export function notesOnResume({ resume }: Words, { files }: Pick<PrepareInput, '
  * The settings that give the states of server and workers their meaning. Checkpoints hold this text, so it is part of
  * their format.
  */
-export function strategyWordsOf({ strategy }: TrainingOptions): string {
+export function describeStrategy({ strategy }: TrainingOptions): string {
   const { name, stateVectors, personal } = strategy ?? { name: 'fedavg', stateVectors: 0, personal: [] };
   return `${name} (server vectors: ${stateVectors}; personal tensors: ${personal.join(', ') || 'none'})`;
 }
@@ -68,7 +68,7 @@ export function withResumed(prepared: ValueMap, input: PrepareInput): ValueMap {
   const options = prepared as unknown as TrainingOptions;
   const { resume, rounds } = options;
   if (resume === undefined) return prepared;
-  const continuation = input.files.has(namesIn(resume).checkpoint)
+  const continuation = input.files.has(resumePathsIn(resume).checkpoint)
     ? fromCheckpoint(resume, options, input)
     : fromModel(resume, options, input);
   const { round } = continuation.resumed;
@@ -78,9 +78,9 @@ export function withResumed(prepared: ValueMap, input: PrepareInput): ValueMap {
 }
 
 function fromCheckpoint(folder: string, options: TrainingOptions, input: PrepareInput): Continuation {
-  const name = namesIn(folder).checkpoint;
+  const name = resumePathsIn(folder).checkpoint;
   const instead = 'training.start takes the model.safetensors of that run alone';
-  const read = readCheckpoint(input.files.get(name)!);
+  const read = parseCheckpointFile(input.files.get(name)!);
   if (typeof read === 'string') refuse(`${name} ${read}; ${instead}`);
   const { round, weights, modelBefore, carried, strategy, bestModel } = read.checkpoint;
   const workers = keepUsableState(read.checkpoint.workers, options);
@@ -90,7 +90,7 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
     refuse(`${name} is damaged: its content does not match its checksums; ${instead}`);
   }
   const hasWorkers = Object.keys(workers).length > 0;
-  const wanted = strategyWordsOf(options);
+  const wanted = describeStrategy(options);
   if ((hasWorkers || 'state' in carried || 'broadcast' in carried) && strategy !== wanted) {
     refuse(
       `${name} holds the state of ${printable(strategy.slice(0, 300))}, and the scenario has ${wanted}; ${instead}`,
@@ -126,7 +126,7 @@ function keepUsableState(workers: Checkpoint['workers'], options: TrainingOption
 }
 
 function fromModel(folder: string, options: TrainingOptions, input: PrepareInput): Continuation {
-  const names = namesIn(folder);
+  const names = resumePathsIn(folder);
   const model = input.files.get(names.model);
   const measures = input.files.get(names.measures);
   if (model === undefined) {

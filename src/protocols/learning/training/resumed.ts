@@ -1,4 +1,4 @@
-/** What roles are configured with when a training continues from a checkpoint. resume.ts makes it. */
+/** The options that roles get when a training continues from a checkpoint. resume.ts prepares them. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';

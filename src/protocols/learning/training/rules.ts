@@ -18,7 +18,7 @@ export function quorumOf(share: number, count: number): number {
 }
 
 /** The weight of an update: its claimed samples, capped at the samples assigned. */
-export function weightOf(claimed: number, assigned: number): number {
+export function cappedWeightOf(claimed: number, assigned: number): number {
   return Math.min(claimed, assigned);
 }
 

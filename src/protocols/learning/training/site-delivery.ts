@@ -1,4 +1,4 @@
-/** What is observed of the sites' errands, and the properties of a delivered model. */
+/** The observations of what sites are asked to do with a model, and the properties of a delivered model. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import {
@@ -88,10 +88,10 @@ export const onlyFinalModel: Property<Newest> = {
 };
 
 /** A site that is `absent` was never admitted. One that has `left` went by its own or the coordinator's wish. */
-type Standing = 'absent' | 'admitted' | 'refused' | 'left' | 'served';
-type Standings = { sites: { [site: string]: Standing } };
+type DeliveryStatus = 'absent' | 'admitted' | 'refused' | 'left' | 'served';
+type DeliveryStatuses = { sites: { [site: string]: DeliveryStatus } };
 
-function nextStanding(before: Standing, { kind, role, data }: Observation): Standing {
+function nextStatus(before: DeliveryStatus, { kind, role, data }: Observation): DeliveryStatus {
   if (before === 'served' || kind === 'model-received') return 'served';
   // The committee removes a refused site as if it had left, and a restarted member observes its admission again.
   if (before === 'refused' || kind === 'site-refused' || kind === 'site-left') return 'refused';
@@ -104,7 +104,7 @@ function nextStanding(before: Standing, { kind, role, data }: Observation): Stan
 }
 
 /** Judged when the run ends, because a site may be admitted after the others have their model. */
-export const everySiteServed: Property<Standings> = {
+export const everySiteServed: Property<DeliveryStatuses> = {
   name: 'every site has the model',
   kind: 'eventually',
   watches: [
@@ -126,7 +126,7 @@ export const everySiteServed: Property<Standings> = {
     const { kind, node, role, data } = observation;
     // Any node of a swarm may report that another one is refused.
     const site = kind !== 'site-refused' && findWayOfRole(role) !== undefined ? node : data['worker'];
-    if (typeof site === 'string') sites[site] = nextStanding(sites[site] ?? 'absent', observation);
+    if (typeof site === 'string') sites[site] = nextStatus(sites[site] ?? 'absent', observation);
     if (kind !== 'world-run-ended') return unmet;
 
     const lacking = Object.entries(sites)

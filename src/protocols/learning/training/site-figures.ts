@@ -65,7 +65,10 @@ export const PooledEvaluationSchema = Schema.Struct({
 });
 
 /** The figures that a trainer or a built-in model has really measured. */
-export function figuresOf({ loss, accuracy, metrics, sums, unmeasured = [] }: TrainerReport, samples: number): Figures {
+export function measuredFiguresOf(
+  { loss, accuracy, metrics, sums, unmeasured = [] }: TrainerReport,
+  samples: number,
+): Figures {
   return {
     samples,
     ...(Number.isFinite(loss) && !unmeasured.includes('loss') && { loss }),
@@ -79,7 +82,7 @@ const entriesOf = ({ loss, accuracy, metrics }: Figures): [string, number][] =>
   Object.entries({ ...metrics, ...defined({ loss, accuracy }) });
 
 /** All figures of a report by name. Those of the training begin with `train.`. */
-export function byName({ test, training }: SiteReport): Record<string, number> {
+export function figuresByName({ test, training }: SiteReport): Record<string, number> {
   const trained = (training ? entriesOf(training) : []).map(([name, figure]) => [ofTraining + name, figure] as const);
   return Object.fromEntries([...(test ? entriesOf(test) : []), ...trained]);
 }
@@ -95,8 +98,8 @@ export function faultOfFigures(figures: Figures, sites: Sites): string | undefin
 
 export function poolOf(report: SiteReport): Pool {
   const { test, training, hasFailed } = report;
-  const trained = training ? byName({ training }) : {};
-  const totals = Object.entries(byName(report)).map(([name, figure]): Total => {
+  const trained = training ? figuresByName({ training }) : {};
+  const totals = Object.entries(figuresByName(report)).map(([name, figure]): Total => {
     const { samples } = Object.hasOwn(trained, name) ? training! : test!;
     return { name, sum: figure * samples, samples, sites: 1 };
   });

@@ -12,8 +12,8 @@ import { LineageSchema } from './contributions.ts';
 import { PooledEvaluationSchema, PoolSchema, SiteReportSchema } from './site-figures.ts';
 
 /** What is asked of the sites: to evaluate the model of a round, or to keep it as the training's result. */
-export type Errand = Schema.Struct.Type<typeof errand>;
-const errand = { round: CountSchema, purpose: Schema.Literals(['evaluate', 'keep']) } as const;
+export type SiteRequest = Schema.Struct.Type<typeof siteRequest>;
+const siteRequest = { round: CountSchema, purpose: Schema.Literals(['evaluate', 'keep']) } as const;
 const key = ['round', 'purpose'];
 
 /** The result of a training. `stopped` says why it ended before its last round. */
@@ -32,17 +32,17 @@ const withModel = { largestBlob: largestModel, exact: true };
 const urgent = { isUrgent: () => true, exact: true };
 
 export const siteMessages = [
-  defineMessage('ModelAnnounced', errand, key),
-  defineMessage('ModelWanted', errand, key),
+  defineMessage('ModelAnnounced', siteRequest, key),
+  defineMessage('ModelWanted', siteRequest, key),
   defineMessage('EvaluationRequested', { round: CountSchema, weights: BlobRefSchema }, ['round'], withModel),
   defineMessage('ModelDelivered', { result: FinishedModelSchema }, [], withModel),
-  /** Site to member: the errand is done. */
-  defineMessage('SiteReported', { ...errand, report: SiteReportSchema }, key, urgent),
+  /** Site to member: the request is fulfilled. */
+  defineMessage('SiteReported', { ...siteRequest, report: SiteReportSchema }, key, urgent),
   /** Leader to member, and the answer. `version` is that of the list of serving members. */
-  defineMessage('PoolRequested', errand, key, urgent),
+  defineMessage('PoolRequested', siteRequest, key, urgent),
   defineMessage(
     'PoolOffered',
-    { ...errand, term: CountSchema, version: CountSchema, complete: Schema.Boolean, pool: PoolSchema },
+    { ...siteRequest, term: CountSchema, version: CountSchema, complete: Schema.Boolean, pool: PoolSchema },
     key,
     urgent,
   ),

@@ -1,4 +1,7 @@
-/** Whether the figures that a site measures may leave it. Neither masks nor noise cover them. */
+/**
+ * Decides whether the metrics that a site measures may leave the site. Neither secure aggregation nor differential
+ * privacy protects those metrics.
+ */
 import * as Schema from 'effect/Schema';
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
@@ -7,7 +10,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { isEnabled } from '../editions.ts';
 import type { EarlyStopping } from './early-stopping.ts';
 
-export const siteMetricsWords = {
+export const siteMetricsOptionFields = {
   siteMetrics: Schema.optionalKey(Schema.Literals(['shared', 'local'])).annotateKey({
     description: 'Whether sites send their metrics to be pooled; local with privacy, and otherwise shared.',
   }),
@@ -16,7 +19,7 @@ export const siteMetricsWords = {
   }),
 } as const;
 
-type Words = Schema.Struct.Type<typeof siteMetricsWords> & {
+type RawOptions = Schema.Struct.Type<typeof siteMetricsOptionFields> & {
   readonly dataset?: string;
   readonly sites?: { readonly heldOut?: number };
   readonly privacy?: unknown;
@@ -24,11 +27,11 @@ type Words = Schema.Struct.Type<typeof siteMetricsWords> & {
   readonly earlyStopping?: EarlyStopping;
 };
 
-export const sharesMetrics = ({ siteMetrics, privacy }: Words): boolean =>
+export const sharesMetrics = ({ siteMetrics, privacy }: RawOptions): boolean =>
   siteMetrics === undefined ? privacy === undefined : siteMetrics === 'shared';
 
 /** Whether nodes exchange what a full result needs. Those of a release without edition 5 cannot. */
-export const hasFullResult = ({ result }: Pick<Words, 'result'>): boolean => result === 'full';
+export const hasFullResult = ({ result }: Pick<RawOptions, 'result'>): boolean => result === 'full';
 
 /** Adds the default of `result` to a section. */
 export function withDefaultResult(section: ValueMap, { draws }: DefaultsInput): ValueMap {
@@ -38,35 +41,35 @@ export function withDefaultResult(section: ValueMap, { draws }: DefaultsInput): 
 }
 
 /** Throws `SectionRefused`. */
-export function refuseUnmeasurable(words: Words): void {
-  const { dataset, siteMetrics, earlyStopping } = words;
+export function refuseUnmeasurable(raw: RawOptions): void {
+  const { dataset, siteMetrics, earlyStopping } = raw;
   if (dataset === 'sites') {
-    if (earlyStopping === undefined || sharesMetrics(words)) return;
+    if (earlyStopping === undefined || sharesMetrics(raw)) return;
     const cause = siteMetrics === undefined ? 'privacy' : 'siteMetrics: local';
     const why = `early stopping needs the sites' metrics, and with ${cause} none leave a site`;
     throw new SectionRefused(`${why}: leave it out, and choose the number of rounds`, ['earlyStopping']);
   }
   if (siteMetrics !== undefined) throw new SectionRefused('needs dataset: sites', ['siteMetrics']);
-  if (words.result !== undefined) throw new SectionRefused('needs dataset: sites', ['result']);
+  if (raw.result !== undefined) throw new SectionRefused('needs dataset: sites', ['result']);
   if (earlyStopping?.metric?.startsWith('metrics.') !== true) return;
   throw new SectionRefused("a trainer's own metric needs dataset: sites", ['earlyStopping', 'metric']);
 }
 
 /** Under other rules than `protected`, the notes on the sites' files say whether `heldOut` has an effect. */
-export function siteMetricsAdvice(words: Words, rules: SiteRules = 'protected'): string[] {
-  if (words.dataset !== 'sites') return [];
-  return [...(rules === 'protected' ? heldOutAdvice(words) : []), ...sharingAdvice(words)];
+export function siteMetricsAdvice(raw: RawOptions, rules: SiteRules = 'protected'): string[] {
+  if (raw.dataset !== 'sites') return [];
+  return [...(rules === 'protected' ? heldOutAdvice(raw) : []), ...sharingAdvice(raw)];
 }
 
 /** A warning for a scenario that asks sites with a policy for a share. */
-export function heldOutAdvice({ sites: { heldOut = 0 } = {} }: Pick<Words, 'sites'>): string[] {
+export function heldOutAdvice({ sites: { heldOut = 0 } = {} }: Pick<RawOptions, 'sites'>): string[] {
   if (heldOut === 0) return [];
   return [
     'training.sites.heldOut has no effect, because each site chooses its own: 20%, or heldOut in its policy.yaml.',
   ];
 }
 
-function sharingAdvice({ siteMetrics, privacy, secureAggregation }: Words): string[] {
+function sharingAdvice({ siteMetrics, privacy, secureAggregation }: RawOptions): string[] {
   if (siteMetrics !== undefined) return [];
   if (privacy !== undefined) {
     const remedy = 'Write siteMetrics: local to confirm that, or shared to pool them in a simulation.';
@@ -79,7 +82,7 @@ function sharingAdvice({ siteMetrics, privacy, secureAggregation }: Words): stri
   ];
 }
 
-export const whyMetricsLeak = (words: Words, key: string): string | undefined =>
-  words.privacy !== undefined && sharesMetrics(words)
+export const whyMetricsLeak = (raw: RawOptions, key: string): string | undefined =>
+  raw.privacy !== undefined && sharesMetrics(raw)
     ? `${key}.siteMetrics: shared sends figures without noise, which the ε of ${key}.privacy does not cover: leave it out`
     : undefined;

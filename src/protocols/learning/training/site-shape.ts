@@ -39,7 +39,7 @@ const Column = Schema.Union([
 ]);
 type Column = typeof Column.Type;
 
-export const Shape = Schema.Struct({
+export const SiteDataShape = Schema.Struct({
   format: optional(
     Schema.Literals(ownFormats),
     "The format of the sites' files; csv beside columns. Without one, the trainer reads the data.",
@@ -78,26 +78,27 @@ export const Shape = Schema.Struct({
     'For `orrery run`: the folder that has one folder or file a site; beside a format, sites by default.',
   ),
 });
-export type Shape = typeof Shape.Type;
+export type SiteDataShape = typeof SiteDataShape.Type;
 
 /** The keys of each way of training that can keep data at sites. */
-export const siteWords = {
+export const siteOptionFields = {
   dataset: datasetWord('sites'),
-  sites: optional(Shape, 'With dataset: sites, each worker reads only its own data, which have this shape.'),
+  sites: optional(SiteDataShape, 'With dataset: sites, each worker reads only its own data, which have this shape.'),
 } as const;
 
-export type SiteWords = ReadingWords & { readonly sites?: Shape; readonly model: unknown };
+export type RawSiteOptions = ReadingWords & { readonly sites?: SiteDataShape; readonly model: unknown };
 
 /** The quadratic model replaces the data of sites, as it does any data. */
-export const hasSites = ({ dataset, model }: Pick<SiteWords, 'dataset' | 'model'>): boolean =>
+export const hasSites = ({ dataset, model }: Pick<RawSiteOptions, 'dataset' | 'model'>): boolean =>
   dataset === 'sites' && model !== 'bowl';
 
 /** At sites, the declared shape says what is predicted. */
-export const withPrediction = <Words extends SiteWords>(words: Words): Words =>
-  hasSites(words) ? { ...words, predict: words.sites?.targets ? 'numbers' : 'classes' } : words;
+export const withPrediction = <Raw extends RawSiteOptions>(raw: Raw): Raw =>
+  hasSites(raw) ? { ...raw, predict: raw.sites?.targets ? 'numbers' : 'classes' } : raw;
 
 /** Null where the trainer reads the data. */
-export const formatOf = ({ format, columns }: Shape = {}): OwnFormat | null => format ?? (columns ? 'csv' : null);
+export const formatOf = ({ format, columns }: SiteDataShape = {}): OwnFormat | null =>
+  format ?? (columns ? 'csv' : null);
 
 export const sidesOf = (shape: readonly number[]): Encoding['shape'] => [
   shape.at(-3) ?? 1,
@@ -109,28 +110,28 @@ function refuse(message: string, ...path: readonly string[]): never {
   throw new SectionRefused(message, ['sites', ...path]);
 }
 
-function refuseKeys(shape: Shape, keys: readonly (keyof Shape)[], why: string): void {
+function refuseKeys(shape: SiteDataShape, keys: readonly (keyof SiteDataShape)[], why: string): void {
   const written = keys.find((key) => shape[key] !== undefined);
   if (written !== undefined) refuse(why, written);
 }
 
 /** Undefined where the trainer reads the data. Throws `SectionRefused`. */
-export function declaredEncoding(words: SiteWords): Encoding | undefined {
-  const { sites = {} } = words;
+export function declaredEncoding(raw: RawSiteOptions): Encoding | undefined {
+  const { sites = {} } = raw;
   const format = formatOf(sites);
   if (format === null) {
     const why = 'it applies to data that Orrery reads: add columns or format, or leave it to the trainer';
     refuseKeys(sites, ['shape', 'scaling', 'vocabulary', 'classes', 'targets', 'heldOut'], why);
     return undefined;
   }
-  const { predicts, outputs, targets } = outputsOf(words);
+  const { predicts, outputs, targets } = outputsOf(raw);
   const isTable = !['numpy', 'safetensors', 'images'].includes(format);
-  if ((!isTable || sites.vocabulary !== undefined) && words.missing === 'fill') {
+  if ((!isTable || sites.vocabulary !== undefined) && raw.missing === 'fill') {
     throw new SectionRefused('only the numbers and categories of a table can be filled: write skip or refuse', [
       'missing',
     ]);
   }
-  const inputs = isTable ? tableInputs(words) : arrayInputs(sites, format === 'images');
+  const inputs = isTable ? tableInputs(raw) : arrayInputs(sites, format === 'images');
   const { shape, columns, label, features } = inputs;
   const hasTokens = sites.vocabulary !== undefined;
   if (hasTokens && features !== null) refuse('token ids are not scaled: remove the scaling', 'vocabulary');
@@ -146,7 +147,7 @@ function scalingOf(quantities: readonly (typeof Quantity.Type)[]): Scaling {
 /** Throws `SectionRefused`. */
 function distinctNames(
   written: readonly (typeof Name.Type)[],
-  { format }: Shape,
+  { format }: SiteDataShape,
   ...path: readonly string[]
 ): string[] {
   const seen = new Set<string>();
@@ -160,7 +161,7 @@ function distinctNames(
   return written.map(String);
 }
 
-function outputsOf({ sites = {} }: SiteWords): Pick<Encoding, 'predicts' | 'outputs' | 'targets'> {
+function outputsOf({ sites = {} }: RawSiteOptions): Pick<Encoding, 'predicts' | 'outputs' | 'targets'> {
   const { classes, targets = {} } = sites;
   if (classes === undefined) {
     const outputs = Object.keys(targets);
@@ -182,7 +183,7 @@ const hasCategories = (values: Column): values is Extract<Column, { readonly cat
   typeof values === 'object' && 'categories' in values;
 
 /** Throws `SectionRefused`. */
-function featureOf(column: string, values: Column, sites: Shape, fills: boolean): FeatureReading {
+function featureOf(column: string, values: Column, sites: SiteDataShape, fills: boolean): FeatureReading {
   const written = hasScale(values) || hasCategories(values) ? values.fill : undefined;
   if (written !== undefined && !fills) refuse('gaps are filled only with missing: fill', 'columns', column, 'fill');
   if (values === 'number') {
@@ -199,7 +200,7 @@ function featureOf(column: string, values: Column, sites: Shape, fills: boolean)
   return { column, kind: texts.length === 2 ? 'two texts' : 'texts', texts, ...(fills && { fill }) };
 }
 
-function tableInputs({ sites = {}, label = [], missing }: SiteWords): Inputs {
+function tableInputs({ sites = {}, label = [], missing }: RawSiteOptions): Inputs {
   refuseKeys(sites, ['shape', 'scaling'], 'a table has its shape and scaling under columns: remove this key');
   const written = Object.entries(sites.columns ?? {});
   if (written.length === 0) refuse('a table needs its columns: `orrery data show FILE --sites` writes them');
@@ -227,7 +228,7 @@ function tableInputs({ sites = {}, label = [], missing }: SiteWords): Inputs {
 /** A colour image of 1,024 × 1,024 fits. */
 const valuesMax = 4 * 1024 * 1024;
 
-function arrayInputs(sites: Shape, areImages: boolean): Inputs {
+function arrayInputs(sites: SiteDataShape, areImages: boolean): Inputs {
   refuseKeys(sites, ['columns'], 'only tables have columns: write shape');
   if (sites.shape === undefined) refuse('give the shape of one sample, as in shape: [3, 32, 32]');
   const shape = sidesOf(sites.shape);

@@ -34,8 +34,8 @@ import type { TrainerData } from '../../../ml/training/trainer-calls.ts';
 import { hasBase, unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
 import { ownOptionsOf } from '../../data-sets/words.ts';
 import { expandDay } from '../../personal-data/documents.ts';
-import { tableFiles, type PrivateWords } from '../private-training/options.ts';
-import { earlierMarks, encodingIn, trainedOf, type StartWords } from './provenance.ts';
+import { tableFiles, type RawPrivateOptions } from '../private-training/options.ts';
+import { readStartMetadata, encodingIn, asTrainedSection, type RawStartOptions } from './provenance.ts';
 import { hasFullResult, heldOutAdvice } from './site-metrics.ts';
 import {
   batchAtSite,
@@ -54,27 +54,27 @@ import {
   reportUnappliedKeys,
   whyModelIsDeclined,
   whyPolicyDeclines,
-  type JudgedWords,
-} from './site-policy-words.ts';
-import { declaredEncoding, formatOf, hasSites, probeOf, sidesOf, type SiteWords } from './site-shape.ts';
-import { learningModelOf, wantedStatistics, type StatisticsWords } from './statistics.ts';
+  type RawJudgedOptions,
+} from './site-policy.ts';
+import { declaredEncoding, formatOf, hasSites, probeOf, sidesOf, type RawSiteOptions } from './site-shape.ts';
+import { learningModelOf, wantedStatistics, type RawStatisticsOptions } from './statistics.ts';
 
-type Words = SiteWords &
-  StartWords &
-  JudgedWords &
-  Pick<PrivateWords, 'consent'> &
+type RawOptions = RawSiteOptions &
+  RawStartOptions &
+  RawJudgedOptions &
+  Pick<RawPrivateOptions, 'consent'> &
   Parameters<typeof hasFullResult>[0] &
-  StatisticsWords & { readonly seed: number; readonly batch?: number; readonly localSteps?: number };
+  RawStatisticsOptions & { readonly seed: number; readonly batch?: number; readonly localSteps?: number };
 type Files = WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRules'>>;
 
 /** A round can weigh at least this many sites of the largest count, or four times those of the scenario. */
 const fullSitesMin = 64;
 
-export function sitesOf(words: SiteWords, workers: number, { key }: TrainingWay = federatedRounds): Sites {
-  const { heldOut = 0.2, samplesMax = 10_000_000 } = words.sites ?? {};
+export function sitesOf(raw: RawSiteOptions, workers: number, { key }: TrainingWay = federatedRounds): Sites {
+  const { heldOut = 0.2, samplesMax = 10_000_000 } = raw.sites ?? {};
   const samplesUnit = samplesUnitFor(samplesMax * Math.max(fullSitesMin, 4 * workers));
   return {
-    format: formatOf(words.sites),
+    format: formatOf(raw.sites),
     heldOut,
     samplesMax,
     samplesUnit,
@@ -82,22 +82,22 @@ export function sitesOf(words: SiteWords, workers: number, { key }: TrainingWay 
   };
 }
 
-type OtherWords = { readonly trainer?: string; readonly aggregate?: unknown; readonly clientTest?: number };
+type OtherRawOptions = { readonly trainer?: string; readonly aggregate?: unknown; readonly clientTest?: number };
 
 /** Throws `SectionRefused` for options that cannot work with sites. */
-export function refuseBesideSites(words: SiteWords & OtherWords): void {
-  if (formatOf(words.sites) === null && words.trainer === undefined) {
+export function refuseBesideSites(raw: RawSiteOptions & OtherRawOptions): void {
+  if (formatOf(raw.sites) === null && raw.trainer === undefined) {
     const ways = 'write training.sites, as `orrery data show FILE --sites` does, or name a trainer that reads them';
     throw new SectionRefused(`the shape of the sites' data is unknown: ${ways}`, ['dataset']);
   }
-  if (words.sites?.heldOut === 1) {
+  if (raw.sites?.heldOut === 1) {
     throw new SectionRefused('holding out 100% leaves nothing to train on; 20% is usual', ['sites', 'heldOut']);
   }
-  if (words.aggregate === 'fltrust') {
+  if (raw.aggregate === 'fltrust') {
     const why = 'fltrust trains on data at the aggregators, and with dataset: sites they have none';
     throw new SectionRefused(`${why}: take another rule, such as median`, ['aggregate']);
   }
-  if (words.clientTest !== undefined) {
+  if (raw.clientTest !== undefined) {
     throw new SectionRefused('sites hold out their own test data: leave this key out', ['clientTest']);
   }
 }
@@ -121,44 +121,44 @@ function spelledAs(own: Encoding, model: Encoding): Encoding {
 }
 
 /** The shape as the model of `start` or `resume` needs it; undefined where the trainer reads the data. */
-export function fittedShape(words: Words, files: Files['files']): FittedShape | undefined {
-  const own = declaredEncoding(words);
+export function fittedShape(raw: RawOptions, files: Files['files']): FittedShape | undefined {
+  const own = declaredEncoding(raw);
   if (own === undefined) return undefined;
-  const earlier = encodingIn(earlierMarks(words, files) ?? {}) ?? own;
+  const earlier = encodingIn(readStartMetadata(raw, files) ?? {}) ?? own;
   const fit = fitTo(spelledAs(own, earlier), earlier);
   const fitted =
     typeof fit === 'string'
       ? { encoding: own, misfit: fit, notes: [`Its weights do not fit these features and classes: ${fit}.`] }
       : fit;
-  return { ...fitted, probe: probeOf(fitted.encoding, words.sites?.vocabulary) };
+  return { ...fitted, probe: probeOf(fitted.encoding, raw.sites?.vocabulary) };
 }
 
 /** What a trainer builds its model from. A section that was prepared elsewhere has the encoding already. */
-export function dataForTrainer(words: Words, files: Files['files'], prepared: ValueMap | undefined): TrainerData {
-  const encoding = prepared && parseEncoding(trainedOf(prepared).modelProvenance?.encoding);
-  return (encoding ? probeOf(encoding, words.sites?.vocabulary) : fittedShape(words, files)?.probe) ?? {};
+export function dataForTrainer(raw: RawOptions, files: Files['files'], prepared: ValueMap | undefined): TrainerData {
+  const encoding = prepared && parseEncoding(asTrainedSection(prepared).modelProvenance?.encoding);
+  return (encoding ? probeOf(encoding, raw.sites?.vocabulary) : fittedShape(raw, files)?.probe) ?? {};
 }
 
-function packedName({ sites }: SiteWords, path: string, holds: 'site' | 'sites'): string | undefined {
+function packedName({ sites }: RawSiteOptions, path: string, holds: 'site' | 'sites'): string | undefined {
   const format = formatOf(sites);
   if (format === null) return undefined;
   const [, height, width] = sidesOf(sites?.shape ?? []);
   return packedFolderName({ path, format, holds, size: format === 'images' ? { height, width } : undefined });
 }
 
-const folderOf = ({ sites }: SiteWords): string => (sites?.folder ?? 'sites').replace(/\/$/u, '');
+const folderOf = ({ sites }: RawSiteOptions): string => (sites?.folder ?? 'sites').replace(/\/$/u, '');
 
-const sitesFileOf = (words: SiteWords): string | undefined => packedName(words, folderOf(words), 'sites');
+const sitesFileOf = (raw: RawSiteOptions): string | undefined => packedName(raw, folderOf(raw), 'sites');
 
 /** The data file of a run with its sites' policies. It is missing if no site has one. */
-export function policyFiles(words: SiteWords): string[] {
-  const hasFolder = formatOf(words.sites) !== null || words.sites?.folder !== undefined;
-  return hasSites(words) && hasFolder ? [policiesFileOf(folderOf(words))] : [];
+export function policyFiles(raw: RawSiteOptions): string[] {
+  const hasFolder = formatOf(raw.sites) !== null || raw.sites?.folder !== undefined;
+  return hasSites(raw) && hasFolder ? [policiesFileOf(folderOf(raw))] : [];
 }
 
 /** The data files of a run that stand for its sites. Deployed nodes do not read them. */
-const simulatedFiles = (words: SiteWords): string[] =>
-  hasSites(words) ? [sitesFileOf(words) ?? [], policyFiles(words)].flat() : [];
+const simulatedFiles = (raw: RawSiteOptions): string[] =>
+  hasSites(raw) ? [sitesFileOf(raw) ?? [], policyFiles(raw)].flat() : [];
 
 function sitesIn(name: string, bytes: Uint8Array): readonly FolderEntry[] {
   try {
@@ -169,13 +169,13 @@ function sitesIn(name: string, bytes: Uint8Array): readonly FolderEntry[] {
 }
 
 /** Why a site's policy declines a scenario. An AUC needs both the statistics and their model to be allowed. */
-function whyDeclined(policy: SitePolicy, words: Words): string | undefined {
-  if (policy.person !== undefined && words.privacy?.mechanism === 'dp-sgd' && formatOf(words.sites) === null) {
+function whyDeclined(policy: SitePolicy, raw: RawOptions): string | undefined {
+  if (policy.person !== undefined && raw.privacy?.mechanism === 'dp-sgd' && formatOf(raw.sites) === null) {
     const why = 'its policy names persons, and dp-sgd cannot group the rows that a trainer reads itself';
     return `${why}: declare the columns under sites, or use dp-fedavg`;
   }
-  if (words.statistics === 'columns') return whyPolicyDeclines(policy, { ...words, model: 'statistics' });
-  return whyPolicyDeclines(policy, words) ?? (words.statistics && whyModelIsDeclined(policy, 'statistics'));
+  if (raw.statistics === 'columns') return whyPolicyDeclines(policy, { ...raw, model: 'statistics' });
+  return whyPolicyDeclines(policy, raw) ?? (raw.statistics && whyModelIsDeclined(policy, 'statistics'));
 }
 
 type ReadSite = SiteParts | SiteStatistics;
@@ -183,42 +183,42 @@ type ReadSite = SiteParts | SiteStatistics;
 /** Noise for a larger ε hides no row, so a site then guards its small groups as it does without noise. */
 const protectingEpsilonMax = 100;
 
-function scaledColumnsOf({ sites }: SiteWords): string[] {
+function scaledColumnsOf({ sites }: RawSiteOptions): string[] {
   const declared = Object.entries({ ...sites?.columns, ...sites?.targets });
   return declared.filter(([, column]) => Object.hasOwn(Object(column) as object, 'mean')).map(([name]) => name);
 }
 
 /** Reads one site by its policy, or without any. */
 function readOneSite(
-  words: Words,
+  raw: RawOptions,
   encoding: Encoding,
   site: FolderEntry,
   policy: SitePolicy | 'none',
   { gunzip, way, erased, at }: Pick<Files, 'gunzip' | 'way'> & Pick<SiteReading, 'erased' | 'at'>,
   wanted: WantedStatistics | undefined,
 ): ReadSite | SiteRefused {
-  const { privacy } = words;
+  const { privacy } = raw;
   const reading = {
-    format: formatOf(words.sites)!,
+    format: formatOf(raw.sites)!,
     encoding,
-    vocabulary: words.sites?.vocabulary,
-    options: ownOptionsOf(words),
-    scaledColumns: scaledColumnsOf(words),
+    vocabulary: raw.sites?.vocabulary,
+    options: ownOptionsOf(raw),
+    scaledColumns: scaledColumnsOf(raw),
     splitsByContent: privacy?.mechanism === 'dp-sgd',
     treatsRowsSingly: privacy?.mechanism === 'dp-sgd' && Number(privacy.epsilon) <= protectingEpsilonMax,
-    wantsAllRows: words.sites?.heldOut === 0,
+    wantsAllRows: raw.sites?.heldOut === 0,
     policy: policy === 'none' ? openPolicy : policy,
     erased,
     at,
     gunzip,
     sha256: sha256Pure,
   };
-  const chosen = policy === 'none' ? { heldOut: sitesOf(words, 1).heldOut, seed: words.seed } : undefined;
+  const chosen = policy === 'none' ? { heldOut: sitesOf(raw, 1).heldOut, seed: raw.seed } : undefined;
   try {
     if (wanted !== undefined) return readForStatistics(site, reading, wanted, chosen);
     const parts = chosen === undefined ? readSite(site, reading) : readUnprotected(site, reading, chosen);
     const tested = parts.train.owners === undefined ? parts.test.labels.length : 0;
-    const fault = faultOfCount(Math.max(countUnits(parts.train), tested), sitesOf(words, 1, way));
+    const fault = faultOfCount(Math.max(countUnits(parts.train), tested), sitesOf(raw, 1, way));
     return fault === undefined ? parts : new SiteRefused(fault);
   } catch (error) {
     if (error instanceof SiteRefused) return error;
@@ -237,9 +237,9 @@ interface SimulatedSite {
 }
 
 /** Policies, other ways of training, statistics of columns and `missing: fill` never had other rules than `protected`. */
-function rulesOf(words: Words, { files, way = federatedRounds, siteRules = 'protected' }: Files): SiteRules {
-  const hasPolicies = files.has(policiesFileOf(folderOf(words)));
-  const isYounger = way.key !== federatedRounds.key || words.statistics === 'columns' || words.missing === 'fill';
+function rulesOf(raw: RawOptions, { files, way = federatedRounds, siteRules = 'protected' }: Files): SiteRules {
+  const hasPolicies = files.has(policiesFileOf(folderOf(raw)));
+  const isYounger = way.key !== federatedRounds.key || raw.statistics === 'columns' || raw.missing === 'fill';
   return hasPolicies || isYounger ? 'protected' : siteRules;
 }
 
@@ -254,33 +254,33 @@ const lastRead = new WeakMap<Uint8Array, { readonly key: string; readonly sites:
 
 /** Undefined in a deployment, and where trainers read the data of sites without policies. */
 function simulatedSites(
-  words: Words,
+  raw: RawOptions,
   encoding: Encoding | undefined,
   input: Files,
 ): readonly SimulatedSite[] | undefined {
-  const policyBytes = input.files.get(policiesFileOf(folderOf(words)));
+  const policyBytes = input.files.get(policiesFileOf(folderOf(raw)));
   const policies = policyBytes && (JSON.parse(new TextDecoder().decode(policyBytes)) as PoliciesOfSites);
   const declined = (policy: SitePolicy = defaultPolicy): SiteRefused | undefined => {
-    const reason = whyDeclined(policy, words);
+    const reason = whyDeclined(policy, raw);
     return reason === undefined ? undefined : new SiteRefused(reason);
   };
   if (encoding === undefined) return policies?.map(({ name, policy }) => ({ name, policy, parts: declined(policy) }));
 
-  const bytes = input.files.get(sitesFileOf(words)!);
+  const bytes = input.files.get(sitesFileOf(raw)!);
   if (bytes === undefined) return undefined;
   const refusals = policies?.map(({ policy }) => declined(policy)?.message);
-  const wanted = wantedStatistics(words, input);
-  const rules = rulesOf(words, input);
-  const date = words.consent?.date;
+  const wanted = wantedStatistics(raw, input);
+  const rules = rulesOf(raw, input);
+  const date = raw.consent?.date;
   const ports = { ...input, at: date && expandDay(date) };
   const key = JSON.stringify([
     date,
-    rules === 'protected' ? null : [rules, words.seed],
+    rules === 'protected' ? null : [rules, raw.seed],
     wanted,
     encoding,
-    words.sites,
-    ownOptionsOf(words),
-    words.privacy,
+    raw.sites,
+    ownOptionsOf(raw),
+    raw.privacy,
     policies,
     refusals,
     input.way,
@@ -288,13 +288,13 @@ function simulatedSites(
   const known = lastRead.get(bytes);
   if (known?.key === key) return known.sites;
 
-  const sites = sitesIn(folderOf(words), bytes).map((site): SimulatedSite => {
+  const sites = sitesIn(folderOf(raw), bytes).map((site): SimulatedSite => {
     const policy = policies?.find(({ name }) => name === site.name)?.policy;
-    const parts = declined(policy) ?? readOneSite(words, encoding, site, policy ?? defaultPolicy, ports, wanted);
+    const parts = declined(policy) ?? readOneSite(raw, encoding, site, policy ?? defaultPolicy, ports, wanted);
     const guarded = { name: site.name, policy, parts };
     if (rules === 'protected') return guarded;
 
-    const open = readOneSite(words, encoding, site, 'none', ports, wanted);
+    const open = readOneSite(raw, encoding, site, 'none', ports, wanted);
     if (open instanceof SiteRefused) return rules === 'strict' ? { ...guarded, parts: open } : guarded;
     return { ...guarded, parts: open, ifDeployed: describeDifference(open, parts) };
   });
@@ -304,7 +304,7 @@ function simulatedSites(
 
 /** `plannedRows` are those behind one update. A deployed site does not rely on its coordinator for them. */
 function written(
-  words: Words,
+  raw: RawOptions,
   parts: ReadSite | SiteRefused,
   write: PrepareInput['write'],
   plannedRows = 0,
@@ -315,7 +315,7 @@ function written(
   const testSamples = parts.test.labels.length;
   const test = testSamples === 0 ? null : write(encodeDataset(parts.test));
   const kept = test !== null && !parts.isTestReleasable && ({ keepsTestFigures: true } as const);
-  const classes = hasFullResult(words) && parts.areClassesReleasable && ({ releasesClasses: true } as const);
+  const classes = hasFullResult(raw) && parts.areClassesReleasable && ({ releasesClasses: true } as const);
   const { rowsMin = 0, batchMin } = parts;
   const least = { ...(rowsMin > plannedRows && { rowsMin }), ...(batchMin !== undefined && { batchMin }) };
   return { train: write(encodeDataset(parts.train)), test, samples, testSamples, ...kept, ...classes, ...least };
@@ -323,47 +323,47 @@ function written(
 
 /** Gives each worker of a run its site. Throws `SectionRefused`. */
 export function dealSites(
-  words: Words,
+  raw: RawOptions,
   encoding: Encoding | undefined,
   input: WithWay<PrepareInput>,
 ): { ofNodes?: ValueMap } {
-  const sites = simulatedSites(words, encoding, input);
+  const sites = simulatedSites(raw, encoding, input);
   const { role } = input.way ?? federatedRounds;
   const indices = input.indices?.[role] ?? [...Array(input.counts[role]).keys()];
-  const siteRules = rulesOf(words, input);
+  const siteRules = rulesOf(raw, input);
   if (sites === undefined) {
     if (encoding !== undefined || siteRules === 'protected') return {};
     return { ofNodes: Object.fromEntries(indices.map((index) => [makeNodeId(role, index), { siteRules }])) };
   }
 
-  const plannedRows = (words.localSteps ?? Infinity) * (words.batch ?? 1);
+  const plannedRows = (raw.localSteps ?? Infinity) * (raw.batch ?? 1);
   const entries = indices.map((index) => {
     const worker = makeNodeId(role, index);
     const site = sites[index];
     if (site === undefined) {
-      const found = `${folderOf(words)} has ${counted(sites.length, 'site')} (${fewOf(sites.map(({ name }) => name))})`;
+      const found = `${folderOf(raw)} has ${counted(sites.length, 'site')} (${fewOf(sites.map(({ name }) => name))})`;
       throw new SectionRefused(`${found}, so ${worker} has none: add a folder, or take fewer ${role}s`, ['sites']);
     }
     const { policy, parts, ifDeployed } = site;
     const protection = { ...(policy && { policy }), ...(ifDeployed && { siteRules }) };
-    const data = parts && { site: written(words, parts, input.write, plannedRows) };
+    const data = parts && { site: written(raw, parts, input.write, plannedRows) };
     return [worker, { ...data, ...protection }] as const;
   });
   return { ofNodes: Object.fromEntries(entries) };
 }
 
 /** Goes on from "has". */
-function describeParts(parts: ReadSite, words: Words, policy: SitePolicy): string {
+function describeParts(parts: ReadSite, raw: RawOptions, policy: SitePolicy): string {
   if ('packed' in parts) return parts.description;
   const { train, test, notes } = parts;
   const rows = train.labels.length;
   const sizes = `${counted(rows, 'sample')} for training and ${test.labels.length} for testing.`;
   const unit = train.owners === undefined ? 'single rows, since its policy names no person' : 'whole persons';
-  const ofUnit = words.privacy?.mechanism === 'dp-sgd' ? [`DP-SGD protects ${unit}.`] : [];
-  return [sizes, ...notes, ...notesOnBatch(words, parts, policy), ...ofUnit].join(' ');
+  const ofUnit = raw.privacy?.mechanism === 'dp-sgd' ? [`DP-SGD protects ${unit}.`] : [];
+  return [sizes, ...notes, ...notesOnBatch(raw, parts, policy), ...ofUnit].join(' ');
 }
 
-function notesOnBatch({ batch, privacy, localSteps }: Words, parts: SiteParts, policy: SitePolicy): string[] {
+function notesOnBatch({ batch, privacy, localSteps }: RawOptions, parts: SiteParts, policy: SitePolicy): string[] {
   if (batch === undefined || privacy?.mechanism === 'dp-sgd') return [];
   if (localSteps !== undefined) {
     const { groupMin, personsMin } = policy;
@@ -382,29 +382,29 @@ const notedSitesMax = 10;
 function notesOnSite(
   { name, policy = defaultPolicy, parts, ifDeployed }: SimulatedSite,
   index: number,
-  words: Words,
+  raw: RawOptions,
   role: string,
 ): string[] {
-  const path = `${folderOf(words)}/${name}`;
+  const path = `${folderOf(raw)}/${name}`;
   const who = `${path}, the site of ${makeNodeId(role, index)},`;
   if (parts instanceof SiteRefused) return [`warning: ${who} is refused: ${parts.message}. ${parts.detail}`.trim()];
   const own = parts?.warnings ?? reportUnappliedKeys(policy);
   const warnings = [...own, ...(ifDeployed ?? [])].map((warning) => `warning: ${path}: ${warning}`);
   if (index >= notedSitesMax) return warnings;
   const applied = ifDeployed === undefined ? policy : openPolicy;
-  const ofParts = parts === undefined ? [] : [`${who} has ${describeParts(parts, words, applied)}`];
+  const ofParts = parts === undefined ? [] : [`${who} has ${describeParts(parts, raw, applied)}`];
   const ofApproval =
     policy.approval === 'required' ? [`${path}: Its owner approves, unless a line of operate says otherwise.`] : [];
   return [...ofParts, ...ofApproval, ...warnings];
 }
 
-function notesOnRules(words: Words, input: Files): string[] {
+function notesOnRules(raw: RawOptions, input: Files): string[] {
   const { siteRules = 'protected' } = input;
   if (siteRules === 'protected') return [];
-  if (rulesOf(words, input) === 'protected') return heldOutAdvice(words).map((advice) => `warning: ${advice}`);
+  if (rulesOf(raw, input) === 'protected') return heldOutAdvice(raw).map((advice) => `warning: ${advice}`);
 
   // A trainer that reads the data itself gets its warning when it returns a small count.
-  if (formatOf(words.sites) === null) return [];
+  if (formatOf(raw.sites) === null) return [];
 
   const { groupMin } = defaultPolicy;
   const effect = `holds out rows of its own choice, and trains on no class or batch of fewer than ${groupMin} rows`;
@@ -414,7 +414,7 @@ function notesOnRules(words: Words, input: Files): string[] {
   ];
 }
 
-function notesOnDate({ consent, sites }: Words): string[] {
+function notesOnDate({ consent, sites }: RawOptions): string[] {
   if (consent?.date === undefined) return [];
   const format = formatOf(sites);
   if (format !== 'csv' && format !== 'parquet') {
@@ -423,24 +423,24 @@ function notesOnDate({ consent, sites }: Words): string[] {
   return [`Simulated sites judge a column such as consent_until by ${consent.date}. A live site reads its clock.`];
 }
 
-function notesOnMissingPolicies(words: Words, input: Files): string[] {
-  if (policyFiles(words).every((name) => input.files.has(name))) return [];
-  const effect = rulesOf(words, input) === 'protected' ? ', so the defaults apply' : '';
-  const places = `${folderOf(words)}/policy.yaml or ${folderOf(words)}/NAME/policy.yaml`;
+function notesOnMissingPolicies(raw: RawOptions, input: Files): string[] {
+  if (policyFiles(raw).every((name) => input.files.has(name))) return [];
+  const effect = rulesOf(raw, input) === 'protected' ? ', so the defaults apply' : '';
+  const places = `${folderOf(raw)}/policy.yaml or ${folderOf(raw)}/NAME/policy.yaml`;
   return [printable(`Site policies: none found${effect}. A policy belongs in ${places}.`)];
 }
 
 /** Which worker has which site, and what is wrong with it. Throws `SectionRefused`. */
-export function notesOnSites(words: Words, input: Files): readonly string[] {
-  const { encoding, notes = [] } = fittedShape(words, input.files) ?? {};
-  const sites = simulatedSites(words, encoding, input) ?? [];
+export function notesOnSites(raw: RawOptions, input: Files): readonly string[] {
+  const { encoding, notes = [] } = fittedShape(raw, input.files) ?? {};
+  const sites = simulatedSites(raw, encoding, input) ?? [];
   const { role } = input.way ?? federatedRounds;
   const workers = new Set(input.indices?.[role] ?? sites.keys());
   const unused = sites.filter((_, index) => !workers.has(index)).map(({ name }) => name);
-  const ofSites = sites.flatMap((site, index) => (workers.has(index) ? notesOnSite(site, index, words, role) : []));
+  const ofSites = sites.flatMap((site, index) => (workers.has(index) ? notesOnSite(site, index, raw, role) : []));
   if (unused.length > 0) ofSites.push(`Sites without a worker are left out: ${fewOf(unused)}. Raise nodes.${role}.`);
   const ofModel = notes.length === 0 ? [] : [`The earlier model was trained on other data. ${notes.join(' ')}`];
-  return [...notesOnRules(words, input), ...notesOnDate(words), ...ofSites, ...ofModel].map((note) => printable(note));
+  return [...notesOnRules(raw, input), ...notesOnDate(raw), ...ofSites, ...ofModel].map((note) => printable(note));
 }
 
 /** With a policy, the refusal enters the owner's log. */
@@ -451,7 +451,7 @@ export function siteHooks(
   way: TrainingWay,
   sharedFiles: (section: ValueMap) => readonly string[],
 ): Pick<SectionDefinition, 'files' | 'filesOfNode' | 'optionalFiles' | 'notesOnMissingFiles' | 'siteOf'> {
-  const wordsOf = (section: ValueMap): Words => section as ValueMap & Words;
+  const wordsOf = (section: ValueMap): RawOptions => section as ValueMap & RawOptions;
   return {
     files: (section) => [...sharedFiles(section), ...simulatedFiles(wordsOf(section)), ...tableFiles(section)],
     filesOfNode: sharedFiles,
@@ -462,55 +462,55 @@ export function siteHooks(
 }
 
 /** How a deployed worker gets its site. */
-function siteOfNode(words: Words, node: string, way: TrainingWay): SiteDefinition | undefined {
-  if (!hasSites(words) || parseNodeId(node)?.role !== way.role) return undefined;
+function siteOfNode(raw: RawOptions, node: string, way: TrainingWay): SiteDefinition | undefined {
+  if (!hasSites(raw) || parseNodeId(node)?.role !== way.role) return undefined;
   const common = {
-    simulatedPolicies: policyFiles(words),
-    admit: (prepared: ValueMap, owner: SiteOwner): SiteRead => admitTraining(words, prepared, owner),
+    simulatedPolicies: policyFiles(raw),
+    admit: (prepared: ValueMap, owner: SiteOwner): SiteRead => admitTraining(raw, prepared, owner),
     refusing,
     whyOtherProgram,
   };
-  if (formatOf(words.sites) === null) return common;
+  if (formatOf(raw.sites) === null) return common;
 
   const read: NonNullable<SiteDefinition['data']>['read'] = (prepared, bytes, { gunzip, write, erased, at }) => {
-    const { model, modelProvenance } = trainedOf(prepared);
-    const wanted = wantedStatistics(words, { prepared: model });
-    const encoding = (wanted?.of === 'columns' ? declaredEncoding(words) : parseEncoding(modelProvenance?.encoding))!;
+    const { model, modelProvenance } = asTrainedSection(prepared);
+    const wanted = wantedStatistics(raw, { prepared: model });
+    const encoding = (wanted?.of === 'columns' ? declaredEncoding(raw) : parseEncoding(modelProvenance?.encoding))!;
     const policy = policyOf(prepared);
-    const site = sitesIn(folderOf(words), bytes)[0]!;
-    const parts = readOneSite(words, encoding, site, policy, { gunzip, way, erased, at }, wanted);
+    const site = sitesIn(folderOf(raw), bytes)[0]!;
+    const parts = readOneSite(raw, encoding, site, policy, { gunzip, way, erased, at }, wanted);
     if (parts instanceof SiteRefused) return { refused: parts.message, notes: [parts.detail] };
     const warnings = parts.warnings.map((warning) => `warning: ${site.name}: ${warning}`);
-    const notes = [`This site has ${describeParts(parts, words, policy)}`, ...warnings];
-    return { options: { site: written(words, parts, write) }, notes };
+    const notes = [`This site has ${describeParts(parts, raw, policy)}`, ...warnings];
+    return { options: { site: written(raw, parts, write) }, notes };
   };
-  return { ...common, data: { fileOf: (name) => packedName(words, name, 'site')!, read } };
+  return { ...common, data: { fileOf: (name) => packedName(raw, name, 'site')!, read } };
 }
 
-function admitTraining(words: Words, prepared: ValueMap, owner: SiteOwner): SiteRead {
+function admitTraining(raw: RawOptions, prepared: ValueMap, owner: SiteOwner): SiteRead {
   const policy = policyOfOwner(owner.written as SitePolicy | undefined, owner.installed);
   // The coordinator has prepared the model, which need not be the one that its scenario names.
-  const { name } = learningModelOf(trainedOf(prepared).model);
+  const { name } = learningModelOf(asTrainedSection(prepared).model);
   const isBuiltIn = name !== 'process' && name !== 'file';
-  const refused = whyDeclined(policy, words) ?? (isBuiltIn ? whyModelIsDeclined(policy, name) : undefined);
+  const refused = whyDeclined(policy, raw) ?? (isBuiltIn ? whyModelIsDeclined(policy, name) : undefined);
   if (refused !== undefined) return { refused, notes: [] };
   // The scenario decides whether rows are grouped by person, and the prepared options what is charged.
-  const charged = prepared['privacy'] as Words['privacy'];
-  if (policy.person !== undefined && charged?.mechanism !== words.privacy?.mechanism) {
+  const charged = prepared['privacy'] as RawOptions['privacy'];
+  if (policy.person !== undefined && charged?.mechanism !== raw.privacy?.mechanism) {
     return { refused: 'the training has another privacy mechanism than its scenario', notes: [] };
   }
-  const warnings = formatOf(words.sites) === null ? reportUnappliedKeys(policy) : [];
+  const warnings = formatOf(raw.sites) === null ? reportUnappliedKeys(policy) : [];
   const unit = charged && { namesPersons: policy.person !== undefined };
   return { options: { policy, ...unit }, notes: warnings.map((warning) => `warning: ${warning}`) };
 }
 
 function whyOtherProgram(prepared: ValueMap, head: Readonly<Record<string, unknown>>): string | undefined {
-  const model = learningModelOf(trainedOf(prepared).model);
+  const model = learningModelOf(asTrainedSection(prepared).model);
   if (model.name !== 'process') return undefined;
   if (!hasBase(head, model.base)) return `its trainer has another base, and the training has ${baseWords(model.base)}`;
   const { mechanism } = (prepared['privacy'] ?? {}) as ValueMap;
   // Statistics get their noise from Orrery.
-  const addsNoise = mechanism === 'dp-sgd' && model === trainedOf(prepared).model;
+  const addsNoise = mechanism === 'dp-sgd' && model === asTrainedSection(prepared).model;
   if (addsNoise && unconfirmedSetting({ head }, { mechanism })) return 'its trainer cannot run dp-sgd';
   const keyOf = (tensor: unknown): string => JSON.stringify(tensor, ['name', 'shape']);
   const own = new Set([head['tensors']].flat().map(keyOf));

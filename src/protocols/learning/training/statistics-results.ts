@@ -1,4 +1,4 @@
-/** The document statistics.json, made from the sums of all sites, and its words for the terminal and the report. */
+/** Makes the document statistics.json from the sums of all sites, and describes it for the terminal and the report. */
 import * as Schema from 'effect/Schema';
 import { CountSchema as Count } from '../../../authoring/protocols/define.ts';
 import type { StatisticsDefinition, StatisticsSection } from '../../../authoring/protocols/results/statistics.ts';
@@ -199,7 +199,11 @@ function ofScores(model: StatisticsModel & { of: 'auc' }, sums: Sums): Pick<Stat
 }
 
 /** Undefined if no sum was unmasked. */
-export function statisticsOf(model: StatisticsModel, sums: Sums, privacy?: PrivacyOptions): Statistics | undefined {
+export function computeStatistics(
+  model: StatisticsModel,
+  sums: Sums,
+  privacy?: PrivacyOptions,
+): Statistics | undefined {
   const sites = Number(sums.sites[0]);
   if (sites === 0) return undefined;
 
@@ -316,7 +320,7 @@ function noiseNotes({ noise }: Statistics): string[] {
   ];
 }
 
-function wordsOf(statistics: Statistics): StatisticsSection {
+function describeStatistics(statistics: Statistics): StatisticsSection {
   const { columns, classes = [], auc = null } = statistics;
   const sites = counted(statistics.sites, 'site');
   const notes = [...noiseNotes(statistics), ...statistics.notes];
@@ -348,8 +352,8 @@ export const pooledStatistics: StatisticsDefinition = {
       ...privacy,
       epsilon: accountForPaid({ privacy, isAtSites: true }, 0, stepsCharged).budget,
     };
-    const document = statisticsOf(model, sumsIn(model, floatsOfBytes(blob)), spent);
-    return document && { document, lines: linesOf(wordsOf(document)) };
+    const document = computeStatistics(model, sumsIn(model, floatsOfBytes(blob)), spent);
+    return document && { document, lines: linesOf(describeStatistics(document)) };
   },
-  describe: (document) => (Schema.is(Statistics)(document) ? wordsOf(document) : undefined),
+  describe: (document) => (Schema.is(Statistics)(document) ? describeStatistics(document) : undefined),
 };

@@ -18,23 +18,27 @@ import {
   type StatisticsModel,
 } from '../../../ml/models/models.ts';
 import type { WantedStatistics } from '../../../ml/statistics/site-reading.ts';
-import type { PrivateWords } from '../private-training/options.ts';
-import { SecureSumWords } from '../secure-sum/options.ts';
+import type { RawPrivateOptions } from '../private-training/options.ts';
+import { RawSecureSumOptions } from '../secure-sum/options.ts';
 import { isFlower } from './flower.ts';
 import type { LearningOptions } from './learning.ts';
-import { earlierMarks, provenanceMarks, type StartWords } from './provenance.ts';
-import { declaredEncoding, formatOf, hasSites, type SiteWords } from './site-shape.ts';
+import { readStartMetadata, provenanceMetadataKeys, type RawStartOptions } from './provenance.ts';
+import { declaredEncoding, formatOf, hasSites, type RawSiteOptions } from './site-shape.ts';
 
-export const statisticsWords = {
+export const statisticsOptionFields = {
   statistics: Schema.optionalKey(Schema.Literals(['columns', 'auc'])).annotateKey({
     description: 'In place of a training, masked sums over all sites: of each column, or for the AUC of start.',
   }),
 } as const;
 
-export type StatisticsWords = Schema.Struct.Type<typeof statisticsWords>;
+export type RawStatisticsOptions = Schema.Struct.Type<typeof statisticsOptionFields>;
 
-type Words = StatisticsWords &
-  SiteWords & { readonly privacy?: { readonly mechanism: string }; readonly start?: string; readonly trainer?: string };
+type RawOptions = RawStatisticsOptions &
+  RawSiteOptions & {
+    readonly privacy?: { readonly mechanism: string };
+    readonly start?: string;
+    readonly trainer?: string;
+  };
 
 /** Optional keys that no statistics use. */
 const unusedKeys = [
@@ -68,13 +72,13 @@ const fixedValues = { aggregate: 'mean', byzantine: 0, localEpochs: 1, siteMetri
 const withoutModel = { model: 'mlp', start: 'drawn' };
 
 /** One step of DP-SGD on all rows is the Gaussian mechanism, and is charged as that. */
-function gaussianMechanism(written: NonNullable<PrivateWords['privacy']>): ValueMap {
+function gaussianMechanism(written: NonNullable<RawPrivateOptions['privacy']>): ValueMap {
   const { adaptiveClip: _, ...privacy } = written;
   return { ...privacy, samplingRate: 1, clip: 1 };
 }
 
 /** `missing: fill` needs the mean of each column, which the statistics are to find. Without noise, any will do. */
-function withAnyScales({ sites, missing, privacy }: Words): ValueMap {
+function withAnyScales({ sites, missing, privacy }: RawOptions): ValueMap {
   if (missing !== 'fill' || privacy !== undefined || sites?.columns === undefined) return {};
   const anyScale = { mean: 0, deviation: 1 };
   const columns = Object.entries(sites.columns).map(([name, values]) => [
@@ -86,17 +90,17 @@ function withAnyScales({ sites, missing, privacy }: Words): ValueMap {
 
 /** Turns the decoded section of any training at sites into that of its statistics, if it asks for them. */
 export function asStatistics(section: ValueMap): ValueMap {
-  const { statistics, privacy, secureAggregation } = section as StatisticsWords & PrivateWords;
+  const { statistics, privacy, secureAggregation } = section as RawStatisticsOptions & RawPrivateOptions;
   if (statistics === undefined) return section;
 
   const dropped = statistics === 'columns' ? [...unusedKeys, ...trainerKeys] : unusedKeys;
   return {
     ...Object.fromEntries(Object.entries(section).filter(([key]) => !dropped.includes(key))),
     ...fixedValues,
-    ...(statistics === 'columns' && { ...withoutModel, ...withAnyScales(section as unknown as Words) }),
+    ...(statistics === 'columns' && { ...withoutModel, ...withAnyScales(section as unknown as RawOptions) }),
     // With noise, each further round would take a part of the budget.
     rounds: privacy === undefined ? 2 : 1,
-    secureAggregation: { ...(secureAggregation ?? Schema.decodeUnknownSync(SecureSumWords)({})), groups: 1 },
+    secureAggregation: { ...(secureAggregation ?? Schema.decodeUnknownSync(RawSecureSumOptions)({})), groups: 1 },
     ...(privacy && { privacy: gaussianMechanism(privacy) }),
   };
 }
@@ -147,43 +151,43 @@ function refuse(message: string, ...path: readonly string[]): never {
   throw new SectionRefused(message, path.length === 0 ? ['statistics'] : path);
 }
 
-function refuseUnscorable(words: Words, { predicts, outputs }: Encoding): void {
+function refuseUnscorable(raw: RawOptions, { predicts, outputs }: Encoding): void {
   if (predicts !== 'classes') refuse('an AUC needs classes, and training.sites has targets');
   if (outputs.length > scoredClassesMax) refuse(`an AUC is computed for at most ${scoredClassesMax} classes`);
-  if (words.start === 'drawn') refuse('name the model to measure, as in start: models/hospitals/model.safetensors');
-  if (words.sites?.heldOut === 0) {
+  if (raw.start === 'drawn') refuse('name the model to measure, as in start: models/hospitals/model.safetensors');
+  if (raw.sites?.heldOut === 0) {
     refuse('an AUC needs rows that the model has not seen: train it again without this key', 'sites', 'heldOut');
   }
-  if (isFlower(words.trainer)) refuse('a Flower client gives no score for each row, so it has no pooled AUC');
+  if (isFlower(raw.trainer)) refuse('a Flower client gives no score for each row, so it has no pooled AUC');
 }
 
 /** Throws `SectionRefused`. */
-export function refuseUnsummable(words: Words, sites: number): void {
-  if (words.statistics === undefined) return;
-  if (!hasSites(words)) refuse('needs dataset: sites; `orrery data show FILE` describes data that you have');
+export function refuseUnsummable(raw: RawOptions, sites: number): void {
+  if (raw.statistics === undefined) return;
+  if (!hasSites(raw)) refuse('needs dataset: sites; `orrery data show FILE` describes data that you have');
   if (sites < 2) refuse("the sums of one site would be that site's own figures: statistics need two sites or more");
-  if (formatOf(words.sites) === null) refuse('needs data that Orrery reads: write training.sites.columns');
-  if (words.privacy?.mechanism === 'dp-fedavg') {
+  if (formatOf(raw.sites) === null) refuse('needs data that Orrery reads: write training.sites.columns');
+  if (raw.privacy?.mechanism === 'dp-fedavg') {
     const why = "noise that hides a site's whole data would be as large as the sums";
     refuse(`${why}: write dp-sgd, which gives statistics the noise that hides one person`, 'privacy', 'mechanism');
   }
 
-  const encoding = declaredEncoding(words)!;
-  if (words.statistics === 'auc') return refuseUnscorable(words, encoding);
+  const encoding = declaredEncoding(raw)!;
+  if (raw.statistics === 'auc') return refuseUnscorable(raw, encoding);
   if (encoding.columns === null) refuse('only tables have columns, and the sites have arrays or images');
 
-  const unbounded = columnsOf(words).find(({ categories, scale }) => (categories ?? scale) === undefined);
-  if (words.privacy === undefined || unbounded === undefined) return;
+  const unbounded = columnsOf(raw).find(({ categories, scale }) => (categories ?? scale) === undefined);
+  if (raw.privacy === undefined || unbounded === undefined) return;
   const remedy = 'declare a rough scale from public knowledge, as in { mean: 50, deviation: 20 }';
   refuse(`noise needs bounds for each number: ${remedy}`, 'sites', unbounded.under, unbounded.name);
 }
 
 /** The columns of a table as the scenario declares them, and then what is learned. */
-function columnsOf(words: SiteWords): StatisticsColumn[] {
-  const { columns, features, label, outputs, predicts, targets } = declaredEncoding(words)!;
+function columnsOf(raw: RawSiteOptions): StatisticsColumn[] {
+  const { columns, features, label, outputs, predicts, targets } = declaredEncoding(raw)!;
 
   const ofNumbers = (name: string, under: 'columns' | 'targets', scaling: Scaling, at: number): StatisticsColumn => {
-    if (scaling === null || words.sites?.[under]?.[name] === 'number') return { name, under };
+    if (scaling === null || raw.sites?.[under]?.[name] === 'number') return { name, under };
     return { name, under, scale: { mean: scaling.means[at]!, deviation: scaling.deviations[at]! } };
   };
   const ofFeatures = [...placedColumns(columns!).values()].map(
@@ -192,7 +196,7 @@ function columnsOf(words: SiteWords): StatisticsColumn[] {
   );
 
   const withFills = ofFeatures.map((column) => {
-    const written = Object(words.sites?.columns?.[column.name]) as Required<Pick<StatisticsColumn, 'fill'>>;
+    const written = Object(raw.sites?.columns?.[column.name]) as Required<Pick<StatisticsColumn, 'fill'>>;
     return Object.hasOwn(written, 'fill') ? { ...column, fill: written.fill } : column;
   });
 
@@ -201,18 +205,18 @@ function columnsOf(words: SiteWords): StatisticsColumn[] {
 }
 
 /** Whether the model's file says that DP-SGD has trained it. */
-function followsDpSgd(words: StartWords, files: PrepareInput['files']): boolean {
-  return earlierMarks(words, files)?.[provenanceMarks.privacy]?.includes('"mechanism":"dp-sgd"') === true;
+function followsDpSgd(raw: RawStartOptions, files: PrepareInput['files']): boolean {
+  return readStartMetadata(raw, files)?.[provenanceMetadataKeys.privacy]?.includes('"mechanism":"dp-sgd"') === true;
 }
 
 /** What the sites are asked for; undefined in a training. A deployed site has the `prepared` model, and no files. */
 export function wantedStatistics(
-  words: Words,
+  raw: RawOptions,
   source: Pick<PrepareInput, 'files'> | { readonly prepared: Model },
 ): WantedStatistics | undefined {
-  const isNoised = words.privacy !== undefined;
-  if (words.statistics !== 'auc') return words.statistics && { isNoised, of: 'columns', columns: columnsOf(words) };
-  if ('files' in source) return { isNoised, of: 'auc', followsDpSgd: followsDpSgd(words, source.files) };
+  const isNoised = raw.privacy !== undefined;
+  if (raw.statistics !== 'auc') return raw.statistics && { isNoised, of: 'columns', columns: columnsOf(raw) };
+  if ('files' in source) return { isNoised, of: 'auc', followsDpSgd: followsDpSgd(raw, source.files) };
   return { isNoised, of: 'auc', followsDpSgd: 'followsDpSgd' in source.prepared && source.prepared.followsDpSgd };
 }
 
@@ -225,8 +229,8 @@ function modelOf(wanted: WantedStatistics, { model, start, modelProvenance }: Le
 }
 
 /** Puts the sums in the place of the model. Each site weighs 1, so that the total of a round is their plain sum. */
-export function withStatistics(words: Words, learning: LearningOptions, input: PrepareInput): LearningOptions {
-  const wanted = wantedStatistics(words, input);
+export function withStatistics(raw: RawOptions, learning: LearningOptions, input: PrepareInput): LearningOptions {
+  const wanted = wantedStatistics(raw, input);
   if (wanted === undefined) return learning;
   const sites = {
     ...present(learning.sites, 'the sites of statistics'),

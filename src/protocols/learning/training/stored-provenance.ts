@@ -10,13 +10,13 @@ import { RecordedTerms, termsText } from '../private-training/terms.ts';
 import { firstMember, restoreMember } from '../round-commit/committee.ts';
 import { applyEntry } from '../round-commit/ledger.ts';
 import type { CheckpointState } from '../round-commit/messages.ts';
-import { modelWords, provenanceMarks } from './provenance.ts';
+import { describeModel, provenanceMetadataKeys } from './provenance.ts';
 
 /** Terms beyond so many periods count as not recorded. */
 export const periodsMax = 64;
 
 /** Terms that were in force at a node or one of its peers. */
-export const Period = Schema.Struct({
+export const TermsPeriod = Schema.Struct({
   terms: RecordedTerms,
   /** The digest of the model or worker's state at their beginning, which owes nothing to them. It may be empty. */
   since: Schema.String.check(Schema.isMaxLength(64)),
@@ -27,13 +27,13 @@ export const StoredProvenance = Schema.Struct({
   model: Model,
   /** The metadata of its model files, without the terms. */
   marks: Schema.Record(Schema.String, Schema.String),
-  periods: Schema.Array(Period),
+  periods: Schema.Array(TermsPeriod),
 });
 
-export type Period = typeof Period.Type;
+export type TermsPeriod = typeof TermsPeriod.Type;
 export type StoredProvenance = typeof StoredProvenance.Type;
 
-export const unrecorded: Period = { terms: null, since: '' };
+export const unrecorded: TermsPeriod = { terms: null, since: '' };
 
 export const areEqual = (a: Value, b: Value): boolean => equalBytes(encode(a), encode(b));
 
@@ -41,7 +41,7 @@ export const distinct = <Item extends Value>(items: readonly Item[]): Item[] =>
   items.filter((item, at) => items.findIndex((other) => areEqual(item, other)) === at);
 
 /** The terms under which a model may have been trained. `model` is the name of its blob. */
-export const termsBehind = (periods: readonly Period[], model: string): RecordedTerms[] =>
+export const termsBehind = (periods: readonly TermsPeriod[], model: string): RecordedTerms[] =>
   distinct(periods.filter(({ since }) => since !== model).map(({ terms }) => terms));
 
 export function storedModelFile(
@@ -51,7 +51,7 @@ export function storedModelFile(
   more: Metadata = {},
 ): Uint8Array {
   const terms = termsBehind(periods, name);
-  const privacy = periods.length === 0 ? {} : { [provenanceMarks.privacy]: termsText(terms) };
+  const privacy = periods.length === 0 ? {} : { [provenanceMetadataKeys.privacy]: termsText(terms) };
   return modelFileOf(model, weights, { ...marks, ...privacy, ...more });
 }
 
@@ -65,5 +65,5 @@ export function newestModelIn(records: ValueMap): CheckpointState {
 const layoutOf = (model: Model): Value => tensorsOf(model).map(({ name, shape }) => [name, shape]);
 export const haveSameTensors = (a: Model, b: Model): boolean => areEqual(layoutOf(a), layoutOf(b));
 
-export const sizedModelWords = (model: Model): string =>
-  `${modelWords(model)}, ${counted(parameterCount(model), 'parameter')}`;
+export const describeSizedModel = (model: Model): string =>
+  `${describeModel(model)}, ${counted(parameterCount(model), 'parameter')}`;

@@ -38,7 +38,7 @@ export const StrategyFiles = Schema.Record(Schema.String, ModulePath).annotate({
 });
 
 /** The part of the section `training` that is about the strategy. */
-export const strategyWords = {
+export const strategyOptionFields = {
   strategy: optional(
     Schema.Union([Schema.String, Schema.Record(Schema.String, Schema.Union([Schema.Finite, Schema.String]))]),
     `${[...builtInStrategies.keys()].join(', ')}, flower:NAME or a name under strategies; with options as in { name: fedprox, mu: 0.1 }.`,
@@ -64,7 +64,7 @@ export const strategyWords = {
   clientTest: optional(Share, 'Share of its data that each worker holds out of training, for clientMetrics.'),
 } as const;
 
-export type StrategyWords = Schema.Struct.Type<typeof strategyWords>;
+export type RawStrategyOptions = Schema.Struct.Type<typeof strategyOptionFields>;
 
 /** What a prepared section has in place of the `strategy` option. */
 export interface StrategyOptions {
@@ -72,36 +72,36 @@ export interface StrategyOptions {
 }
 
 /** Paths of the user's files that a section names. */
-export function strategyModules({ strategies = {} }: Pick<StrategyWords, 'strategies'>): readonly string[] {
+export function strategyModules({ strategies = {} }: Pick<RawStrategyOptions, 'strategies'>): readonly string[] {
   return Object.values(strategies);
 }
 
 /** Chooses and checks the strategy. Throws `SectionRefused`. */
 export function prepareStrategy(
-  words: StrategyWords,
+  raw: RawStrategyOptions,
   learning: LearningOptions & { readonly aggregate: AggregationRule },
   input: PrepareInput,
   samplesIn: (data: BlobRef) => number,
 ): StrategyOptions & { readonly serverRate?: number } {
   const { model, train, samplesEach = quadraticSamplesPerWorker } = learning;
   for (const key of ['rateSchedule', 'serverRateSchedule'] as const) {
-    const fault = faultOfSchedule(words[key] ?? 'constant');
+    const fault = faultOfSchedule(raw[key] ?? 'constant');
     if (fault !== undefined) throw new SectionRefused(fault, [key]);
   }
-  if (words.clientTest === 1) {
+  if (raw.clientTest === 1) {
     throw new SectionRefused('holding out 100% leaves nothing to train on; 20% is usual', ['clientTest']);
   }
-  if (words.clientTest && model.name === 'bowl') {
+  if (raw.clientTest && model.name === 'bowl') {
     throw new SectionRefused('the quadratic model has no data to hold out', ['clientTest']);
   }
-  if ((words.strategy ?? words.serverRate ?? words.serverRateSchedule ?? words.personal) === undefined) return {};
-  const { name, ...given } = choiceOf(words);
+  if ((raw.strategy ?? raw.serverRate ?? raw.serverRateSchedule ?? raw.personal) === undefined) return {};
+  const { name, ...given } = strategyChoiceOf(raw);
   if (typeof name !== 'string') {
     throw new SectionRefused('a strategy needs its name, as in { name: fedprox, mu: 0.1 }', ['strategy']);
   }
-  if (isFlower(name)) return { strategy: flowerStrategy(name, words) };
-  const { definition, ...source } = findStrategy(name, words, input);
-  if (definition.optimizer !== undefined && definition.optimizer !== (words.optimizer ?? 'sgd')) {
+  if (isFlower(name)) return { strategy: flowerStrategy(name, raw) };
+  const { definition, ...source } = findStrategy(name, raw, input);
+  if (definition.optimizer !== undefined && definition.optimizer !== (raw.optimizer ?? 'sgd')) {
     throw new SectionRefused(`strategy ${name} works only with optimizer: ${definition.optimizer}`, ['optimizer']);
   }
   const strategy: Strategy = {
@@ -110,8 +110,8 @@ export function prepareStrategy(
     options: optionsOf(name, definition, given),
     updateVectors: definition.reports === true ? 2 : 1,
     stateVectors: (definition.serverState?.length ?? 0) + (learning.aggregate.name === 'mean' ? 0 : 1),
-    personal: personalOf(name, definition, words.personal ?? [], model),
-    averagePersonal: words.averagePersonal ?? false,
+    personal: personalOf(name, definition, raw.personal ?? [], model),
+    averagePersonal: raw.averagePersonal ?? false,
     samples:
       train === null || 'samplesEach' in learning ? samplesEach * (input.counts['worker'] ?? 1) : samplesIn(train),
   };
@@ -120,10 +120,12 @@ export function prepareStrategy(
     const needs = `strategy ${name} needs ${vectors} × ${parameterCount(model)} numbers in one blob`;
     throw new SectionRefused(`${needs}, which holds ${limits.weightsMax}: take a smaller model`, ['strategy']);
   }
-  return { strategy, serverRate: words.serverRate ?? definition.serverRate ?? 1 };
+  return { strategy, serverRate: raw.serverRate ?? definition.serverRate ?? 1 };
 }
 
-export function choiceOf({ strategy = 'fedavg' }: StrategyWords): Readonly<Record<string, string | number>> {
+export function strategyChoiceOf({
+  strategy = 'fedavg',
+}: RawStrategyOptions): Readonly<Record<string, string | number>> {
   return typeof strategy === 'string' ? { name: strategy } : strategy;
 }
 
@@ -145,10 +147,10 @@ function inFileOf<Result>(name: string, read: () => Result): Result {
 /** A scenario's own names take precedence over built-in ones. */
 function findStrategy(
   name: string,
-  words: StrategyWords,
+  raw: RawStrategyOptions,
   input: PrepareInput,
 ): { definition: StrategyDefinition; module?: string } {
-  const { strategies = {} } = words;
+  const { strategies = {} } = raw;
   if (Object.hasOwn(strategies, name)) {
     const { id, exports } = input.module(strategies[name]!);
     return { definition: inFileOf(name, () => definitionIn(name, exports)), module: id };
@@ -223,22 +225,22 @@ function personalOf(
 }
 
 /** Warnings about valid but probably unintended settings, one sentence each. */
-export function strategyAdvice(words: StrategyWords & { readonly dataset?: string }): readonly string[] {
+export function strategyAdvice(raw: RawStrategyOptions & { readonly dataset?: string }): readonly string[] {
   const advice: string[] = [];
-  const [own] = Object.keys(words.strategies ?? {});
-  if (own !== undefined && words.strategy === undefined) {
+  const [own] = Object.keys(raw.strategies ?? {});
+  if (own !== undefined && raw.strategy === undefined) {
     advice.push(`Strategy ${own} is not used: write training.strategy: ${own}.`);
   }
-  if (words.clientTest && words.clientMetrics !== true) {
+  if (raw.clientTest && raw.clientMetrics !== true) {
     advice.push('training.clientTest holds out data that only clientMetrics uses.');
   }
-  const isPersonal = choiceOf(words)['name'] === 'fedbn' || (words.personal?.length ?? 0) > 0;
-  if (!isPersonal || words.averagePersonal === true) return advice;
-  if (words.dataset === 'sites') {
+  const isPersonal = strategyChoiceOf(raw)['name'] === 'fedbn' || (raw.personal?.length ?? 0) > 0;
+  if (!isPersonal || raw.averagePersonal === true) return advice;
+  if (raw.dataset === 'sites') {
     advice.push(
       'Sites evaluate and receive the shared model, whose personal layers stay untrained: set training.averagePersonal.',
     );
-  } else if (words.clientMetrics !== true) {
+  } else if (raw.clientMetrics !== true) {
     advice.push(
       'Accuracy is of the shared model, whose personal layers stay untrained: set training.clientMetrics or averagePersonal.',
     );
@@ -261,7 +263,8 @@ export function updateFields(options: StrategyOptions & SiteOptions): StrategyOp
   return { ...(strategy && { strategy }), ...unitField(options) };
 }
 
-interface ServerOptions extends StrategyOptions, SiteOptions, Pick<StrategyWords, 'serverRate' | 'serverRateSchedule'> {
+interface ServerOptions
+  extends StrategyOptions, SiteOptions, Pick<RawStrategyOptions, 'serverRate' | 'serverRateSchedule'> {
   readonly rounds: number;
   readonly aggregate: AggregationRule;
 }

@@ -13,19 +13,19 @@ import {
   noiseRange,
   preparePrivate,
   type PrivateOptions,
-  type PrivateWords,
+  type RawPrivateOptions,
 } from '../private-training/options.ts';
-import { flowerStrategy, flowerStrategyName, type FlowerWords } from './flower.ts';
+import { flowerStrategy, flowerStrategyName, type RawFlowerOptions } from './flower.ts';
 import type { TrainingOptions } from './options.ts';
 import { hasFullResult, sharesMetrics } from './site-metrics.ts';
-import type { StatisticsWords } from './statistics.ts';
+import type { RawStatisticsOptions } from './statistics.ts';
 import { keepsWorkerState, vectorsOfUpdate } from './strategy.ts';
 
-type Words = Pick<TrainingOptions, 'workerMomentum'> &
+type RawOptions = Pick<TrainingOptions, 'workerMomentum'> &
   Parameters<typeof preparePrivate>[0] &
   Parameters<typeof sharesMetrics>[0] &
-  FlowerWords &
-  StatisticsWords;
+  RawFlowerOptions &
+  RawStatisticsOptions;
 
 const isSame = (a: unknown, b: unknown): boolean =>
   equalBytes(encode((a ?? null) as Value), encode((b ?? null) as Value));
@@ -34,8 +34,8 @@ const isSame = (a: unknown, b: unknown): boolean =>
 const masksOf = ({ secureAggregation }: PrivateOptions) =>
   secureAggregation && { ...secureAggregation, stepTimeout: 0 };
 
-function expectedProtection(words: Words, prepared: TrainingOptions, workers: number): PrivateOptions {
-  return preparePrivate(words, {
+function expectedProtection(raw: RawOptions, prepared: TrainingOptions, workers: number): PrivateOptions {
+  return preparePrivate(raw, {
     model: prepared.model,
     aggregate: { name: 'mean' },
     workers,
@@ -48,10 +48,10 @@ function expectedProtection(words: Words, prepared: TrainingOptions, workers: nu
 const readPlan = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({ server: Schema.String })));
 
 /** An aggregator's trainer imports the `server` of Flower's plan. */
-function hasItsStrategy(words: Words, { strategy, model }: TrainingOptions): boolean {
-  const name = flowerStrategyName(words);
+function hasItsStrategy(raw: RawOptions, { strategy, model }: TrainingOptions): boolean {
+  const name = flowerStrategyName(raw);
   if (name === undefined) return strategy?.process === undefined;
-  if (model.name !== 'process' || strategy?.process !== flowerStrategy(name, words).process) return false;
+  if (model.name !== 'process' || strategy?.process !== flowerStrategy(name, raw).process) return false;
   const server = Option.getOrUndefined(readPlan(model.plan))?.server ?? '';
   const shortName = server.replace(/^flwr\.server(?:app)?\.strategy:(?=\w+$)/u, '');
   return name === `flower:${server}` || name === `flower:${shortName}`;
@@ -64,41 +64,41 @@ const firstUnkept = (isKept: Readonly<Record<string, boolean>>): string | undefi
 
 /**
  * In any way of training, the first key that protects a site and that the prepared section does not keep. `prepare`
- * gives the protection that follows from the words. Throws `SectionRefused`.
+ * gives the protection that follows from the options as they are written. Throws `SectionRefused`.
  */
-export function contradictedProtection<Written extends PrivateWords & Parameters<typeof sharesMetrics>[0]>(
-  words: Written,
+export function contradictedProtection<Written extends RawPrivateOptions & Parameters<typeof sharesMetrics>[0]>(
+  raw: Written,
   prepared: Protected,
-  prepare: (words: Written) => PrivateOptions,
+  prepare: (raw: Written) => PrivateOptions,
 ): string | undefined {
-  if (isAtSites(words) !== isAtSites(prepared)) return 'dataset';
-  if (!isAtSites(words)) return undefined;
+  if (isAtSites(raw) !== isAtSites(prepared)) return 'dataset';
+  if (!isAtSites(raw)) return undefined;
 
   const { noiseMultiplier = 1 } = prepared.privacy ?? {};
   if (noiseMultiplier < noiseRange[0] || noiseMultiplier > noiseRange[1]) return 'privacy';
 
   // Finding the least noise takes seconds, and a site's budget is charged for whichever it adds.
   const noise = prepared.privacy && { noiseMultiplier };
-  const expected = prepare({ ...words, ...(words.privacy && { privacy: { ...noise, ...words.privacy } }) });
+  const expected = prepare({ ...raw, ...(raw.privacy && { privacy: { ...noise, ...raw.privacy } }) });
   return firstUnkept({
     privacy: isSame(prepared.privacy, expected.privacy),
     secureAggregation: isSame(masksOf(prepared), masksOf(expected)),
     consent: prepared.consent === undefined,
-    siteMetrics: sharesMetrics(prepared) === sharesMetrics(words),
-    result: hasFullResult(prepared) === hasFullResult(words),
+    siteMetrics: sharesMetrics(prepared) === sharesMetrics(raw),
+    result: hasFullResult(prepared) === hasFullResult(raw),
   });
 }
 
 /** The first key that the prepared training does not keep. Throws `SectionRefused`. */
-export function contradictedKey(words: Words, prepared: TrainingOptions, workers: number): string | undefined {
-  const ofProtection = contradictedProtection(words, prepared, (own) => expectedProtection(own, prepared, workers));
-  if (ofProtection !== undefined || !isAtSites(words)) return ofProtection;
+export function contradictedKey(raw: RawOptions, prepared: TrainingOptions, workers: number): string | undefined {
+  const ofProtection = contradictedProtection(raw, prepared, (own) => expectedProtection(own, prepared, workers));
+  if (ofProtection !== undefined || !isAtSites(raw)) return ofProtection;
   return firstUnkept({
-    localSteps: prepared.localSteps === words.localSteps,
-    workerMomentum: prepared.workerMomentum === words.workerMomentum,
-    clientMetrics: words.clientMetrics === true || !prepared.clientMetrics,
-    selection: words.selection?.by === 'oort' || prepared.selection?.by !== 'oort',
-    strategy: hasItsStrategy(words, prepared),
-    statistics: words.statistics === (prepared.model.name === 'statistics' ? prepared.model.of : undefined),
+    localSteps: prepared.localSteps === raw.localSteps,
+    workerMomentum: prepared.workerMomentum === raw.workerMomentum,
+    clientMetrics: raw.clientMetrics === true || !prepared.clientMetrics,
+    selection: raw.selection?.by === 'oort' || prepared.selection?.by !== 'oort',
+    strategy: hasItsStrategy(raw, prepared),
+    statistics: raw.statistics === (prepared.model.name === 'statistics' ? prepared.model.of : undefined),
   });
 }

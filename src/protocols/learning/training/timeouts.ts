@@ -36,7 +36,7 @@ const places = {
 type Timeout = keyof typeof places;
 const timeouts = Object.keys(places) as Timeout[];
 
-export const timeoutWords = {
+export const timeoutOptionFields = {
   bandwidth: Schema.optionalKey(BitsPerSecond).annotateKey({
     description:
       'The slowest line, from which default time-outs follow; for sites 20 Mbit/s, or that of a slower network.',
@@ -46,7 +46,7 @@ export const timeoutWords = {
   }),
 } as const;
 
-type Words = Schema.Struct.Type<typeof timeoutWords> & { readonly trainerTimeout?: Micros };
+type RawOptions = Schema.Struct.Type<typeof timeoutOptionFields> & { readonly trainerTimeout?: Micros };
 
 export type TimeoutOptions = {
   /** How long one round may wait for workers that say that they compute. */
@@ -73,7 +73,7 @@ export function withDefaultTimeouts(section: ValueMap, { isWritten, bandwidthBit
   };
 }
 
-export const trainerTimeoutOf = ({ trainerTimeout, stretched }: Words): Micros =>
+export const trainerTimeoutOf = ({ trainerTimeout, stretched }: RawOptions): Micros =>
   trainerTimeout ?? (stretched?.includes('trainerTimeout') === true ? 7_200 : 120) * microsPerSecond;
 
 /** In the worst case all transfers of a round share one line, that of the coordinator. */
@@ -98,7 +98,7 @@ function allowancesInSeconds(
 
 /** Adds the allowances to a prepared section. Throws `SectionRefused`. */
 export function withStretchedTimeouts(training: ValueMap, counts: PrepareInput['counts']): ValueMap {
-  const { stretched, bandwidth = assumedBitsPerSecond }: Words = training;
+  const { stretched, bandwidth = assumedBitsPerSecond }: RawOptions = training;
   if (stretched === undefined) return training;
   if (bandwidth === 0) throw new SectionRefused('a bandwidth must be greater than 0', ['bandwidth']);
   const seconds = allowancesInSeconds(training, bandwidth, counts);

@@ -28,11 +28,11 @@ import {
   type TrainerData,
 } from '../../../ml/training/trainer-calls.ts';
 import { unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
-import { readCheckpoint } from './checkpoint-file.ts';
+import { parseCheckpointFile } from './checkpoint-file.ts';
 import { loadParts } from './data.ts';
-import { commandOfTrainer, flowerOpening, flowerStrategyName, isFlower, type FlowerWords } from './flower.ts';
+import { commandOfTrainer, flowerOpening, flowerStrategyName, isFlower, type RawFlowerOptions } from './flower.ts';
 import { resumeFiles } from './resume.ts';
-import { formatOf, hasSites, type SiteWords } from './site-shape.ts';
+import { formatOf, hasSites, type RawSiteOptions } from './site-shape.ts';
 import { dataForTrainer } from './sites.ts';
 import { trainerTimeoutOf } from './timeouts.ts';
 
@@ -44,7 +44,7 @@ const Command = Schema.String.annotate({ expected: commandForm }).check(
 const ProcessCount = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 256 }));
 const timeoutUsMax = 86_400_000_000;
 
-export const trainerWords = {
+export const trainerOptionFields = {
   trainer: Schema.optionalKey(Command).annotateKey({
     description:
       'A shell command that trains and evaluates its own model, run in the folder of the scenario; or flower:MODULE:NAME.',
@@ -69,15 +69,15 @@ export const simulatedTrainerKeys = { trainerAnswers: 'live nodes keep no answer
 
 type Origin = { readonly start: string; readonly resume?: string; readonly trainerConfig?: typeof TrainerConfig.Type };
 
-type TrainerWords = Schema.Struct<typeof trainerWords>['Type'] &
-  SiteWords &
-  FlowerWords &
+type RawTrainerOptions = Schema.Struct<typeof trainerOptionFields>['Type'] &
+  RawSiteOptions &
+  RawFlowerOptions &
   Origin &
   Parameters<typeof loadParts>[0] & {
     readonly privacy?: { readonly mechanism: string };
   };
 
-function adviceOnKinds({ privacy }: TrainerWords, tensors: unknown): readonly string[] {
+function adviceOnKinds({ privacy }: RawTrainerOptions, tensors: unknown): readonly string[] {
   if (privacy?.mechanism !== 'dp-fedavg' || !Schema.is(ProcessModel.fields.tensors)(tensors)) return [];
   const names = tensors.filter(isUndeclared).map(({ name }) => name);
   if (names.length === 0) return [];
@@ -104,17 +104,17 @@ const ownAdvice = (advice: unknown): readonly string[] =>
 
 /** A site has the `prepared` plan, and only checks its client: it loads no code that the plan names. */
 function flowerRequest(
-  words: TrainerWords,
+  raw: RawTrainerOptions,
   { files, counts }: Parameters<ProgramDefinition['opening']>[0],
   prepared?: ValueMap,
 ): ProgramRequest {
-  const { head, body } = initializeRequest({}, words.seed, words.trainerConfig);
+  const { head, body } = initializeRequest({}, raw.seed, raw.trainerConfig);
   if (prepared !== undefined) return requestOf(head, prepared['model'] as ProcessModel, {}, {});
-  const flower = flowerOpening(words, {
+  const flower = flowerOpening(raw, {
     workers: counts?.['worker'] ?? 1,
-    readsItself: hasSites(words) && formatOf(words.sites) === null,
-    earlier: earlierTensors(words, files),
-    isResumed: words.resume !== undefined,
+    readsItself: hasSites(raw) && formatOf(raw.sites) === null,
+    earlier: earlierTensors(raw, files),
+    isResumed: raw.resume !== undefined,
   });
   return { head: { ...head, flower }, body };
 }
@@ -122,8 +122,8 @@ function flowerRequest(
 /** From so many weights on, the plain time-outs are too short for common lines. */
 const unstretchedWeightsMax = 5_000_000;
 
-function adviceOnTimeouts(words: TrainerWords, tensors: unknown): readonly string[] {
-  if ('stretched' in words || !Schema.is(ProcessModel.fields.tensors)(tensors)) return [];
+function adviceOnTimeouts(raw: RawTrainerOptions, tensors: unknown): readonly string[] {
+  if ('stretched' in raw || !Schema.is(ProcessModel.fields.tensors)(tensors)) return [];
   const weights = tensors.reduce((sum, { shape }) => sum + sizeOf(shape), 0);
   const remedy = 'With training.bandwidth, such as 100 Mbit/s, they follow from its size.';
   return weights < unstretchedWeightsMax
@@ -134,21 +134,24 @@ function adviceOnTimeouts(words: TrainerWords, tensors: unknown): readonly strin
 const dpSgd = { mechanism: 'dp-sgd' } as const;
 
 /** A trainer says at the start whether it can add noise, so that no budget is spent on finding out. */
-export const askingForNoise = (request: ProgramRequest, { privacy }: Pick<TrainerWords, 'privacy'>): ProgramRequest =>
+export const withNoiseRequest = (
+  request: ProgramRequest,
+  { privacy }: Pick<RawTrainerOptions, 'privacy'>,
+): ProgramRequest =>
   privacy?.mechanism === 'dp-sgd' ? { ...request, head: { ...request.head, privacy: dpSgd } } : request;
 
-function refuseWithoutNoise(reply: ProgramReply, privacy: TrainerWords['privacy']): void {
+function refuseWithoutNoise(reply: ProgramReply, privacy: RawTrainerOptions['privacy']): void {
   if (privacy?.mechanism !== 'dp-sgd' || unconfirmedSetting(reply, dpSgd) === undefined) return;
   const why = 'this trainer draws its own batches and adds no noise';
   throw new SectionRefused(`${why}: use serve_torch with Opacus, or dp-fedavg`, ['privacy', 'mechanism']);
 }
 
 /** The trainer as a program. The quadratic surrogate model replaces it, as it does any model. */
-export function trainerProgram(words: TrainerWords, role: string = 'worker'): ProgramDefinition | undefined {
-  const { trainer: command, trainerProcesses: processes = 1, model, seed } = words;
-  const trainerTimeout = trainerTimeoutOf(words);
+export function trainerProgram(raw: RawTrainerOptions, role: string = 'worker'): ProgramDefinition | undefined {
+  const { trainer: command, trainerProcesses: processes = 1, model, seed } = raw;
+  const trainerTimeout = trainerTimeoutOf(raw);
   if (command === undefined || model === 'bowl') return undefined;
-  const strategy = flowerStrategyName(words);
+  const strategy = flowerStrategyName(raw);
   return {
     key: 'trainer',
     command: commandOfTrainer(command),
@@ -157,16 +160,16 @@ export function trainerProgram(words: TrainerWords, role: string = 'worker'): Pr
         ? []
         : [{ key: 'strategy', name: strategy }],
     ...(processes === 'each' ? { processes: 1, isOfEachNode: true } : { processes }),
-    keeps: words.trainerAnswers,
+    keeps: raw.trainerAnswers,
     timeoutMs: trainerTimeout / 1_000,
     advise: (head) => [
-      ...adviceOnKinds(words, head['tensors']),
+      ...adviceOnKinds(raw, head['tensors']),
       ...adviceOnBase(head['tensors']),
-      ...adviceOnTimeouts(words, head['tensors']),
+      ...adviceOnTimeouts(raw, head['tensors']),
       ...ownAdvice(head['advice']),
     ],
-    ...(hasSites(words) &&
-      formatOf(words.sites) === null && { sites: { role, folder: words.sites?.folder, nodeField: 'worker' } }),
+    ...(hasSites(raw) &&
+      formatOf(raw.sites) === null && { sites: { role, folder: raw.sites?.folder, nodeField: 'worker' } }),
     opening(input, prepared) {
       if (model !== 'mlp') {
         throw new SectionRefused('a trainer has its own model: leave out either model or trainer', ['model']);
@@ -174,10 +177,10 @@ export function trainerProgram(words: TrainerWords, role: string = 'worker'): Pr
       if (trainerTimeout < 1_000 || trainerTimeout > timeoutUsMax) {
         throw new SectionRefused('expected 1ms to 24h', ['trainerTimeout']);
       }
-      if (isFlower(command)) return flowerRequest(words, input, prepared);
-      const data = hasSites(words) ? dataForTrainer(words, input.files, prepared) : loadParts(words, input).train;
-      const request = initializeRequest(data, seed, words.trainerConfig);
-      return 'statistics' in words ? request : askingForNoise(request, words);
+      if (isFlower(command)) return flowerRequest(raw, input, prepared);
+      const data = hasSites(raw) ? dataForTrainer(raw, input.files, prepared) : loadParts(raw, input).train;
+      const request = initializeRequest(data, seed, raw.trainerConfig);
+      return 'statistics' in raw ? request : withNoiseRequest(request, raw);
     },
   };
 }
@@ -200,7 +203,7 @@ function earlierTensors(
 
 function resumedModelFile(resume: string, files: PrepareInput['files']): Uint8Array | undefined {
   const [checkpoint, model] = resumeFiles({ resume }).map((name) => files.get(name));
-  const read = checkpoint && readCheckpoint(checkpoint);
+  const read = checkpoint && parseCheckpointFile(checkpoint);
   return typeof read === 'object' ? read.modelFile : model;
 }
 
@@ -208,7 +211,7 @@ function resumedModelFile(resume: string, files: PrepareInput['files']): Uint8Ar
 export function modelOfTrainer(
   { files }: PrepareInput,
   data: TrainerData,
-  origin?: Origin & Pick<TrainerWords, 'privacy'>,
+  origin?: Origin & Pick<RawTrainerOptions, 'privacy'>,
 ): ReturnType<typeof initializedModel> {
   const bytes = files.get(programFileName);
   if (bytes === undefined) {

@@ -75,7 +75,7 @@ function expectedUs(bytes: number, pace: Pace | null): Micros {
 }
 
 /** The retransmission time-out, counted from the latest attempt; at least `leastUs`. */
-export function patienceUs(
+export function retransmissionTimeoutUs(
   { bytes, tries }: Pick<Transfer, 'bytes' | 'tries'>,
   pace: Pace | null,
   leastUs: Micros,
@@ -85,7 +85,7 @@ export function patienceUs(
 
 /** Whether a transfer may still be in flight; false for null. */
 export function isUnderWay(transfer: Transfer | null, pace: Pace | null, leastUs: Micros, nowUs: Micros): boolean {
-  return transfer !== null && nowUs - transfer.latestUs < patienceUs(transfer, pace, leastUs);
+  return transfer !== null && nowUs - transfer.latestUs < retransmissionTimeoutUs(transfer, pace, leastUs);
 }
 
 /** The transfer once its link is gone: nothing of it is on its way. */

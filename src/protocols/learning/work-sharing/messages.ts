@@ -22,7 +22,7 @@ import { CountedUpdateSchema } from '../round-commit/messages.ts';
 import { orList, workersPerFrameMax } from '../round-commit/sizes.ts';
 import { largestModel, largestSum } from '../training/blob-sizes.ts';
 import { listedSitesMax } from '../training/contributions.ts';
-import { WordsSchema } from '../training/messages.ts';
+import { ShortTextSchema } from '../training/messages.ts';
 
 /** Updates that one answer may bring. */
 export const updatesPerAnswerMax = 64;
@@ -35,7 +35,7 @@ export const utilityMax = 1e30;
 export type FailedWorkers = typeof FailedWorkersSchema.Type;
 const FailedWorkersSchema = Schema.Struct({
   workers: CountSchema,
-  reason: WordsSchema,
+  reason: ShortTextSchema,
   /** Under `result: full`: the first of them by name. */
   sites: Schema.optionalKey(listOf(NodeIdSchema, listedSitesMax)),
 });

@@ -11,7 +11,7 @@ import { compareNodeIds, inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Pulse } from '../membership/suspicion.ts';
-import { trainingMessages, wordsOf, type UpdateClaimed, type UpdateSubmitted } from '../training/messages.ts';
+import { trainingMessages, toShortText, type UpdateClaimed, type UpdateSubmitted } from '../training/messages.ts';
 import { quorumOf } from '../training/rules.ts';
 import type { Pace, Transfer } from '../training/transfers.ts';
 import type { FailedWorkers, PartOffered } from './messages.ts';
@@ -262,7 +262,7 @@ export function whyNoQuorum(
   );
   const able = admitted - unable;
   if (unable <= byzantine || (hasQuorum(able, admitted, share) && canServe(able))) return undefined;
-  return wordsOf(`${unable} of ${admitted} workers cannot train: ${mostCommon(failed)}`);
+  return toShortText(`${unable} of ${admitted} workers cannot train: ${mostCommon(failed)}`);
 }
 
 /** Whether updates of this many workers close a round among those admitted. */

@@ -4,7 +4,7 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
 import { Artifact, contradictionIn } from '../../learning/private-training/artifact.ts';
-import { isPersonal, marksIn } from '../../learning/training/provenance.ts';
+import { isPersonal, readMetadata } from '../../learning/training/provenance.ts';
 import { hasOwnHash } from '../../personal-data/documents.ts';
 import { defineTask } from '../exchange/tasks.ts';
 import { possessionOf, trainingDigest, type LeaseTraining } from '../home/terms.ts';
@@ -87,7 +87,7 @@ export const checkDeliveryTask = defineTask<Check, Checked>(
 );
 
 /** Whether first weights have learned from personal rows. The artifacts of a lease then say that it is not private. */
-export const isPersonalStart = (file: Uint8Array): boolean => isPersonal(marksIn(file) ?? {});
+export const isPersonalStart = (file: Uint8Array): boolean => isPersonal(readMetadata(file) ?? {});
 
 export type KeptWeights = { readonly start: BlobRef; readonly possession: Digest };
 

@@ -5,8 +5,8 @@ import { described, withDefault } from '../../../authoring/protocols/schemas/qua
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { forbidsLeases, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { installingHooks, ModelFiles, trainerModel } from '../../learning/learner/installed-models.ts';
-import { PolicyWords } from '../../learning/training/site-policy-words.ts';
-import { trainerWords } from '../../learning/training/trainer.ts';
+import { RawSitePolicy } from '../../learning/training/site-policy.ts';
+import { trainerOptionFields } from '../../learning/training/trainer.ts';
 import { isEnabled } from '../editions.ts';
 import { ownerAdvice } from './operations.ts';
 
@@ -16,7 +16,7 @@ const Words = Schema.Struct({
     'TypeScript files of models, by the name under which a lease asks for one.',
   ),
   trainer: described(
-    trainerWords.trainer,
+    trainerOptionFields.trainer,
     `The command of a trainer that adds noise. Its model is named ${trainerModel}.`,
   ),
   foreignWeights: described(
@@ -24,7 +24,7 @@ const Words = Schema.Struct({
     'Lets the trainer start from weights that a requester chose, as a joint lease needs. It must then fail on no row.',
   ),
   policy: described(
-    Schema.optionalKey(PolicyWords),
+    Schema.optionalKey(RawSitePolicy),
     "The keys of a site's policy.yaml. A deployed owner's node key policy replaces it.",
   ),
   result: described(

@@ -17,7 +17,7 @@ import { buildModel, hasModel, NoiseUnconfirmed, trainerModel } from '../../lear
 import { planNoise } from '../../learning/private-training/options.ts';
 import { workOfDpSgd } from '../../learning/private-training/tasks.ts';
 import type { Noise, PrivateTerms } from '../../learning/private-training/terms.ts';
-import { encodingIn, marksIn } from '../../learning/training/provenance.ts';
+import { encodingIn, readMetadata } from '../../learning/training/provenance.ts';
 import { probeOf } from '../../learning/training/site-shape.ts';
 import { isPersonalStart } from '../data-leases/delivery.ts';
 import { defineTask } from '../exchange/tasks.ts';
@@ -77,7 +77,7 @@ function noiseOf(training: LeaseTraining): Noise {
 /** Weights that were trained on other columns or classes would fit in their shapes only. */
 function checkStart(file: Uint8Array, model: Model, { columns, outputs }: Encoding): void {
   parametersOfFile(model, file);
-  const earlier = encodingIn(marksIn(file) ?? {});
+  const earlier = encodingIn(readMetadata(file) ?? {});
   const namesOf = (all: Encoding['columns']): unknown => all?.map(({ column, texts }) => [column, texts]);
   if (earlier === undefined || isSame([namesOf(earlier.columns), earlier.outputs], [namesOf(columns), outputs])) return;
   refuse('unfitWeights', 'they were trained on other columns or classes');

@@ -11,7 +11,7 @@ import {
 import { heldOutCount } from '../../../ml/data/sites/site-split.ts';
 import { findCode, hasModel, trainerModel } from '../../learning/learner/installed-models.ts';
 import { siteDelta } from '../../learning/private-training/site-budget.ts';
-import { whyPolicyDeclines } from '../../learning/training/site-policy-words.ts';
+import { whyPolicyDeclines } from '../../learning/training/site-policy.ts';
 import type { Limit } from '../../personal-data/budget.ts';
 import { ownerAdvice } from './operations.ts';
 import type { OwnerOptions } from './options.ts';

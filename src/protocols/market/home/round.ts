@@ -17,9 +17,9 @@ import { joinPersons } from '../../learning/learner/persons.ts';
 import { keepInMemory, trainOnOrder, type TrainingOrder } from '../../learning/learner/training.ts';
 import { isStepsAssumption } from '../../learning/private-training/artifact-steps.ts';
 import { artifactUnder, noRefusalAssumption, type Artifact } from '../../learning/private-training/artifact.ts';
-import { entropyOf } from '../../learning/private-training/entropy.ts';
+import { expandSeed } from '../../learning/private-training/entropy.ts';
 import { termsText } from '../../learning/private-training/terms.ts';
-import { provenanceMarks, trainedModelFile } from '../../learning/training/provenance.ts';
+import { provenanceMetadataKeys, trainedModelFile } from '../../learning/training/provenance.ts';
 import { withHash } from '../../personal-data/documents.ts';
 import { artifactChunks } from '../data-leases/stated-artifact.ts';
 import { convertRows, readEncoding } from '../joint-leases/encodings.ts';
@@ -90,7 +90,7 @@ function scoreLastRound(input: RoundInput, trained: Float32Array, context: TaskC
   const charge = { ...plan.terms.privacy, steps: round * plan.terms.privacy.steps };
   try {
     const outputs = outputsOf(plan.model as DataModel, weights, persons.data, input.training.seed);
-    return scorePrivately(persons, outputs, { charge, policy, entropy: entropyOf(primitivesPure, heldOut.seed) });
+    return scorePrivately(persons, outputs, { charge, policy, entropy: expandSeed(primitivesPure, heldOut.seed) });
   } catch (error) {
     if (isOfModel(error)) return undefined;
     throw error;
@@ -157,9 +157,9 @@ export const trainRoundTask: TaskDefinition = {
     const weights = trainRound(input, keepInMemory(context));
     const scores = scoreLastRound(input, weights, context);
     const marks = {
-      [provenanceMarks.encoding]: new TextDecoder().decode(context.read(plan.joint?.encoding ?? input.encoding)),
-      [provenanceMarks.personal]: 'true',
-      [provenanceMarks.privacy]: termsText([plan.terms]),
+      [provenanceMetadataKeys.encoding]: new TextDecoder().decode(context.read(plan.joint?.encoding ?? input.encoding)),
+      [provenanceMetadataKeys.personal]: 'true',
+      [provenanceMetadataKeys.privacy]: termsText([plan.terms]),
       // A requester of an earlier release merges no parts that differ in another mark.
       ...((lineage ?? scores) && { [lineageMark]: JSON.stringify({ ...lineage, scores }) }),
     };

@@ -10,9 +10,9 @@ import type { Encoding } from '../../../ml/data/encoding.ts';
 import { scalesOf } from '../../../ml/data/recoding.ts';
 import { dataWords } from '../../data-sets/words.ts';
 import type { RowForm } from '../../learning/private-training/personal-rows.ts';
-import { declaredEncoding, probeOf, Shape } from '../../learning/training/site-shape.ts';
+import { declaredEncoding, probeOf, SiteDataShape } from '../../learning/training/site-shape.ts';
 
-const { columns, shape, scaling, vocabulary, classes, targets } = Shape.fields;
+const { columns, shape, scaling, vocabulary, classes, targets } = SiteDataShape.fields;
 
 /** The keys mean the same as those of a federation's sites. */
 export const ProductShape = Schema.Struct({

@@ -17,7 +17,7 @@ import {
 import { labelsOf } from '../../../ml/data/labels.ts';
 import { recoded } from '../../../ml/data/recoding.ts';
 import type { FeatureReading } from '../../../ml/data/table/reading.ts';
-import { encodingIn, marksIn } from '../../learning/training/provenance.ts';
+import { encodingIn, readMetadata } from '../../learning/training/provenance.ts';
 import { defineTask } from '../exchange/tasks.ts';
 import { largestGroup } from './merge.ts';
 
@@ -121,7 +121,7 @@ export const chooseEncodingTask = defineTask<Shapes, Agreement | null>(
   'choose-encoding',
   ({ shapes, start }) => shapes.reduce((sum, { encoding }) => sum + encoding.bytes, start?.bytes ?? 0),
   ({ shapes, start }, { read, write }) => {
-    const earlier = start && encodingIn(marksIn(read(start)) ?? {});
+    const earlier = start && encodingIn(readMetadata(read(start)) ?? {});
     const given = earlier?.columns ? earlier : undefined;
     const usable = shapes.flatMap((shape) => {
       const encoding = readEncoding(read(shape.encoding));

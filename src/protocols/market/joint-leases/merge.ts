@@ -12,7 +12,7 @@ import { samplesMax } from '../../../ml/data/dataset.ts';
 import { parseJson } from '../../../ml/data/encoding.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { writeSafetensors, type Metadata, type NamedTensor } from '../../../ml/models/safetensors.ts';
-import { provenanceMarks } from '../../learning/training/provenance.ts';
+import { provenanceMetadataKeys } from '../../learning/training/provenance.ts';
 import { defineTask } from '../exchange/tasks.ts';
 import { possessionOf } from '../home/terms.ts';
 
@@ -40,7 +40,7 @@ export function largestGroup<Item>(items: readonly Item[], areAlike: (a: Item, b
 
 /** Without the marks that describe one owner's training. */
 function commonMarks(metadata: Metadata): Metadata {
-  const { [lineageMark]: _, [provenanceMarks.privacy]: __, ...common } = metadata;
+  const { [lineageMark]: _, [provenanceMetadataKeys.privacy]: __, ...common } = metadata;
   return common;
 }
 

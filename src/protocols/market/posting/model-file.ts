@@ -3,7 +3,7 @@ import { parseEncoding } from '../../../ml/data/encoding.ts';
 import type { Shape } from '../../../ml/models/layers.ts';
 import { modelFileMarks } from '../../../ml/models/model-file.ts';
 import { writeSafetensors, type Metadata } from '../../../ml/models/safetensors.ts';
-import { provenanceMarks } from '../../learning/training/provenance.ts';
+import { provenanceMetadataKeys } from '../../learning/training/provenance.ts';
 import { decodeTensors } from '../vm/tensor-bytes.ts';
 import { layersIn, weightsIn } from './layer-model.ts';
 import { hasWindow, type Layer, type WindowLayer } from './layers.ts';
@@ -32,8 +32,8 @@ export function fileOfState(state: Uint8Array, form: Form | null, marks: Metadat
   const metadata = {
     ...modelFileMarks,
     ...marks,
-    [provenanceMarks.model]: `layers (${layers.join(', ')}) with the loss ${predictsNumbers(form) ? 'mse' : 'cross-entropy'}`,
-    ...(encoding !== null && { [provenanceMarks.encoding]: encoding }),
+    [provenanceMetadataKeys.model]: `layers (${layers.join(', ')}) with the loss ${predictsNumbers(form) ? 'mse' : 'cross-entropy'}`,
+    ...(encoding !== null && { [provenanceMetadataKeys.encoding]: encoding }),
   };
   return weights && writeSafetensors(weights, metadata);
 }

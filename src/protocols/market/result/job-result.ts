@@ -4,9 +4,9 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { addUp } from '../../../ml/training/held-out-sums.ts';
-import { makeFileResult, parseModelWords, scoreWeights, type Scores } from '../../learning/result/file-result.ts';
+import { makeFileResult, parseModelDescription, scoreWeights, type Scores } from '../../learning/result/file-result.ts';
 import type { TrainingResult } from '../../learning/result/training-result.ts';
-import { encodingIn, marksIn, provenanceMarks } from '../../learning/training/provenance.ts';
+import { encodingIn, readMetadata, provenanceMetadataKeys } from '../../learning/training/provenance.ts';
 
 /** One provider's lease. `steps` is 0 if it failed or was undone. */
 export type LeaseShare = { readonly provider: NodeId; readonly steps: number };
@@ -22,8 +22,8 @@ export type JobFacts = {
 
 /** Scores the file of a job of layers. */
 export function scoreJobFile(file: Uint8Array, test: Dataset): Scores | undefined {
-  const marks = marksIn(file)!;
-  const model = present(parseModelWords(marks[provenanceMarks.model]!, test), 'the layers of a job');
+  const marks = readMetadata(file)!;
+  const model = present(parseModelDescription(marks[provenanceMetadataKeys.model]!, test), 'the layers of a job');
   return scoreWeights(model, parametersOfFile(model, file), test, encodingIn(marks)?.outputs);
 }
 

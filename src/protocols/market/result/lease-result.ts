@@ -14,14 +14,14 @@ import { readPersonalRows } from '../../learning/private-training/personal-rows.
 import { RecordedTerms } from '../../learning/private-training/terms.ts';
 import {
   makeFileResult,
-  parseModelWords,
+  parseModelDescription,
   scoreWeights,
   type BuiltInModel,
   type FileFacts,
 } from '../../learning/result/file-result.ts';
 import type { TrainingResult } from '../../learning/result/training-result.ts';
 import type { Contributions } from '../../learning/training/contributions.ts';
-import { encodingIn, marksIn, provenanceMarks } from '../../learning/training/provenance.ts';
+import { encodingIn, readMetadata, provenanceMetadataKeys } from '../../learning/training/provenance.ts';
 import { probeOf } from '../../learning/training/site-shape.ts';
 import { boundWords, epsilonOf, withCharge, type Charge } from '../../personal-data/budget.ts';
 import { makeRowForm } from '../home/shape.ts';
@@ -64,7 +64,7 @@ function readLeased(file: Uint8Array): Leased | undefined {
 
     const embedding = encoding.kind === 'tokens' ? tensors.find(({ name }) => name === '0.weight') : undefined;
     const vocabulary = embedding?.shape[0];
-    const model = parseModelWords(metadata[provenanceMarks.model] ?? '', probeOf(encoding, vocabulary));
+    const model = parseModelDescription(metadata[provenanceMetadataKeys.model] ?? '', probeOf(encoding, vocabulary));
     return model && { model, encoding, vocabulary, weights: parametersOfFile(model, file) };
   } catch (error) {
     const isUnfit = [SafetensorsRefused, ModelRefused, DatasetRefused, RangeError].some((one) => error instanceof one);
@@ -97,7 +97,7 @@ function weighMembers(members: readonly LeaseMember[]): Contributions {
 }
 
 function readScores(file: Uint8Array | undefined): NoisedScores[] {
-  const { scores }: Record<string, unknown> = Object(parseJson(file && marksIn(file)?.[lineageMark]));
+  const { scores }: Record<string, unknown> = Object(parseJson(file && readMetadata(file)?.[lineageMark]));
   return Schema.is(NoisedScores)(scores) ? [scores] : [];
 }
 
@@ -106,7 +106,7 @@ function poolScores({ file, members }: LeaseFacts, round: number, remedy: string
   const ofParts = members.flatMap(({ part }) => readScores(part));
   const all = [...readScores(file), ...ofParts].filter(({ isRegression, sums }) => !isRegression || sums.length > 1);
   if (all.length === 0) return { note: `No owner has scored the model. ${remedy}` };
-  const estimated = estimateScores(all, encodingIn(marksIn(file) ?? {})?.outputs ?? []);
+  const estimated = estimateScores(all, encodingIn(readMetadata(file) ?? {})?.outputs ?? []);
   if (estimated === undefined) return { note: `Noise hides the score on so few held-out persons. ${remedy}` };
 
   const { scores, margin } = estimated;
@@ -121,7 +121,7 @@ export function describePrivacy({ file, members }: LeaseFacts): string | undefin
   const charges: Charge[] = [];
   let delta = 0;
   for (const { part = file, rounds } of members.filter((member) => member.rounds > 0)) {
-    const [terms] = [parseJson(marksIn(part)?.[provenanceMarks.privacy])].flat();
+    const [terms] = [parseJson(readMetadata(part)?.[provenanceMetadataKeys.privacy])].flat();
     if (!Schema.is(RecordedTerms)(terms) || !terms?.privacy) return undefined;
     if (terms.origin.isPersonal) return 'No ε holds, because the first weights have learned from personal rows.';
     const { samplingRate, noiseMultiplier, steps } = terms.privacy;

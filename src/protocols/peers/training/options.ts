@@ -6,7 +6,7 @@ import type { TimedTransfer, TransferInput } from '../../../authoring/protocols/
 import { notWith } from '../../../authoring/protocols/sections/idle-keys.ts';
 import { counted, grouped } from '../../../kernel/text/plain-words.ts';
 import { installingHooks, ModelFiles, OrderedModel } from '../../learning/learner/installed-models.ts';
-import { trainerWords } from '../../learning/training/trainer.ts';
+import { trainerOptionFields } from '../../learning/training/trainer.ts';
 import { isEnabled } from '../editions.ts';
 import { trainingLimits, whyNotAllowed } from './rules.ts';
 
@@ -34,7 +34,7 @@ const Workload = Schema.Struct({
     described(ModelFiles, 'TypeScript files of models that the peers have installed, by name.'),
   ),
   trainer: described(
-    trainerWords.trainer,
+    trainerOptionFields.trainer,
     'The command of a trainer that they have installed. Its model is named trainer.',
   ),
   builtInModels: Schema.optionalKey(

@@ -7,7 +7,7 @@ import { modelFileMarks, modelFileOf } from '../../../ml/models/model-file.ts';
 import { makeFileResult, scoreWeights } from '../../learning/result/file-result.ts';
 import type { TrainingResult } from '../../learning/result/training-result.ts';
 import type { Contributions } from '../../learning/training/contributions.ts';
-import { encodingIn, modelWords, provenanceMarks } from '../../learning/training/provenance.ts';
+import { encodingIn, describeModel, provenanceMetadataKeys } from '../../learning/training/provenance.ts';
 import { builtModelOf } from './rules.ts';
 import type { Evaluated, HeldModel } from './tasks.ts';
 
@@ -28,7 +28,7 @@ type Read = TaskContext['read'];
 const readMarks = ({ description, settings, tally }: HeldModel & { readonly tally?: Tally }, read: Read) => ({
   ...modelFileMarks,
   // The traces of earlier scenarios hold the digest of a file without this mark.
-  ...(tally && { [provenanceMarks.model]: modelWords(builtModelOf(settings)) }),
+  ...(tally && { [provenanceMetadataKeys.model]: describeModel(builtModelOf(settings)) }),
   ...(description && { data: new TextDecoder().decode(read(description)) }),
 });
 

@@ -14,12 +14,12 @@ import {
   type AggregationRule,
 } from '../../../ml/rules/aggregation-rule.ts';
 import { excessOf } from '../../../ml/rules/rule-work.ts';
-import { aggregationWords, ruleOf } from '../../learning/training/aggregation.ts';
+import { aggregationOptionFields, ruleOf } from '../../learning/training/aggregation.ts';
 import { membersMax } from './messages.ts';
 import type { UntrainedRange } from './spans.ts';
 
 const { byzantine, clippingRadius, clippingIterations, smoothing, smoothingIterations, preAggregate, bucketSize } =
-  aggregationWords;
+  aggregationOptionFields;
 
 export const allReduceWords = {
   topology: described(
@@ -38,7 +38,7 @@ export const allReduceWords = {
   smoothingIterations,
   preAggregate,
   bucketSize,
-  clippingNorm: aggregationWords.clippingNorm,
+  clippingNorm: aggregationOptionFields.clippingNorm,
   crossCheck: described(
     Schema.optionalKey(Schema.Boolean),
     "Whether each member tests the result against the others' sketches; on if byzantine is above 0.",

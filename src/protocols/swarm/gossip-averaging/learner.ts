@@ -32,7 +32,7 @@ import {
   type LocalStep,
 } from '../../learning/learner/local-learner.ts';
 import { roundEvaluated, roundFinished, roundOpened, taskFailed } from '../../learning/learner/observations.ts';
-import { isEvaluated, lengthOf } from '../../learning/learner/options.ts';
+import { isEvaluated, modelLengthOf } from '../../learning/learner/options.ts';
 import { countOwnUpdate, holdCounts, mixCounts } from './contributions.ts';
 import { gossipDifferenceTask } from './differences.ts';
 import { firstLink, hearModel, heededOf, refused, roundOfNeighbours, type Link } from './links.ts';
@@ -145,7 +145,7 @@ export const republished = (learner: Learner): Learner => ({
 /** A saved model of another size is that of another training, and is left alone. */
 export function restore(learner: Learner, records: ValueMap): LearnerStep {
   const saved = records[recordName] as { readonly round: number; readonly weights: BlobRef } | undefined;
-  const fits = saved !== undefined && saved.weights.bytes === 4 * lengthOf(learner.options);
+  const fits = saved !== undefined && saved.weights.bytes === 4 * modelLengthOf(learner.options);
   // A site does not repeat its last round, which would be charged again.
   const roundMax = learner.options.rounds - (learner.site === undefined ? 1 : 0);
   const round = fits ? Math.min(saved.round, roundMax) : 0;

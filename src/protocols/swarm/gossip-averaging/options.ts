@@ -8,17 +8,17 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Compression } from '../../../ml/compression/compression.ts';
 import { aggregationFields, refusalOf, type RobustRule } from '../../../ml/rules/aggregation-rule.ts';
 import { excessOf } from '../../../ml/rules/rule-work.ts';
-import { attendanceWords, idleAttendanceKeys } from '../../learning/learner/attendance.ts';
+import { attendanceOptionFields, idleAttendanceKeys } from '../../learning/learner/attendance.ts';
 import {
   learnerOptionsOf,
   learnerSection,
-  localLearnerWords,
-  lengthOf,
+  localLearnerOptionFields,
+  modelLengthOf,
   type LearnerOptions,
 } from '../../learning/learner/options.ts';
 import { tableSteps, type SiteDefaultsInput } from '../../learning/learner/site-defaults.ts';
 import { guardsRows } from '../../learning/learner/site.ts';
-import { aggregationWords, ruleOf } from '../../learning/training/aggregation.ts';
+import { aggregationOptionFields, ruleOf } from '../../learning/training/aggregation.ts';
 import { idleRuleKeys } from '../../learning/training/idle-keys.ts';
 import { toEachPeer } from '../../learning/training/timeouts.ts';
 import { degreeOf, neighboursMax } from './topology.ts';
@@ -41,7 +41,7 @@ const ruleNames = [
 ] as const;
 
 const Words = Schema.Struct({
-  ...localLearnerWords,
+  ...localLearnerOptionFields,
   topology: described(
     withDefault(Schema.Literals(['ring', 'random', 'all']), 'ring'),
     'Which nodes are neighbours. Only sites change the graph, to close it around missing ones.',
@@ -55,8 +55,8 @@ const Words = Schema.Struct({
     withDefault(aggregationFields.byzantine, 0),
     'f: how many neighbours of one node may be Byzantine.',
   ),
-  preAggregate: aggregationWords.preAggregate,
-  clippingNorm: aggregationWords.clippingNorm,
+  preAggregate: aggregationOptionFields.preAggregate,
+  clippingNorm: aggregationOptionFields.clippingNorm,
   clippingRadius: described(
     withDefault(aggregationFields.clippingRadius, 1),
     'Centered clipping: the longest pull of a neighbour.',
@@ -65,8 +65,8 @@ const Words = Schema.Struct({
     withDefault(aggregationFields.clippingIterations, 1),
     'Centered clipping: steps a round.',
   ),
-  smoothing: aggregationWords.smoothing,
-  smoothingIterations: aggregationWords.smoothingIterations,
+  smoothing: aggregationOptionFields.smoothing,
+  smoothingIterations: aggregationOptionFields.smoothingIterations,
   mixing: described(
     Schema.optionalKey(Schema.Finite.check(Schema.isGreaterThan(0), Schema.isLessThanOrEqualTo(1))),
     'How far a node moves towards the result of the rule: 1, or less by default where compression loses much.',
@@ -80,7 +80,7 @@ const Words = Schema.Struct({
     'The most rounds by which a model may be behind and still count.',
   ),
   saveEvery: described(withDefault(between(1, 1_000_000), 10), "Rounds between two saves of a node's model."),
-  ...attendanceWords,
+  ...attendanceOptionFields,
 });
 
 export type GossipOptions = Omit<LearnerOptions<typeof Words.Type>, 'mixing'> & {
@@ -132,7 +132,7 @@ function prepare(
       ['byzantine'],
     );
   }
-  const excess = excessOf(rule, degree + 1, lengthOf(options));
+  const excess = excessOf(rule, degree + 1, modelLengthOf(options));
   if (excess !== undefined) throw new SectionRefused(excess, ['aggregate']);
   // The next difference holds what this one left out, so error feedback cannot be off. The flag also makes QSGD
   // contractive.
@@ -147,7 +147,7 @@ function prepare(
 /** A node's first message to a neighbour is its whole model, also under compression. */
 function transferOfModels({ sections, peers }: TransferInput): TimedTransfer {
   const options = gossipOptionsOf(sections);
-  return toEachPeer('models', 4 * lengthOf(options), Math.min(peers, degreeOf(options)));
+  return toEachPeer('models', 4 * modelLengthOf(options), Math.min(peers, degreeOf(options)));
 }
 
 /** Up to nine sites are all neighbours, and so end with one model. */

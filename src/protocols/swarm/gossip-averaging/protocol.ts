@@ -14,7 +14,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { LeftOutSchema } from '../../learning/learner/attendance.ts';
 import { deliveryRecords, localLearnerOutcome } from '../../learning/learner/delivery.ts';
 import { learnerMeasures, learnerRecords } from '../../learning/learner/observations.ts';
-import { lengthOf } from '../../learning/learner/options.ts';
+import { modelLengthOf } from '../../learning/learner/options.ts';
 import { ModelReportSchema } from '../../learning/learner/pooling.ts';
 import { spendingFields } from '../../learning/private-training/spending.ts';
 import { ContributionsSchema } from '../../learning/training/contributions.ts';
@@ -55,7 +55,7 @@ const modelGossiped = defineMessage(
   },
   ['round'],
   // Top-k of most coordinates is larger than the plain vector, since it names them.
-  { exact: true, largestBlob: (config) => 8 * lengthOf(gossipOptionsOf(config)) + 64 },
+  { exact: true, largestBlob: (config) => 8 * modelLengthOf(gossipOptionsOf(config)) + 64 },
 );
 
 /** The sender has no copy to which differences apply. The next `ModelGossiped` brings a whole model. */
@@ -91,7 +91,7 @@ const scoringMessages = [
   defineMessage('LastModelWanted', { copies: CountSchema }, ['copies']),
   defineMessage('LastModelOffered', { round: between(1, 1_000_000), weights: BlobRefSchema }, ['round'], {
     exact: true,
-    largestBlob: (config) => 4 * lengthOf(gossipOptionsOf(config)),
+    largestBlob: (config) => 4 * modelLengthOf(gossipOptionsOf(config)),
   }),
   defineMessage('LastModelScored', { figures: ModelReportSchema }, [], { exact: true }),
 ];

@@ -8,7 +8,11 @@ import { unpackFolder } from '../../../../src/ml/data/packed-folder.ts';
 import { readSite } from '../../../../src/ml/data/sites/site-data.ts';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
-import { declaredEncoding, formatOf, type Shape } from '../../../../src/protocols/learning/training/site-shape.ts';
+import {
+  declaredEncoding,
+  formatOf,
+  type SiteDataShape,
+} from '../../../../src/protocols/learning/training/site-shape.ts';
 import { TrainerProject } from '../../../support/learning/trainer-project.ts';
 import { outputOf } from '../../../support/outside-programs.ts';
 import { needs, python } from '../../../support/python.ts';
@@ -16,7 +20,7 @@ import { fixture, folderWith, range } from './own-data.ts';
 
 type Files = Parameters<typeof folderWith>[0];
 
-type Declared = Shape & { readonly missing?: 'fill' };
+type Declared = SiteDataShape & { readonly missing?: 'fill' };
 
 const encodingOf = ({ missing, ...sites }: Declared) =>
   declaredEncoding({ dataset: 'sites', model: 'mlp', label: 'label', sites, ...(missing && { missing }) })!;
@@ -58,7 +62,7 @@ print(json.dumps([outcome(expression) for expression in ${JSON.stringify(express
 
 const encodingEach = (files: Files): string[] => Object.keys(files).map((name) => `model.encode("${name}")`);
 
-const table: Shape = {
+const table: SiteDataShape = {
   columns: { 'daily dose': { mean: 1, deviation: 2 }, smokes: [false, true], ward: ['süd', 1.5, 2] },
   classes: 2,
 };
@@ -210,7 +214,7 @@ function greyImage(bits: number): { png: Buffer; shape: number[]; levels: number
 it.for([{}, { scaling: { mean: 100, deviation: 50 } }])('scales images by %j', async (scaling, context) => {
   needs(context, 'numpy');
   const { png, shape, levels } = greyImage(8);
-  const sites: Shape = { format: 'images', shape, classes: 2, ...scaling };
+  const sites: SiteDataShape = { format: 'images', shape, classes: 2, ...scaling };
   const wanted = (await inputsAtSite(sites, { '0/a.png': png })).map((value) => expect.closeTo(value, 5));
   expect(inPython(sites, {}, [`model.encode([[${levels.join()}]])`])).toEqual([wanted]);
 });

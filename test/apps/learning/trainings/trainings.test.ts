@@ -12,7 +12,11 @@ import { signRoster, signDocument } from '../../../../src/authoring/protocols/ro
 import type { SignerPort } from '../../../../src/host/ports.ts';
 import { ed25519Node } from '../../../../src/platform/ed25519.ts';
 import { replaceFile } from '../../../../src/platform/whole-file.ts';
-import { documentOfList, turnOf, type TrainingEntry } from '../../../../src/protocols/learning/queue/list.ts';
+import {
+  documentOfList,
+  currentTrainingNumberOf,
+  type TrainingEntry,
+} from '../../../../src/protocols/learning/queue/list.ts';
 import { whyCannotBegin } from '../../../../src/protocols/learning/queue/rules.ts';
 import { pieceBytes } from '../../../../src/protocols/learning/training-operations.ts';
 import { answering, keyOf, signerOf, startSteward } from '../../../support/live/steward.ts';
@@ -34,7 +38,7 @@ const stored = join(import.meta.dirname, 'format-1');
 test('reads the list and the declines of format 1', () => {
   const list = listIn(stored);
   expect(list.trainings).toMatchObject([{ name: 'study', state: 'finished', round: 2 }]);
-  expect(turnOf(list)).toBe(2);
+  expect(currentTrainingNumberOf(list)).toBe(2);
   expect(readDeclines(stored)).toEqual([{ number: 1, node: 'worker-02', reason: 'it has no data' }]);
 });
 

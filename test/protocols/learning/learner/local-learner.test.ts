@@ -18,14 +18,19 @@ import type { Trained } from '../../../../src/protocols/learning/learner/command
 import * as learner from '../../../../src/protocols/learning/learner/local-learner.ts';
 import {
   learnerSection,
-  lengthOf,
-  localLearnerWords,
+  modelLengthOf,
+  localLearnerOptionFields,
   type LearnerOptions,
 } from '../../../../src/protocols/learning/learner/options.ts';
 import { decodeSection } from '../../../support/simulations/simulate.ts';
 
 const blobs = new BlobStore(sha256Node);
-const section = learnerSection({ key: 'mine', about: '', role: 'pupil', schema: Schema.Struct(localLearnerWords) });
+const section = learnerSection({
+  key: 'mine',
+  about: '',
+  role: 'pupil',
+  schema: Schema.Struct(localLearnerOptionFields),
+});
 
 /** At δ = 0.00001 the Gaussian mechanism gives ε = 1.70 for three of these steps, and 1.99 for four. */
 const privacy = { mechanism: 'dp-sgd', epsilon: 1.8, noiseMultiplier: 4, samplingRate: '100%' };
@@ -33,7 +38,7 @@ const words = { model: 'softmax', localSteps: 1, privacy };
 const withPersons = decodeSection(section, words, { pupil: 1 }, blobs) as ValueMap & LearnerOptions;
 const digits = decodeDataset(blobs.get(withPersons.train!), 'digits');
 const shard = blobs.put(encodeDataset(selectSamples(digits, [...Array(12).keys()])));
-const weights = blobs.put(new Uint8Array(4 * lengthOf(withPersons)));
+const weights = blobs.put(new Uint8Array(4 * modelLengthOf(withPersons)));
 const atSite = {
   consent: undefined,
   dataset: 'sites',

@@ -3,13 +3,13 @@ import { expect, test } from 'vitest';
 import { primitivesPure } from '../../../../src/crypto/primitives-pure.ts';
 import { openPolicy } from '../../../../src/ml/data/sites/site-policy.ts';
 import { estimateScores, scorePrivately } from '../../../../src/protocols/learning/learner/noised-scores.ts';
-import { entropyOf } from '../../../../src/protocols/learning/private-training/entropy.ts';
+import { expandSeed } from '../../../../src/protocols/learning/private-training/entropy.ts';
 
 const empty = { channels: 1, height: 1, width: 1, values: new Float32Array() };
 const protection = (seed: number, charge = { samplingRate: 0.2, noiseMultiplier: 3, steps: 50 }) => ({
   charge,
   policy: openPolicy,
-  entropy: entropyOf(primitivesPure, new Uint8Array(32).fill(seed)),
+  entropy: expandSeed(primitivesPure, new Uint8Array(32).fill(seed)),
 });
 
 /** The model always predicts class 0. */

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encode } from '../../../../src/kernel/codec.ts';
 import {
-  beat,
+  recordHeartbeat,
   firstPulse,
   isSuspect,
   phiOf,
@@ -16,7 +16,7 @@ const options = { suspectAt: 8, deviationMinUs: 50_000 };
 
 /** The pulse after beats at these intervals, from one that expected them every second. */
 const pulseOf = (intervalsUs: readonly number[]): Pulse =>
-  intervalsUs.reduce((pulse, intervalUs) => beat(pulse, pulse.heardUs + intervalUs), firstPulse(0, second));
+  intervalsUs.reduce((pulse, intervalUs) => recordHeartbeat(pulse, pulse.heardUs + intervalUs), firstPulse(0, second));
 const repeated = (count: number, intervalUs: (index: number) => number) =>
   Array.from({ length: count }, (_, index) => intervalUs(index));
 const regular = pulseOf(repeated(100, () => second));
@@ -93,15 +93,18 @@ describe('a pulse', () => {
   });
 
   it('follows a source that slows down for good', () => {
-    const slowed = repeated(60, () => 10 * second).reduce((pulse, us) => beat(pulse, pulse.heardUs + us), regular);
+    const slowed = repeated(60, () => 10 * second).reduce(
+      (pulse, us) => recordHeartbeat(pulse, pulse.heardUs + us),
+      regular,
+    );
     expect(isSuspect(slowed, slowed.heardUs + 11 * second, options)).toBe(false);
     expect(slowed.meanUs / second).toBeCloseTo(10, 0);
   });
 
   it('is not blinded by one long absence', () => {
-    const back = beat(regular, regular.heardUs + 600 * second);
+    const back = recordHeartbeat(regular, regular.heardUs + 600 * second);
     expect(suspectedAfterUs(back)).toBeLessThan(6 * second);
-    const again = repeated(100, () => second).reduce((pulse, us) => beat(pulse, pulse.heardUs + us), back);
+    const again = repeated(100, () => second).reduce((pulse, us) => recordHeartbeat(pulse, pulse.heardUs + us), back);
     expect(suspectedAfterUs(again)).toBeLessThan(1.5 * second);
   });
 
@@ -131,7 +134,7 @@ describe('a pulse', () => {
   });
 
   it('refuses a beat from before the latest one', () => {
-    expect(() => beat(regular, regular.heardUs - 1)).toThrow('before the latest one');
+    expect(() => recordHeartbeat(regular, regular.heardUs - 1)).toThrow('before the latest one');
   });
 });
 
@@ -153,7 +156,7 @@ describe('a watcher that stood still', () => {
   });
 
   it('hears the next beat as one in time', () => {
-    const resumed = beat(resumeAfterPause(regular, pausedUs, nowUs), nowUs);
+    const resumed = recordHeartbeat(resumeAfterPause(regular, pausedUs, nowUs), nowUs);
     expect(resumed.meanUs / second).toBeCloseTo(1, 0);
     expect(suspectedAfterUs(resumed)).toBeLessThan(3 * second);
   });

@@ -29,12 +29,12 @@ import {
   checkSum,
   maskUpdate,
   openShard,
-  refusalWords,
+  describeActRefusal,
   sealShard,
   workerActs,
 } from '../../../../src/protocols/learning/private-training/worker-acts.ts';
 import { answerRequest } from '../../../../src/protocols/learning/secure-sum/client.ts';
-import { integersOfWords, wordsOf } from '../../../../src/protocols/learning/secure-sum/words.ts';
+import { integersOfWords, viewAsWords } from '../../../../src/protocols/learning/secure-sum/words.ts';
 import { personalHandles } from '../../../../src/protocols/personal-data/store.ts';
 import { ids } from '../../../support/learning/training-stories.ts';
 import { randomBytes } from '../../../support/random.ts';
@@ -55,7 +55,7 @@ function vaultOf(node: string) {
   );
   function call<Input extends ValueMap, Result extends Value>(act: ActDefinition<Input, Result>, input: Input): Result {
     const event = vault.run({ type: 'vault', ticket: null, calls: [act.call(input)] });
-    if (event.type === 'vaultRefused') throw new Error(refusalWords(event.reason));
+    if (event.type === 'vaultRefused') throw new Error(describeActRefusal(event.reason));
     return event.results[0] as Result;
   }
   return { vault, call };
@@ -148,7 +148,7 @@ describe('masks', () => {
     const { mask, add, merge } = preparedSum();
     const updates = ids('worker', 7).map((worker, index) => mask(worker, filled(index), null));
     for (const part of [updates.slice(0, 2), updates.slice(2), updates]) {
-      expect(integersOfWords(wordsOf(store.get(add(part))))).toBeUndefined();
+      expect(integersOfWords(viewAsWords(store.get(add(part))))).toBeUndefined();
     }
     expect(merge(updates).mean).toEqual(filled(3));
   });

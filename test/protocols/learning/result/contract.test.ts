@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { studyMeasures } from '../../../../src/analysis/study/measures/registry.ts';
+import { describeResult } from '../../../../src/protocols/learning/result/description.ts';
 import type { TrainingResult } from '../../../../src/protocols/learning/result/training-result.ts';
 import { listWarnings } from '../../../../src/protocols/learning/result/warnings.ts';
-import { describeResult } from '../../../../src/protocols/learning/result/words.ts';
 import { runScenario } from '../../../../src/testing/run-scenario.ts';
 import { readingSites, SiteProject } from '../../../support/learning/site-project.ts';
 import {

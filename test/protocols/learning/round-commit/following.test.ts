@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { blobOf, modelNumber, roundCommand } from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import {
   dispute,
-  toVerify,
+  nextEntryToVerify,
   verify,
   type HeldEntry,
 } from '../../../../src/protocols/learning/round-commit/committee.ts';
@@ -159,7 +159,7 @@ describe('an entry that names a model', () => {
     expect(world.seat(b).pending).toEqual([]);
     expect(answers(world)).toMatchObject([{ accepted: true, index: 0 }]);
     expect(world.state(b).commitIndex).toBe(0);
-    expect(toVerify(world.state(b))).toMatchObject({ index: 1, evidence: sums });
+    expect(nextEntryToVerify(world.state(b))).toMatchObject({ index: 1, evidence: sums });
     world.give(b, (state) => verify(state, 1, 1, blobOf(modelNumber(7))));
     expect(world.state(b)).toMatchObject({
       commitIndex: 2,
@@ -180,9 +180,9 @@ describe('an entry that names a model', () => {
   it('takes the evidence that came with a later frame', () => {
     const world = follower([]);
     world.hear(b, a, { ...frame, evidence: [] });
-    expect(toVerify(world.state(b))?.evidence).toBe(null);
+    expect(nextEntryToVerify(world.state(b))?.evidence).toBe(null);
     world.hear(b, a, { ...frame, sequence: 2 });
-    expect(toVerify(world.state(b))?.evidence).toEqual(sums);
+    expect(nextEntryToVerify(world.state(b))?.evidence).toEqual(sums);
   });
 
   it('that is disputed is never kept; an entry of another leader may take its place', () => {
@@ -192,7 +192,7 @@ describe('an entry that names a model', () => {
     const data = { index: 1, term: 1, round: 1, leader: a, reason: 'it is another model' };
     expect(world.kinds('result-disputed')).toMatchObject([{ data }]);
     const disputed = world.state(b);
-    expect(toVerify(disputed)).toBe(undefined);
+    expect(nextEntryToVerify(disputed)).toBe(undefined);
     expect(verify(disputed, 1, 1, null).state).toEqual(disputed);
     expect(dispute(disputed, 1, 1, 'no').commands).toEqual([]);
   });

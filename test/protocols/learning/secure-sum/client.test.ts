@@ -19,7 +19,7 @@ import {
   type Advert,
 } from '../../../../src/protocols/learning/secure-sum/bodies.ts';
 import { sumSteps } from '../../../../src/protocols/learning/secure-sum/messages.ts';
-import { applyMask, integersOfWords, wordsOf } from '../../../../src/protocols/learning/secure-sum/words.ts';
+import { applyMask, integersOfWords, viewAsWords } from '../../../../src/protocols/learning/secure-sum/words.ts';
 import { altering, Parties, protocols, stages, totalsOf, workers, type Stage, type Words } from './parties.ts';
 
 /** Five clients with a threshold of three, just before a stage. */
@@ -167,7 +167,7 @@ describe('a colluder', () => {
     const { secrets } = parties.vaults.get(parties.at(victim))!.get('secure-sum/session') as {
       secrets: { seed: Uint8Array };
     };
-    const vector = wordsOf(parties.bytesOf(parties.mask(parties.at(victim))).slice());
+    const vector = viewAsWords(parties.bytesOf(parties.mask(parties.at(victim))).slice());
     applyMask(primitivesNode, secrets.seed, 'subtract', vector);
     expect(integersOfWords(vector)).toBeUndefined();
   });

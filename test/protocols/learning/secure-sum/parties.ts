@@ -15,7 +15,7 @@ import { answerRequest, maskVector, type ClientAnswer } from '../../../../src/pr
 import type { SumStep } from '../../../../src/protocols/learning/secure-sum/messages.ts';
 import {
   prepareSecureSum,
-  SecureSumWords,
+  RawSecureSumOptions,
   type SecureSumOptions,
 } from '../../../../src/protocols/learning/secure-sum/options.ts';
 import { groupsOf, type Group, type Sum } from '../../../../src/protocols/learning/secure-sum/rules.ts';
@@ -33,10 +33,10 @@ import { integersOfWords, wordsOfIntegers } from '../../../../src/protocols/lear
 export const protocols = ['secagg', 'secagg+', 'lightsecagg'] as const;
 export const stages = ['keys', 'shares', 'deliver', 'mask', 'confirm', 'unmask'] as const;
 export type Stage = (typeof stages)[number];
-export type Words = typeof SecureSumWords.Encoded;
+export type Words = typeof RawSecureSumOptions.Encoded;
 
 export const optionsOf = (words: Words, clients: number, length?: number): SecureSumOptions =>
-  prepareSecureSum(Schema.decodeUnknownSync(SecureSumWords)(words), clients, clients, length);
+  prepareSecureSum(Schema.decodeUnknownSync(RawSecureSumOptions)(words), clients, clients, length);
 
 export const workers = (count: number): string[] =>
   Array.from({ length: count }, (_, index) => makeNodeId('worker', index));

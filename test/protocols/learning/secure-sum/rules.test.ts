@@ -8,7 +8,7 @@ import {
   addWords,
   integersOfWords,
   subtractWords,
-  wordsOf,
+  viewAsWords,
   wordsOfIntegers,
 } from '../../../../src/protocols/learning/secure-sum/words.ts';
 import { optionsOf, workers, type Words } from './parties.ts';
@@ -128,7 +128,7 @@ it.each([
       const secrets = { seed: new Uint8Array(32), maskSecret: new Uint8Array(32) };
       return codedMasks
         .deal({ primitives, random: (bytes) => new Uint8Array(bytes) }, group, 0, secrets)
-        .map((share) => wordsOf(share).reduce((bits, word) => (bits << 1n) | (word & 1n), 0n));
+        .map((share) => viewAsWords(share).reduce((bits, word) => (bits << 1n) | (word & 1n), 0n));
     });
     const rankAt = (seats: readonly number[], from: number) =>
       rankOf(
@@ -149,7 +149,7 @@ describe('words', () => {
     '%i are added and subtracted modulo 2^64, and those behind them stay',
     (length) => {
       const random = (salt: number, count: number) =>
-        wordsOf(standInPrimitives.keystream(new Uint8Array(32).fill(salt), 8 * count));
+        viewAsWords(standInPrimitives.keystream(new Uint8Array(32).fill(salt), 8 * count));
       const [first, source] = [random(1, length + 9), random(2, length)];
       const target = first.slice();
       addWords(target.subarray(1), source);
@@ -174,6 +174,6 @@ describe('words', () => {
   });
 
   it('are read from bytes that are not aligned', () => {
-    expect([...wordsOf(Uint8Array.of(9, 1, 1, 0, 0, 0, 0, 0, 0).subarray(1))]).toEqual([257n]);
+    expect([...viewAsWords(Uint8Array.of(9, 1, 1, 0, 0, 0, 0, 0, 0).subarray(1))]).toEqual([257n]);
   });
 });

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { decode } from '../../../../src/kernel/codec.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import { openUnmasking } from '../../../../src/protocols/learning/secure-sum/server.ts';
-import { integersOfWords, wordsOf } from '../../../../src/protocols/learning/secure-sum/words.ts';
+import { integersOfWords, viewAsWords } from '../../../../src/protocols/learning/secure-sum/words.ts';
 import { largestModel, largestOfSecureSum } from '../../../../src/protocols/learning/training/blob-sizes.ts';
 import { expectExact, scattered, seeds } from './dropouts.ts';
 import { altering, Parties, protocols, stages, totalsOf, workers, type Stage } from './parties.ts';
@@ -36,7 +36,7 @@ describe.each(protocols)('%s', (protocol) => {
     const parties = new Parties({ protocol }, 4, { length: 64 });
     parties.run();
     for (const vector of Object.values(parties.answers.mask!)) {
-      expect(integersOfWords(wordsOf(parties.bytesOf(vector)))).toBeUndefined();
+      expect(integersOfWords(viewAsWords(parties.bytesOf(vector)))).toBeUndefined();
     }
   });
 

@@ -11,7 +11,7 @@ import { trainingCheckpoints } from '../../../../src/protocols/learning/training
 import {
   compressionField,
   prepareCompression,
-  wrongLengthWords,
+  describeWrongLength,
 } from '../../../../src/protocols/learning/training/compression.ts';
 import { trainingSection } from '../../../../src/protocols/learning/training/options.ts';
 import { decodeSection } from '../../../support/simulations/simulate.ts';
@@ -30,7 +30,7 @@ it('knows the length of an update, and lets messages carry one that is longer th
   const training = prepare({ compression: 'int8', strategy: 'scaffold', dimensions: 1 });
   expect(compressionField(training)).toEqual({ compression: { name: 'int8', errorFeedback: false } });
   expect(largestModel({ training })).toBe(10);
-  expect(wrongLengthWords(training, 8)).toMatch(
+  expect(describeWrongLength(training, 8)).toMatch(
     /^an update has 8 bytes, but one in int8 has 10; give every node the same/u,
   );
 });

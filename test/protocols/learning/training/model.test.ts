@@ -9,13 +9,13 @@ import { tensorsOf, type DataModel } from '../../../../src/ml/models/models.ts';
 import { defineTrainable } from '../../../../src/ml/models/own-model.ts';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
 import { evaluateLocally, trainLocally } from '../../../../src/ml/training/local-training.ts';
-import { modelFor, modelModules, type ModelWord } from '../../../../src/protocols/learning/training/model.ts';
+import { modelFor, modelModules, type RawModel } from '../../../../src/protocols/learning/training/model.ts';
 import { caseOf, vectors } from '../../../ml/models/random-layers.ts';
 
 const images = caseOf([], { channels: 2, height: 6, width: 6 }).data;
 let counter = 0;
 
-function prepared(model: typeof ModelWord.Type, exported: object = {}, data = images): DataModel {
+function prepared(model: typeof RawModel.Type, exported: object = {}, data = images): DataModel {
   const input = {
     counts: {},
     module: (path: string) => registerModule(path, String((counter += 1)), { default: exported }),

@@ -15,7 +15,7 @@ import {
   type Drawn,
 } from '../../../../src/protocols/learning/round-commit/selection-tasks.ts';
 import {
-  earlyEndWords,
+  describeEarlyStop,
   progressAfter,
   type Best,
   type EarlyStopping,
@@ -123,7 +123,7 @@ it.each<[EarlyStopping, number[], string]>([
   const ends = scores.map((score, index) => {
     const progress = progressAfter(options, best, index + 1, { accuracy: score, loss: score });
     best = progress.best;
-    return progress.earlyEnd && earlyEndWords(progress.earlyEnd, options);
+    return progress.earlyEnd && describeEarlyStop(progress.earlyEnd, options);
   });
   expect(ends).toEqual([...scores.slice(1).map(() => undefined), words]);
 });

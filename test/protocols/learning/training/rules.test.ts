@@ -5,7 +5,7 @@ import {
   quorumOf,
   rendezvous,
   rendezvousAvoiding,
-  weightOf,
+  cappedWeightOf,
 } from '../../../../src/protocols/learning/training/rules.ts';
 
 describe('quorums', () => {
@@ -38,7 +38,7 @@ describe('the weight of an update', () => {
     [150, 200, 150],
     [200, 200, 200],
   ])('of one that claims %d samples of %d assigned is %d', (claimed, assigned, expected) => {
-    expect(weightOf(claimed, assigned)).toBe(expected);
+    expect(cappedWeightOf(claimed, assigned)).toBe(expected);
   });
 });
 

@@ -4,7 +4,7 @@ import {
   isUnderWay,
   lostWithLink,
   paceAfter,
-  patienceUs,
+  retransmissionTimeoutUs,
   sentNow,
   type Pace,
 } from '../../../../src/protocols/learning/training/transfers.ts';
@@ -19,8 +19,8 @@ describe('the time-out of a transfer', () => {
       fc.property(bytes, tookUs, fc.integer({ min: 1, max: 30 }), (length, each, count) => {
         let pace: Pace | null = null;
         for (let transfer = 0; transfer < count; transfer += 1) pace = paceAfter(pace, sentNow(null, length, 0), each);
-        expect(patienceUs({ bytes: length, tries: 1 }, pace, 0)).toBeGreaterThanOrEqual(each - 1);
-        expect(patienceUs({ bytes: length, tries: 1 }, pace, 0)).toBeLessThanOrEqual(3 * each + 1);
+        expect(retransmissionTimeoutUs({ bytes: length, tries: 1 }, pace, 0)).toBeGreaterThanOrEqual(each - 1);
+        expect(retransmissionTimeoutUs({ bytes: length, tries: 1 }, pace, 0)).toBeLessThanOrEqual(3 * each + 1);
       }),
     );
   });
@@ -29,20 +29,22 @@ describe('the time-out of a transfer', () => {
     fc.assert(
       fc.property(bytes, tookUs, fc.integer({ min: 1, max: 50 }), (length, each, factor) => {
         const pace = paceAfter(null, sentNow(null, length, 0), each);
-        expect(patienceUs({ bytes: length * factor, tries: 1 }, pace, 0)).toBeGreaterThanOrEqual(each * factor);
+        expect(retransmissionTimeoutUs({ bytes: length * factor, tries: 1 }, pace, 0)).toBeGreaterThanOrEqual(
+          each * factor,
+        );
       }),
     );
   });
 
   it('doubles with each repetition, which follow each other less and less often', () => {
-    const patience = (tries: number) => patienceUs({ bytes: 8_000, tries }, null, 0) / second;
+    const patience = (tries: number) => retransmissionTimeoutUs({ bytes: 8_000, tries }, null, 0) / second;
     expect([1, 2, 3, 4, 5, 6].map(patience)).toEqual([1, 2, 4, 8, 16, 16]);
   });
 
   it('of a line that nobody knows is that of 64 kbit/s, and ten seconds at most', () => {
-    expect(patienceUs({ bytes: 28_000, tries: 1 }, null, 0)).toBe(3.5 * second);
-    expect(patienceUs({ bytes: 13_000_000, tries: 1 }, null, 0)).toBe(10 * second);
-    expect(patienceUs({ bytes: 8_000, tries: 1 }, null, 2 * second)).toBe(2 * second);
+    expect(retransmissionTimeoutUs({ bytes: 28_000, tries: 1 }, null, 0)).toBe(3.5 * second);
+    expect(retransmissionTimeoutUs({ bytes: 13_000_000, tries: 1 }, null, 0)).toBe(10 * second);
+    expect(retransmissionTimeoutUs({ bytes: 8_000, tries: 1 }, null, 2 * second)).toBe(2 * second);
   });
 
   it('counts from the first copy, which is the one that a stream delivers', () => {
@@ -60,7 +62,7 @@ describe('the time-out of a transfer', () => {
   it('of a model does not follow from a share that took far longer', () => {
     const ofShare = paceAfter(null, sentNow(null, 10_000_000, 0), 300 * second);
     const ofModel = paceAfter(ofShare, sentNow(null, 30_000, 0), second);
-    expect(patienceUs({ bytes: 30_000, tries: 1 }, ofModel, 0)).toBe(3 * second);
+    expect(retransmissionTimeoutUs({ bytes: 30_000, tries: 1 }, ofModel, 0)).toBe(3 * second);
   });
 
   it('is over at once where the link is gone', () => {

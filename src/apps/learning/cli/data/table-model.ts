@@ -7,7 +7,7 @@ import { ModelRefused } from '../../../../ml/models/model-refused.ts';
 import { fittedTo } from '../../../../ml/models/models.ts';
 import { readSafetensors, SafetensorsRefused, type SafetensorsFile } from '../../../../ml/models/safetensors-reader.ts';
 import { loadLayers, requireFit } from '../../../../ml/training/layer-network.ts';
-import { encodingIn, provenanceMarks } from '../../../../protocols/learning/training/provenance.ts';
+import { encodingIn, provenanceMetadataKeys } from '../../../../protocols/learning/training/provenance.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 
 export interface TableModel extends SafetensorsFile {
@@ -64,7 +64,7 @@ function denseLayerNames(kind: string): string[] {
 
 /** The names of a file's dense layers. A peer's file, which has the mark `data`, may not name its built-in model. */
 function listDenseLayers({ tensors, metadata }: TableModel): string[] {
-  const kind = metadata[provenanceMarks.model];
+  const kind = metadata[provenanceMetadataKeys.model];
   if (kind !== undefined || metadata['data'] === undefined) return denseLayerNames(kind ?? '');
   return tensors.length === 2 ? ['layer1'] : ['layer1', 'layer2'];
 }
@@ -149,7 +149,7 @@ function softmax(logits: Float64Array): Float64Array {
  * `CommandRefused`.
  */
 export function predictorOf(model: TableModel): (inputs: Float64Array) => Float64Array {
-  const layers = layerWordsIn(model.metadata[provenanceMarks.model] ?? '');
+  const layers = layerWordsIn(model.metadata[provenanceMetadataKeys.model] ?? '');
   const forward =
     takesImages(model.encoding) && layers.length > 0 ? imageForwardOf(model, layers) : denseForwardOf(model);
   const { features, targets } = scalesOf(model.encoding);

@@ -21,10 +21,10 @@ import {
   privateTermsOf,
 } from '../../../../protocols/learning/private-training/artifact.ts';
 import {
-  deployedMarks,
-  marksIn,
-  provenanceMarks,
-  trainedOf,
+  deployedMetadataKeys,
+  readMetadata,
+  provenanceMetadataKeys,
+  asTrainedSection,
 } from '../../../../protocols/learning/training/provenance.ts';
 import { boundWords } from '../../../../protocols/personal-data/budget.ts';
 import { consentFaults, faultOfConsent } from '../../../../protocols/personal-data/consent.ts';
@@ -65,7 +65,7 @@ export async function artifact(name: string, flags: ArtifactFlags, surroundings:
   refuseUnnoised(flags.model, model);
   const { file, scenario, way, options } = await loadTraining(name, flags.set, 'deployed', surroundings);
   requireAggregators(file, way);
-  const { model: shape } = trainedOf(options);
+  const { model: shape } = asTrainedSection(options);
   try {
     parametersOfFile(shape, model);
   } catch (error) {
@@ -73,16 +73,16 @@ export async function artifact(name: string, flags: ArtifactFlags, surroundings:
     throw new CommandRefused(`${flags.model} does not hold the model of ${file}: ${error.message}`);
   }
   const { metadata } = readSafetensors(model);
-  if (metadata[deployedMarks.scenario] !== scenario.name) {
+  if (metadata[deployedMetadataKeys.scenario] !== scenario.name) {
     const remedy = 'take the model from an aggregator with `orrery privacy model`. A run writes its own artifact';
     throw new CommandRefused(`${flags.model} is not from a deployed training of ${file}: ${remedy}`);
   }
-  const round = Number(metadata[deployedMarks.round]);
+  const round = Number(metadata[deployedMetadataKeys.round]);
   const planned = hasPrivacy(options) ? privateTermsOf(options) : undefined;
   const claim = recordedClaim(flags.model, metadata, round, planned);
   if (claim === undefined) throw withoutPrivacy(file, way);
   const { terms, doubts, notes } = claim;
-  const roundsMax = provenanceMarks.privacy in metadata ? Infinity : Number(options['rounds']);
+  const roundsMax = provenanceMetadataKeys.privacy in metadata ? Infinity : Number(options['rounds']);
   if (!Number.isInteger(round) || round <= terms.origin.earlierRounds || round > roundsMax) {
     throw new CommandRefused(
       `${flags.model} is of round ${round}, which ${file} does not have: give the --set flags that the nodes had`,
@@ -90,8 +90,8 @@ export async function artifact(name: string, flags: ArtifactFlags, surroundings:
   }
   const job = flags.job === undefined ? scenario.name : nameOf('--job', flags.job);
   const finished = { job, modelDigest: toHex(sha256Node(model)), round, isSimulated: false, atUs: Date.now() * 1_000 };
-  const isByPerson = metadata[deployedMarks.unit] === 'person';
-  const stepsCharged = Math.max(0, Number(metadata[deployedMarks.steps]) || 0);
+  const isByPerson = metadata[deployedMetadataKeys.unit] === 'person';
+  const stepsCharged = Math.max(0, Number(metadata[deployedMetadataKeys.steps]) || 0);
   const spent = { stepsCharged, ...(isByPerson && { isByPerson }) };
   const document = artifactUnder(terms, shape.name, { ...finished, spent, orrery: version() }, doubts);
   const { terminal } = surroundings;
@@ -148,7 +148,7 @@ export function verifyArtifact(found: Found, { model, signer }: VerifyFlags): st
   const ofModel = model === undefined ? 'its model was not checked' : 'the model is its own';
   const orrery = findVersion(document);
   const ofRecord =
-    document.private && bytes !== undefined ? compareWithRecord(document, model!, marksIn(bytes) ?? {}) : [];
+    document.private && bytes !== undefined ? compareWithRecord(document, model!, readMetadata(bytes) ?? {}) : [];
   return [
     `The artifact of ${printable(job)} (${mechanism}, ${counted(rounds, 'round')}) is intact; ${ofModel}.`,
     ...artifactLines(document),

@@ -11,11 +11,11 @@ import { modelFileMarks } from '../../../../ml/models/model-file.ts';
 import { parameterCount } from '../../../../ml/models/models.ts';
 import { addVersion } from '../../../../platform/model-version.ts';
 import { createFile } from '../../../../platform/whole-file.ts';
-import { deployedMarks, trainedOf } from '../../../../protocols/learning/training/provenance.ts';
+import { deployedMetadataKeys, asTrainedSection } from '../../../../protocols/learning/training/provenance.ts';
 import {
   haveSameTensors,
   newestModelIn,
-  sizedModelWords,
+  describeSizedModel,
   storedModelFile,
   StoredProvenance,
 } from '../../../../protocols/learning/training/stored-provenance.ts';
@@ -71,11 +71,11 @@ export async function model(
   if (newest === null || round === 0) {
     throw new CommandRefused(`${folder} holds no closed round: name the folder of an aggregator that has one`);
   }
-  const { model: wanted } = trainedOf(options);
+  const { model: wanted } = asTrainedSection(options);
   const stored = found.stored ?? { format: 1, model: wanted, marks: modelFileMarks, periods: [] };
   if (!Schema.is(StoredProvenance)(stored)) throw new CommandRefused(`a later Orrery wrote ${folder}: use that one`);
   if (newest.bytes !== 4 * parameterCount(wanted) || !haveSameTensors(stored.model, wanted)) {
-    const held = found.stored === undefined ? '' : ` (${sizedModelWords(stored.model)})`;
+    const held = found.stored === undefined ? '' : ` (${describeSizedModel(stored.model)})`;
     throw new CommandRefused(
       `${folder} holds another model${held} than that of ${file}: name the scenario that it ran`,
     );
@@ -89,10 +89,10 @@ export async function model(
   }
   // Choosing the best model looks at all rounds, so its artifact counts all.
   const marks = {
-    [deployedMarks.round]: String(round),
-    [deployedMarks.scenario]: scenario.name,
-    ...(stepsCharged !== undefined && { [deployedMarks.steps]: String(stepsCharged) }),
-    ...(isByPerson && { [deployedMarks.unit]: 'person' }),
+    [deployedMetadataKeys.round]: String(round),
+    [deployedMetadataKeys.scenario]: scenario.name,
+    ...(stepsCharged !== undefined && { [deployedMetadataKeys.steps]: String(stepsCharged) }),
+    ...(isByPerson && { [deployedMetadataKeys.unit]: 'person' }),
   };
   createFile(flags.out, addVersion(storedModelFile(stored, newest.blob, found.blobs.get(chosen.model), marks)));
   surroundings.terminal.result(`${flags.out} has the model of round ${chosen.round}.`);

@@ -3,7 +3,7 @@ import { counted, printableJson } from '../../../../kernel/text/plain-words.ts';
 import {
   assumptionLines,
   guaranteesOf,
-  guaranteeWords,
+  describeGuarantee,
   hasPrivacy,
 } from '../../../../protocols/learning/private-training/artifact.ts';
 import {
@@ -67,7 +67,7 @@ export async function planScenario(
       : [
           `${mechanism}: ${counted(rounds, 'round')} of ${counted(steps, 'step')}, sampling rate ${Number(samplingRate.toPrecision(4))}, ` +
             `noise multiplier ${noiseMultiplier}, clip ${clip}`,
-          ...guarantees.map((guarantee) => guaranteeWords(guarantee, delta)),
+          ...guarantees.map((guarantee) => describeGuarantee(guarantee, delta)),
           ...budgets.map(({ of, lastsRounds, allRoundsEpsilon }) => {
             const short = `${counted(lastsRounds, 'round')}; all ${rounds} would cost ${boundWords(allRoundsEpsilon)} against ${observer}`;
             return `The budget ε = ${budget} of ${of} lasts for ${lastsRounds === rounds ? 'all rounds' : short}.`;

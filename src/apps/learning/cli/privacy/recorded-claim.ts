@@ -14,7 +14,7 @@ import {
   withoutNoise,
   type PrivateTerms,
 } from '../../../../protocols/learning/private-training/terms.ts';
-import { provenanceMarks } from '../../../../protocols/learning/training/provenance.ts';
+import { provenanceMetadataKeys } from '../../../../protocols/learning/training/provenance.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 
 export interface Claim {
@@ -36,8 +36,8 @@ export function recordedClaim(
   round: number,
   planned: PrivateTerms | undefined,
 ): Claim | undefined {
-  if (metadata[provenanceMarks.privacy] === withoutNoise) throw unnoised(`${file} was trained`);
-  const recorded = parseJson(metadata[provenanceMarks.privacy] ?? '[]');
+  if (metadata[provenanceMetadataKeys.privacy] === withoutNoise) throw unnoised(`${file} was trained`);
+  const recorded = parseJson(metadata[provenanceMetadataKeys.privacy] ?? '[]');
   if (!Schema.is(Schema.Array(RecordedTerms))(recorded)) {
     throw new CommandRefused(`the settings in ${file} are damaged: write it again with \`orrery privacy model\``);
   }
@@ -89,7 +89,7 @@ export function compareWithRecord(artifact: Artifact, file: string, metadata: Me
 /** Refuses a model that records a training without noise. No change of the scenario could mend that. */
 export function refuseUnnoised(file: string, model: Uint8Array): void {
   try {
-    if (readSafetensors(model).metadata[provenanceMarks.privacy] === withoutNoise) {
+    if (readSafetensors(model).metadata[provenanceMetadataKeys.privacy] === withoutNoise) {
       throw unnoised(`${file} was trained`);
     }
   } catch (error) {

@@ -20,7 +20,7 @@ import {
   saveAgain,
   takeSaved,
   takeSaveFailed,
-  toVerify,
+  nextEntryToVerify,
   turnOf,
   verify,
   type Outcome,
@@ -91,7 +91,11 @@ export function decide(seat: Seat, input: (state: RoundCommitState) => Outcome, 
     state = planted.state;
   };
   take(input);
-  for (let entry = toVerify(state); entry !== undefined && entry.evidence?.kind === 'model'; entry = toVerify(state)) {
+  for (
+    let entry = nextEntryToVerify(state);
+    entry !== undefined && entry.evidence?.kind === 'model';
+    entry = nextEntryToVerify(state)
+  ) {
     const { index, term, evidence } = entry;
     const { model } = evidence;
     take((before) => verify(before, index, term, model));

@@ -5,7 +5,7 @@ import type { ValueMap } from '../../../../../kernel/codec.ts';
 import { addVersion } from '../../../../../platform/model-version.ts';
 import { isEmptyOrBeginsAs } from '../../../../../platform/own-files.ts';
 import { replaceFile } from '../../../../../platform/whole-file.ts';
-import { listResultLines } from '../../../../../protocols/learning/result/words.ts';
+import { listResultLines } from '../../../../../protocols/learning/result/description.ts';
 import { hasEnded, marketJobKey } from '../../../../../protocols/market/entries.ts';
 import { outcomeKey } from '../../../../../protocols/market/jobs/outcomes.ts';
 import {

@@ -1,4 +1,4 @@
-/** The result of a training for a terminal or a report. Its texts come from other nodes. */
+/** Describes the result of a training for a terminal or a report. Texts in the result come from other nodes. */
 import * as Schema from 'effect/Schema';
 import type { ResultWords } from '../../../authoring/protocols/results/result.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';

@@ -4,7 +4,7 @@ import { between } from '../../../authoring/protocols/define.ts';
 import { described, Share, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import { allows, defaultPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
-import { flowerStrategyName, type FlowerWords } from './flower.ts';
+import { flowerStrategyName, type RawFlowerOptions } from './flower.ts';
 
 const optional = Schema.optionalKey;
 const Name = Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(4_096));
@@ -12,7 +12,7 @@ const Names = Schema.Array(Name).check(Schema.isMaxLength(10_000));
 const Demand = Schema.Literals(['required', 'optional']);
 
 /** Decodes to a `SitePolicy`. */
-export const PolicyWords = Schema.Struct({
+export const RawSitePolicy = Schema.Struct({
   personsMin: described(
     withDefault(between(1, 1_000_000_000), defaultPolicy.personsMin),
     'The fewest persons behind an update, a metric or a count.',
@@ -54,16 +54,16 @@ export function policyOfOwner(written: SitePolicy | undefined, installed: readon
   return { ...(hasCommand && { models: [] }), ...(written ?? defaultPolicy) };
 }
 
-export type JudgedWords = FlowerWords & {
+export type RawJudgedOptions = RawFlowerOptions & {
   readonly model: unknown;
   readonly trainer?: string;
   readonly secureAggregation?: unknown;
   readonly privacy?: { readonly mechanism: string; readonly epsilon?: number };
 };
 
-/** Why a site declines a scenario; undefined if it does not. The words quote only the scenario. */
-export function whyPolicyDeclines(policy: SitePolicy, words: JudgedWords): string | undefined {
-  const { model, trainer, secureAggregation, privacy } = words;
+/** Why a site declines a scenario; undefined if it does not. The reason quotes only the scenario. */
+export function whyPolicyDeclines(policy: SitePolicy, raw: RawJudgedOptions): string | undefined {
+  const { model, trainer, secureAggregation, privacy } = raw;
   const code = trainer ?? (typeof model === 'string' && isModulePath(model) ? model : undefined);
   if (code !== undefined && !allows(policy.trainers, code)) return `its policy does not allow the trainer "${code}"`;
   const builtIn = typeof model === 'string' ? model : 'layers';
@@ -75,7 +75,7 @@ export function whyPolicyDeclines(policy: SitePolicy, words: JudgedWords): strin
   if (typeof policy.epsilonMax === 'number' && privacy === undefined) {
     return 'its policy has a privacy limit, and this training adds no noise';
   }
-  if (policy.metrics !== undefined && flowerStrategyName(words) !== undefined) {
+  if (policy.metrics !== undefined && flowerStrategyName(raw) !== undefined) {
     return "its policy limits metrics, and a Flower strategy gets all of a client's";
   }
   return undefined;
