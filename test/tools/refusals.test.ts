@@ -28,9 +28,12 @@ function findCodes(path: string, source: string): string[] {
 }
 
 /** The options of scenarios are refused by key, and the traps of contracts have their own page. */
-const sources = globSync('src/{actors,apps,crypto,faults,host,kernel,live,ml/tasks,protocols,simulator}/**/*.ts', {
-  cwd: repositoryRoot,
-})
+const sources = globSync(
+  'src/{actors,apps,authoring,crypto,faults,host,kernel,live,ml/tasks,protocols,simulator}/**/*.ts',
+  {
+    cwd: repositoryRoot,
+  },
+)
   .filter((path) => !/options\.ts$|\/vm\//u.test(path))
   .map((path) => ({ path, text: readFileSync(join(repositoryRoot, path), 'utf8') }));
 

@@ -21,10 +21,31 @@ export type CommitteeView = {
   readonly configurations: readonly { readonly members: readonly NodeId[]; readonly quorum: number }[];
 };
 
-/** A kind of node, as scenarios, the checker and live nodes run it. `role` and `defineRole` make one. */
-export interface RoleDefinition {
+/**
+ * A kind of node, as scenarios, the checker and live nodes run it. `role`, `chart` and `defineRole` make one.
+ *
+ * It is one flat object. The interfaces that it extends only group its fields by subject.
+ */
+export interface RoleDefinition
+  extends
+    RoleCore,
+    RoleMembership,
+    RoleSecrets,
+    RoleOperations,
+    RoleNetworking,
+    RoleDeployment,
+    RoleJudging,
+    RoleFaults,
+    RoleProgram,
+    RoleOrigin {}
+
+/** What every role has: its chart, its protocols, and its tasks. */
+export interface RoleCore {
+  /** The name in scenarios, and the first part of its nodes' ids. */
   readonly name: string;
+  /** One sentence on its purpose, for the reference and the explorer. */
   readonly about: string;
+  /** Its xstate chart. */
   readonly machine: AnyStateMachine;
   /** Protocols that it speaks; their sections become its configuration, under their keys. */
   readonly protocols: readonly ProtocolDefinition[];
@@ -33,38 +54,37 @@ export interface RoleDefinition {
    * properties.
    */
   readonly onlyBeside?: { readonly role: string; readonly protocols: readonly ProtocolDefinition[] };
+  /** What its `compute` commands may run. */
+  readonly tasks: readonly TaskDefinition[];
+  /** What a scenario may set for this role alone. */
+  readonly section?: SectionDefinition;
+  /**
+   * Whether it reads clocks (`at`, `mono`). The model checker has no time: a role that declares this reads 0, and a
+   * clock read by any other role is an error.
+   */
+  readonly ticks?: boolean;
+  /** Promises that its code changes no message, record or observation in place, which saves copying them. */
+  readonly immutable?: boolean;
+}
+
+/** Which other nodes a role knows, and how it takes part in changes of the roster. */
+export interface RoleMembership {
   /** Roles whose addresses are in its configuration, as `config.known[role]`. */
   readonly knows: readonly string[];
-  /** Set on an ordinary Node program (src/programs). It knows the nodes of all roles. */
-  readonly isProgram?: true;
-  /** @internal Of a program that is restarted when it ends. */
-  readonly restartPolicy?: RestartPolicy;
-  /** What no run with this role can show, as a noun. Verdicts state it. */
-  readonly unexplored?: string;
-  /** @internal Replaces `unexplored` in an edition without `transactionsInterleave`. */
-  readonly unexploredWithoutInterleaving?: string;
-  /** Of a program: stops an attached debugger when this node next runs the program's own code. */
-  readonly stopInside?: (node: NodeId) => void;
-  /** Set on a program, whose records hold files. */
-  readonly fileDamage?: FileDamage;
-  /** What a program may observe without declaring it. */
-  readonly printedKinds?: PrintedKinds;
   /** Roles whose public keys are in its configuration, as `config.publicKeys[node]`: 64 hexadecimal digits. */
   readonly knowsKeysOf?: readonly string[];
   /** Whether it gets the event `rosterChanged`. Its configuration names only the nodes that the network began with. */
   readonly followsRoster?: boolean;
-  /** @internal Whether it needs that event only in a network with invitations. Other runs keep their traces. */
+  /** @internal Whether it needs `rosterChanged` only in a network with invitations. Other runs keep their traces. */
   readonly followsOnlySignedRoster?: boolean;
   /** What a node with this context tells the registrar before one of its role is removed; null while it may not vote. */
   readonly committeeView?: (context: unknown) => CommitteeView | null;
-  /** @internal Without how many nodes of this role the others can still do submitted work. */
+  /** @internal How many nodes of this role may be absent while the others still do submitted work. */
   readonly absentMax?: (config: ValueMap) => number;
-  /**
-   * Says for whom a node with this context waits, as in "round 3 waits for worker-01". A stalled run shows it, and so do
-   * the log and status of a live node whose steps have not changed it for five seconds.
-   */
-  readonly describeWait?: (context: unknown) => string | undefined;
-  readonly tasks: readonly TaskDefinition[];
+}
+
+/** What a role keeps secret, and which uses of its node's vault it declares. */
+export interface RoleSecrets {
   /** What its `vault` commands may call. A role without `acts` and `ciphers` has no vault. */
   readonly acts?: readonly AnyAct[];
   /** The ciphers of its sessions. */
@@ -74,21 +94,8 @@ export interface RoleDefinition {
    * and keep one order.
    */
   readonly sealsByProtocol?: boolean;
-  /** Whether a node of this configuration calls any of those; by default it does. */
+  /** Whether a node of this configuration uses `acts` or `ciphers`; by default it does. */
   readonly needsVault?: (config: ValueMap) => boolean;
-  /** How a node is restored from a backup. A role without a rule is neither backed up nor restored. */
-  readonly recovery?: RecoveryRule;
-  /** Whether a node of this configuration gets the event `deviceRead`. The model checker gives none. */
-  readonly sensesDevice?: (config: ValueMap) => boolean;
-  /** Why a node of this configuration cannot work with so much memory, or null. `orrery node` then refuses to start. */
-  readonly whyUnfit?: (config: ValueMap, self: NodeId, memoryBytes: number | null) => string | null;
-  /** Why the limits of a deployed node's owner, or those in its vault, forbid this configuration; else null. */
-  readonly whyUnwilling?: (config: ValueMap, vault: { get(handle: string): Value | undefined }) => string | null;
-  /** Further sentences about that refusal for the node's owner. Other nodes hear only `whyUnwilling`. */
-  readonly notesIfUnwilling?: (
-    config: ValueMap,
-    vault: { get(handle: string): Value | undefined },
-  ) => readonly string[];
   /**
    * Whether its steps show who talks to whom. A deployed node then keeps no journal, and logs observations only at the
    * level `debug`.
@@ -96,21 +103,29 @@ export interface RoleDefinition {
   readonly confidential?: boolean;
   /** The observation kinds of a confidential role that its operator needs, and that are logged as usual. */
   readonly logged?: readonly string[];
+}
+
+/** What the owner of a node, and strangers, may ask of a role. */
+export interface RoleOperations {
   /**
    * What the owner of a deployed node may ask of it, as `POST /v1/operations/NAME`. Each arrives as the event
    * `operation`.
    */
   readonly operations?: OperationDefinitions;
-  /** Whether a built-in role takes inputs as large as a user's role does, from callers with the token. */
+  /** Operations that a program of the role's own serves, such as `orrery peer`. Scenarios and `orrery node` can too. */
+  readonly hostedOperations?: Readonly<Record<string, HostedOperation>>;
+  /** Those of `operations` that any visitor of an open network may call, without a token. */
+  readonly publicOperations?: readonly string[];
+  /** Whether callers with the token may send a built-in role inputs as large as those of a user's role. */
   readonly takesLarge?: boolean;
   /** Whether `deploy` keeps the network's token from its nodes, which make their own for its `operations`. */
   readonly hasOwnToken?: boolean;
-  /** Those of `operations` that any visitor of an open network may call, without a token. */
-  readonly publicOperations?: readonly string[];
   /** The kinds of messages that it takes from strangers in an open network; none by default. */
   readonly kindsOfStrangers?: readonly string[];
-  /** Operations that a program of the role's own serves, such as `orrery peer`. Scenarios and `orrery node` can too. */
-  readonly hostedOperations?: Readonly<Record<string, HostedOperation>>;
+}
+
+/** How the nodes of a role forward the traffic of other nodes. */
+export interface RoleNetworking {
   /** Lets a scenario's `carry` send the frames of other nodes on its machine over it. */
   readonly carrier?: CarrierDefinition;
   /**
@@ -121,54 +136,102 @@ export interface RoleDefinition {
     readonly clients: readonly NodeId[];
     readonly fallback: 'none' | 'direct';
   };
+}
+
+/** What a role needs of a machine and its owner, and how its nodes are watched and restored. */
+export interface RoleDeployment {
   /** @internal Set on a role that exists only in the simulator. Live worlds and deployments refuse it with this. */
   readonly whyNotLive?: string;
-  /** @internal Why a scenario is refused whose faults stop such a node, or fail its tasks. */
-  readonly whyNotStopped?: string;
-  /** Whether a scenario with these sections lifts that refusal. */
-  readonly mayBeStopped?: (sections: ValueMap) => boolean;
+  /** Why a node of this configuration cannot work with so much memory, or null. `orrery node` then refuses to start. */
+  readonly whyUnfit?: (config: ValueMap, self: NodeId, memoryBytes: number | null) => string | null;
+  /** Why the limits of a deployed node's owner, or those in its vault, forbid this configuration; else null. */
+  readonly whyUnwilling?: (config: ValueMap, vault: { get(handle: string): Value | undefined }) => string | null;
+  /** Further sentences about the refusal of `whyUnwilling`, for the node's owner. Other nodes hear only `whyUnwilling`. */
+  readonly notesIfUnwilling?: (
+    config: ValueMap,
+    vault: { get(handle: string): Value | undefined },
+  ) => readonly string[];
+  /** Whether a node of this configuration gets the event `deviceRead`. The model checker gives none. */
+  readonly sensesDevice?: (config: ValueMap) => boolean;
+  /** How a node is restored from a backup. A role without a rule is neither backed up nor restored. */
+  readonly recovery?: RecoveryRule;
+  /**
+   * Says for whom a node with this context waits, as in "round 3 waits for worker-01". A stalled run shows it, and so do
+   * the log and status of a live node whose steps have not changed it for five seconds.
+   */
+  readonly describeWait?: (context: unknown) => string | undefined;
+}
+
+/** What the judge of a run may check of a role, and when the run is over. */
+export interface RoleJudging {
+  /** Observation kinds of its own. */
+  readonly records?: Readonly<Record<string, string>>;
+  /** Properties that every run checks. */
+  readonly invariants?: readonly Property[];
+  /** Properties that a scenario may name under `expect`. */
+  readonly phrases?: readonly Property[];
+  /** Figures that a scenario may bound, and that a run reports. */
+  readonly measures?: readonly Measure[];
+  /** Invariants between its chart's states and its context; a step that violates one is a crash. */
+  readonly agreements?: readonly ChartAgreement[];
   /** Whether a run is over once every living node of this role has reached a final state. */
   readonly concludes?: boolean;
   /** Whether a node of a role that concludes stays to serve calls instead. A run with calls does not await its end. */
   readonly staysForCalls?: (config: ValueMap) => boolean;
-  /**
-   * Whether it reads clocks (`at`, `mono`). The model checker has no time: a role that declares this reads 0, and a
-   * clock read by any other role is an error.
-   */
-  readonly ticks?: boolean;
-  /** Promises that its code changes no message, record or observation in place, which saves copying them. */
-  readonly immutable?: boolean;
-  /** Its buggify points (kernel/node/buggify) by name, each with what the role does there when it fires. */
-  readonly buggifyPoints?: Readonly<Record<string, string>>;
-  /** Invariants between its chart's states and its context; a step that violates one is a crash. */
-  readonly agreements?: readonly ChartAgreement[];
+  /** The behaviour that no simulated run of this role can show, as a noun phrase. Verdicts state it. */
+  readonly unexplored?: string;
+  /** @internal Replaces `unexplored` in an edition without `transactionsInterleave`. */
+  readonly unexploredWithoutInterleaving?: string;
+}
+
+/** The faults and adversaries that a scenario may aim at a role. */
+export interface RoleFaults {
   /** The names of the labels that `role` gives its nodes. Faults select by them as by states. */
   readonly labels?: readonly string[];
-  /** What a scenario may set for this role alone. */
-  readonly section?: SectionDefinition;
-  /** Observation kinds of its own. */
-  readonly records?: Readonly<Record<string, string>>;
-  readonly invariants?: readonly Property[];
-  readonly phrases?: readonly Property[];
-  readonly measures?: readonly Measure[];
+  /** Its buggify points (kernel/node/buggify) by name, each with what the role does there when it fires. */
+  readonly buggifyPoints?: Readonly<Record<string, string>>;
   /** Adversaries that a scenario with this role may name under `wrap`. */
   readonly adversaries?: readonly AdversaryDefinition[];
   /** @internal The forms in which adversaries of other roles wrap this one, under the same names. */
   readonly adaptedAdversaries?: readonly AdversaryDefinition[];
   /** @internal Set on a role that a user's attack from a file can wrap. */
   readonly makeFileAdversary?: FileAdversaryMaker;
+  /** @internal Why a scenario is refused whose faults stop such a node, or fail its tasks. */
+  readonly whyNotStopped?: string;
+  /** Whether a scenario with these sections may stop such a node despite `whyNotStopped`. */
+  readonly mayBeStopped?: (sections: ValueMap) => boolean;
+}
+
+/** The fields of a role that runs an ordinary Node program. */
+export interface RoleProgram {
+  /** Set on an ordinary Node program (src/programs). It knows the nodes of all roles. */
+  readonly isProgram?: true;
+  /** @internal When the program is restarted after it has ended. */
+  readonly restartPolicy?: RestartPolicy;
+  /** Stops an attached debugger when this node next runs the program's own code. */
+  readonly stopInside?: (node: NodeId) => void;
+  /** How a disk fault damages the files that the program's records hold. */
+  readonly fileDamage?: FileDamage;
+  /** What a program may observe without declaring it. */
+  readonly printedKinds?: PrintedKinds;
+}
+
+/** The fields that Orrery sets when it loads a scenario's roles. */
+export interface RoleOrigin {
   /** Set on a built-in role if a scenario's own roles use some of its names (scenario/beside-own). */
   readonly goesBy?: OtherNames;
   /** Set on a role that the fault `upgrade` brings: the path of its file, as the scenario writes it. */
   readonly versionFile?: string;
 }
 
+/** The kinds of observations that a program may print. */
 export interface PrintedKinds {
   has(kind: string): boolean;
   /** Those that may be meant by a kind that it does not have. */
   near(kind: string): readonly string[];
 }
 
+/** A request that the owner of a node may make of its actor. */
 export interface OperationDefinition {
   readonly about: string;
   /** Whether it needs the owner's token even where reading does not. */
@@ -191,6 +254,7 @@ export interface OperationDefinition {
   readonly whyEmpty?: string;
 }
 
+/** An operation that a program beside the actor serves. */
 export interface HostedOperation extends OperationDefinition {
   /** @internal Present if it is a request to a program. */
   readonly http?: HttpTraits;
@@ -200,6 +264,7 @@ export interface HostedOperation extends OperationDefinition {
   readonly shown?: (result: Value) => Value;
 }
 
+/** Operations by name. */
 export type OperationDefinitions = Readonly<Record<string, OperationDefinition>>;
 
 /** Maps the names in the role's code to the names that the rest of the run uses. */

@@ -122,7 +122,7 @@ function keepUsableState(workers: Checkpoint['workers'], options: TrainingOption
     };
     return [worker, kept] as const;
   });
-  return Object.fromEntries(states.filter(([, kept]) => Object.keys(kept).length > 0));
+  return Object.fromEntries(states.filter(([, kept]) => takesResidual || Object.keys(kept).length > 0));
 }
 
 function fromModel(folder: string, options: TrainingOptions, input: PrepareInput): Continuation {
