@@ -12,7 +12,7 @@ import { seatPoints } from '../raft/seat.ts';
 import { aggregatorAgreements, aggregatorChart } from './aggregator/chart.ts';
 import type { AggregatorContext } from './aggregator/context.ts';
 import { committeeViewOf } from './aggregator/reseating.ts';
-import { describeWait } from './aggregator/waiting.ts';
+import { describeAggregatorWait } from './aggregator/waiting.ts';
 import { presencePoints } from './presence.ts';
 import { aggregatorTasks } from './tasks.ts';
 
@@ -27,7 +27,7 @@ export const aggregator = defineRole({
   knowsKeysOf: ['worker'],
   followsRoster: true,
   committeeView: (context) => committeeViewOf((context as AggregatorContext).agreement),
-  describeWait: (context) => describeWait(context as AggregatorContext),
+  describeWait: (context) => describeAggregatorWait(context as AggregatorContext),
   tasks: aggregatorTasks,
   records: {
     'leakage-measured': 'a curious aggregator scored membership inference and gradient inversion on what it saw',

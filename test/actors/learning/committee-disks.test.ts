@@ -1,12 +1,14 @@
 /** A minority of members whose disks hang, are full, slow or fail at random times leaves the others with a leader. */
 import { expect, it } from 'vitest';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
-import { hearCommittee, standForElection } from '../../../src/actors/learning/aggregator/agreement.ts';
 import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
 import type { RoleAction } from '../../../src/authoring/actors/define.ts';
 import { altered, withActions } from '../../support/actors/altered-actions.ts';
+import { honestActions } from '../../support/committee/aggregator-actions.ts';
 import { shortcomingsOnBrokenDisks } from '../../support/committee/broken-disks.ts';
 import { seedsFrom } from '../../support/simulations/shipped-scenarios.ts';
+
+const { hearCommittee, standForElection } = honestActions;
 
 it.each(seedsFrom(1, 6))('seed %i', (seed) => {
   expect(shortcomingsOnBrokenDisks(seed)).toEqual([]);

@@ -1,17 +1,16 @@
 /** Roles with a bug each, which the promise that is named must find: a detector that is never tried detects nothing. */
 import { describe, expect, it } from 'vitest';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
-import { hearCommittee, takeSave } from '../../../src/actors/learning/aggregator/agreement.ts';
-import { makePart, takeUpdate } from '../../../src/actors/learning/aggregator/collecting.ts';
 import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
-import { proposeRound } from '../../../src/actors/learning/aggregator/leading.ts';
-import { beginVerifying, takeVerification } from '../../../src/actors/learning/aggregator/verifying.ts';
 import { bootstrap } from '../../../src/actors/learning/bootstrap.ts';
 import { mapRows } from '../../../src/actors/learning/roster.ts';
 import { act, record, type IssuedCommand, type RoleAction } from '../../../src/authoring/actors/define.ts';
 import { altered, withActions } from '../../support/actors/altered-actions.ts';
+import { honestActions } from '../../support/committee/aggregator-actions.ts';
 import { atMs, fault, inRound, nodes, these } from '../../support/learning/training-stories.ts';
 import { simulate, type Simulation } from '../../support/simulations/simulate.ts';
+
+const { hearCommittee, takeSave, makePart, takeUpdate, proposeRound, beginVerifying, takeVerification } = honestActions;
 
 type Action = RoleAction<AggregatorContext, AggregatorEvent>;
 

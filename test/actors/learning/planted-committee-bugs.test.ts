@@ -4,21 +4,21 @@
  */
 import { expect, it } from 'vitest';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
-import { beatAsLeader, hearCommittee, settle, takeSave } from '../../../src/actors/learning/aggregator/agreement.ts';
-import { takeUpdate } from '../../../src/actors/learning/aggregator/collecting.ts';
-import { step, type AggregatorContext, type AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
-import { proposeRound } from '../../../src/actors/learning/aggregator/leading.ts';
-import { takeVerification } from '../../../src/actors/learning/aggregator/verifying.ts';
-import { lookAround } from '../../../src/actors/learning/aggregator/watching.ts';
+import { applyRaftOutcome } from '../../../src/actors/learning/aggregator/agreement.ts';
+import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
+import { actionOf, type EventOf } from '../../../src/actors/learning/aggregator/step.ts';
 import { mapRows, rowOf } from '../../../src/actors/learning/roster.ts';
 import type { RoleAction } from '../../../src/authoring/actors/define.ts';
 import { present } from '../../../src/kernel/assert.ts';
 import { restoreMember } from '../../../src/protocols/learning/round-commit/committee.ts';
 import { roundCommitProtocol } from '../../../src/protocols/learning/round-commit/protocol.ts';
 import { altered, deedOf, withActions } from '../../support/actors/altered-actions.ts';
+import { honestActions } from '../../support/committee/aggregator-actions.ts';
 import { runChaos } from '../../support/committee/chaos-run.ts';
 import { at, committeeOfFive, fault, inRound, theLeader } from '../../support/learning/training-stories.ts';
 import { simulate, type Simulated, type Simulation } from '../../support/simulations/simulate.ts';
+
+const { beatAsLeader, hearCommittee, takeSave, takeUpdate, proposeRound, takeVerification, lookAround } = honestActions;
 
 type Action = RoleAction<AggregatorContext, AggregatorEvent>;
 type Run = (seed: number, roles: NonNullable<Simulation['roles']>) => Simulated;
@@ -116,17 +116,16 @@ it('a takeover that forgets an update is found', () => {
 });
 
 it('a restore from the wrong checkpoint is found', () => {
-  const restoringOldest = step((draft, event) => {
-    if (event.type !== 'restored') return;
-    const { agreement, committee } = draft.context;
-    settle(
-      draft,
+  const restoringOldest = actionOf((step, event: EventOf<'restored'>) => {
+    const { agreement, committee } = step.state;
+    applyRaftOutcome(
+      step,
       restoreMember(
         agreement,
         event.records,
         event.damaged,
         committee,
-        draft.nowUs,
+        step.mono,
         (found) => [...found].sort((a, b) => a.checkpoint.index - b.checkpoint.index)[0],
       ),
     );

@@ -2,11 +2,11 @@
 import { describe, expect, it } from 'vitest';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
 import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
-import { merge } from '../../../src/actors/learning/aggregator/leading.ts';
 import type { RoleAction } from '../../../src/authoring/actors/define.ts';
 import type { Fault, Selection } from '../../../src/faults/faults.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { altered, withActions } from '../../support/actors/altered-actions.ts';
+import { honestActions } from '../../support/committee/aggregator-actions.ts';
 import {
   at,
   atMs,
@@ -83,7 +83,7 @@ it('all of that fits the records of a training whose lists are blobs', () => {
 });
 
 it('a leader that forgets the state is disputed', () => {
-  const forgetful: RoleAction<AggregatorContext, AggregatorEvent> = altered(merge, (honest, given) => {
+  const forgetful: RoleAction<AggregatorContext, AggregatorEvent> = altered(honestActions.merge, (honest, given) => {
     const deed = honest(given);
     const commands = deed.commands!.map((one) =>
       one.type === 'compute' ? { ...one, input: { ...(one.input as ValueMap), state: null } } : one,

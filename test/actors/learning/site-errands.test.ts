@@ -1,13 +1,13 @@
 /** Sites evaluate each model and receive the last one, whoever dies or lies. */
 import { describe, expect, it } from 'vitest';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
-import { siteActions } from '../../../src/actors/learning/aggregator/site-leading.ts';
 import { worker } from '../../../src/actors/learning/worker.ts';
 import type { WorkerContext, WorkerEvent } from '../../../src/actors/learning/worker/context.ts';
 import { errandActions } from '../../../src/actors/learning/worker/site-errands.ts';
 import type { RoleAction } from '../../../src/authoring/actors/define.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { altered, withActions } from '../../support/actors/altered-actions.ts';
+import { honestActions } from '../../support/committee/aggregator-actions.ts';
 import { HospitalProject, hospitals, type Story } from '../../support/learning/hospital-project.ts';
 
 async function passed(training: object = {}, words: object = {}): Promise<Story> {
@@ -143,7 +143,7 @@ describe('the last model', () => {
   });
 
   it('is told from the model before it', async () => {
-    const giveModel = altered(siteActions.giveModel, (honestly, { context, event }) => {
+    const giveModel = altered(honestActions.giveModel, (honestly, { context, event }) => {
       const ledger = { ...context.ledger, model: context.ledger.modelBefore };
       return { commands: honestly({ context: { ...context, ledger }, event }).commands };
     });

@@ -3,7 +3,6 @@
  */
 import { expect, it } from 'vitest';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
-import { takeUpdate } from '../../../src/actors/learning/aggregator/collecting.ts';
 import { builtinRoles } from '../../../src/actors/registry.ts';
 import { systems } from '../../../src/actors/systems.ts';
 import { explain, type Explanation } from '../../../src/analysis/explain/explain.ts';
@@ -14,6 +13,7 @@ import { createRegistry } from '../../../src/scenario/registry.ts';
 import { writeScenario } from '../../end-to-end/scenario-files.ts';
 import { altered, withActions } from '../../support/actors/altered-actions.ts';
 import { systemsOf } from '../../support/actors/systems-of.ts';
+import { honestActions } from '../../support/committee/aggregator-actions.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const text = `name: overtaken
@@ -30,7 +30,7 @@ limits: { virtualTime: 30s }
 
 /** An aggregator that takes whatever comes for the open round. */
 const forgiving = withActions(aggregator, {
-  takeUpdate: altered(takeUpdate, (honestly, { context, event }) =>
+  takeUpdate: altered(honestActions.takeUpdate, (honestly, { context, event }) =>
     honestly({
       context,
       event:

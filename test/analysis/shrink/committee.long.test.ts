@@ -3,8 +3,9 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
-import { hearCommittee, settle } from '../../../src/actors/learning/aggregator/agreement.ts';
-import { step, type AggregatorContext, type AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
+import { applyRaftOutcome } from '../../../src/actors/learning/aggregator/agreement.ts';
+import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
+import { actionOf, type EventOf } from '../../../src/actors/learning/aggregator/step.ts';
 import { builtinRoles } from '../../../src/actors/registry.ts';
 import { shrinkScenario } from '../../../src/analysis/shrink/shrink.ts';
 import { tell } from '../../../src/analysis/shrink/tell.ts';
@@ -14,23 +15,25 @@ import { createRegistry } from '../../../src/scenario/registry.ts';
 import { openScenario, resolveScenario } from '../../../src/scenario/resolve.ts';
 import { altered, withActions } from '../../support/actors/altered-actions.ts';
 import { systemsOf } from '../../support/actors/systems-of.ts';
+import { honestActions } from '../../support/committee/aggregator-actions.ts';
+
+const { hearCommittee } = honestActions;
 
 const text = readFileSync(fileURLToPath(new URL('../../../scenarios/committee-chaos.yaml', import.meta.url)), 'utf8');
 const never = new AbortController().signal;
 const seedsMax = 20;
 
 /** Who restores takes the oldest checkpoint of its disk. */
-const restoringOldest = step((draft, event) => {
-  if (event.type !== 'restored') return;
-  const { agreement, committee } = draft.context;
-  settle(
-    draft,
+const restoringOldest = actionOf((step, event: EventOf<'restored'>) => {
+  const { agreement, committee } = step.state;
+  applyRaftOutcome(
+    step,
     restoreMember(
       agreement,
       event.records,
       event.damaged,
       committee,
-      draft.nowUs,
+      step.mono,
       (found) => [...found].sort((a, b) => a.checkpoint.index - b.checkpoint.index)[0],
     ),
   );

@@ -6,12 +6,14 @@
  */
 import { describe, expect, it } from 'vitest';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
-import { takeUpdate } from '../../../src/actors/learning/aggregator/collecting.ts';
 import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
 import { rowOf } from '../../../src/actors/learning/roster.ts';
 import { altered, withActions } from '../../support/actors/altered-actions.ts';
+import { honestActions } from '../../support/committee/aggregator-actions.ts';
 import { smallCommittee } from './committee-system.ts';
 import { exploreSystem } from './explored.ts';
+
+const { takeUpdate } = honestActions;
 
 const statesMax = 2_000_000;
 

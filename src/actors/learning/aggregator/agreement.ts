@@ -1,4 +1,3 @@
-import { record } from '../../../authoring/actors/define.ts';
 /**
  * An aggregator as a member of the committee: what it receives, saves and proposes there, and what it does once an
  * entry is committed.
@@ -36,116 +35,105 @@ import type {
 import { workersPerCheckpointMax } from '../../../protocols/learning/round-commit/sizes.ts';
 import { committedAfter, entriesAfter, heldIndex } from '../../../protocols/raft/rules.ts';
 import { reportEvaluation } from './assessing.ts';
-import {
-  adopt,
-  hasLargeModel,
-  isLarge,
-  leads,
-  patch,
-  seat,
-  step,
-  type AggregatorArguments,
-  type AggregatorContext,
-  type Draft,
-} from './context.ts';
-import { openNextRound, redivide } from './dividing.ts';
-import { fetchUpdates, letGoOfUpdates } from './exchanging.ts';
-import { beginLeading, endLeading, followMembers, hearMember, leadOn } from './leadership.ts';
-import { ledgerLags, placeList, readCheckpoint, readCohort, writeCheckpoint } from './listing.ts';
-import { noteEvaluation, noteMissedUpdates, runErrand } from './site-errands.ts';
+import { hasLargeModel, isLarge, leads, seat, type AggregatorArguments, type AggregatorContext } from './context.ts';
+import { openNextRound, reassignWorkers } from './dividing.ts';
+import { fetchUpdates, releaseOldUpdates } from './exchanging.ts';
+import { beginLeading, endLeading, followMembers, noteMemberReply, prepareNextRound } from './leadership.ts';
+import { ledgerLags, storeListResult, readCheckpointList, readCohort, writeCheckpointList } from './listing.ts';
+import { noteEvaluation, noteMissedUpdates, announceSiteRequest } from './site-errands.ts';
+import { storeRaftOutcome, type AggregatorStep, type EventOf } from './step.ts';
 
 /** Smaller totals stay in the log until the next checkpoint. */
 const heldTotalBytesMax = 4 * 1024 * 1024;
 
 /** Adopts the outcome of a Raft step, then handles leadership changes and newly committed entries. */
-export function settle(draft: Draft, outcome: Outcome): void {
-  const before = draft.context;
-  adopt(draft, outcome);
-  followLeadership(draft, before);
-  if (draft.context.agreement.members !== before.agreement.members) followMembers(draft);
-  followDecided(draft, before);
+export function applyRaftOutcome(step: AggregatorStep, outcome: Outcome): void {
+  const before = step.state;
+  storeRaftOutcome(step, outcome);
+  followLeadership(step, before);
+  if (step.state.agreement.members !== before.agreement.members) followMembers(step);
+  followCommits(step, before);
 }
 
 /** Applies committed entries to the ledger, then updates the served workers and the open round to match. */
-function followDecided(draft: Draft, before: AggregatorContext): void {
-  applyDecided(draft);
-  readCohort(draft);
-  redivide(draft, before);
+function followCommits(step: AggregatorStep, before: AggregatorContext): void {
+  applyCommittedEntries(step);
+  readCohort(step);
+  reassignWorkers(step, before);
   // If nothing changed, this only resends overdue messages, which a large training leaves to heartbeats and to
   // `lookAround`.
-  const { ledger, workers } = draft.context;
-  if (!isLarge(before) || ledger !== before.ledger || workers !== before.workers) openNextRound(draft);
-  runErrand(draft);
-  fetchUpdates(draft);
+  const { ledger, workers } = step.state;
+  if (!isLarge(before) || ledger !== before.ledger || workers !== before.workers) openNextRound(step);
+  announceSiteRequest(step);
+  fetchUpdates(step);
 }
 
-function followLeadership(draft: Draft, before: AggregatorContext): void {
-  const { leader, self } = draft.context.agreement;
-  if (leader !== null && leader !== self && leader !== before.ledBy) patch(draft, { ledBy: leader });
+function followLeadership(step: AggregatorStep, before: AggregatorContext): void {
+  const { leader, self } = step.state.agreement;
+  if (leader !== null && leader !== self && leader !== before.ledBy) step.set({ ledBy: leader });
   const led = leads(before);
-  const now = leads(draft.context);
-  const sameTerm = before.agreement.term === draft.context.agreement.term;
-  if (led && (!now || !sameTerm)) endLeading(draft);
+  const now = leads(step.state);
+  const sameTerm = before.agreement.term === step.state.agreement.term;
+  if (led && (!now || !sameTerm)) endLeading(step);
   if (!now || (led && sameTerm)) return;
   // This member can send others every model that it holds, also those that other members proposed.
-  let { agreement } = draft.context;
+  let { agreement } = step.state;
   for (const entry of agreement.log) {
     const { index, model, evidence } = entry;
     if (model !== null && evidence === null) {
       agreement = offerEvidence(agreement, index, { kind: 'model', model, ...serverStateOf(entry) });
     }
   }
-  patch(draft, { agreement });
-  beginLeading(draft);
+  step.set({ agreement });
+  beginLeading(step);
 }
 
 /** Applies newly committed entries in order. */
-function applyDecided(draft: Draft): void {
-  const { checkpoint } = draft.context.agreement;
-  if (ledgerLags(draft.context)) {
-    if (checkpoint.list !== undefined) return readCheckpoint(draft);
-    patch(draft, { ledger: checkpoint });
+function applyCommittedEntries(step: AggregatorStep): void {
+  const { checkpoint } = step.state.agreement;
+  if (ledgerLags(step.state)) {
+    if (checkpoint.list !== undefined) return readCheckpointList(step);
+    step.set({ ledger: checkpoint });
   }
-  for (const entry of committedAfter(draft.context.agreement, draft.context.ledger.index)) applyOne(draft, entry);
+  for (const entry of committedAfter(step.state.agreement, step.state.ledger.index)) applyCommittedEntry(step, entry);
 }
 
-function applyOne(draft: Draft, entry: HeldEntry): void {
-  const before = draft.context.ledger;
+function applyCommittedEntry(step: AggregatorStep, entry: HeldEntry): void {
+  const before = step.state.ledger;
   const ledger = applyEntry(before, entry);
-  patch(draft, { ledger });
-  recordDecided(draft, entry, before);
-  recordWorkers(draft, before);
-  if (ledger.evaluation !== before.evaluation) noteEvaluation(draft);
-  if (entry.decree.kind === 'roundClosed' && ledger.round > before.round) closeRound(draft);
-  letGoOfTotal(draft, entry);
+  step.set({ ledger });
+  observeClosedRound(step, entry, before);
+  observeWorkerChanges(step, before);
+  if (ledger.evaluation !== before.evaluation) noteEvaluation(step);
+  if (entry.decree.kind === 'roundClosed' && ledger.round > before.round) finishRound(step);
+  releaseTotal(step, entry);
 }
 
 /** A committed entry is sent with its model, and late claims are compared only with the names of its updates. */
-function letGoOfTotal(draft: Draft, { index, evidence }: HeldEntry): void {
+function releaseTotal(step: AggregatorStep, { index, evidence }: HeldEntry): void {
   if (evidence?.kind !== 'sums' || evidence.total.bytes < heldTotalBytesMax) return;
-  patch(draft, {
-    agreement: offerEvidence(draft.context.agreement, index, { kind: 'updates', updates: evidence.counted }),
+  step.set({
+    agreement: offerEvidence(step.state.agreement, index, { kind: 'updates', updates: evidence.counted }),
   });
 }
 
-function recordDecided(draft: Draft, { decree }: HeldEntry, before: CheckpointState): void {
+function observeClosedRound(step: AggregatorStep, { decree }: HeldEntry, before: CheckpointState): void {
   if (decree.kind !== 'roundClosed' || decree.round !== before.round + 1) return;
   const { round, attendance, admitted, model, evaluation } = decree;
-  const beside = defined({ selected: before.selection?.count, carried: draft.context.ledger.carried });
-  draft.commands.push(record('round-closed', { round, attendance, admitted, weights: model.digest, ...beside }));
-  if (evaluation === undefined || !leads(draft.context)) return;
-  patch(draft, { evaluated: round });
-  reportEvaluation(draft, round, evaluation);
+  const beside = defined({ selected: before.selection?.count, carried: step.state.ledger.carried });
+  step.observe('round-closed', { round, attendance, admitted, weights: model.digest, ...beside });
+  if (evaluation === undefined || !leads(step.state)) return;
+  step.set({ evaluated: round });
+  reportEvaluation(step, round, evaluation);
 }
 
 /** Emits an observation for each worker that was admitted or removed. */
-function recordWorkers({ commands, context }: Draft, before: CheckpointState): void {
-  const { ledger } = context;
+function observeWorkerChanges(step: AggregatorStep, before: CheckpointState): void {
+  const { ledger } = step.state;
   if (ledger.workers === before.workers) return;
   for (const { worker, removed } of changedWorkers(before, ledger)) {
-    commands.push(
-      removed === '' ? record('worker-admitted', { worker }) : record('worker-removed', { worker, reason: removed }),
-    );
+    if (removed === '') step.observe('worker-admitted', { worker });
+    else step.observe('worker-removed', { worker, reason: removed });
   }
 }
 
@@ -153,29 +141,29 @@ function recordWorkers({ commands, context }: Draft, before: CheckpointState): v
  * After a round is committed: releases old updates, takes a checkpoint if one is due, and prepares a leader for the
  * next round.
  */
-function closeRound(draft: Draft): void {
-  noteMissedUpdates(draft);
-  letGoOfUpdates(draft);
-  const { ledger, agreement, committee } = draft.context;
+function finishRound(step: AggregatorStep): void {
+  noteMissedUpdates(step);
+  releaseOldUpdates(step);
+  const { ledger, agreement, committee } = step.state;
   // The log holds the model of each round since the last checkpoint.
-  const every = hasLargeModel(draft.context) ? 1 : committee.checkpointEvery;
-  const isTime = ledger.round % every === 0 || buggify(draft.dice, 'checkpoint each round');
+  const every = hasLargeModel(step.state) ? 1 : committee.checkpointEvery;
+  const isTime = ledger.round % every === 0 || buggify(step.dice, 'checkpoint each round');
   if (isTime && agreement.savingCheckpoint === null) {
-    if (isLarge(draft.context) || ledger.workers.length > workersPerCheckpointMax) writeCheckpoint(draft);
-    else adopt(draft, saveCheckpoint(agreement, ledger));
+    if (isLarge(step.state) || ledger.workers.length > workersPerCheckpointMax) writeCheckpointList(step);
+    else storeRaftOutcome(step, saveCheckpoint(agreement, ledger));
   }
-  if (leads(draft.context)) leadOn(draft);
+  if (leads(step.state)) prepareNextRound(step);
 }
 
 /** Proposes a command, while this member leads. */
 export function proposeCommand(
-  draft: Draft,
+  step: AggregatorStep,
   decree: LogCommand,
   evidence: Evidence | null = null,
   model: BlobRef | null = null,
   server: ServerState = {},
 ): void {
-  settle(draft, propose(draft.context.agreement, decree, evidence, model, server));
+  applyRaftOutcome(step, propose(step.state.agreement, decree, evidence, model, server));
 }
 
 /** Whether a command that matches is in the log and not applied yet. */
@@ -189,58 +177,57 @@ export function isProposed(
 // Actions of the chart.
 
 /** Restores the Raft member from disk. */
-export const restoreSeat = step((draft, event) => {
-  if (event.type !== 'restored') return;
-  const { agreement, committee } = draft.context;
-  const { records, damaged, isDiskUnused } = event;
-  settle(draft, restoreMember(agreement, records, damaged, { ...committee, isDiskUnused }, draft.nowUs));
-});
+function restoreSeat(step: AggregatorStep, { records, damaged, isDiskUnused }: EventOf<'restored'>): void {
+  const { agreement, committee } = step.state;
+  applyRaftOutcome(step, restoreMember(agreement, records, damaged, { ...committee, isDiskUnused }, step.mono));
+}
 
 /** A message of another member. */
-export const hearCommittee = step((draft, event) => {
-  if (!('from' in event)) return;
-  const { agreement, committee } = draft.context;
-  hearMember(draft, event.from, event.type);
-  settle(draft, receive(agreement, event.from, event.message as RoundCommitMessage, committee, draft.nowUs));
-});
+function hearCommittee(step: AggregatorStep, { from, type, message }: EventOf<RoundCommitMessage['kind']>): void {
+  const { agreement, committee } = step.state;
+  noteMemberReply(step, from, type);
+  applyRaftOutcome(step, receive(agreement, from, message, committee, step.mono));
+}
 
-export const standForElection = step((draft) => {
-  const { agreement, abstainsUntilUs = 0 } = draft.context;
-  if (draft.nowUs >= abstainsUntilUs) settle(draft, electionTimedOut(agreement));
-});
-export const askWhereAllStand = step((draft) => settle(draft, askStandings(draft.context.agreement)));
+function standForElection(step: AggregatorStep): void {
+  const { agreement, abstainsUntilUs = 0 } = step.state;
+  if (step.mono >= abstainsUntilUs) applyRaftOutcome(step, electionTimedOut(agreement));
+}
+
+function askWhereAllStand(step: AggregatorStep): void {
+  applyRaftOutcome(step, askStandings(step.state.agreement));
+}
 
 /** The probability per heartbeat. Heartbeats are frequent, so it is low to keep stepping down rare. */
 const givingUpChance = 0.01;
 
-export const beatAsLeader = step((draft) => {
-  if (buggify(draft.dice, 'lead given up', givingUpChance)) {
-    return settle(draft, giveUpLead(draft.context.agreement, 'buggify'));
+function beatAsLeader(step: AggregatorStep): void {
+  if (buggify(step.dice, 'lead given up', givingUpChance)) {
+    return applyRaftOutcome(step, giveUpLead(step.state.agreement, 'buggify'));
   }
-  const { agreement, committee } = draft.context;
-  settle(draft, heartbeatDue(agreement, committee, draft.nowUs));
-});
+  const { agreement, committee } = step.state;
+  applyRaftOutcome(step, heartbeatDue(agreement, committee, step.mono));
+}
 
-export const takeSave = step((draft, event) => {
-  if (event.type !== 'saved') return;
-  settle(draft, takeSaved(draft.context.agreement, event.key, event.ticket, draft.nowUs));
-});
+function takeSave(step: AggregatorStep, { key, ticket }: EventOf<'saved'>): void {
+  applyRaftOutcome(step, takeSaved(step.state.agreement, key, ticket, step.mono));
+}
 
 /** A list of workers was written or read. */
-export const takeList = step((draft, event) => {
-  if (event.type !== 'computed') return;
-  const before = draft.context;
-  placeList(draft, event.key, event.result);
-  followDecided(draft, before);
-});
+function takeList(step: AggregatorStep, { key, result }: EventOf<'computed'>): void {
+  const before = step.state;
+  storeListResult(step, key, result);
+  followCommits(step, before);
+}
 
-export const noteFailedSave = step((draft, event) => {
-  if (event.type !== 'saveFailed') return;
-  patch(draft, { failedSaves: draft.context.failedSaves + 1 });
-  settle(draft, takeSaveFailed(draft.context.agreement, event.key, event.ticket));
-});
+function noteFailedSave(step: AggregatorStep, { key, ticket }: EventOf<'saveFailed'>): void {
+  step.set({ failedSaves: step.state.failedSaves + 1 });
+  applyRaftOutcome(step, takeSaveFailed(step.state.agreement, key, ticket));
+}
 
-export const tryToSaveAgain = step((draft) => settle(draft, saveAgain(draft.context.agreement)));
+function tryToSaveAgain(step: AggregatorStep): void {
+  applyRaftOutcome(step, saveAgain(step.state.agreement));
+}
 
 // Guards of the chart.
 
@@ -251,4 +238,16 @@ export const restartsElectionWait = ({ context, event }: AggregatorArguments): b
   if (!('from' in event) || !isRoundCommitKind(event.type)) return false;
   const { agreement, committee } = context;
   return receive(agreement, event.from, event.message as RoundCommitMessage, committee, event.mono).heard === true;
+};
+
+export const committeeHandlers = {
+  restoreSeat,
+  hearCommittee,
+  standForElection,
+  askWhereAllStand,
+  beatAsLeader,
+  takeSave,
+  takeList,
+  noteFailedSave,
+  tryToSaveAgain,
 };

@@ -1,4 +1,3 @@
-import { compute, record, send } from '../../../authoring/actors/define.ts';
 /**
  * What a leader computes between merging a round and proposing it: the model's evaluation for early stopping, and the
  * workers' utilities for selection. Both are committed with the model, so a change of leader loses neither.
@@ -12,52 +11,44 @@ import type { RoundFindings } from '../../../protocols/learning/round-commit/mes
 import { noteTrialsTask, type NoteTrialsInput } from '../../../protocols/learning/round-commit/selection-tasks.ts';
 import { progressAfter, type Evaluation } from '../../../protocols/learning/training/early-stopping.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
-import { waitedUsOf } from './cohort.ts';
-import {
-  clipOf,
-  patch,
-  step,
-  type AggregatorArguments,
-  type AggregatorContext,
-  type Draft,
-  type Merged,
-} from './context.ts';
+import { cohortWaitUsOf } from './cohort.ts';
+import { clipOf, type AggregatorArguments, type AggregatorContext, type MergeResult } from './context.ts';
+import type { AggregatorStep, EventOf } from './step.ts';
 
-export const evaluateTask = 'learning/evaluate';
+export const evaluateTaskName = 'learning/evaluate';
 
 /** Adds one task's result to the accumulated results of a merge. */
-export const mergedWith = ({ merging }: AggregatorContext, result: Value): Merged => ({
+export const mergeResultWith = ({ merging }: AggregatorContext, result: Value): MergeResult => ({
   ...merging?.merged,
-  ...(result as Merged),
+  ...(result as MergeResult),
 });
 
-const lacksEvaluation = ({ options }: AggregatorContext, { loss }: Merged): boolean =>
+const lacksEvaluation = ({ options }: AggregatorContext, { loss }: MergeResult): boolean =>
   options.earlyStopping !== undefined && options.sites === undefined && loss === undefined;
 
-const lacksHistory = ({ options }: AggregatorContext, { history }: Merged): boolean =>
+const lacksHistory = ({ options }: AggregatorContext, { history }: MergeResult): boolean =>
   selectionNeedsMetrics(options) && history === undefined;
 
 export const assessmentIsDue = ({ context, event }: AggregatorArguments): boolean => {
   if (event.type !== 'computed' || event.key !== context.merging?.key) return false;
-  const merged = mergedWith(context, event.result);
+  const merged = mergeResultWith(context, event.result);
   return lacksEvaluation(context, merged) || lacksHistory(context, merged);
 };
 
 /**
  * Begins the next task, under the key of the merge. The evaluation comes last, because a round can close without it.
  */
-export const assess = step((draft, event) => {
-  if (event.type !== 'computed') return;
+export function assessMerge(step: AggregatorStep, { result }: EventOf<'computed'>): void {
   const {
     ledger,
     options: { model, test, seed },
-  } = draft.context;
-  const merging = present(draft.context.merging, 'the merge that is assessed');
+  } = step.state;
+  const merging = present(step.state.merging, 'the merge that is assessed');
   const { key, parts } = merging;
-  const merged = mergedWith(draft.context, event.result);
-  patch(draft, { merging: { ...merging, merged } });
-  if (!lacksHistory(draft.context, merged)) {
-    return void draft.commands.push(compute(evaluateTask, key, { model, weights: merged.weights, test, seed }));
+  const merged = mergeResultWith(step.state, result);
+  step.set({ merging: { ...merging, merged } });
+  if (!lacksHistory(step.state, merged)) {
+    return step.compute(evaluateTaskName, key, { model, weights: merged.weights, test, seed });
   }
   const { round, list } = present(ledger.selection, 'the selection of a merged round');
   const trials = parts.flatMap(({ counted, utilities = [], tookUs = [] }) =>
@@ -68,15 +59,15 @@ export const assess = step((draft, event) => {
     round,
     selected: list,
     trials,
-    waitedUs: waitedUsOf(draft),
+    waitedUs: cohortWaitUsOf(step),
   };
-  draft.commands.push(compute(noteTrialsTask.name, key, input));
-});
+  step.compute(noteTrialsTask.name, key, input);
+}
 
 /** The fields of a `roundClosed` command for results other than the model. */
-export function findingsOf(
+export function roundFindingsOf(
   context: AggregatorContext,
-  { state, broadcast, history, accuracy, loss, unclipped }: Merged,
+  { state, broadcast, history, accuracy, loss, unclipped }: MergeResult,
 ): RoundFindings {
   const { options, ledger } = context;
   const clip =
@@ -93,9 +84,9 @@ export function findingsOf(
 }
 
 /** Emits the evaluation of a committed round and sends it to the clients. */
-export function reportEvaluation(draft: Draft, round: number, { accuracy, loss }: Evaluation): void {
-  draft.commands.push(record('round-evaluated', { round, accuracy, loss }));
-  for (const client of draft.context.followers) {
-    draft.commands.push(send(client, { kind: 'RoundReported', round, accuracy }));
+export function reportEvaluation(step: AggregatorStep, round: number, { accuracy, loss }: Evaluation): void {
+  step.observe('round-evaluated', { round, accuracy, loss });
+  for (const client of step.state.followers) {
+    step.send(client, { kind: 'RoundReported', round, accuracy });
   }
 }

@@ -9,7 +9,14 @@ import type { ChartAgreement } from '../../../authoring/actors/role-definition.t
  */
 import { diskRegion, seatRegion } from '../../raft/seat.ts';
 import { presenceRegion } from '../presence.ts';
-import { firstContext, hasAllRounds, isOver, leads, type AggregatorContext, type AggregatorEvent } from './context.ts';
+import {
+  firstAggregatorContext,
+  hasAllRounds,
+  isOver,
+  leads,
+  type AggregatorContext,
+  type AggregatorEvent,
+} from './context.ts';
 import { aggregatorSetup } from './setup.ts';
 import { siteTransitions } from './site-leading.ts';
 
@@ -274,7 +281,7 @@ export function aggregatorChart() {
   return aggregatorSetup().createMachine({
     id: 'aggregator',
     type: 'parallel',
-    context: ({ input }) => firstContext(input),
+    context: ({ input }) => firstAggregatorContext(input),
     on: {
       ...siteTransitions,
       JoinRequested: { actions: ['takeApplicant', 'forgetReceipt'] },

@@ -1,16 +1,16 @@
-import { record } from '../../../authoring/actors/define.ts';
-import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
 /**
  * How a member learns the cohort of a round: the workers that were selected for it.
  *
  * The committee decides on a list (selecting.ts), which each member reads by a task. Until it has, all its workers rest
  * and it offers no part. A cohort only grows within its round, so an update that was counted stays valid.
  */
+import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { openSelection } from '../../../protocols/learning/round-commit/ledger.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { mapRows } from '../roster.ts';
-import { patch, type AggregatorContext, type Draft, type DrawOfRound } from './context.ts';
+import type { AggregatorContext, DrawOfRound } from './context.ts';
+import type { AggregatorStep } from './step.ts';
 
 const setOf = rememberedByIdentity((workers: readonly NodeId[]) => new Set(workers));
 
@@ -25,26 +25,27 @@ export const knowsCohort = (context: AggregatorContext): boolean =>
   context.options.selection === undefined || isNewestDraw(context, context.cohort);
 
 /** Whether the open round is known to want an update of this worker. */
-export const isAsked = ({ options, cohort, ledger }: AggregatorContext, worker: NodeId): boolean =>
+export const isSelected = ({ options, cohort, ledger }: AggregatorContext, worker: NodeId): boolean =>
   options.selection === undefined || (cohort?.round === ledger.round + 1 && setOf(cohort.workers).has(worker));
 
 /** The row of a worker, marked as resting unless it is known to be selected for the open round. */
-export function markedByCohort(context: AggregatorContext, row: ServedWorker): ServedWorker {
+export function withRestingFlag(context: AggregatorContext, row: ServedWorker): ServedWorker {
   if (context.options.selection === undefined) return row;
-  const resting = !isAsked(context, row.node);
+  const resting = !isSelected(context, row.node);
   return row.resting === resting ? row : { ...row, resting };
 }
 
 /** The list of a draw was read. */
-export function takeCohort(draft: Draft, { round, draw }: DrawOfRound, workers: readonly NodeId[]): void {
-  const { cohort } = draft.context;
-  patch(draft, {
+export function takeCohort(step: AggregatorStep, { round, draw }: DrawOfRound, workers: readonly NodeId[]): void {
+  const { cohort } = step.state;
+  step.set({
     readingCohort: null,
-    cohort: { round, draw, workers, sinceUs: cohort?.round === round ? cohort.sinceUs : draft.nowUs },
+    cohort: { round, draw, workers, sinceUs: cohort?.round === round ? cohort.sinceUs : step.mono },
   });
-  patch(draft, { workers: mapRows(draft.context.workers, (row) => markedByCohort(draft.context, row)) });
-  draft.commands.push(record('workers-selected', { round, draw, workers }));
+  step.set({ workers: mapRows(step.state.workers, (row) => withRestingFlag(step.state, row)) });
+  step.observe('workers-selected', { round, draw, workers });
 }
 
 /** How long this member has waited for the cohort. */
-export const waitedUsOf = ({ context, nowUs }: Draft): number => Math.round(nowUs - (context.cohort?.sinceUs ?? nowUs));
+export const cohortWaitUsOf = ({ state, mono }: AggregatorStep): number =>
+  Math.round(mono - (state.cohort?.sinceUs ?? mono));

@@ -1,5 +1,3 @@
-import { compute, record, reject, send } from '../../../authoring/actors/define.ts';
-import type { SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
 /**
  * How an aggregator handles its own workers' updates: it takes them, makes one part of them, and offers it to the
  * leader.
@@ -7,6 +5,7 @@ import type { SignedFrame } from '../../../authoring/protocols/signed-frames.ts'
  * A part belongs to one term and one version of the list of serving members, so that no worker can be in two parts that
  * are added up.
  */
+import type { SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
 import { assert, present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
@@ -31,57 +30,53 @@ import {
 } from '../../../protocols/learning/work-sharing/rules.ts';
 import { rowOf, withRow } from '../roster.ts';
 import { awaitsAny, countsAllTaken, hasUpdate } from './attendance.ts';
-import { knowsCohort, waitedUsOf } from './cohort.ts';
+import { knowsCohort, cohortWaitUsOf } from './cohort.ts';
 import {
   isLarge,
   isOver,
   leads,
   needsEachUpdate,
-  patch,
-  step,
-  updateBytesOf,
+  expectedUpdateBytes,
   type AggregatorArguments,
   type AggregatorContext,
-  type Draft,
-  type Summed,
+  type PartSum,
 } from './context.ts';
 import { listFailed } from './contributions.ts';
-import { knowing } from './dividing.ts';
-import { hold } from './exchanging.ts';
-import { noteFailedWorkers, refuse } from './failures.ts';
-import { redirect, refuseSite, update } from './joining.ts';
+import { withKnownRound } from './dividing.ts';
+import { holdUpdate } from './exchanging.ts';
+import { stopIfQuorumIsLost, refuseUpdate } from './failures.ts';
+import { redirectWorker, refuseSite, setWorker } from './joining.ts';
 import { compareStatements } from './removing.ts';
+import type { AggregatorStep, EventOf } from './step.ts';
 
-export const sumTask = 'learning/sum-updates';
-export const inspectTask = 'learning/inspect-updates';
+export const sumTaskName = 'learning/sum-updates';
+export const inspectTaskName = 'learning/inspect-updates';
 
 // Updates.
 
 /** Takes an update into the open round, or says why not. */
-export const takeUpdate = step((draft, event) => {
-  if (event.type !== 'UpdateSubmitted') return;
-  const { from, message } = event;
-  const row = rowOf(draft.context.workers, from);
-  const fault = faultOfUpdate(message, row, awaitedRound(draft.context), updateBytesOf(draft.context));
-  const { options } = draft.context;
-  if (row && options.privacy) patch(draft, { spending: joinSpending([draft.context.spending, message]) });
+function takeUpdate(step: AggregatorStep, { from, message, signed }: EventOf<'UpdateSubmitted'>): void {
+  const row = rowOf(step.state.workers, from);
+  const fault = faultOfUpdate(message, row, awaitedRound(step.state), expectedUpdateBytes(step.state));
+  const { options } = step.state;
+  if (row && options.privacy) step.set({ spending: joinSpending([step.state.spending, message]) });
   const wrongCount = row && options.sites && faultOfCount(message.samples, options.sites);
-  if (wrongCount !== undefined) return refuseSite(draft, from, wrongCount);
+  if (wrongCount !== undefined) return refuseSite(step, from, wrongCount);
   // Its sender compresses in another way and would only repeat it, so the round does not wait.
   const isForeign = options.compression !== undefined && (fault === 'oversizedUpdate' || fault === 'misshapenUpdate');
-  if (isForeign) refuse(draft, from, fault, { detail: describeWrongLength(options, message.update.bytes) });
-  else if (fault !== undefined) draft.commands.push(reject(fault, { from, round: message.round }));
-  if (row === undefined) redirect(draft, from);
+  if (isForeign) refuseUpdate(step, from, fault, { detail: describeWrongLength(options, message.update.bytes) });
+  else if (fault !== undefined) step.reject(fault, { from, round: message.round });
+  if (row === undefined) redirectWorker(step, from);
   const late = fault === 'lateUpdate' && options.compression?.errorFeedback === true && { late: true as const };
   if (isForeign || isAcknowledged(fault)) {
-    draft.commands.push(send(from, { kind: 'UpdateReceived', round: message.round, ...late }));
+    step.send(from, { kind: 'UpdateReceived', round: message.round, ...late });
   }
-  const frame = present(event.signed, 'the signed frame of an update');
+  const frame = present(signed, 'the signed frame of an update');
   if (row !== undefined && isTaken(fault)) {
-    takeInto(draft, knowing(row, message.round, draft.nowUs), message, frame);
+    countUpdate(step, withKnownRound(row, message.round, step.mono), message, frame);
   }
-  compareStatements(draft, from, frame);
-});
+  compareStatements(step, from, frame);
+}
 
 /** The round whose updates count; once the training is over, every update is late. */
 function awaitedRound(context: AggregatorContext): number {
@@ -90,40 +85,40 @@ function awaitedRound(context: AggregatorContext): number {
 }
 
 /** Adds the update's utility for selection, and the time since the model was sent. */
-function withUtility(draft: Draft, { opened }: ServedWorker, taken: TakenUpdate, lossRms = 0): TakenUpdate {
-  const tookUs =
-    opened?.round === draft.context.openRound ? Math.round(draft.nowUs - opened.firstUs) : waitedUsOf(draft);
+function withUtility(step: AggregatorStep, { opened }: ServedWorker, taken: TakenUpdate, lossRms = 0): TakenUpdate {
+  const tookUs = opened?.round === step.state.openRound ? Math.round(step.mono - opened.firstUs) : cohortWaitUsOf(step);
   return { ...taken, utility: Math.min(utilityMax, taken.samples * lossRms), tookUs };
 }
 
-function takeInto(draft: Draft, row: ServedWorker, message: UpdateSubmitted, frame: SignedFrame): void {
+function countUpdate(step: AggregatorStep, row: ServedWorker, message: UpdateSubmitted, frame: SignedFrame): void {
   const { update: sent, samples: claimed, metrics } = message;
   const samples = cappedWeightOf(claimed, row.samples);
   const taken = { update: sent, samples, frame };
-  const isRated = selectionNeedsMetrics(draft.context.options);
-  update(draft, { ...row, update: isRated ? withUtility(draft, row, taken, metrics?.lossRms) : taken });
-  if (needsEachUpdate(draft.context)) hold(draft, draft.context.openRound, sent);
-  draft.commands.push(
-    record('update-counted', { round: draft.context.openRound, worker: row.node, samples, update: sent.blob }),
-  );
+  const isRated = selectionNeedsMetrics(step.state.options);
+  setWorker(step, { ...row, update: isRated ? withUtility(step, row, taken, metrics?.lossRms) : taken });
+  if (needsEachUpdate(step.state)) holdUpdate(step, step.state.openRound, sent);
+  step.observe('update-counted', { round: step.state.openRound, worker: row.node, samples, update: sent.blob });
 }
 
 // The part.
 
 /** Whether the part that was offered last is what the leader wants now. */
-function isCurrent(context: AggregatorContext): boolean {
+function isOfferCurrent(context: AggregatorContext): boolean {
   const { offered, agreement, openRound, requested } = context;
   if (offered === null || offered.term !== agreement.term || offered.version !== agreement.bulletin.version) {
     return false;
   }
   if (offered.round !== openRound || offered.draw !== context.cohort?.draw) return false;
-  const isAsked =
+  const isRequestedAgain =
     requested.term === agreement.term && requested.round === openRound && requested.attempt > offered.attempt;
-  return !isAsked && ((offered.complete && countsAllTaken(context.workers, offered.counted)) || !isComplete(context));
+  return (
+    !isRequestedAgain &&
+    ((offered.complete && countsAllTaken(context.workers, offered.counted)) || !awaitsNoWorker(context))
+  );
 }
 
 /** Whether none of the workers that this member serves is awaited. */
-export function isComplete({ workers }: AggregatorContext): boolean {
+export function awaitsNoWorker({ workers }: AggregatorContext): boolean {
   return !awaitsAny(workers);
 }
 
@@ -137,7 +132,7 @@ export const partIsDue = ({ context }: AggregatorArguments): boolean => {
   if (openRound === 0 || isOver(context) || agreement.leader === null || !knowsCohort(context)) return false;
   if (!agreement.bulletin.serving.includes(agreement.self)) return false;
   if (dividedBy.term !== agreement.term || dividedBy.version !== agreement.bulletin.version) return false;
-  return (isComplete(context) || isRequested(context)) && !isCurrent(context);
+  return (awaitsNoWorker(context) || isRequested(context)) && !isOfferCurrent(context);
 };
 
 /**
@@ -158,49 +153,46 @@ function holdsSameUpdates(
 }
 
 /** Starts making a part from the updates received; with none, or no new one, there is nothing to compute. */
-export const makePart = step((draft) => {
-  const { context } = draft;
+function makePart(step: AggregatorStep): void {
+  const context = step.state;
   const { openRound: round, options, agreement, requested } = context;
   const attempts = context.attempts + 1;
   const { term, bulletin } = agreement;
   const attempt = requested.term === term && requested.round === round ? requested.attempt : 0;
   const making = { key: `part-${round}-${attempts}`, term, version: bulletin.version, round, attempt };
-  patch(draft, { attempts, making });
+  step.set({ attempts, making });
   const updates = context.workers.rows
     .filter(hasUpdate)
     .map(({ node, update: taken }) => ({ worker: node, update: taken.update, samples: taken.samples }));
-  if (updates.length === 0) return offer(draft, { sum: null, samples: 0, fingerprint: 0, counted: [], refused: [] });
+  if (updates.length === 0) return offerPart(step, { sum: null, samples: 0, fingerprint: 0, counted: [], refused: [] });
   const { offered } = context;
   const mayReuse = attempt > Math.min(requestsSummedAgain, 2 * updates.length);
   if (offered !== null && mayReuse && holdsSameUpdates(context, offered, updates.length)) {
-    return offer(draft, { ...offered, counted: updates.map(({ worker }) => worker), refused: [] }, offered.list);
+    return offerPart(step, { ...offered, counted: updates.map(({ worker }) => worker), refused: [] }, offered.list);
   }
   if (options.secureAggregation !== undefined) {
     const transcript = present(context.ledger.selection?.sum, 'the transcript of a secure sum');
-    return void draft.commands.push(
-      compute(addMaskedTask.name, making.key, { options: options.secureAggregation, transcript, updates }),
-    );
+    return step.compute(addMaskedTask.name, making.key, { options: options.secureAggregation, transcript, updates });
   }
-  const task = needsEachUpdate(context) ? inspectTask : sumTask;
+  const task = needsEachUpdate(context) ? inspectTaskName : sumTaskName;
   const form = { model: options.model, ...updateFields(options), ...compressionField(options) };
-  draft.commands.push(compute(task, making.key, { ...form, seed: options.seed, round, updates }));
-});
+  step.compute(task, making.key, { ...form, seed: options.seed, round, updates });
+}
 
 export const isPart = ({ context, event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.making?.key;
 export const nothingIsMade = ({ context }: AggregatorArguments): boolean => context.making === null;
 
-export const takePart = step((draft, event) => {
-  if (event.type !== 'computed') return;
-  const making = present(draft.context.making, 'what a part is made for');
+function takePart(step: AggregatorStep, { result }: EventOf<'computed'>): void {
+  const making = present(step.state.making, 'what a part is made for');
   if (making.summed !== undefined) {
-    return offer(draft, making.summed, (event.result as { readonly list: BlobRef }).list);
+    return offerPart(step, making.summed, (result as { readonly list: BlobRef }).list);
   }
-  const summed = event.result as unknown as Summed;
-  if (!isLarge(draft.context) || summed.counted.length === 0) return offer(draft, summed);
-  patch(draft, { making: { ...making, summed } });
-  draft.commands.push(compute(countedLists.write.name, making.key, { rows: updatesOf(draft.context, summed.counted) }));
-});
+  const summed = result as unknown as PartSum;
+  if (!isLarge(step.state) || summed.counted.length === 0) return offerPart(step, summed);
+  step.set({ making: { ...making, summed } });
+  step.compute(countedLists.write.name, making.key, { rows: updatesOf(step.state, summed.counted) });
+}
 
 /** The updates that these workers have in the open round. */
 function updatesOf({ workers }: AggregatorContext, counted: readonly NodeId[]): readonly CountedUpdate[] {
@@ -215,18 +207,17 @@ function updatesOf({ workers }: AggregatorContext, counted: readonly NodeId[]): 
  * Making a part failed. A device failure is retried; otherwise the part's updates are refused, so that the round
  * continues without them.
  */
-export const giveUpPart = step((draft, event) => {
-  if (event.type !== 'computeFailed') return;
-  const { workers } = draft.context;
-  const making = present(draft.context.making, 'the part that could not be made');
-  assert(event.key === making.key, 'the failed task is not the one that makes the part');
-  patch(draft, { making: null });
-  draft.commands.push(record('task-failed', { task: event.task, round: making.round, reason: event.reason }));
-  if (event.reason === deviceFailed) return;
+function giveUpPart(step: AggregatorStep, { key, task, reason }: EventOf<'computeFailed'>): void {
+  const { workers } = step.state;
+  const making = present(step.state.making, 'the part that could not be made');
+  assert(key === making.key, 'the failed task is not the one that makes the part');
+  step.set({ making: null });
+  step.observe('task-failed', { task, round: making.round, reason });
+  if (reason === deviceFailed) return;
   for (const { node, update: taken } of workers.rows) {
-    if (taken !== null && taken !== 'refused') refuse(draft, node, 'uncountableUpdate');
+    if (taken !== null && taken !== 'refused') refuseUpdate(step, node, 'uncountableUpdate');
   }
-});
+}
 
 /** The fields of a part that worker selection needs. */
 function selectionFields(
@@ -244,21 +235,21 @@ function selectionFields(
 }
 
 /** Offers the part to the leader, unless the term, the list of serving members or the round has changed meanwhile. */
-function offer(
-  draft: Draft,
-  { sum = null, samples = 0, fingerprint = 0, counted, refused }: Summed,
+function offerPart(
+  step: AggregatorStep,
+  { sum = null, samples = 0, fingerprint = 0, counted, refused }: PartSum,
   list?: BlobRef,
 ): void {
-  const making = present(draft.context.making, 'what a part is made for');
-  patch(draft, { making: null });
-  const { agreement, openRound } = draft.context;
+  const making = present(step.state.making, 'what a part is made for');
+  step.set({ making: null });
+  const { agreement, openRound } = step.state;
   const { term, bulletin } = agreement;
   if (making.term !== term || making.version !== bulletin.version || making.round !== openRound) return;
-  for (const { worker, reason, detail } of refused) refuse(draft, worker, reason, { detail });
+  for (const { worker, reason, detail } of refused) refuseUpdate(step, worker, reason, { detail });
   // The sum still contains the update of a worker that was refused meanwhile, so another sum is made without it.
-  const taken = updatesOf(draft.context, counted);
+  const taken = updatesOf(step.state, counted);
   if (taken.length < counted.length) return;
-  const complete = isComplete(draft.context) && draft.context.workers.rows.filter(hasUpdate).length === taken.length;
+  const complete = awaitsNoWorker(step.state) && step.state.workers.rows.filter(hasUpdate).length === taken.length;
   const part: PartOffered = {
     kind: 'PartOffered',
     term,
@@ -271,28 +262,30 @@ function offer(
     sum,
     fingerprint,
     ...(list === undefined ? { counted: taken } : { counted: [], list }),
-    ...selectionFields(draft.context, taken),
-    ...draft.context.spending,
+    ...selectionFields(step.state, taken),
+    ...step.state.spending,
   };
   const offered = { node: agreement.self, ...part, counted: taken };
-  const offers = draft.context.offers.filter(({ round }) => round === making.round);
+  const offers = step.state.offers.filter(({ round }) => round === making.round);
   const isKnown = offers.some((earlier) => earlier.samples === samples && earlier.fingerprint === fingerprint);
   const added = isKnown && making.attempt > requestsSummedAgain ? [] : [{ round: making.round, samples, fingerprint }];
-  patch(draft, { offered, offers: [...offers, ...added] });
-  const failed = listFailed(draft.context);
-  if (leads(draft.context)) {
-    patch(draft, { parts: withRow(draft.context.parts, failed === undefined ? offered : { ...offered, failed }) });
-    noteFailedWorkers(draft);
+  step.set({ offered, offers: [...offers, ...added] });
+  const failed = listFailed(step.state);
+  if (leads(step.state)) {
+    step.set({ parts: withRow(step.state.parts, failed === undefined ? offered : { ...offered, failed }) });
+    stopIfQuorumIsLost(step);
   } else if (agreement.leader !== null) {
-    draft.commands.push(send(agreement.leader, part));
+    step.send(agreement.leader, part);
     // A leader running an older release rejects this frame, but accepts the one above.
-    if (failed !== undefined) draft.commands.push(send(agreement.leader, { ...part, failed }));
+    if (failed !== undefined) step.send(agreement.leader, { ...part, failed });
   }
 }
 
 /** The leader requests a part with the updates received so far. */
-export const noteRequest = step((draft, event) => {
-  if (event.type !== 'PartRequested' || event.from !== draft.context.agreement.leader) return;
-  const { term, round, attempt } = event.message;
-  patch(draft, { requested: { term, round, attempt } });
-});
+function noteRequest(step: AggregatorStep, { from, message }: EventOf<'PartRequested'>): void {
+  if (from !== step.state.agreement.leader) return;
+  const { term, round, attempt } = message;
+  step.set({ requested: { term, round, attempt } });
+}
+
+export const updateHandlers = { takeUpdate, makePart, takePart, giveUpPart, noteRequest };

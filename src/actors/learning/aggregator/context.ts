@@ -1,11 +1,3 @@
-import {
-  act,
-  stampOf,
-  type GuardArguments,
-  type IssuedCommand,
-  type RoleEvent,
-} from '../../../authoring/actors/define.ts';
-import type { SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
 /**
  * The state of an aggregator: its member of the committee, the workers that it serves, and, while it leads, the parts
  * that the others offer.
@@ -14,13 +6,13 @@ import type { SignedFrame } from '../../../authoring/protocols/signed-frames.ts'
  * takes part, and the end. Updates of an open round are in memory; workers keep theirs until the next round opens, so
  * that an aggregator that takes a worker over asks it again.
  */
+import type { GuardArguments, RoleEvent } from '../../../authoring/actors/define.ts';
+import type { SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
-import type { Dice } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { Merger } from '../../../kernel/values/merging.ts';
 import { leastUpdates, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { noteBytesOf } from '../../../ml/strategies/strategy.ts';
 import type { DeviceReport } from '../../../protocols/device-policy/rules.ts';
@@ -28,7 +20,7 @@ import type { MembershipMessage } from '../../../protocols/learning/membership/m
 import type { Pulse } from '../../../protocols/learning/membership/suspicion.ts';
 import type { UnmaskedTotal } from '../../../protocols/learning/private-training/leader-acts.ts';
 import type { ServerState } from '../../../protocols/learning/round-commit/carried.ts';
-import type { Outcome, RoundCommitState } from '../../../protocols/learning/round-commit/committee.ts';
+import type { RoundCommitState } from '../../../protocols/learning/round-commit/committee.ts';
 import { firstLedger } from '../../../protocols/learning/round-commit/ledger.ts';
 import type {
   CheckpointState,
@@ -59,7 +51,7 @@ import { firstAgreement } from './reseating.ts';
 import type { SiteContext } from './site-context.ts';
 
 /** A worker that asked to take part, on its way into the ledger. */
-export type Applicant = { readonly node: NodeId; readonly attempt: number };
+export type JoiningWorker = { readonly node: NodeId; readonly attempt: number };
 /** Another member as a leader watches it. */
 export type WatchedMember = { readonly node: NodeId; readonly pulse: Pulse; readonly suspected: boolean };
 /** A node that keeps asking here although `member` should answer it. `round` is the newest that it got. */
@@ -75,11 +67,11 @@ export type Stray = {
 /** A member that serves no workers, because it did not reach them. */
 export type BypassedMember = { readonly node: NodeId; readonly sinceUs: Micros };
 /** A worker's signed claim to this aggregator as its witness, for one round. */
-export type Claim = { readonly node: NodeId; readonly round: number; readonly frame: SignedFrame };
+export type WitnessClaim = { readonly node: NodeId; readonly round: number; readonly frame: SignedFrame };
 /** A part as the leader holds it. `reading` is the key of the task that reads its list, while one does. */
 export type OfferedPart = PartOffered & { readonly node: NodeId; readonly reading?: string | null };
 /** The result of the task that sums or inspects a member's updates. */
-export type Summed = {
+export type PartSum = {
   readonly sum?: BlobRef | null;
   readonly samples?: number;
   readonly fingerprint?: number;
@@ -87,7 +79,7 @@ export type Summed = {
   readonly refused: readonly { readonly worker: NodeId; readonly reason: string; readonly detail?: string }[];
 };
 /** The results of the leader's tasks for a round: the merge, and those of assessing.ts. */
-export type Merged = ServerState & {
+export type MergeResult = ServerState & {
   readonly weights: BlobRef;
   readonly total?: BlobRef;
   readonly samples?: number;
@@ -98,7 +90,7 @@ export type Merged = ServerState & {
   readonly unclipped?: number;
 };
 /** A leader's secure sum (summing.ts). */
-export type Summing = {
+export type SecureSumState = {
   /** The parts that are being unmasked, and their totals once they are. */
   readonly parts: readonly OfferedPart[];
   readonly totals?: readonly UnmaskedTotal[];
@@ -116,7 +108,7 @@ export type Summing = {
 };
 export type DrawOfRound = { readonly round: number; readonly draw: number };
 /** A draw that a leader began, and how often it had requested parts of that round by then. */
-export type Drawing = {
+export type PendingDraw = {
   readonly key: string;
   readonly term: number;
   readonly round: number;
@@ -126,7 +118,7 @@ export type Drawing = {
 /** A checkpoint without its rows, and the key of the task that writes or reads them. */
 export type ListedCheckpoint = { readonly key: string; readonly checkpoint: CheckpointState };
 /** A request for updates that is under way; its attempt is 0 until it is sent. */
-export type Fetch = {
+export type UpdateFetch = {
   readonly node: NodeId;
   readonly round: number;
   readonly attempt: number;
@@ -134,7 +126,7 @@ export type Fetch = {
   readonly askedUs: Micros;
 };
 /** Two frames by which a worker contradicts itself. */
-export type Proof = { readonly node: NodeId; readonly frames: readonly SignedFrame[] };
+export type EquivocationProof = { readonly node: NodeId; readonly frames: readonly SignedFrame[] };
 
 export interface AggregatorContext extends WithPresence, SiteContext {
   readonly options: TrainingOptions;
@@ -174,26 +166,26 @@ export interface AggregatorContext extends WithPresence, SiteContext {
     readonly round: number;
     readonly attempt: number;
     /** The sum, while the list of its updates is written as a blob. */
-    readonly summed?: Summed;
+    readonly summed?: PartSum;
   } | null;
   /** Counts tasks, so that no two under way have one key. */
   readonly attempts: number;
   /** Updates of recent rounds, for rules that are not sums: from its own workers, and fetched from other members. */
   readonly held: readonly { readonly round: number; readonly update: BlobRef }[];
   /** Requests for updates, at most one per peer. */
-  readonly fetches: Roster<Fetch>;
+  readonly fetches: Roster<UpdateFetch>;
   /** Which peers failed to supply which updates. */
   readonly lacking: readonly { readonly node: NodeId; readonly digest: string }[];
-  readonly claims: Roster<Claim>;
-  readonly proofs: Roster<Proof>;
+  readonly claims: Roster<WitnessClaim>;
+  readonly proofs: Roster<EquivocationProof>;
   /** The entry that is being recomputed; null while none is. */
   readonly verifying: { readonly index: number; readonly term: number; readonly key: string } | null;
   /** Only where lists are blobs: the checkpoints whose lists of workers are being written and read. */
   readonly writing?: ListedCheckpoint | null;
   readonly reading?: ListedCheckpoint | null;
   /** Only where lists are blobs: these replace `claims` and `applicants`, which users' code reads as rosters. */
-  readonly manyClaims?: RosterTree<Claim>;
-  readonly manyApplicants?: RosterTree<Applicant>;
+  readonly manyClaims?: RosterTree<WitnessClaim>;
+  readonly manyApplicants?: RosterTree<JoiningWorker>;
   /**
    * Only where workers are selected: the draw that was read last, since when its round is known, and the one being
    * read.
@@ -213,17 +205,17 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly abstainsUntilUs?: Micros;
 
   // As the leader.
-  readonly drawing?: Drawing;
+  readonly drawing?: PendingDraw;
   /**
    * Only with secure sums: the one under way, the workers that sent no keys for the last one, and how many failed in a
    * row.
    */
-  readonly summing?: Summing | null;
+  readonly summing?: SecureSumState | null;
   readonly absent?: readonly NodeId[];
   readonly failedSums?: number;
   /** Attempts in the open round that failed before masking, although enough workers sent keys. */
   readonly failedAttempts?: number;
-  readonly applicants: Roster<Applicant>;
+  readonly applicants: Roster<JoiningWorker>;
   readonly watched: Roster<WatchedMember>;
   readonly parts: Roster<OfferedPart>;
   /** Counts requests for parts in one round. */
@@ -233,7 +225,7 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly merging: {
     readonly key: string;
     readonly parts: readonly OfferedPart[];
-    readonly merged?: Merged;
+    readonly merged?: MergeResult;
     /** Of a secure sum, whose evidence does not follow from the parts. */
     readonly evidence?: Evidence;
   } | null;
@@ -249,14 +241,17 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly stopReason: string | null;
 }
 
-export type AggregatorEvent = RoleEvent<
-  MembershipMessage | TrainingMessage | RoundCommitMessage | WorkSharingMessage | SecureSumMessage,
-  Leaving
->;
+export type AggregatorMessage =
+  | MembershipMessage
+  | TrainingMessage
+  | RoundCommitMessage
+  | WorkSharingMessage
+  | SecureSumMessage;
+export type AggregatorEvent = RoleEvent<AggregatorMessage, Leaving>;
 /** What the aggregator's guards are called with. */
 export type AggregatorArguments = GuardArguments<AggregatorContext, AggregatorEvent>;
 
-export function firstContext(input: StartInput): AggregatorContext {
+export function firstAggregatorContext(input: StartInput): AggregatorContext {
   const { config } = input;
   const options = trainingOptionsOf(config);
   const committee = committeeOptionsOf(config);
@@ -279,12 +274,12 @@ export function firstContext(input: StartInput): AggregatorContext {
     making: null,
     attempts: 0,
     held: [],
-    fetches: rosterOf<Fetch>([]),
+    fetches: rosterOf<UpdateFetch>([]),
     lacking: [],
-    claims: rosterOf<Claim>([]),
-    proofs: rosterOf<Proof>([]),
+    claims: rosterOf<WitnessClaim>([]),
+    proofs: rosterOf<EquivocationProof>([]),
     verifying: null,
-    applicants: rosterOf<Applicant>([]),
+    applicants: rosterOf<JoiningWorker>([]),
     watched: rosterOf<WatchedMember>([]),
     parts: rosterOf<OfferedPart>([]),
     requests: 0,
@@ -312,7 +307,7 @@ export const hasAllRounds = ({ ledger, options }: AggregatorContext): boolean =>
     ? ledger.round >= options.rounds || ledger.earlyEnd !== undefined
     : hasAllSums(options, ledger);
 /** The length of a well-formed update; that of a plain one is 0 before the training has begun. */
-export const updateBytesOf = ({ ledger, options }: AggregatorContext): number =>
+export const expectedUpdateBytes = ({ ledger, options }: AggregatorContext): number =>
   options.compressedBytes ??
   (options.secureAggregation === undefined
     ? (ledger.model?.bytes ?? 0) * vectorsOfUpdate(options) + noteBytesOf(options.strategy)
@@ -342,44 +337,6 @@ export const clipOf = ({ options: { privacy }, ledger }: AggregatorContext): num
 export const isOver = (context: AggregatorContext): boolean =>
   context.ledger.stopReason !== null || hasAllRounds(context);
 
-/**
- * An action in progress: the context and the commands so far.
- *
- * One input often has several consequences that build on each other: an answer commits an entry, the entry closes a
- * round, the next round opens. Each part takes the draft as the one before left it. Contexts themselves are never
- * changed; the draft holds the newest.
- */
-export interface Draft {
-  context: AggregatorContext;
-  readonly commands: IssuedCommand[];
-  /** The time of the input, on this node's monotonic clock. */
-  readonly nowUs: Micros;
-  /** The randomness of the input. */
-  readonly dice: Dice;
-}
-
-/** An action of the chart, written as changes of a draft. */
-export const step = (write: (draft: Draft, event: AggregatorEvent) => void) =>
-  act<AggregatorContext, AggregatorEvent>(({ context, event }) => {
-    const { mono: nowUs, dice } = stampOf(event);
-    const draft: Draft = { context, commands: [], nowUs, dice };
-    write(draft, event);
-    return { wholeContext: draft.context, commands: draft.commands };
-  });
-
-const merger = new Merger();
-
-/** Changes some fields of the draft's context. */
-export function patch(draft: Draft, fields: Partial<AggregatorContext>): void {
-  draft.context = merger.merge(draft.context, fields);
-}
-
-/** Adopts the state and commands of a Raft step. */
-export function adopt(draft: Draft, outcome: Outcome): void {
-  draft.context = { ...draft.context, agreement: outcome.state };
-  for (const command of outcome.commands) draft.commands.push(command);
-}
-
-export const claimsOf = ({ claims, manyClaims }: AggregatorContext): RosterTree<Claim> => manyClaims ?? claims;
-export const applicantsOf = ({ applicants, manyApplicants }: AggregatorContext): RosterTree<Applicant> =>
+export const claimsOf = ({ claims, manyClaims }: AggregatorContext): RosterTree<WitnessClaim> => manyClaims ?? claims;
+export const applicantsOf = ({ applicants, manyApplicants }: AggregatorContext): RosterTree<JoiningWorker> =>
   manyApplicants ?? applicants;

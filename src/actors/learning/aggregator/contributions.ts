@@ -1,5 +1,5 @@
-import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 /** How a committee finds out which sites count in a round, and whether any does. */
+import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import { joinSpending } from '../../../protocols/learning/private-training/spending.ts';
@@ -8,8 +8,9 @@ import { listedSitesMax } from '../../../protocols/learning/training/contributio
 import { hasFullResult } from '../../../protocols/learning/training/site-metrics.ts';
 import type { FailedWorkers } from '../../../protocols/learning/work-sharing/messages.ts';
 import { failedAmong } from '../../../protocols/learning/work-sharing/rules.ts';
-import { mergedWith } from './assessing.ts';
-import { patch, step, type AggregatorArguments, type AggregatorContext, type OfferedPart } from './context.ts';
+import { mergeResultWith } from './assessing.ts';
+import type { AggregatorArguments, AggregatorContext, OfferedPart } from './context.ts';
+import type { AggregatorStep } from './step.ts';
 
 /** A member's workers that cannot deliver in the open round. */
 export function listFailed({ workers, options }: AggregatorContext): FailedWorkers | undefined {
@@ -58,11 +59,11 @@ export function firstMergeIsEmpty({ context, event }: AggregatorArguments): bool
   const isFirst = hasFullResult(options)
     ? ledger.lineage?.hasMoved !== true
     : ledger.round === (options.resumed?.round ?? 0);
-  return isFirst && isMaskedZero(context, mergedWith(context, event.result).weights);
+  return isFirst && isMaskedZero(context, mergeResultWith(context, event.result).weights);
 }
 
 /** Stops the training, as without masks when every site fails. */
-export const noteEmptyMerge = step((draft) => {
+export function noteEmptyMerge(step: AggregatorStep): void {
   const stopReason = "no site contributed: the masked updates add up to zero, as when every site's training fails";
-  patch(draft, { stopReason: `${stopReason} (their own logs say why)`, merging: null });
-});
+  step.set({ stopReason: `${stopReason} (their own logs say why)`, merging: null });
+}

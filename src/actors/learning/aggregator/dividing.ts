@@ -1,4 +1,3 @@
-import { compute, record, send } from '../../../authoring/actors/define.ts';
 /**
  * How the committee's workers are divided: which ones this aggregator serves, and with which shard of the data.
  *
@@ -23,17 +22,18 @@ import { isUnderWay, lostWithLink, paceAfter, sentNow } from '../../../protocols
 import { membersFor, workersOf, type ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { mapRows, rosterOf, rowOf } from '../roster.ts';
 import { awaitsAny, withWorker } from './attendance.ts';
-import { markedByCohort } from './cohort.ts';
-import { isLarge, isOver, leads, patch, step, type AggregatorContext, type Draft } from './context.ts';
+import { withRestingFlag } from './cohort.ts';
+import { isLarge, isOver, leads, type AggregatorContext } from './context.ts';
+import type { AggregatorStep, EventOf } from './step.ts';
 
-export const cutTask = 'learning/cut-shard';
-export const cutManyTask = 'learning/cut-shards';
+export const cutTaskName = 'learning/cut-shard';
+export const cutManyTaskName = 'learning/cut-shards';
 
 /** The most shards computed concurrently; well below a node's limit on running tasks. */
 const cutsMax = 64;
 
 /** The member that serves a worker now, and the one that witnesses; undefined where no member leads yet. */
-export function serverOf(
+export function membersOfWorker(
   { agreement }: AggregatorContext,
   worker: NodeId,
 ): { server: NodeId; witness: NodeId | null } | undefined {
@@ -45,35 +45,35 @@ export function serverOf(
  * Reassigns workers when the participants or the serving members have changed. An earlier leader's list is not
  * attributed to a new term, because the next leader may give its first list the same version.
  */
-export function redivide(draft: Draft, before: AggregatorContext): void {
-  const { agreement, ledger, dividedBy } = draft.context;
+export function reassignWorkers(step: AggregatorStep, before: AggregatorContext): void {
+  const { agreement, ledger, dividedBy } = step.state;
   const { bulletin, leader } = agreement;
   const given = leader === null ? dividedBy : { term: agreement.term, version: bulletin.version };
   const sameList = dividedBy.term === given.term && dividedBy.version === given.version;
   if (bulletin.serving.length === 0 || (sameList && ledger.workers === before.ledger.workers)) return;
-  if (sameList && isLarge(draft.context)) return followChanges(draft, changedWorkers(before.ledger, ledger));
+  if (sameList && isLarge(step.state)) return reassignChangedWorkers(step, changedWorkers(before.ledger, ledger));
   const served = workersOf(agreement.self, takingPart(ledger), bulletin.serving);
   const rows = served.map(
-    (node) => rowOf(draft.context.workers, node) ?? newlyServed(draft, node, !takesPart(before.ledger, node)),
+    (node) => rowOf(step.state.workers, node) ?? newWorkerRow(step, node, !takesPart(before.ledger, node)),
   );
   const taken = rows.filter(
-    ({ node }) => rowOf(draft.context.workers, node) === undefined && takesPart(before.ledger, node),
+    ({ node }) => rowOf(step.state.workers, node) === undefined && takesPart(before.ledger, node),
   );
-  patch(draft, { workers: rosterOf(rows), dividedBy: given });
-  if (taken.length > 0) draft.commands.push(record('workers-taken-over', { workers: taken.map(({ node }) => node) }));
+  step.set({ workers: rosterOf(rows), dividedBy: given });
+  if (taken.length > 0) step.observe('workers-taken-over', { workers: taken.map(({ node }) => node) });
   // No round may open for these for a long time, and their heartbeats would go elsewhere until they are suspected here.
   for (const { node, resting } of taken) {
-    if (resting === true) draft.commands.push(send(node, { kind: 'Redirected', to: agreement.self }));
+    if (resting === true) step.send(node, { kind: 'Redirected', to: agreement.self });
   }
-  cutShares(draft);
+  cutMissingShards(step);
 }
 
 /**
- * The incremental form of `redivide`: thousands of workers are admitted by hundreds of entries, each of which affects
+ * The incremental form of `reassignWorkers`: thousands of workers are admitted by hundreds of entries, each of which affects
  * only a few.
  */
-function followChanges(draft: Draft, changed: CheckpointState['workers']): void {
-  const { agreement, ledger, workers } = draft.context;
+function reassignChangedWorkers(step: AggregatorStep, changed: CheckpointState['workers']): void {
+  const { agreement, ledger, workers } = step.state;
   const own = new Set(
     workersOf(
       agreement.self,
@@ -82,16 +82,16 @@ function followChanges(draft: Draft, changed: CheckpointState['workers']): void 
     ),
   );
   if (own.size > 0) {
-    const admitted = [...own].filter((node) => takesPart(ledger, node)).map((node) => newlyServed(draft, node, true));
-    patch(draft, { workers: rosterOf([...workers.rows.filter(({ node }) => !own.has(node)), ...admitted]) });
+    const admitted = [...own].filter((node) => takesPart(ledger, node)).map((node) => newWorkerRow(step, node, true));
+    step.set({ workers: rosterOf([...workers.rows.filter(({ node }) => !own.has(node)), ...admitted]) });
   }
-  cutShares(draft);
+  cutMissingShards(step);
 }
 
 /** `fresh`: it has just been admitted, so that it has yet to be told of its share. */
-function newlyServed({ context, nowUs }: Draft, node: NodeId, fresh: boolean): ServedWorker {
+function newWorkerRow({ state: context, mono }: AggregatorStep, node: NodeId, fresh: boolean): ServedWorker {
   const among = present(admissionOf(context.ledger, node), 'the admission of a worker').among;
-  return markedByCohort(context, {
+  return withRestingFlag(context, {
     node,
     among,
     cut: 'wanted',
@@ -99,7 +99,7 @@ function newlyServed({ context, nowUs }: Draft, node: NodeId, fresh: boolean): S
     samples: 0,
     asked: fresh ? { attempt: 0, holding: null } : null,
     holds: !fresh,
-    pulse: firstPulse(nowUs, context.options.heartbeatEvery ?? 1),
+    pulse: firstPulse(mono, context.options.heartbeatEvery ?? 1),
     suspected: false,
     given: null,
     opened: null,
@@ -117,18 +117,18 @@ function dataToCut({ model, train, seed, partition, sites, withoutData }: Aggreg
 }
 
 /** Starts computing the missing shards, up to the concurrency limit. */
-export function cutShares(draft: Draft): void {
-  const { ledger, options, workers } = draft.context;
+export function cutMissingShards(step: AggregatorStep): void {
+  const { ledger, options, workers } = step.state;
   if (!workers.rows.some(({ cut }) => cut === 'wanted')) return;
-  if (isLarge(draft.context)) return cutTogether(draft);
-  let underWay = draft.context.workers.rows.filter(({ cut }) => cut === 'underWay').length;
-  for (const row of draft.context.workers.rows) {
+  if (isLarge(step.state)) return cutShardsTogether(step);
+  let underWay = step.state.workers.rows.filter(({ cut }) => cut === 'underWay').length;
+  for (const row of step.state.workers.rows) {
     if (row.cut !== 'wanted' || underWay >= cutsMax || ledger.workers.length < row.among) continue;
     underWay += 1;
-    const attempts = draft.context.attempts + 1;
-    patch(draft, { attempts, workers: withWorker(draft.context.workers, { ...row, cut: 'underWay' }) });
+    const attempts = step.state.attempts + 1;
+    step.set({ attempts, workers: withWorker(step.state.workers, { ...row, cut: 'underWay' }) });
     const input = { ...dataToCut(options), workers: divisionOf(ledger, row.among), worker: row.node };
-    draft.commands.push(compute(cutTask, cutKey(row.node, attempts), input));
+    step.compute(cutTaskName, cutKey(row.node, attempts), input);
   }
 }
 
@@ -136,18 +136,18 @@ export function cutShares(draft: Draft): void {
  * A task's input lists all workers of a partition, so a large training uses one task per partition, and runs one at a
  * time.
  */
-function cutTogether(draft: Draft): void {
-  const { ledger, options, workers } = draft.context;
+function cutShardsTogether(step: AggregatorStep): void {
+  const { ledger, options, workers } = step.state;
   const among = workers.rows.find((row) => row.cut === 'wanted' && row.among <= ledger.workers.length)?.among;
   if (among === undefined || workers.rows.some(isBeingCut)) return;
   const next = mapRows(workers, (row): ServedWorker =>
     row.cut === 'wanted' && row.among === among ? { ...row, cut: 'underWay' } : row,
   );
-  const attempts = draft.context.attempts + 1;
-  patch(draft, { attempts, workers: next });
+  const attempts = step.state.attempts + 1;
+  step.set({ attempts, workers: next });
   const owners = next.rows.filter(isBeingCut).map(({ node }) => node);
   const input = { ...dataToCut(options), workers: divisionOf(ledger, among), owners };
-  draft.commands.push(compute(cutManyTask, `shares-${attempts}`, input));
+  step.compute(cutManyTaskName, `shares-${attempts}`, input);
 }
 
 export const isBeingCut = ({ cut, leaving }: ServedWorker): boolean => cut === 'underWay' && leaving === null;
@@ -162,45 +162,45 @@ const cutKey = (worker: NodeId, attempt: number): string => `${worker}/${attempt
 export const workerOfCut = (key: string): NodeId => key.slice(0, key.indexOf('/'));
 
 /** Opens the round after the last committed one, unless it is open. */
-export function openNextRound(draft: Draft): void {
-  const { context } = draft;
+export function openNextRound(step: AggregatorStep): void {
+  const context = step.state;
   const { ledger, workers, openRound } = context;
   const round = ledger.round + 1;
   if (isOver(context)) {
-    if (openRound !== 0) patch(draft, { openRound: 0, offered: null });
+    if (openRound !== 0) step.set({ openRound: 0, offered: null });
     return;
   }
   if (ledger.model === null || countTakingPart(ledger) === 0) return;
   if (openRound !== round) {
     const opened = mapRows(workers, (row) =>
-      markedByCohort(context, { ...row, previous: frameOf(row), update: null, failure: null }),
+      withRestingFlag(context, { ...row, previous: frameOf(row), update: null, failure: null }),
     );
-    patch(draft, { openRound: round, workers: opened, offered: null });
-    if (opened.rows.length > 0 || leads(context)) draft.commands.push(record('round-opened', { round }));
-    else patch(draft, { unobservedRound: round });
+    step.set({ openRound: round, workers: opened, offered: null });
+    if (opened.rows.length > 0 || leads(context)) step.observe('round-opened', { round });
+    else step.set({ unobservedRound: round });
   } else if (context.unobservedRound === round && leads(context)) {
     // The leader before may have died without opening this round, so that no member has observed it.
-    patch(draft, { unobservedRound: null });
-    draft.commands.push(record('round-opened', { round }));
+    step.set({ unobservedRound: null });
+    step.observe('round-opened', { round });
   }
-  if (!awaitsAny(draft.context.workers)) return;
-  const { rows, place } = draft.context.workers;
+  if (!awaitsAny(step.state.workers)) return;
+  const { rows, place } = step.state.workers;
   let told: ServedWorker[] | undefined;
   for (let index = 0; index < rows.length; index += 1) {
-    const row = opening(draft, rows[index]!, false);
+    const row = sendOpenRound(step, rows[index]!, false);
     if (row !== undefined) (told ??= rows.slice())[index] = row;
   }
-  if (told !== undefined) patch(draft, { workers: { rows: told, place } });
+  if (told !== undefined) step.set({ workers: { rows: told, place } });
 }
 
 const frameOf = ({ update }: ServedWorker) => (update === null || update === 'refused' ? null : update.frame);
 
-/** Sends the open round to one worker, as `opening` says. */
-export function openFor(draft: Draft, worker: NodeId, isForgotten = false): void {
-  const { workers } = draft.context;
+/** Sends the open round to one worker, as `sendOpenRound` says. */
+export function openRoundFor(step: AggregatorStep, worker: NodeId, isForgotten = false): void {
+  const { workers } = step.state;
   const row = rowOf(workers, worker);
-  const told = row === undefined ? undefined : opening(draft, row, isForgotten);
-  if (told !== undefined) patch(draft, { workers: withWorker(workers, told) });
+  const told = row === undefined ? undefined : sendOpenRound(step, row, isForgotten);
+  if (told !== undefined) step.set({ workers: withWorker(workers, told) });
 }
 
 /**
@@ -208,8 +208,8 @@ export function openFor(draft: Draft, worker: NodeId, isForgotten = false): void
  * earlier round occupies its link, the new model waits; otherwise a slow link would fall further and further behind.
  * `isForgotten`: another member took the worker's update of this round, and this one has not got it.
  */
-function opening(draft: Draft, row: ServedWorker, isForgotten: boolean): ServedWorker | undefined {
-  const { openRound, ledger, options } = draft.context;
+function sendOpenRound(step: AggregatorStep, row: ServedWorker, isForgotten: boolean): ServedWorker | undefined {
+  const { openRound, ledger, options } = step.state;
   if (openRound === 0 || ledger.model === null || row.resting === true) return undefined;
   if (row.cut !== 'known' || !row.holds || row.suspected || row.update !== null || row.leaving !== null) {
     return undefined;
@@ -218,14 +218,14 @@ function opening(draft: Draft, row: ServedWorker, isForgotten: boolean): ServedW
   if (knownRound >= openRound && !isForgotten) return undefined;
   const isSame = opened?.round === openRound;
   const fillsLine = opened !== null && opened.bytes > 0 && opened.round > knownRound;
-  if ((isSame || fillsLine) && isUnderWay(opened, pace, isSame ? options.resendAfter : 0, draft.nowUs)) {
+  if ((isSame || fillsLine) && isUnderWay(opened, pace, isSame ? options.resendAfter : 0, step.mono)) {
     return undefined;
   }
-  const witness = serverOf(draft.context, row.node)?.witness ?? null;
+  const witness = membersOfWorker(step.state, row.node)?.witness ?? null;
   const message = { kind: 'RoundOpened', round: openRound, weights: ledger.model, witness } as const;
   const broadcast = ledger.carried?.broadcast;
-  draft.commands.push(send(row.node, broadcast === undefined ? message : { ...message, broadcast }));
-  const transfer = sentNow(isSame ? opened : null, ledger.model.bytes + (broadcast?.bytes ?? 0), draft.nowUs);
+  step.send(row.node, broadcast === undefined ? message : { ...message, broadcast });
+  const transfer = sentNow(isSame ? opened : null, ledger.model.bytes + (broadcast?.bytes ?? 0), step.mono);
   return { ...row, opened: { round: openRound, ...transfer } };
 }
 
@@ -233,7 +233,7 @@ function opening(draft: Draft, row: ServedWorker, isForgotten: boolean): ServedW
  * Updates a worker's row with the newest round that it reports, and the transfer time estimate if that confirms a
  * delivery.
  */
-export function knowing(row: ServedWorker, round: number, nowUs: Micros): ServedWorker {
+export function withKnownRound(row: ServedWorker, round: number, nowUs: Micros): ServedWorker {
   const { opened, pace, knownRound } = row;
   if (round === knownRound) return row;
   const hasArrived = opened !== null && opened.bytes > 0 && opened.round === round;
@@ -241,11 +241,11 @@ export function knowing(row: ServedWorker, round: number, nowUs: Micros): Served
 }
 
 /** A link went down or refused a frame: transfers in flight to that node may be resent. */
-export const noteLostLink = step((draft, event) => {
-  const node = event.type === 'linkDown' ? event.peer : event.type === 'sendRefused' ? event.to : undefined;
-  const row = node === undefined ? undefined : rowOf(draft.context.workers, node);
+export function noteLostLink(step: AggregatorStep, event: EventOf<'linkDown' | 'sendRefused'>): void {
+  const node = event.type === 'linkDown' ? event.peer : event.to;
+  const row = rowOf(step.state.workers, node);
   if (row === undefined) return;
-  patch(draft, {
-    workers: withWorker(draft.context.workers, { ...row, given: null, opened: lostWithLink(row.opened) }),
+  step.set({
+    workers: withWorker(step.state.workers, { ...row, given: null, opened: lostWithLink(row.opened) }),
   });
-});
+}

@@ -1,5 +1,3 @@
-import { reject, send } from '../../../authoring/actors/define.ts';
-import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
 /**
  * How members get each other's updates, where the aggregation rule is not a sum and so needs them all.
  *
@@ -7,6 +5,7 @@ import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts
  * member that served the worker for a few at a time, with one request per peer: all updates of a round at once would
  * fill the links for longer than nodes wait for a heartbeat.
  */
+import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { buggify } from '../../../kernel/node/buggify.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -20,14 +19,12 @@ import {
   leads,
   mergesAlone,
   needsEachUpdate,
-  patch,
-  step,
-  updateBytesOf,
+  expectedUpdateBytes,
   type AggregatorContext,
-  type Draft,
-  type Fetch,
+  type UpdateFetch,
 } from './context.ts';
-import { serverOf } from './dividing.ts';
+import { membersOfWorker } from './dividing.ts';
+import type { AggregatorStep, EventOf } from './step.ts';
 
 /** Bytes of one answer, which delays all frames behind it: 63 ms at 100 Mbit/s. */
 const bytesPerAnswerMax = 786_432;
@@ -39,17 +36,17 @@ const byDigest = rememberedByIdentity(
 );
 
 /** Keeps an update of a round, for this member and for others that ask for it. */
-export function hold(draft: Draft, round: number, update: BlobRef): void {
-  const { held } = draft.context;
-  if (!held.some((one) => one.update.blob === update.blob)) patch(draft, { held: [...held, { round, update }] });
+export function holdUpdate(step: AggregatorStep, round: number, update: BlobRef): void {
+  const { held } = step.state;
+  if (!held.some((one) => one.update.blob === update.blob)) step.set({ held: [...held, { round, update }] });
 }
 
 /** Releases the updates of rounds that are over. */
-export function letGoOfUpdates(draft: Draft): void {
-  const { held, ledger } = draft.context;
-  const roundsKept = mergesAlone(draft.context) ? 0 : decidedRoundsKept;
+export function releaseOldUpdates(step: AggregatorStep): void {
+  const { held, ledger } = step.state;
+  const roundsKept = mergesAlone(step.state) ? 0 : decidedRoundsKept;
   const kept = held.filter(({ round }) => round > ledger.round - roundsKept);
-  if (kept.length < held.length) patch(draft, { held: kept });
+  if (kept.length < held.length) step.set({ held: kept });
 }
 
 /** Updates as a rule takes them; undefined while this member lacks one. */
@@ -84,7 +81,9 @@ function wantedUpdates(context: AggregatorContext): readonly Wanted[] {
   const ofEntry = entry.evidence.updates.filter(isLacking).map(({ worker, digest }) => ({
     round,
     digest,
-    peers: [serverOf(context, worker)?.server, agreement.leader].filter((peer) => peer !== undefined && peer !== null),
+    peers: [membersOfWorker(context, worker)?.server, agreement.leader].filter(
+      (peer) => peer !== undefined && peer !== null,
+    ),
   }));
   return [...ofParts, ...ofEntry].map((one) => ({
     ...one,
@@ -93,86 +92,82 @@ function wantedUpdates(context: AggregatorContext): readonly Wanted[] {
 }
 
 /** How many updates are asked for at once: as many as fit an answer, and one at least. */
-function updatesPerRequest({ context, dice }: Draft): number {
+function updatesPerRequest({ state, dice }: AggregatorStep): number {
   if (buggify(dice, 'one update a request')) return 1;
-  const fitting = Math.floor(bytesPerAnswerMax / Math.max(1, updateBytesOf(context)));
+  const fitting = Math.floor(bytesPerAnswerMax / Math.max(1, expectedUpdateBytes(state)));
   return Math.min(updatesPerAnswerMax, Math.max(1, fitting));
 }
 
 /** Requests missing updates from peers that have no request pending. */
-export function fetchUpdates(draft: Draft): void {
-  if (!needsEachUpdate(draft.context) && nextEntryToVerify(draft.context.agreement)?.evidence?.kind !== 'updates') {
-    return;
-  }
-  for (const { round, digest, peers } of wantedUpdates(draft.context)) {
-    const { fetches, lacking } = draft.context;
+export function fetchUpdates(step: AggregatorStep): void {
+  if (!needsEachUpdate(step.state) && nextEntryToVerify(step.state.agreement)?.evidence?.kind !== 'updates') return;
+  for (const { round, digest, peers } of wantedUpdates(step.state)) {
+    const { fetches, lacking } = step.state;
     if (fetches.rows.some(({ digests }) => digests.includes(digest))) continue;
     const peer = peers.find((node) => !lacking.some((one) => one.node === node && one.digest === digest));
     if (peer === undefined) continue;
     const known = rowOf(fetches, peer);
     if (known === undefined) {
-      patch(draft, {
-        fetches: withRow(fetches, { node: peer, round, attempt: 0, digests: [digest], askedUs: draft.nowUs }),
+      step.set({
+        fetches: withRow(fetches, { node: peer, round, attempt: 0, digests: [digest], askedUs: step.mono }),
       });
-    } else if (known.attempt === 0 && known.round === round && known.digests.length < updatesPerRequest(draft)) {
-      patch(draft, { fetches: withRow(fetches, { ...known, digests: [...known.digests, digest] }) });
+    } else if (known.attempt === 0 && known.round === round && known.digests.length < updatesPerRequest(step)) {
+      step.set({ fetches: withRow(fetches, { ...known, digests: [...known.digests, digest] }) });
     }
   }
-  for (const row of draft.context.fetches.rows) if (row.attempt === 0) ask(draft, row);
+  for (const row of step.state.fetches.rows) if (row.attempt === 0) sendFetch(step, row);
 }
 
 /** Sends a request that was put together in this step. */
-function ask(draft: Draft, row: Fetch): void {
-  const attempt = draft.context.attempts + 1;
-  patch(draft, { attempts: attempt, fetches: withRow(draft.context.fetches, { ...row, attempt }) });
-  draft.commands.push(send(row.node, { kind: 'UpdatesRequested', round: row.round, attempt, digests: row.digests }));
+function sendFetch(step: AggregatorStep, row: UpdateFetch): void {
+  const attempt = step.state.attempts + 1;
+  step.set({ attempts: attempt, fetches: withRow(step.state.fetches, { ...row, attempt }) });
+  step.send(row.node, { kind: 'UpdatesRequested', round: row.round, attempt, digests: row.digests });
 }
 
 /** Another member lacks updates: it gets those that are here. */
-export const giveUpdates = step((draft, event) => {
-  if (event.type !== 'UpdatesRequested') return;
-  const { from, message } = event;
-  if (!isPeer(draft.context.agreement, from)) {
-    return void draft.commands.push(reject('foreignMember', { from }));
+function giveUpdates(step: AggregatorStep, { from, message }: EventOf<'UpdatesRequested'>): void {
+  if (!isPeer(step.state.agreement, from)) {
+    return step.reject('foreignMember', from);
   }
   const { round, attempt, digests } = message;
-  const updates = draft.context.held.map(({ update }) => update).filter(({ blob }) => digests.includes(blob));
-  draft.commands.push(send(from, { kind: 'UpdatesSent', round, attempt, updates }));
-});
+  const updates = step.state.held.map(({ update }) => update).filter(({ blob }) => digests.includes(blob));
+  step.send(from, { kind: 'UpdatesSent', round, attempt, updates });
+}
 
 /** An answer to this member's own request; updates that are not in it have to come from another member. */
-export const takeUpdates = step((draft, event) => {
-  if (event.type !== 'UpdatesSent') return;
-  const { from, message } = event;
-  const row = rowOf(draft.context.fetches, from);
+function takeUpdates(step: AggregatorStep, { from, message }: EventOf<'UpdatesSent'>): void {
+  const row = rowOf(step.state.fetches, from);
   if (row === undefined || row.attempt !== message.attempt) {
-    return void draft.commands.push(reject('unaskedUpdates', { from }));
+    return step.reject('unaskedUpdates', from);
   }
-  patch(draft, { fetches: withoutRow(draft.context.fetches, from) });
-  const updateBytes = updateBytesOf(draft.context);
+  step.set({ fetches: withoutRow(step.state.fetches, from) });
+  const updateBytes = expectedUpdateBytes(step.state);
   for (const update of message.updates) {
-    if (row.digests.includes(update.blob) && update.bytes === updateBytes) hold(draft, row.round, update);
+    if (row.digests.includes(update.blob) && update.bytes === updateBytes) holdUpdate(step, row.round, update);
   }
-  noteLacking(draft, row);
-  fetchUpdates(draft);
-});
+  noteLacking(step, row);
+  fetchUpdates(step);
+}
 
 /** A member that did not send an update is not asked for it again soon. */
-function noteLacking(draft: Draft, { node, digests }: Fetch): void {
-  const missing = digests.filter((digest) => !byDigest(draft.context.held).has(digest));
+function noteLacking(step: AggregatorStep, { node, digests }: UpdateFetch): void {
+  const missing = digests.filter((digest) => !byDigest(step.state.held).has(digest));
   if (missing.length > 0) {
-    patch(draft, { lacking: [...draft.context.lacking, ...missing.map((digest) => ({ node, digest }))] });
+    step.set({ lacking: [...step.state.lacking, ...missing.map((digest) => ({ node, digest }))] });
   }
 }
 
 /** From time to time: requests that were not answered are given up, and all members may be asked again. */
-export function fetchAgain(draft: Draft): void {
-  const { fetches, options, lacking } = draft.context;
-  const isLost = ({ askedUs }: Fetch): boolean => draft.nowUs - askedUs > options.resendAfter;
-  if (lacking.length > 0) patch(draft, { lacking: [] });
+export function retryFetches(step: AggregatorStep): void {
+  const { fetches, options, lacking } = step.state;
+  const isLost = ({ askedUs }: UpdateFetch): boolean => step.mono - askedUs > options.resendAfter;
+  if (lacking.length > 0) step.set({ lacking: [] });
   for (const row of fetches.rows.filter(isLost)) {
-    patch(draft, { fetches: withoutRow(draft.context.fetches, row.node) });
-    noteLacking(draft, row);
+    step.set({ fetches: withoutRow(step.state.fetches, row.node) });
+    noteLacking(step, row);
   }
-  fetchUpdates(draft);
+  fetchUpdates(step);
 }
+
+export const exchangeHandlers = { giveUpdates, takeUpdates };

@@ -1,4 +1,3 @@
-import { record, reject } from '../../../authoring/actors/define.ts';
 /**
  * Handles a round in which workers cannot deliver: it closes without them, and where the others are too few for any
  * round, the training ends with the reason that they gave.
@@ -10,52 +9,50 @@ import { countTakingPart } from '../../../protocols/learning/round-commit/ledger
 import { whyNoQuorum, type ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { rowOf } from '../roster.ts';
 import { withWorker } from './attendance.ts';
-import { patch, type Draft } from './context.ts';
 import { offeredParts } from './leadership.ts';
+import type { AggregatorStep } from './step.ts';
 
 /** User-facing explanations for updates that cannot be summed. */
-const wordsOfFaults: Readonly<Record<string, string>> = {
+const faultExplanations: Readonly<Record<string, string>> = {
   nonFiniteUpdate: 'training diverged: updates hold numbers that are not finite; lower the learning rate',
   overflowingUpdate: 'training diverged: updates are too large to be merged; lower the learning rate',
   uncountableUpdate: 'their updates could not be added up',
 };
 
 /** `detail` says what is wrong with the bytes of a compressed update. */
-export function refuse(
-  draft: Draft,
+export function refuseUpdate(
+  step: AggregatorStep,
   worker: NodeId,
   reason: string,
   said: { failure?: string; detail?: string | undefined } = {},
 ): void {
-  const { detail, failure = detail ?? wordsOfFaults[reason] ?? reason } = said;
-  const row = rowOf(draft.context.workers, worker);
+  const { detail, failure = detail ?? faultExplanations[reason] ?? reason } = said;
+  const row = rowOf(step.state.workers, worker);
   if (row !== undefined) {
-    patch(draft, { workers: withWorker(draft.context.workers, { ...row, update: 'refused', failure }) });
+    step.set({ workers: withWorker(step.state.workers, { ...row, update: 'refused', failure }) });
   }
-  const round = draft.context.openRound;
-  draft.commands.push(
-    reject(reason, { from: worker, round }),
-    record('update-refused', { round, worker, reason, ...defined({ detail }) }),
-  );
+  const round = step.state.openRound;
+  step.reject(reason, { from: worker, round });
+  step.observe('update-refused', { round, worker, reason, ...defined({ detail }) });
 }
 
 /** A worker says that it has no update of the open round and never will: the round does not wait for one. */
-export function takeFailure(draft: Draft, row: ServedWorker, round: number, failure: string): void {
-  if (round !== draft.context.openRound || row.update !== null || row.resting === true) return;
-  refuse(draft, row.node, 'failedTraining', { failure });
+export function takeTrainingFailure(step: AggregatorStep, row: ServedWorker, round: number, failure: string): void {
+  if (round !== step.state.openRound || row.update !== null || row.resting === true) return;
+  refuseUpdate(step, row.node, 'failedTraining', { failure });
 }
 
 /** Stops the training where so many workers cannot deliver that no round closes any more. */
-export function noteFailedWorkers(draft: Draft): void {
-  const { ledger, options } = draft.context;
+export function stopIfQuorumIsLost(step: AggregatorStep): void {
+  const { ledger, options } = step.state;
   // Selected workers that fail are replaced for as long as there are others (selecting.ts).
-  if (options.selection === undefined) stopIfTooManyFailed(draft, countTakingPart(ledger), options.quorum);
+  if (options.selection === undefined) stopIfTooManyFailed(step, countTakingPart(ledger), options.quorum);
 }
 
 /** The same, where a round needs this share of this many workers. */
-export function stopIfTooManyFailed(draft: Draft, admitted: number, share: number): void {
-  const { options, stopReason } = draft.context;
-  const failed = offeredParts(draft.context)
+export function stopIfTooManyFailed(step: AggregatorStep, admitted: number, share: number): void {
+  const { options, stopReason } = step.state;
+  const failed = offeredParts(step.state)
     .map((part) => part.failed)
     .filter((workers) => workers !== undefined);
   if (failed.length === 0 || stopReason !== null) return;
@@ -65,5 +62,5 @@ export function stopIfTooManyFailed(draft: Draft, admitted: number, share: numbe
     byzantine: options.byzantine,
     canServe: (updates) => refusalOf(options.aggregate, updates) === undefined,
   });
-  if (reason !== undefined) patch(draft, { stopReason: reason });
+  if (reason !== undefined) step.set({ stopReason: reason });
 }

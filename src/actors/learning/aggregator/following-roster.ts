@@ -1,4 +1,3 @@
-import { record } from '../../../authoring/actors/define.ts';
 /**
  * What an aggregator does when the roster changes.
  *
@@ -10,21 +9,21 @@ import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { admissionOf, takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { listsAreBlobs } from '../../../protocols/learning/round-commit/sizes.ts';
 import { rowOf } from '../roster.ts';
-import { adopt, patch, step, type AggregatorContext, type Draft } from './context.ts';
+import type { AggregatorContext } from './context.ts';
 import { askForRemoval } from './removing.ts';
-import { wishForRoster } from './reseating.ts';
+import { membersAfterRoster } from './reseating.ts';
+import { storeRaftOutcome, type AggregatorStep, type EventOf } from './step.ts';
 
 const isWorker = (node: NodeId): boolean => parseNodeId(node)?.role === 'worker';
 
-export const followRoster = step((draft, event) => {
-  if (event.type !== 'rosterChanged') return;
-  adopt(draft, wishForRoster(draft.context.agreement, event));
-  if (event.decliners !== undefined) patch(draft, { decliners: event.decliners });
-  followWorkers(draft, event);
-});
+export function followRoster(step: AggregatorStep, event: EventOf<'rosterChanged'>): void {
+  storeRaftOutcome(step, membersAfterRoster(step.state.agreement, event));
+  if (event.decliners !== undefined) step.set({ decliners: event.decliners });
+  followWorkers(step, event);
+}
 
-function followWorkers(draft: Draft, { nodes, removed, publicKeys }: RosterChanged): void {
-  const { declaredWorkers, foundingWorkers = declaredWorkers, decliners = [], ledger } = draft.context;
+function followWorkers(step: AggregatorStep, { nodes, removed, publicKeys }: RosterChanged): void {
+  const { declaredWorkers, foundingWorkers = declaredWorkers, decliners = [], ledger } = step.state;
   const removedWorkers = removed.filter(isWorker);
   // A founder that has yet to redeem its invitation is awaited, although the roster lacks it.
   const listed = Math.max(nodes.filter(isWorker).length, foundingWorkers - removedWorkers.length);
@@ -35,13 +34,13 @@ function followWorkers(draft: Draft, { nodes, removed, publicKeys }: RosterChang
   const expected = Math.max(1, listed - declining.length);
   // The number of founders has decided the version of the protocol.
   const keepsVersion = listsAreBlobs(expected) === listsAreBlobs(foundingWorkers);
-  patch(draft, {
+  step.set({
     publicKeys,
     foundingWorkers,
     removedWorkers,
     declaredWorkers: keepsVersion ? expected : declaredWorkers,
   });
-  dropRemovedWorkers(draft);
+  dropRemovedWorkers(step);
 }
 
 /** A site may decline after a restart. One that still speaks has taken that back, and the list has yet to say so. */
@@ -51,11 +50,11 @@ function listSilentDecliners({ decliners = [], workers, options }: AggregatorCon
 }
 
 /** The periodic check repeats this, because a worker may be admitted, or handed to this member, after its removal. */
-export function dropRemovedWorkers(draft: Draft): void {
-  for (const worker of [...(draft.context.removedWorkers ?? []), ...listSilentDecliners(draft.context)]) {
-    const { ledger, workers } = draft.context;
+export function dropRemovedWorkers(step: AggregatorStep): void {
+  for (const worker of [...(step.state.removedWorkers ?? []), ...listSilentDecliners(step.state)]) {
+    const { ledger, workers } = step.state;
     if (!takesPart(ledger, worker) || rowOf(workers, worker)?.leaving !== null) continue;
-    draft.commands.push(record('worker-left', { worker }));
-    askForRemoval(draft, worker, 'left', []);
+    step.observe('worker-left', { worker });
+    askForRemoval(step, worker, 'left', []);
   }
 }

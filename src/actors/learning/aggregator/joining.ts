@@ -1,4 +1,3 @@
-import { record, reject, send } from '../../../authoring/actors/define.ts';
 /**
  * How workers join and leave: requests, shares of the data, confirmations, departures.
  *
@@ -27,122 +26,125 @@ import {
   applicantsOf,
   isLarge,
   leads,
-  patch,
-  step,
   type AggregatorArguments,
   type AggregatorContext,
-  type Applicant,
-  type Draft,
+  type JoiningWorker,
 } from './context.ts';
-import { cutManyTask, cutShares, cutTask, isBeingCut, knowing, openFor, serverOf, workerOfCut } from './dividing.ts';
-import { takeFailure } from './failures.ts';
+import {
+  cutManyTaskName,
+  cutMissingShards,
+  cutTaskName,
+  isBeingCut,
+  withKnownRound,
+  openRoundFor,
+  membersOfWorker,
+  workerOfCut,
+} from './dividing.ts';
+import { takeTrainingFailure } from './failures.ts';
 import { ledgerLags } from './listing.ts';
 import { noteStrayHeartbeat, noteStrayRequest } from './reaching.ts';
 import { askForRemoval } from './removing.ts';
+import type { AggregatorStep, EventOf } from './step.ts';
 
 /** Replaces what is known of a served worker. */
-export function update(draft: Draft, row: ServedWorker): void {
-  draft.context = { ...draft.context, workers: withWorker(draft.context.workers, row) };
+export function setWorker(step: AggregatorStep, row: ServedWorker): void {
+  step.set({ workers: withWorker(step.state.workers, row) });
 }
 
 // Requests.
 
 /** A worker asks to take part. It may ask again and again, and after a restart. */
-export const takeApplicant = step((draft, event) => {
-  if (event.type !== 'JoinRequested') return;
-  const { from, message } = event;
-  if (parseNodeId(from)?.role !== 'worker') return void draft.commands.push(reject('foreignApplicant', { from }));
-  const row = rowOf(draft.context.workers, from);
-  if (row !== undefined) return answerApplicant(draft, row, message);
-  if (draft.context.ledger.model !== null) noteStrayRequest(draft, from, message.attempt);
-  const admitted = admissionOf(draft.context.ledger, from);
-  if (admitted === undefined || admitted.removed === 'left') return apply(draft, from, message);
-  if (admitted.removed === 'emptyShare') return refuseShare(draft, from, message.attempt);
-  if (admitted.removed !== '') draft.commands.push(reject('foreignApplicant', { from }));
-  else redirect(draft, from);
-});
+function takeApplicant(step: AggregatorStep, { from, message }: EventOf<'JoinRequested'>): void {
+  if (parseNodeId(from)?.role !== 'worker') return step.reject('foreignApplicant', from);
+  const row = rowOf(step.state.workers, from);
+  if (row !== undefined) return answerApplicant(step, row, message);
+  if (step.state.ledger.model !== null) noteStrayRequest(step, from, message.attempt);
+  const admitted = admissionOf(step.state.ledger, from);
+  if (admitted === undefined || admitted.removed === 'left') return registerApplicant(step, from, message);
+  if (admitted.removed === 'emptyShare') return sendEmptyShard(step, from, message.attempt);
+  if (admitted.removed !== '') step.reject('foreignApplicant', from);
+  else redirectWorker(step, from);
+}
 
 /** Answers a worker that this aggregator serves with its shard, now or once that is computed. */
-function answerApplicant(draft: Draft, row: ServedWorker, { attempt, holding }: JoinRequested): void {
+function answerApplicant(step: AggregatorStep, row: ServedWorker, { attempt, holding }: JoinRequested): void {
   // A restarted worker has forgotten the open round, so it may be sent again at once.
-  update(draft, { ...row, asked: { attempt, holding }, opened: null, knownRound: 0, holds: false });
-  tellShare(draft, row.node);
+  setWorker(step, { ...row, asked: { attempt, holding }, opened: null, knownRound: 0, holds: false });
+  sendShard(step, row.node);
 }
 
 /**
  * Tells a worker of its share, if it asked and the share is known; one that it holds, or that is on its way, is not
  * sent again.
  */
-function tellShare(draft: Draft, worker: NodeId): void {
-  const row = rowOf(draft.context.workers, worker);
+function sendShard(step: AggregatorStep, worker: NodeId): void {
+  const row = rowOf(step.state.workers, worker);
   if (row === undefined || row.asked === null || row.cut !== 'known' || row.leaving !== null) return;
   const { shard, samples, asked, given, pace } = row;
   const kept = shard !== null && shard.blob === asked.holding;
-  const { nowUs } = draft;
-  if (!kept && isUnderWay(given, pace, 0, nowUs)) return;
-  draft.commands.push(
-    send(worker, { kind: 'JoinAccepted', attempt: asked.attempt, shard: kept ? null : shard, samples, kept }),
-  );
-  update(draft, { ...row, asked: null, given: kept || shard === null ? null : sentNow(given, shard.bytes, nowUs) });
+  if (!kept && isUnderWay(given, pace, 0, step.mono)) return;
+  step.send(worker, { kind: 'JoinAccepted', attempt: asked.attempt, shard: kept ? null : shard, samples, kept });
+  setWorker(step, {
+    ...row,
+    asked: null,
+    given: kept || shard === null ? null : sentNow(given, shard.bytes, step.mono),
+  });
 }
 
-function refuseShare(draft: Draft, worker: NodeId, attempt: number): void {
-  draft.commands.push(send(worker, { kind: 'JoinAccepted', attempt, shard: null, samples: 0, kept: false }));
+function sendEmptyShard(step: AggregatorStep, worker: NodeId, attempt: number): void {
+  step.send(worker, { kind: 'JoinAccepted', attempt, shard: null, samples: 0, kept: false });
 }
 
 /** A worker that no member serves yet: the leader notes it, the others say which member leads. */
-function apply(draft: Draft, from: NodeId, { attempt }: JoinRequested): void {
-  if (!leads(draft.context)) return redirect(draft, from);
-  if (isLarge(draft.context)) {
-    patch(draft, { manyApplicants: putRow(applicantsOf(draft.context), { node: from, attempt }) });
-  } else patch(draft, { applicants: withRow(draft.context.applicants, { node: from, attempt }) });
-  if (!isLarge(draft.context)) admitLate(draft);
+function registerApplicant(step: AggregatorStep, from: NodeId, { attempt }: JoinRequested): void {
+  if (!leads(step.state)) return redirectWorker(step, from);
+  if (isLarge(step.state)) {
+    step.set({ manyApplicants: putRow(applicantsOf(step.state), { node: from, attempt }) });
+  } else step.set({ applicants: withRow(step.state.applicants, { node: from, attempt }) });
+  if (!isLarge(step.state)) admitLateWorkers(step);
 }
 
 /**
  * Admits workers that came after the first ones. In a large training they wait until the leader's next `lookAround`;
  * otherwise each would have an entry of the log and a division of the data to itself.
  */
-export function admitLate(draft: Draft): void {
-  const { context } = draft;
+export function admitLateWorkers(step: AggregatorStep): void {
+  const context = step.state;
   const { ledger, removedWorkers = [] } = context;
   // The first ones may all have been removed from the roster.
   const hasBegun =
     countTakingPart(ledger) > 0 || removedWorkers.some((node) => admissionOf(ledger, node) !== undefined);
-  if (leads(context) && sizeOf(applicantsOf(context)) > 0 && hasBegun && !ledgerLags(context)) admit(draft);
+  if (leads(context) && sizeOf(applicantsOf(context)) > 0 && hasBegun && !ledgerLags(context)) admitApplicants(step);
 }
 
 /**
  * Redirects a worker to the member that serves it, or to the leader if it is not admitted. Does nothing if that member
  * is unknown.
  */
-export function redirect(draft: Draft, from: NodeId): void {
-  const { ledger, agreement } = draft.context;
-  const to = takesPart(ledger, from) ? serverOf(draft.context, from)?.server : agreement.leader;
+export function redirectWorker(step: AggregatorStep, from: NodeId): void {
+  const { ledger, agreement } = step.state;
+  const to = takesPart(ledger, from) ? membersOfWorker(step.state, from)?.server : agreement.leader;
   if (to === undefined || to === null || to === agreement.self) return;
-  draft.commands.push(send(from, { kind: 'Redirected', to }));
+  step.send(from, { kind: 'Redirected', to });
 }
 
 // Admission.
 
 /** Proposes that all applicants take part, in as few log entries as possible. */
-export const admitApplicants = step((draft) => admit(draft));
-
-function admit(draft: Draft): void {
-  const { ledger } = draft.context;
-  const applicants = applicantsOf(draft.context);
-  const proposed = new Set(proposedWorkers(draft.context));
+function admitApplicants(step: AggregatorStep): void {
+  const { ledger } = step.state;
+  const applicants = applicantsOf(step.state);
+  const proposed = new Set(proposedWorkers(step.state));
   const fresh = rowsIn(applicants)
     .map(({ node }) => node)
     .filter((node) => !proposed.has(node) && !takesPart(ledger, node));
-  patch(
-    draft,
-    isLarge(draft.context) ? { manyApplicants: rosterOf<Applicant>([]) } : { applicants: rosterOf<Applicant>([]) },
+  step.set(
+    isLarge(step.state) ? { manyApplicants: rosterOf<JoiningWorker>([]) } : { applicants: rosterOf<JoiningWorker>([]) },
   );
   const among =
     ledger.workers.length + [...proposed, ...fresh].filter((node) => admissionOf(ledger, node) === undefined).length;
   for (let first = 0; first < fresh.length; first += workersPerEntryMax) {
-    proposeCommand(draft, { kind: 'workersAdmitted', workers: fresh.slice(first, first + workersPerEntryMax), among });
+    proposeCommand(step, { kind: 'workersAdmitted', workers: fresh.slice(first, first + workersPerEntryMax), among });
   }
 }
 
@@ -157,18 +159,18 @@ function proposedWorkers({ agreement, ledger }: AggregatorContext): readonly Nod
  * Whether this many workers may begin without the others: they are a quorum, and the aggregation rule works with that
  * many.
  */
-const enough = (count: number, { options, declaredWorkers }: AggregatorContext): boolean =>
+const areEnoughToBegin = (count: number, { options, declaredWorkers }: AggregatorContext): boolean =>
   count >= quorumOf(options.quorum, declaredWorkers) && refusalOf(options.aggregate, count) === undefined;
 
 export const everybodyApplied = ({ context }: AggregatorArguments): boolean =>
   sizeOf(applicantsOf(context)) >= context.declaredWorkers;
 export const enoughApplied = ({ context }: Pick<AggregatorArguments, 'context'>): boolean =>
-  enough(sizeOf(applicantsOf(context)), context);
+  areEnoughToBegin(sizeOf(applicantsOf(context)), context);
 export const somebodyTakesPart = ({ context }: AggregatorArguments): boolean => countTakingPart(context.ledger) > 0;
 
 // Shares.
 
-const isCut = (task: string): boolean => task === cutTask || task === cutManyTask;
+const isCut = (task: string): boolean => task === cutTaskName || task === cutManyTaskName;
 
 export const isCutEvent = ({ event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && isCut(event.task);
@@ -177,127 +179,130 @@ type Share = Pick<ServedWorker, 'shard' | 'samples'>;
 type Shares = { readonly shares: readonly (Share & { readonly worker: NodeId })[] };
 
 /** Shards were computed. A worker with an empty one has nothing to train on. */
-export const takeShare = step((draft, event) => {
-  if (event.type !== 'computed') return;
-  if (event.task === cutManyTask) {
-    for (const share of (event.result as Shares).shares) giveShare(draft, share.worker, share);
-  } else giveShare(draft, workerOfCut(event.key), event.result as Share);
-  cutShares(draft);
-});
+function takeShare(step: AggregatorStep, { task, result, key }: EventOf<'computed'>): void {
+  if (task === cutManyTaskName) {
+    for (const share of (result as Shares).shares) assignShard(step, share.worker, share);
+  } else assignShard(step, workerOfCut(key), result as Share);
+  cutMissingShards(step);
+}
 
-function giveShare(draft: Draft, worker: NodeId, { shard, samples }: Share): void {
-  const row = rowOf(draft.context.workers, worker);
+function assignShard(step: AggregatorStep, worker: NodeId, { shard, samples }: Share): void {
+  const row = rowOf(step.state.workers, worker);
   if (row === undefined || row.cut !== 'underWay') return;
-  const { enrolledWeights, sites, samplesEach = sites?.samplesMax ?? samples, consent } = draft.context.options;
+  const { enrolledWeights, sites, samplesEach = sites?.samplesMax ?? samples, consent } = step.state.options;
   const weightMax = enrolledWeights === undefined ? samplesEach : enrolledWeightOf(enrolledWeights, worker);
-  update(draft, { ...row, cut: 'known', shard, samples: weightMax });
+  setWorker(step, { ...row, cut: 'known', shard, samples: weightMax });
   // A worker with enrolled rows does not train on its share of the public data.
   if (samples === 0 && consent?.rows !== 'enrolled') {
-    refuseShare(draft, worker, row.asked?.attempt ?? 0);
-    dismiss(draft, worker);
+    sendEmptyShard(step, worker, row.asked?.attempt ?? 0);
+    dismissWorker(step, worker);
   } else {
-    tellShare(draft, worker);
-    openFor(draft, worker);
+    sendShard(step, worker);
+    openRoundFor(step, worker);
   }
 }
 
 /** A worker has nothing to train on: no round waits for it from now on, and the committee is asked to remove it. */
-function dismiss(draft: Draft, worker: NodeId): void {
-  draft.commands.push(record('share-empty', { worker }));
-  askForRemoval(draft, worker, 'emptyShare', []);
+function dismissWorker(step: AggregatorStep, worker: NodeId): void {
+  step.observe('share-empty', { worker });
+  askForRemoval(step, worker, 'emptyShare', []);
 }
 
 /**
  * Computing a shard failed. After a device failure, the next `lookAround` retries it. Any other failure would recur on
  * the same data, so the worker has nothing to train on.
  */
-export const noteUncut = step((draft, event) => {
-  if (event.type !== 'computeFailed') return;
-  const { task, key, reason } = event;
+function noteUncut(step: AggregatorStep, { task, key, reason }: EventOf<'computeFailed'>): void {
   assert(isCut(task), 'the failed task does not cut a shard');
   const owners =
-    task === cutTask ? [workerOfCut(key)] : draft.context.workers.rows.filter(isBeingCut).map(({ node }) => node);
+    task === cutTaskName ? [workerOfCut(key)] : step.state.workers.rows.filter(isBeingCut).map(({ node }) => node);
   for (const worker of owners) {
-    draft.commands.push(record('task-failed', { task, worker, reason }));
-    const row = rowOf(draft.context.workers, worker);
-    if (reason !== deviceFailed) dismiss(draft, worker);
-    else if (row?.cut === 'underWay') update(draft, { ...row, cut: 'wanted' });
+    step.observe('task-failed', { task, worker, reason });
+    const row = rowOf(step.state.workers, worker);
+    if (reason !== deviceFailed) dismissWorker(step, worker);
+    else if (row?.cut === 'underWay') setWorker(step, { ...row, cut: 'wanted' });
   }
-  if (reason !== deviceFailed) cutShares(draft);
-});
+  if (reason !== deviceFailed) cutMissingShards(step);
+}
 
 /** A worker has its share on disk and takes part from now on. */
-export const takeConfirmation = step((draft, event) => {
-  if (event.type !== 'JoinConfirmed') return;
-  const row = rowOf(draft.context.workers, event.from);
-  if (row === undefined) return redirect(draft, event.from);
+function takeConfirmation(step: AggregatorStep, { from }: EventOf<'JoinConfirmed'>): void {
+  const row = rowOf(step.state.workers, from);
+  if (row === undefined) return redirectWorker(step, from);
   const { given, pace } = row;
   const heard = {
-    ...heardOf(draft, row),
+    ...clearSuspicion(step, row),
     holds: true,
     given: null,
-    pace: given === null ? pace : paceAfter(pace, given, draft.nowUs),
+    pace: given === null ? pace : paceAfter(pace, given, step.mono),
   };
   // It may have lost the round while it joined.
-  update(draft, row.holds ? heard : { ...heard, opened: null, knownRound: 0 });
-  openFor(draft, event.from);
-});
+  setWorker(step, row.holds ? heard : { ...heard, opened: null, knownRound: 0 });
+  openRoundFor(step, from);
+}
 
 // Heartbeats and departures.
 
 /** Clears the suspicion of a worker that has just been heard from. */
-function heardOf({ commands, nowUs, context }: Draft, row: ServedWorker): ServedWorker {
+function clearSuspicion(step: AggregatorStep, row: ServedWorker): ServedWorker {
   if (!row.suspected) return row;
-  commands.push(record('worker-returned', { worker: row.node }));
+  step.observe('worker-returned', { worker: row.node });
   // Heartbeat intervals from before the silence do not predict later ones, and the worker may have lost the round.
   return {
     ...row,
     suspected: false,
     opened: null,
     knownRound: 0,
-    pulse: firstPulse(nowUs, context.options.heartbeatEvery ?? 1),
+    pulse: firstPulse(step.mono, step.state.options.heartbeatEvery ?? 1),
   };
 }
 
 /** Handles a worker's heartbeat, whose round numbers show whether it has received the open round. */
-export const hearHeartbeat = step((draft, event) => {
-  if (event.type !== 'HeartbeatSent') return;
-  const { from, message } = event;
-  const row = rowOf(draft.context.workers, from);
-  if (row === undefined) return answerStranger(draft, from, message.round);
-  const { openRound } = draft.context;
-  if (message.failure !== undefined) return takeFailure(draft, row, message.round, message.failure);
+function hearHeartbeat(step: AggregatorStep, { from, message }: EventOf<'HeartbeatSent'>): void {
+  const row = rowOf(step.state.workers, from);
+  if (row === undefined) return answerStranger(step, from, message.round);
+  const { openRound } = step.state;
+  if (message.failure !== undefined) return takeTrainingFailure(step, row, message.round, message.failure);
   // It sends heartbeats only with its share on disk.
-  const heard = heardOf(draft, { ...row, holds: true, pulse: recordHeartbeat(row.pulse, draft.nowUs) });
-  update(draft, knowing(heard, message.round, draft.nowUs));
-  if (heard.update === null) openFor(draft, from, message.answered >= openRound);
-});
+  const heard = clearSuspicion(step, { ...row, holds: true, pulse: recordHeartbeat(row.pulse, step.mono) });
+  setWorker(step, withKnownRound(heard, message.round, step.mono));
+  if (heard.update === null) openRoundFor(step, from, message.answered >= openRound);
+}
 
 /** A heartbeat of a worker that another member serves, or that takes no part. */
-function answerStranger(draft: Draft, from: NodeId, round: number): void {
-  const admitted = admissionOf(draft.context.ledger, from);
+function answerStranger(step: AggregatorStep, from: NodeId, round: number): void {
+  const admitted = admissionOf(step.state.ledger, from);
   if (admitted !== undefined && admitted.removed === '') {
-    noteStrayHeartbeat(draft, from, round);
-    return redirect(draft, from);
+    noteStrayHeartbeat(step, from, round);
+    return redirectWorker(step, from);
   }
-  if (!leads(draft.context)) return redirect(draft, from);
-  draft.commands.push(reject('foreignHeartbeat', { from }));
-  if (admitted === undefined) draft.commands.push(send(from, { kind: 'JoinInvited' }));
+  if (!leads(step.state)) return redirectWorker(step, from);
+  step.reject('foreignHeartbeat', from);
+  if (admitted === undefined) step.send(from, { kind: 'JoinInvited' });
 }
 
 /** The others go on without a site whose data or count do not fit. It may join again when that is corrected. */
-export function refuseSite(draft: Draft, worker: NodeId, reason: string): void {
-  if (rowOf(draft.context.workers, worker)?.leaving !== null) return;
+export function refuseSite(step: AggregatorStep, worker: NodeId, reason: string): void {
+  if (rowOf(step.state.workers, worker)?.leaving !== null) return;
   const warning = `${worker} is refused: ${printable(reason)}`;
-  draft.commands.push(record('site-refused', { worker, reason, warning }));
-  askForRemoval(draft, worker, 'left', []);
+  step.observe('site-refused', { worker, reason, warning });
+  askForRemoval(step, worker, 'left', []);
 }
 
 /** A worker leaves gracefully: it is no longer awaited, and the committee is asked to remove it. */
-export const letGo = step((draft, event) => {
-  if (event.type !== 'WorkerLeft') return;
-  if (rowOf(draft.context.workers, event.from) === undefined) return;
-  if (event.message.reason !== undefined) return refuseSite(draft, event.from, event.message.reason);
-  draft.commands.push(record('worker-left', { worker: event.from }));
-  askForRemoval(draft, event.from, 'left', []);
-});
+function letGo(step: AggregatorStep, { from, message }: EventOf<'WorkerLeft'>): void {
+  if (rowOf(step.state.workers, from) === undefined) return;
+  if (message.reason !== undefined) return refuseSite(step, from, message.reason);
+  step.observe('worker-left', { worker: from });
+  askForRemoval(step, from, 'left', []);
+}
+
+export const joiningHandlers = {
+  takeApplicant,
+  admitApplicants,
+  takeShare,
+  noteUncut,
+  takeConfirmation,
+  hearHeartbeat,
+  letGo,
+};

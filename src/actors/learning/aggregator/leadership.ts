@@ -1,4 +1,3 @@
-import { record } from '../../../authoring/actors/define.ts';
 /**
  * What a leader keeps beside its Raft state: which members seem alive, and hence which of them serve workers.
  *
@@ -12,32 +11,24 @@ import { recordHeartbeat, firstPulse } from '../../../protocols/learning/members
 import { publish } from '../../../protocols/learning/round-commit/committee.ts';
 import { partsNow } from '../../../protocols/learning/work-sharing/rules.ts';
 import { mapRows, rosterOf, rowOf, withRow, type Roster } from '../roster.ts';
-import {
-  adopt,
-  leads,
-  patch,
-  type AggregatorContext,
-  type BypassedMember,
-  type Draft,
-  type OfferedPart,
-  type WatchedMember,
-} from './context.ts';
+import { leads, type AggregatorContext, type BypassedMember, type OfferedPart, type WatchedMember } from './context.ts';
+import { storeRaftOutcome, type AggregatorStep } from './step.ts';
 
 /**
  * Initializes a new leader: all members serve except the previous leader, whose silence caused the election. If that
  * one is alive, its next reply shows it, and it serves from the next round on.
  */
-export function beginLeading(draft: Draft): void {
-  const { agreement, committee, ledBy: silent } = draft.context;
+export function beginLeading(step: AggregatorStep): void {
+  const { agreement, committee, ledBy: silent } = step.state;
   const { self, members } = agreement;
   const watched = members
     .filter((node) => node !== self)
     .map((node): WatchedMember => ({
       node,
-      pulse: firstPulse(draft.nowUs, committee.heartbeatEvery),
+      pulse: firstPulse(step.mono, committee.heartbeatEvery),
       suspected: node === silent,
     }));
-  patch(draft, {
+  step.set({
     watched: rosterOf(watched),
     parts: rosterOf<OfferedPart>([]),
     requests: 0,
@@ -45,113 +36,113 @@ export function beginLeading(draft: Draft): void {
     merging: null,
     ledBy: null,
   });
-  if (silent !== null) draft.commands.push(record('aggregator-suspected', { aggregator: silent }));
-  publishServing(draft);
+  if (silent !== null) step.observe('aggregator-suspected', { aggregator: silent });
+  publishServing(step);
 }
 
 /** After a change of the members, a leader hands out a removed one's workers. A new one serves from the next round. */
-export function followMembers(draft: Draft): void {
-  if (!leads(draft.context)) return;
-  const { agreement, committee, watched } = draft.context;
+export function followMembers(step: AggregatorStep): void {
+  if (!leads(step.state)) return;
+  const { agreement, committee, watched } = step.state;
   const { self, members, bulletin } = agreement;
-  const pulse = firstPulse(draft.nowUs, committee.heartbeatEvery);
+  const pulse = firstPulse(step.mono, committee.heartbeatEvery);
   const rows = members
     .filter((node) => node !== self)
     .map((node) => rowOf(watched, node) ?? { node, pulse, suspected: false });
-  patch(draft, { watched: rosterOf(rows) });
-  if (bulletin.serving.some((node) => node !== self && !members.includes(node))) publishServing(draft);
+  step.set({ watched: rosterOf(rows) });
+  if (bulletin.serving.some((node) => node !== self && !members.includes(node))) publishServing(step);
 }
 
 /** Discards the leader's state on stepping down; the next leader collects it again. */
-export function endLeading(draft: Draft): void {
-  patch(draft, {
+export function endLeading(step: AggregatorStep): void {
+  step.set({
     watched: rosterOf<WatchedMember>([]),
     parts: rosterOf<OfferedPart>([]),
     merging: null,
     overdue: false,
   });
-  if (draft.context.summing !== undefined) patch(draft, { summing: null });
+  if (step.state.summing !== undefined) step.set({ summing: null });
 }
 
 /**
  * After a round is committed: returned members serve again, and its parts are dropped. Early parts of the next round
  * are kept.
  */
-export function leadOn(draft: Draft): void {
-  const { parts, ledger } = draft.context;
+export function prepareNextRound(step: AggregatorStep): void {
+  const { parts, ledger } = step.state;
   const early = parts.rows.filter(({ round }) => round > ledger.round);
-  patch(draft, { parts: rosterOf(early), requests: 0, overdue: false, merging: null });
-  republishServing(draft);
+  step.set({ parts: rosterOf(early), requests: 0, overdue: false, merging: null });
+  republishServing(step);
 }
 
 /** Publishes the list of serving members if it has changed. */
-export function republishServing(draft: Draft): void {
-  if (servingNow(draft).join(' ') !== draft.context.agreement.bulletin.serving.join(' ')) publishServing(draft);
+export function republishServing(step: AggregatorStep): void {
+  if (servingNow(step).join(' ') !== step.state.agreement.bulletin.serving.join(' ')) publishServing(step);
 }
 
 /** After this time a bypassed member is given workers again, since its links may have healed. */
 const bypassedForUs: Micros = 600_000_000;
 
-export const bypassedMembers = ({ context: { bypassed = [] }, nowUs }: Draft): readonly BypassedMember[] =>
-  bypassed.filter(({ sinceUs }) => nowUs - sinceUs < bypassedForUs);
+export const bypassedMembers = ({ state: { bypassed = [] }, mono }: AggregatorStep): readonly BypassedMember[] =>
+  bypassed.filter(({ sinceUs }) => mono - sinceUs < bypassedForUs);
 
-const isBypassed = (draft: Draft, member: NodeId): boolean =>
-  bypassedMembers(draft).some(({ node }) => node === member);
+const isBypassed = (step: AggregatorStep, member: NodeId): boolean =>
+  bypassedMembers(step).some(({ node }) => node === member);
 
-function servingNow(draft: Draft): readonly NodeId[] {
-  const { agreement, watched } = draft.context;
-  const able = watched.rows.filter(({ node, suspected }) => !suspected && !isBypassed(draft, node));
+function servingNow(step: AggregatorStep): readonly NodeId[] {
+  const { agreement, watched } = step.state;
+  const able = watched.rows.filter(({ node, suspected }) => !suspected && !isBypassed(step, node));
   return inIdOrder([agreement.self, ...able.map(({ node }) => node)]);
 }
 
 /** Sends the current list of serving members to all members. */
-function publishServing(draft: Draft): void {
-  const { agreement } = draft.context;
-  const bulletin = { version: agreement.bulletin.version + 1, serving: servingNow(draft) };
-  adopt(draft, publish(agreement, bulletin));
+function publishServing(step: AggregatorStep): void {
+  const { agreement } = step.state;
+  const bulletin = { version: agreement.bulletin.version + 1, serving: servingNow(step) };
+  storeRaftOutcome(step, publish(agreement, bulletin));
 }
 
 /** Treats a member's replies to the leader as its heartbeats: they are as regular as the leader's own. */
-export function hearMember(draft: Draft, from: NodeId, kind: string): void {
-  const member = leads(draft.context) ? rowOf(draft.context.watched, from) : undefined;
+export function noteMemberReply(step: AggregatorStep, from: NodeId, kind: string): void {
+  const member = leads(step.state) ? rowOf(step.state.watched, from) : undefined;
   if (member === undefined || kind !== 'EntriesAnswered') return;
-  if (member.suspected) draft.commands.push(record('aggregator-returned', { aggregator: from }));
-  patch(draft, {
-    watched: withRow(draft.context.watched, {
+  if (member.suspected) step.observe('aggregator-returned', { aggregator: from });
+  step.set({
+    watched: withRow(step.state.watched, {
       ...member,
-      pulse: recordHeartbeat(member.pulse, draft.nowUs),
+      pulse: recordHeartbeat(member.pulse, step.mono),
       suspected: false,
     }),
   });
 }
 
 /** Takes silent members off the list, whose workers then go to the others. */
-export function watchMembers(draft: Draft): void {
-  const { context } = draft;
+export function watchMembers(step: AggregatorStep): void {
+  const context = step.state;
   if (!leads(context)) return;
-  const [watched, silent] = suspectSilent(draft, context.watched, () => true);
-  if (silent.length > 0) patch(draft, { watched });
-  for (const aggregator of silent) draft.commands.push(record('aggregator-suspected', { aggregator }));
-  if (silent.some((node) => context.agreement.bulletin.serving.includes(node))) publishServing(draft);
+  const [watched, silent] = suspectSilent(step, context.watched, () => true);
+  if (silent.length > 0) step.set({ watched });
+  for (const aggregator of silent) step.observe('aggregator-suspected', { aggregator });
+  if (silent.some((node) => context.agreement.bulletin.serving.includes(node))) publishServing(step);
 }
 
 /** Marks the workers or members that have fallen silent, and names them. */
 export function suspectSilent<Row extends Pick<WatchedMember, 'node' | 'pulse' | 'suspected'>>(
-  { context, nowUs }: Draft,
+  { state, mono }: AggregatorStep,
   roster: Roster<Row>,
   isWatched: (row: Row) => boolean,
 ): [marked: Roster<Row>, silent: NodeId[]] {
-  const { suspectAt, deviationMin: deviationMinUs } = context.options;
+  const { suspectAt, deviationMin: deviationMinUs } = state.options;
   const rule = suspectAt === null ? {} : { suspicion: { suspectAt, deviationMinUs } };
   const isSilent = (row: Row): boolean =>
-    !row.suspected && isWatched(row) && judgeSilence(rule, nowUs - row.pulse.heardUs, row.pulse) === 'silent';
+    !row.suspected && isWatched(row) && judgeSilence(rule, mono - row.pulse.heardUs, row.pulse) === 'silent';
   const silent = roster.rows.filter(isSilent).map(({ node }) => node);
   if (silent.length === 0) return [roster, silent];
   return [mapRows(roster, (row) => (isSilent(row) ? { ...row, suspected: true } : row)), silent];
 }
 
 /** The term, list version, round and serving members that a part must match to count. */
-export const timeOf = ({ agreement, ledger }: AggregatorContext) => ({
+export const currentPartScope = ({ agreement, ledger }: AggregatorContext) => ({
   term: agreement.term,
   version: agreement.bulletin.version,
   round: ledger.round + 1,
@@ -160,4 +151,4 @@ export const timeOf = ({ agreement, ledger }: AggregatorContext) => ({
 
 /** The parts that count now; one of an earlier draw says nothing of the workers that were added since. */
 export const offeredParts = (context: AggregatorContext): readonly OfferedPart[] =>
-  partsNow(context.parts.rows, timeOf(context)).filter(({ draw }) => draw === context.ledger.selection?.draw);
+  partsNow(context.parts.rows, currentPartScope(context)).filter(({ draw }) => draw === context.ledger.selection?.draw);

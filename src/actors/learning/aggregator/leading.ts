@@ -1,4 +1,3 @@
-import { compute, record, reject, send } from '../../../authoring/actors/define.ts';
 /**
  * How a leader makes a round: it collects the parts, adds them up, and proposes the result.
  *
@@ -20,7 +19,7 @@ import { mergeFields } from '../../../protocols/learning/training/strategy.ts';
 import { hasQuorum, partsNow } from '../../../protocols/learning/work-sharing/rules.ts';
 import { withRow } from '../roster.ts';
 import { isProposed, proposeCommand } from './agreement.ts';
-import { evaluateTask, findingsOf, mergedWith } from './assessing.ts';
+import { evaluateTaskName, roundFindingsOf, mergeResultWith } from './assessing.ts';
 import {
   clipOf,
   fewestMasked,
@@ -28,48 +27,46 @@ import {
   isOver,
   leads,
   needsEachUpdate,
-  patch,
   seat,
-  step,
   type AggregatorArguments,
   type AggregatorContext,
-  type Merged,
+  type MergeResult,
   type OfferedPart,
-  type Summing,
+  type SecureSumState,
 } from './context.ts';
 import { listRoundSites, totalSpending } from './contributions.ts';
 import { fetchUpdates, heldUpdates } from './exchanging.ts';
-import { noteFailedWorkers } from './failures.ts';
+import { stopIfQuorumIsLost } from './failures.ts';
 import { enoughApplied } from './joining.ts';
-import { offeredParts, timeOf } from './leadership.ts';
+import { offeredParts, currentPartScope } from './leadership.ts';
 import { isUnread, readParts } from './listing.ts';
 import { compareClaims } from './removing.ts';
-import { expectedAtSites, firstWeightsTask, mergeTask, totalsFields } from './verifying.ts';
+import type { AggregatorStep, EventOf } from './step.ts';
+import { expectedAtSites, firstWeightsTaskName, mergeTaskName, totalsFields } from './verifying.ts';
 
-export const mergeSumsTask = 'learning/merge-sums';
+export const mergeSumsTaskName = 'learning/merge-sums';
 
 // The beginning.
 
 /** Keys of the task that computes the first model begin with this. */
-const beginning = 'begin-';
+const firstWeightsKeyPrefix = 'begin-';
 
-export const computeFirstWeights = step((draft) => {
-  const attempts = draft.context.attempts + 1;
-  const { model, seed, start } = draft.context.options;
-  patch(draft, { attempts });
-  draft.commands.push(compute(firstWeightsTask, `${beginning}${attempts}`, { model, seed, start }));
-});
+function computeFirstWeights(step: AggregatorStep): void {
+  const attempts = step.state.attempts + 1;
+  const { model, seed, start } = step.state.options;
+  step.set({ attempts });
+  step.compute(firstWeightsTaskName, `${firstWeightsKeyPrefix}${attempts}`, { model, seed, start });
+}
 
 export const isFirstWeights = ({ event }: AggregatorArguments): boolean =>
-  (event.type === 'computed' || event.type === 'computeFailed') && event.key.startsWith(beginning);
+  (event.type === 'computed' || event.type === 'computeFailed') && event.key.startsWith(firstWeightsKeyPrefix);
 
-export const proposeBeginning = step((draft, event) => {
-  if (event.type !== 'computed') return;
-  const { weights } = event.result as unknown as { weights: BlobRef };
+function proposeBeginning(step: AggregatorStep, { result }: EventOf<'computed'>): void {
+  const { weights } = result as unknown as { weights: BlobRef };
   const model = { digest: weights.blob, bytes: weights.bytes };
-  const resumed = draft.context.options.resumed as Continuation | undefined;
-  proposeCommand(draft, { kind: 'trainingBegun', model, ...defined({ resumed }) }, null, weights);
-});
+  const resumed = step.state.options.resumed as Continuation | undefined;
+  proposeCommand(step, { kind: 'trainingBegun', model, ...defined({ resumed }) }, null, weights);
+}
 
 /** Whether this leader's whole log is committed, so that it knows everything that earlier terms committed. */
 export const isSettled = ({ context }: AggregatorArguments): boolean => {
@@ -89,35 +86,33 @@ export const { leadsNow, leadsNoMore } = seat;
  * A member offers its part. Parts of another term, list or round are rejected, except for the next round: a member that
  * saw the last commit before this leader may be one round ahead, and offers each part only once.
  */
-export const takeOffer = step((draft, event) => {
-  if (event.type !== 'PartOffered') return;
-  const { from, message } = event;
-  if (!draft.context.agreement.members.includes(from)) {
-    return void draft.commands.push(reject('foreignMember', { from }));
+function takeOffer(step: AggregatorStep, { from, message }: EventOf<'PartOffered'>): void {
+  if (!step.state.agreement.members.includes(from)) {
+    return step.reject('foreignMember', from);
   }
-  if (!leads(draft.context)) return;
+  if (!leads(step.state)) return;
   const part: OfferedPart = { node: from, ...message };
-  const now = timeOf(draft.context);
+  const now = currentPartScope(step.state);
   const isOfNext = partsNow([part], { ...now, round: now.round + 1 }).length > 0;
   if (!isOfNext && partsNow([part], now).length === 0) {
-    draft.commands.push(reject('latePart', { from, round: message.round }));
-  } else patch(draft, { parts: withRow(draft.context.parts, part) });
-  readParts(draft);
-  noteFailedWorkers(draft);
-  fetchUpdates(draft);
-});
+    step.reject('latePart', { from, round: message.round });
+  } else step.set({ parts: withRow(step.state.parts, part) });
+  readParts(step);
+  stopIfQuorumIsLost(step);
+  fetchUpdates(step);
+}
 
 /** Whose updates are in a part, and their digests. */
 const updatesIn = ({ counted }: OfferedPart): readonly { readonly worker: NodeId; readonly update: string }[] =>
   counted.map(({ worker, digest }) => ({ worker, update: digest }));
 
-export const countedIn = (parts: readonly OfferedPart[]): number =>
+export const updateCountOf = (parts: readonly OfferedPart[]): number =>
   parts.reduce((sum, part) => sum + part.counted.length, 0);
 
 /** Whether the parts hold a quorum of the workers that were asked, and enough updates for the aggregation rule. */
-export function makeQuorum(context: AggregatorContext, parts: readonly OfferedPart[]): boolean {
+export function partsHaveQuorum(context: AggregatorContext, parts: readonly OfferedPart[]): boolean {
   const { ledger, options } = context;
-  const counted = countedIn(parts);
+  const counted = updateCountOf(parts);
   if (counted < fewestMasked(context)) return false;
   return (
     hasQuorum(counted, quorumBaseOf(ledger), options.quorum) && refusalOf(options.aggregate, counted) === undefined
@@ -135,7 +130,7 @@ function updatesOf(context: AggregatorContext, parts: readonly OfferedPart[]): r
 /** Whether these parts can be merged now. */
 function canMerge(context: AggregatorContext, parts: readonly OfferedPart[]): boolean {
   if (parts.some(isUnread)) return false;
-  return makeQuorum(context, parts) && (!needsEachUpdate(context) || updatesOf(context, parts) !== undefined);
+  return partsHaveQuorum(context, parts) && (!needsEachUpdate(context) || updatesOf(context, parts) !== undefined);
 }
 
 /** Whether every serving member has offered a complete part, and together they are enough. */
@@ -162,33 +157,33 @@ export const requestIsAnswered = ({ context }: AggregatorArguments): boolean => 
 const noData = 'no worker was given data to learn from';
 
 /** Why the participating workers are too few for any round; undefined while they are not. */
-export function tooFewLeft({ ledger, options }: AggregatorContext): string | undefined {
+export function whyTooFewAreLeft({ ledger, options }: AggregatorContext): string | undefined {
   const hadNoData = ledger.workers.length > 0 && ledger.workers.every(({ removed }) => removed === 'emptyShare');
   return hadNoData ? noData : refusalOf(options.aggregate, countTakingPart(ledger));
 }
 
 /** The round has timed out: requests parts, complete or not. */
-export const requestParts = step((draft) => {
-  const { agreement, ledger, openRound, overdue } = draft.context;
-  const attempt = draft.context.requests + 1;
+function requestParts(step: AggregatorStep): void {
+  const { agreement, ledger, openRound, overdue } = step.state;
+  const attempt = step.state.requests + 1;
   const round = ledger.round + 1;
   const { term, bulletin, self } = agreement;
   // Workers are removed only for lasting reasons, so if the remaining ones are too few for the rule, no round can
   // close.
-  const refusal = tooFewLeft(draft.context);
-  patch(draft, { requests: attempt, overdue: true, ...(refusal === undefined ? {} : { stopReason: refusal }) });
-  const attendance = countedIn(offeredParts(draft.context));
-  if (!overdue) draft.commands.push(record('round-overdue', { round, attendance, admitted: countTakingPart(ledger) }));
+  const refusal = whyTooFewAreLeft(step.state);
+  step.set({ requests: attempt, overdue: true, ...(refusal === undefined ? {} : { stopReason: refusal }) });
+  const attendance = updateCountOf(offeredParts(step.state));
+  if (!overdue) step.observe('round-overdue', { round, attendance, admitted: countTakingPart(ledger) });
   for (const member of bulletin.serving) {
-    if (member === self) patch(draft, { requested: { term, round: openRound, attempt } });
-    else draft.commands.push(send(member, { kind: 'PartRequested', term, version: bulletin.version, round, attempt }));
+    if (member === self) step.set({ requested: { term, round: openRound, attempt } });
+    else step.send(member, { kind: 'PartRequested', term, version: bulletin.version, round, attempt });
   }
-});
+}
 
 // Merging and proposing.
 
-export const merge = step((draft) => {
-  const { context } = draft;
+function merge(step: AggregatorStep): void {
+  const context = step.state;
   const { options, ledger } = context;
   const { totals, exposed = 0 } = context.summing ?? {};
   const parts = totals === undefined ? offeredParts(context) : unmaskedParts(context.summing!);
@@ -197,8 +192,8 @@ export const merge = step((draft) => {
   const weights = present(ledger.model, 'the model before a merge');
   const common = { model: options.model, weights, ...mergeFields(options, round, ledger.carried?.state ?? null) };
   const key = mergeKey(round, attempts);
-  patch(draft, { attempts, merging: { key, parts } });
-  draft.commands.push(record('round-merging', { round, parts: parts.length }));
+  step.set({ attempts, merging: { key, parts } });
+  step.observe('round-merging', { round, parts: parts.length });
   if (totals !== undefined) {
     const evidence = {
       kind: 'totals',
@@ -206,12 +201,12 @@ export const merge = step((draft) => {
       exposed,
       ...defined({ clip: clipOf(context), expected: expectedAtSites(context) }),
     } as const;
-    patch(draft, { summing: null, merging: { key, parts, evidence } });
+    step.set({ summing: null, merging: { key, parts, evidence } });
     const input = { ...common, before: ledger.modelBefore, ...totalsFields(context, evidence) };
-    draft.commands.push(compute(mergeTotalsTask.name, key, input));
+    step.compute(mergeTotalsTask.name, key, input);
   } else if (!needsEachUpdate(context)) {
     const sums = parts.flatMap(({ node, sum, samples }) => (sum === null ? [] : [{ member: node, sum, samples }]));
-    draft.commands.push(compute(mergeSumsTask, key, { ...common, seed: options.seed, round, parts: sums }));
+    step.compute(mergeSumsTaskName, key, { ...common, seed: options.seed, round, parts: sums });
   } else {
     const updates = present(updatesOf(context, parts), 'the updates of a merge');
     const input = {
@@ -221,12 +216,12 @@ export const merge = step((draft) => {
       updates,
       ...compressionField(options),
     };
-    draft.commands.push(compute(mergeTask, key, input));
+    step.compute(mergeTaskName, key, input);
   }
-});
+}
 
 /** The parts without the updates of groups that stayed masked. */
-function unmaskedParts({ parts, totals = [] }: Summing): readonly OfferedPart[] {
+function unmaskedParts({ parts, totals = [] }: SecureSumState): readonly OfferedPart[] {
   const unmasked = new Set(totals.flatMap(({ survivors }) => survivors));
   return parts.map((part) => {
     const counted = part.counted.filter(({ worker }) => unmasked.has(worker));
@@ -240,28 +235,28 @@ export const isMerge = ({ context, event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.merging?.key;
 
 /** The model is computed: propose it. */
-export const proposeRound = step((draft, event) => {
-  const { parts, evidence: ofSum } = present(draft.context.merging, 'what was merged');
-  const merged = mergedWith(draft.context, event.type === 'computed' ? event.result : {});
+function proposeRound(step: AggregatorStep, event: EventOf<'computed' | 'computeFailed'>): void {
+  const { parts, evidence: ofSum } = present(step.state.merging, 'what was merged');
+  const merged = mergeResultWith(step.state, event.type === 'computed' ? event.result : {});
   const { weights } = merged;
-  const round = draft.context.ledger.round + 1;
+  const round = step.state.ledger.round + 1;
   if (event.type === 'computeFailed') {
-    draft.commands.push(record('task-failed', { task: event.task, round, reason: event.reason }));
+    step.observe('task-failed', { task: event.task, round, reason: event.reason });
   }
   const evidence = ofSum ?? evidenceOf(parts, merged);
   const updates = parts.flatMap(updatesIn);
-  const draw = draft.context.ledger.selection?.draw;
-  const complete = !draft.context.overdue && (ofSum === undefined || parts.every((part) => part.complete));
-  draft.commands.push(record('round-proposed', { round, complete, updates, ...defined({ draw }) }));
+  const draw = step.state.ledger.selection?.draw;
+  const complete = !step.state.overdue && (ofSum === undefined || parts.every((part) => part.complete));
+  step.observe('round-proposed', { round, complete, updates, ...defined({ draw }) });
   const model = { digest: weights.blob, bytes: weights.bytes };
-  const admitted = countTakingPart(draft.context.ledger);
-  patch(draft, { merging: null });
-  compareClaims(draft, round, evidence);
-  const findings = findingsOf(draft.context, merged);
+  const admitted = countTakingPart(step.state.ledger);
+  step.set({ merging: null });
+  compareClaims(step, round, evidence);
+  const findings = roundFindingsOf(step.state, merged);
   const attendance = updates.length;
-  if (findings.clip !== undefined) draft.commands.push(record('clip-adapted', { round, clip: findings.clip }));
+  if (findings.clip !== undefined) step.observe('clip-adapted', { round, clip: findings.clip });
   proposeCommand(
-    draft,
+    step,
     {
       kind: 'roundClosed',
       round,
@@ -269,16 +264,16 @@ export const proposeRound = step((draft, event) => {
       attendance,
       admitted,
       ...findings,
-      ...listRoundSites(draft.context, parts, weights),
-      ...totalSpending(draft.context, parts),
+      ...listRoundSites(step.state, parts, weights),
+      ...totalSpending(step.state, parts),
     },
     evidence,
     weights,
     merged,
   );
-});
+}
 
-function evidenceOf(parts: readonly OfferedPart[], { total, samples = 0 }: Merged): Evidence {
+function evidenceOf(parts: readonly OfferedPart[], { total, samples = 0 }: MergeResult): Evidence {
   const lists = parts.map(({ list }) => list).filter((list) => list !== undefined);
   const listed = lists.length === 0 ? {} : { lists, isRead: true as const };
   if (total === undefined) return { kind: 'updates', updates: parts.flatMap(({ counted }) => counted), ...listed };
@@ -297,17 +292,17 @@ function evidenceOf(parts: readonly OfferedPart[], { total, samples = 0 }: Merge
 /** Whether the total that was computed is the sum of the parts that were offered. */
 export const mergeAddsUp = ({ context, event }: AggregatorArguments): boolean => {
   if (event.type !== 'computed' || context.merging === null || event.key !== context.merging.key) return false;
-  return addsUp(context.merging.parts, mergedWith(context, event.result));
+  return addsUp(context.merging.parts, mergeResultWith(context, event.result));
 };
 
-const addsUp = (parts: readonly OfferedPart[], { fingerprint }: Merged): boolean =>
+const addsUp = (parts: readonly OfferedPart[], { fingerprint }: MergeResult): boolean =>
   fingerprint === undefined ||
   fingerprint === combineFingerprints(parts.filter(({ sum }) => sum !== null).map((part) => part.fingerprint));
 
 /** Whether a valid merge lacks only its evaluation for early stopping, as when a trainer process crashed during it. */
 export const onlyEvaluationFailed = ({ context: { merging }, event }: AggregatorArguments): boolean => {
   if (event.type !== 'computeFailed' || event.key !== merging?.key || merging.merged === undefined) return false;
-  return event.task === evaluateTask && event.reason !== deviceFailed && addsUp(merging.parts, merging.merged);
+  return event.task === evaluateTaskName && event.reason !== deviceFailed && addsUp(merging.parts, merging.merged);
 };
 
 /** Whether the round or selection that was proposed is committed. */
@@ -333,23 +328,34 @@ function isAbandoned(context: AggregatorContext): boolean {
 export const stopIsAsked = ({ context }: AggregatorArguments): boolean =>
   (context.stopReason !== null || isAbandoned(context)) && !isOver(context);
 
-export const proposeStop = step((draft) => {
-  const { stopReason } = draft.context;
-  const refusal = isAbandoned(draft.context) ? tooFewLeft(draft.context) : undefined;
+function proposeStop(step: AggregatorStep): void {
+  const { stopReason } = step.state;
+  const refusal = isAbandoned(step.state) ? whyTooFewAreLeft(step.state) : undefined;
   const reason = present(stopReason ?? refusal, 'the reason of a stop');
-  patch(draft, { stopReason: reason });
-  proposeCommand(draft, {
+  step.set({ stopReason: reason });
+  proposeCommand(step, {
     kind: 'trainingStopped',
     reason,
-    ...totalSpending(draft.context, offeredParts(draft.context)),
+    ...totalSpending(step.state, offeredParts(step.state)),
   });
-});
+}
 
 /** Too few workers have come in time. At the beginning it waits for more; where all have left, the training is over. */
-export const noteAbandoned = step((draft) => {
-  const { ledger } = draft.context;
+function noteAbandoned(step: AggregatorStep): void {
+  const { ledger } = step.state;
   const everybodyLeft = ledger.workers.length > 0 && countTakingPart(ledger) === 0;
-  if (!everybodyLeft || enoughApplied({ context: draft.context })) return;
+  if (!everybodyLeft || enoughApplied({ context: step.state })) return;
   const reason = 'everybody who took part has left, and too few have come since';
-  patch(draft, { stopReason: tooFewLeft(draft.context) === noData ? noData : reason });
-});
+  step.set({ stopReason: whyTooFewAreLeft(step.state) === noData ? noData : reason });
+}
+
+export const roundHandlers = {
+  computeFirstWeights,
+  proposeBeginning,
+  takeOffer,
+  requestParts,
+  merge,
+  proposeRound,
+  proposeStop,
+  noteAbandoned,
+};

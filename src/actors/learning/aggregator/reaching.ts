@@ -1,4 +1,3 @@
-import { record, reject, send } from '../../../authoring/actors/define.ts';
 /**
  * How the committee goes around a member that reaches the other members, but not its workers or clients.
  *
@@ -12,11 +11,12 @@ import { takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { retransmissionTimeoutUs } from '../../../protocols/learning/training/transfers.ts';
 import { findRow, putRow } from '../roster-tree.ts';
 import { rosterOf } from '../roster.ts';
-import { settle } from './agreement.ts';
-import { isAsked } from './cohort.ts';
-import { leads, patch, step, type AggregatorContext, type Draft, type Stray } from './context.ts';
-import { openNextRound, redivide, serverOf } from './dividing.ts';
+import { applyRaftOutcome } from './agreement.ts';
+import { isSelected } from './cohort.ts';
+import { leads, type AggregatorContext, type Stray } from './context.ts';
+import { openNextRound, reassignWorkers, membersOfWorker } from './dividing.ts';
 import { bypassedMembers, republishServing } from './leadership.ts';
+import type { AggregatorStep, EventOf } from './step.ts';
 
 /**
  * A node is stranded after it has asked for this long. Each report doubles it, so one node cannot unsettle all rounds.
@@ -35,20 +35,20 @@ const bypassedUsMin: Micros = 20_000_000;
 // As the member that a node turns to.
 
 /** Notes the heartbeat of another member's worker, which names the newest round that it got. */
-export function noteStrayHeartbeat(draft: Draft, worker: NodeId, round: number): void {
-  if (round < draft.context.openRound && isAsked(draft.context, worker)) noteStray(draft, worker, round);
+export function noteStrayHeartbeat(step: AggregatorStep, worker: NodeId, round: number): void {
+  if (round < step.state.openRound && isSelected(step.state, worker)) noteStray(step, worker, round);
 }
 
 /** Notes a request of a worker or client that another member must answer. */
-export function noteStrayRequest(draft: Draft, node: NodeId, attempt: number): void {
-  if (attempt > attemptsPerMember) noteStray(draft, node, 0);
+export function noteStrayRequest(step: AggregatorStep, node: NodeId, attempt: number): void {
+  if (attempt > attemptsPerMember) noteStray(step, node, 0);
 }
 
-function noteStray(draft: Draft, node: NodeId, round: number): void {
-  const { context, nowUs } = draft;
+function noteStray(step: AggregatorStep, node: NodeId, round: number): void {
+  const { state: context, mono: nowUs } = step;
   const { agreement, ledger, strays = rosterOf<Stray>([]) } = context;
   if (agreement.leader === null) return;
-  const member = takesPart(ledger, node) ? serverOf(context, node)?.server : agreement.leader;
+  const member = takesPart(ledger, node) ? membersOfWorker(context, node)?.server : agreement.leader;
   if (member === undefined || member === agreement.self) return;
   const found = findRow(strays, node);
   const known = found !== undefined && nowUs - found.latestUs < forgottenAfterUs ? found : undefined;
@@ -56,8 +56,8 @@ function noteStray(draft: Draft, node: NodeId, round: number): void {
   const waitUs = known?.waitUs ?? strandedAfterUs + transferUsOf(context);
   const isStranded = nowUs - sinceUs >= waitUs;
   const wait = isStranded ? { sinceUs: nowUs, waitUs: 2 * waitUs } : { sinceUs, waitUs };
-  patch(draft, { strays: putRow(strays, { node, member, round, latestUs: nowUs, ...wait }) });
-  if (isStranded) draft.commands.push(send(member, { kind: 'NodeStranded', node }));
+  step.set({ strays: putRow(strays, { node, member, round, latestUs: nowUs, ...wait }) });
+  if (isStranded) step.send(member, { kind: 'NodeStranded', node });
 }
 
 /** How long the model may take to reach a worker, judged by one of this member's own. */
@@ -67,73 +67,75 @@ function transferUsOf({ ledger, workers }: AggregatorContext): Micros {
 
 // As the member that it cannot reach.
 
-export const takeStranded = step((draft, event) => {
-  if (event.type !== 'NodeStranded' || !acceptMember(draft, event.from)) return;
-  const { node } = event.message;
-  if (draft.context.probe) return;
-  patch(draft, { probe: { node, sentUs: draft.nowUs } });
-  draft.commands.push(send(node, { kind: 'ReachProbed' }));
-});
+function takeStranded(step: AggregatorStep, { from, message }: EventOf<'NodeStranded'>): void {
+  if (!acceptMember(step, from)) return;
+  const { node } = message;
+  if (step.state.probe) return;
+  step.set({ probe: { node, sentUs: step.mono } });
+  step.send(node, { kind: 'ReachProbed' });
+}
 
-export const takeProbeAnswer = step((draft, event) => {
-  if (event.type === 'ReachConfirmed' && event.from === draft.context.probe?.node) patch(draft, { probe: null });
-});
+function takeProbeAnswer(step: AggregatorStep, { from }: EventOf<'ReachConfirmed'>): void {
+  if (from === step.state.probe?.node) step.set({ probe: null });
+}
 
-export function watchProbe(draft: Draft): void {
-  const { probe } = draft.context;
-  if (!probe || draft.nowUs - probe.sentUs < probeTimeoutUs) return;
-  patch(draft, { probe: null });
-  if (parseNodeId(probe.node)?.role === 'worker') stepAside(draft);
-  else handOverLead(draft);
+export function watchProbe(step: AggregatorStep): void {
+  const { probe } = step.state;
+  if (!probe || step.mono - probe.sentUs < probeTimeoutUs) return;
+  step.set({ probe: null });
+  if (parseNodeId(probe.node)?.role === 'worker') stepAside(step);
+  else handOverLead(step);
 }
 
 /** Leaves its workers, and the lead, to the others. Does nothing if too many members have just done so. */
-export function stepAside(draft: Draft): void {
-  const { self, members } = draft.context.agreement;
-  if (!bypass(draft, self)) return;
-  for (const member of members) if (member !== self) draft.commands.push(send(member, { kind: 'ServingDeclined' }));
-  handOverLead(draft);
+export function stepAside(step: AggregatorStep): void {
+  const { self, members } = step.state.agreement;
+  if (!bypassMember(step, self)) return;
+  for (const member of members) if (member !== self) step.send(member, { kind: 'ServingDeclined' });
+  handOverLead(step);
 }
 
-function handOverLead(draft: Draft): void {
-  if (!leads(draft.context)) return;
-  const { agreement, committee } = draft.context;
-  patch(draft, { abstainsUntilUs: draft.nowUs + abstainedTimeouts * committee.electionTimeout });
-  settle(draft, giveUpLead(agreement, 'unreachable'));
+function handOverLead(step: AggregatorStep): void {
+  if (!leads(step.state)) return;
+  const { agreement, committee } = step.state;
+  step.set({ abstainsUntilUs: step.mono + abstainedTimeouts * committee.electionTimeout });
+  applyRaftOutcome(step, giveUpLead(agreement, 'unreachable'));
 }
 
 // As any member.
 
-export const takeDecline = step((draft, event) => {
-  if (event.type === 'ServingDeclined' && acceptMember(draft, event.from)) bypass(draft, event.from);
-});
+function takeDecline(step: AggregatorStep, { from }: EventOf<'ServingDeclined'>): void {
+  if (acceptMember(step, from)) bypassMember(step, from);
+}
 
 /** Whether at least half of the members would still serve. */
-export function hasRoomToBypass(draft: Draft, node: NodeId): boolean {
-  const others = bypassedMembers(draft).filter((member) => member.node !== node);
-  return others.length < Math.floor(draft.context.agreement.members.length / 2);
+export function hasRoomToBypass(step: AggregatorStep, node: NodeId): boolean {
+  const others = bypassedMembers(step).filter((member) => member.node !== node);
+  return others.length < Math.floor(step.state.agreement.members.length / 2);
 }
 
 /** Takes a member off the serving list for a while, if need be in place of another. Tells whether it did. */
-export function bypass(draft: Draft, node: NodeId): boolean {
-  const { context: before, nowUs } = draft;
-  const others = bypassedMembers(draft).filter((member) => member.node !== node);
-  if (!hasRoomToBypass(draft, node)) {
+export function bypassMember(step: AggregatorStep, node: NodeId): boolean {
+  const before = step.state;
+  const others = bypassedMembers(step).filter((member) => member.node !== node);
+  if (!hasRoomToBypass(step, node)) {
     const oldest = others.shift();
-    if (oldest === undefined || nowUs - oldest.sinceUs < bypassedUsMin) return false;
+    if (oldest === undefined || step.mono - oldest.sinceUs < bypassedUsMin) return false;
   }
-  patch(draft, { bypassed: [...others, { node, sinceUs: nowUs }] });
+  step.set({ bypassed: [...others, { node, sinceUs: step.mono }] });
   if (!leads(before)) return true;
-  draft.commands.push(record('aggregator-bypassed', { aggregator: node }));
-  republishServing(draft);
-  redivide(draft, before);
-  openNextRound(draft);
+  step.observe('aggregator-bypassed', { aggregator: node });
+  republishServing(step);
+  reassignWorkers(step, before);
+  openNextRound(step);
   return true;
 }
 
 /** Rejects a sender that is no member. */
-function acceptMember({ context, commands }: Draft, from: NodeId): boolean {
-  const isMember = context.agreement.members.includes(from);
-  if (!isMember) commands.push(reject('foreignMember', { from }));
+function acceptMember(step: AggregatorStep, from: NodeId): boolean {
+  const isMember = step.state.agreement.members.includes(from);
+  if (!isMember) step.reject('foreignMember', from);
   return isMember;
 }
+
+export const reachabilityHandlers = { takeStranded, takeProbeAnswer, takeDecline };

@@ -1,6 +1,3 @@
-import { record, reject, send } from '../../../authoring/actors/define.ts';
-import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
-import { isSignedBy, type SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
 /**
  * Why a worker is removed: it left, there is nothing for it to learn from, or two frames that it signed prove that it
  * told two aggregators different things.
@@ -11,6 +8,8 @@ import { isSignedBy, type SignedFrame } from '../../../authoring/protocols/signe
  * witness compares the digest with what the leader's evidence says was counted, and reports a mismatch to the serving
  * member, which has the other signed frame: two frames that contradict each other are the proof.
  */
+import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
+import { isSignedBy, type SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
 import { ed25519Pure } from '../../../crypto/ed25519.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -24,43 +23,53 @@ import { findRow, putRow } from '../roster-tree.ts';
 import { rowOf, withRow } from '../roster.ts';
 import { isProposed, proposeCommand } from './agreement.ts';
 import { withWorker } from './attendance.ts';
-import { claimsOf, isLarge, leads, patch, step, type AggregatorContext, type Draft } from './context.ts';
-import { serverOf } from './dividing.ts';
+import { claimsOf, isLarge, leads, type AggregatorContext } from './context.ts';
+import { membersOfWorker } from './dividing.ts';
+import type { AggregatorStep, EventOf } from './step.ts';
 
 type Reason = RemovalRequested['reason'];
 
 /** Asks the committee to remove a worker; repeated by `askAgainForRemovals` until it has. */
-export function askForRemoval(draft: Draft, worker: NodeId, reason: Reason, proof: readonly SignedFrame[]): void {
-  const row = rowOf(draft.context.workers, worker);
-  if (row !== undefined) patch(draft, { workers: withWorker(draft.context.workers, { ...row, leaving: reason }) });
-  const { leader, self } = draft.context.agreement;
-  if (leads(draft.context)) proposeRemoval(draft, worker, reason);
+export function askForRemoval(
+  step: AggregatorStep,
+  worker: NodeId,
+  reason: Reason,
+  proof: readonly SignedFrame[],
+): void {
+  const row = rowOf(step.state.workers, worker);
+  if (row !== undefined) step.set({ workers: withWorker(step.state.workers, { ...row, leaving: reason }) });
+  const { leader, self } = step.state.agreement;
+  if (leads(step.state)) proposeRemoval(step, worker, reason);
   else if (leader !== null && leader !== self) {
-    draft.commands.push(send(leader, { kind: 'RemovalRequested', worker, reason, proof }));
+    step.send(leader, { kind: 'RemovalRequested', worker, reason, proof });
   }
 }
 
-function proposeRemoval(draft: Draft, worker: NodeId, reason: Reason): void {
-  const { ledger } = draft.context;
+function proposeRemoval(step: AggregatorStep, worker: NodeId, reason: Reason): void {
+  const { ledger } = step.state;
   if (!takesPart(ledger, worker)) return;
-  if (isLarge(draft.context) && draft.context.agreement.log.length >= logEntriesMax) return;
-  if (isProposed(draft.context, (decree) => decree.kind === 'workerRemoved' && decree.worker === worker)) return;
-  proposeCommand(draft, { kind: 'workerRemoved', worker, reason });
+  if (isLarge(step.state) && step.state.agreement.log.length >= logEntriesMax) return;
+  if (isProposed(step.state, (decree) => decree.kind === 'workerRemoved' && decree.worker === worker)) return;
+  proposeCommand(step, { kind: 'workerRemoved', worker, reason });
 }
 
 /** Repeats the removal requests that are not yet committed. */
-export function askAgainForRemovals(draft: Draft): void {
-  for (const { node, leaving } of draft.context.workers.rows) {
-    if (leaving !== null && leaving !== 'equivocation') askForRemoval(draft, node, leaving, []);
+export function askAgainForRemovals(step: AggregatorStep): void {
+  for (const { node, leaving } of step.state.workers.rows) {
+    if (leaving !== null && leaving !== 'equivocation') askForRemoval(step, node, leaving, []);
   }
-  const { ledger, proofs } = draft.context;
+  const { ledger, proofs } = step.state;
   for (const { node, frames } of proofs.rows) {
-    if (takesPart(ledger, node)) askForRemoval(draft, node, 'equivocation', frames);
+    if (takesPart(ledger, node)) askForRemoval(step, node, 'equivocation', frames);
   }
 }
 
 /** Whether two frames prove, to every node that knows the worker's key, that the worker contradicted itself. */
-export function isProof({ publicKeys }: AggregatorContext, worker: NodeId, frames: readonly SignedFrame[]): boolean {
+export function provesEquivocation(
+  { publicKeys }: AggregatorContext,
+  worker: NodeId,
+  frames: readonly SignedFrame[],
+): boolean {
   const [first, second] = frames;
   const key = publicKeys[worker];
   if (first === undefined || second === undefined || key === undefined) return false;
@@ -72,75 +81,70 @@ export function isProof({ publicKeys }: AggregatorContext, worker: NodeId, frame
  * Two frames of one worker contradict each other: requests its removal if they are a proof that other members can
  * verify.
  */
-export function accuse(draft: Draft, worker: NodeId, frames: readonly SignedFrame[]): void {
-  if (rowOf(draft.context.proofs, worker) !== undefined) return;
-  if (!isProof(draft.context, worker, frames)) {
-    draft.commands.push(reject('unprovenEquivocation', { from: worker }));
+export function accuseOfEquivocation(step: AggregatorStep, worker: NodeId, frames: readonly SignedFrame[]): void {
+  if (rowOf(step.state.proofs, worker) !== undefined) return;
+  if (!provesEquivocation(step.state, worker, frames)) {
+    step.reject('unprovenEquivocation', worker);
     return;
   }
   const [first, second] = frames.map((frame) => statementOf(frame)!);
   const data = { worker, round: first!.round, first: first!.digest, second: second!.digest };
-  draft.commands.push(record('equivocation-proved', data));
-  patch(draft, { proofs: withRow(draft.context.proofs, { node: worker, frames }) });
-  const row = rowOf(draft.context.workers, worker);
-  if (row !== undefined) patch(draft, { workers: withWorker(draft.context.workers, { ...row, update: 'refused' }) });
-  askForRemoval(draft, worker, 'equivocation', frames);
+  step.observe('equivocation-proved', data);
+  step.set({ proofs: withRow(step.state.proofs, { node: worker, frames }) });
+  const row = rowOf(step.state.workers, worker);
+  if (row !== undefined) step.set({ workers: withWorker(step.state.workers, { ...row, update: 'refused' }) });
+  askForRemoval(step, worker, 'equivocation', frames);
 }
 
 /** A member asks this leader to remove a worker. An accusation counts only with its proof. */
-export const takeRemoval = step((draft, event) => {
-  if (event.type !== 'RemovalRequested' || !leads(draft.context)) return;
-  const { from, message } = event;
+function takeRemoval(step: AggregatorStep, { from, message }: EventOf<'RemovalRequested'>): void {
+  if (!leads(step.state)) return;
   const { worker, reason, proof } = message;
-  const isUnproven = reason === 'equivocation' && !isProof(draft.context, worker, proof);
-  if (!draft.context.agreement.members.includes(from)) draft.commands.push(reject('foreignMember', { from }));
-  else if (isUnproven) draft.commands.push(reject('unprovenEquivocation', { from }));
-  else proposeRemoval(draft, worker, reason);
-});
+  const isUnproven = reason === 'equivocation' && !provesEquivocation(step.state, worker, proof);
+  if (!step.state.agreement.members.includes(from)) step.reject('foreignMember', from);
+  else if (isUnproven) step.reject('unprovenEquivocation', from);
+  else proposeRemoval(step, worker, reason);
+}
 
 // As a witness, and as the server of a worker that has one.
 
 /** Handles a worker's claim to its witness about the update that it sent to another aggregator. */
-export const takeClaim = step((draft, event) => {
-  if (event.type !== 'UpdateClaimed') return;
-  const { from, message } = event;
-  if (!takesPart(draft.context.ledger, from)) return void draft.commands.push(reject('foreignClaim', { from }));
+function takeClaim(step: AggregatorStep, { from, message, signed }: EventOf<'UpdateClaimed'>): void {
+  if (!takesPart(step.state.ledger, from)) return step.reject('foreignClaim', from);
   // Another member may be one round ahead of this one, but no more.
-  const newest = draft.context.ledger.round + 2;
-  if (message.round > newest) return void draft.commands.push(reject('futureClaim', { from, round: message.round }));
-  const frame = present(event.signed, 'the signed frame of a claim');
-  compareStatements(draft, from, frame);
-  const known = findRow(claimsOf(draft.context), from);
+  const newest = step.state.ledger.round + 2;
+  if (message.round > newest) return step.reject('futureClaim', { from, round: message.round });
+  const frame = present(signed, 'the signed frame of a claim');
+  compareStatements(step, from, frame);
+  const known = findRow(claimsOf(step.state), from);
   if (known !== undefined && known.round > message.round) return;
-  const { context } = draft;
+  const context = step.state;
   const claim = { node: from, round: message.round, frame };
-  patch(
-    draft,
+  step.set(
     isLarge(context) ? { manyClaims: putRow(claimsOf(context), claim) } : { claims: withRow(context.claims, claim) },
   );
-  compareLateClaim(draft, from, message.round);
-});
+  compareLateClaim(step, from, message.round);
+}
 
 /** Compares a worker's statement with all that it signed for this aggregator in this round and the previous one. */
-export function compareStatements(draft: Draft, worker: NodeId, frame: SignedFrame): void {
-  if (!takesPart(draft.context.ledger, worker)) return;
-  const row = rowOf(draft.context.workers, worker);
+export function compareStatements(step: AggregatorStep, worker: NodeId, frame: SignedFrame): void {
+  if (!takesPart(step.state.ledger, worker)) return;
+  const row = rowOf(step.state.workers, worker);
   const taken = row === undefined || row.update === null || row.update === 'refused' ? undefined : row.update.frame;
-  const earlier = [taken, row?.previous ?? undefined, findRow(claimsOf(draft.context), worker)?.frame];
+  const earlier = [taken, row?.previous ?? undefined, findRow(claimsOf(step.state), worker)?.frame];
   const other = earlier.find((one) => one !== undefined && areEquivocal(one, frame));
-  if (other !== undefined) accuse(draft, worker, [other, frame]);
+  if (other !== undefined) accuseOfEquivocation(step, worker, [other, frame]);
 }
 
 /** A witness reports a digest that differs from that of the update counted here. */
-export const takeReport = step((draft, event) => {
-  if (event.type !== 'ClaimReported') return;
-  const { worker, claim } = event.message;
-  if (!draft.context.agreement.members.includes(event.from)) {
-    return void draft.commands.push(reject('foreignMember', { from: event.from }));
+function takeReport(step: AggregatorStep, { message, from }: EventOf<'ClaimReported'>): void {
+  const { worker, claim } = message;
+  if (!step.state.agreement.members.includes(from)) {
+    return step.reject('foreignMember', from);
   }
-  if (claim.from === worker && statementOf(claim) !== undefined) compareStatements(draft, worker, claim);
-  else draft.commands.push(reject('unprovenEquivocation', { from: worker }));
-});
+  if (claim.from === worker && statementOf(claim) !== undefined) compareStatements(step, worker, claim);
+  else step.reject('unprovenEquivocation', worker);
+}
 
 type Counted = Pick<CountedUpdate, 'worker' | 'digest'>;
 
@@ -150,17 +154,17 @@ function countedBy(evidence: Evidence): readonly Counted[] {
 }
 
 /** As a witness: checks that the digests which workers claimed match those in the evidence. */
-export function compareClaims(draft: Draft, round: number, evidence: Evidence): void {
-  for (const counted of countedBy(evidence)) compareClaim(draft, round, counted);
+export function compareClaims(step: AggregatorStep, round: number, evidence: Evidence): void {
+  for (const counted of countedBy(evidence)) compareClaim(step, round, counted);
 }
 
-function compareClaim(draft: Draft, round: number, { worker, digest }: Counted): void {
-  const claim = findRow(claimsOf(draft.context), worker);
+function compareClaim(step: AggregatorStep, round: number, { worker, digest }: Counted): void {
+  const claim = findRow(claimsOf(step.state), worker);
   if (claim === undefined || claim.round !== round || claim.frame.message['digest'] === digest) return;
-  const server = serverOf(draft.context, worker)?.server;
-  if (server === draft.context.agreement.self) compareStatements(draft, worker, claim.frame);
+  const server = membersOfWorker(step.state, worker)?.server;
+  if (server === step.state.agreement.self) compareStatements(step, worker, claim.frame);
   else if (server !== undefined) {
-    draft.commands.push(send(server, { kind: 'ClaimReported', worker, round, claim: claim.frame }));
+    step.send(server, { kind: 'ClaimReported', worker, round, claim: claim.frame });
   }
 }
 
@@ -178,9 +182,11 @@ const countedByWorker = rememberedByIdentity(
 );
 
 /** Checks a claim that arrives after its round was proposed against that proposal's evidence. */
-function compareLateClaim(draft: Draft, worker: NodeId, round: number): void {
-  const proposed = closingsIn(draft.context.agreement.log).get(round);
+function compareLateClaim(step: AggregatorStep, worker: NodeId, round: number): void {
+  const proposed = closingsIn(step.state.agreement.log).get(round);
   if (proposed === undefined || proposed.evidence === null) return;
   const counted = countedByWorker(proposed.evidence).get(worker);
-  if (counted !== undefined) compareClaim(draft, round, counted);
+  if (counted !== undefined) compareClaim(step, round, counted);
 }
+
+export const removalHandlers = { takeRemoval, takeClaim, takeReport };

@@ -1,5 +1,5 @@
-import type { CommitteeView } from '../../../authoring/actors/role-definition.ts';
 /** Which aggregators a committee begins with, and how it follows the roster (protocols/raft/changing-members.ts). */
+import type { CommitteeView } from '../../../authoring/actors/role-definition.ts';
 import type { RosterChanged, StartInput } from '../../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import {
@@ -32,7 +32,7 @@ export function firstAgreement({ self, incarnation, config }: StartInput): Round
 }
 
 /** Wishes for the roster's aggregators as members. A founder stays one while it has yet to redeem its invitation. */
-export function wishForRoster(agreement: RoundCommitState, { version, nodes, removed }: RosterChanged): Outcome {
+export function membersAfterRoster(agreement: RoundCommitState, { version, nodes, removed }: RosterChanged): Outcome {
   const aggregators = nodes.filter((node) => parseNodeId(node)?.role === 'aggregator');
   const members = [...new Set([...foundersOf(agreement), ...aggregators])].filter((node) => !removed.includes(node));
   return wishMembers(agreement, { version, members });

@@ -1,4 +1,3 @@
-import { compute, record } from '../../../authoring/actors/define.ts';
 /**
  * How a leader selects the workers of a round, and more of them when those are too few for a quorum.
  *
@@ -17,11 +16,12 @@ import { workersPerRound } from '../../../protocols/learning/training/participat
 import { quorumOf } from '../../../protocols/learning/training/rules.ts';
 import { rowsIn } from '../roster-tree.ts';
 import { isProposed, proposeCommand } from './agreement.ts';
-import { patch, step, type AggregatorArguments } from './context.ts';
+import type { AggregatorArguments } from './context.ts';
 import { stopIfTooManyFailed } from './failures.ts';
 import { offeredParts } from './leadership.ts';
-import { allHaveAnswered, countedIn, makeQuorum, requestsAwaitedMax, tooFewLeft } from './leading.ts';
+import { allHaveAnswered, updateCountOf, partsHaveQuorum, requestsAwaitedMax, whyTooFewAreLeft } from './leading.ts';
 import { isUnread } from './listing.ts';
+import type { AggregatorStep, EventOf } from './step.ts';
 
 /** Whether the open round has no workers yet, or waits for none of them and lacks a quorum. */
 export const selectionIsDue = ({ context }: AggregatorArguments): boolean => {
@@ -33,7 +33,7 @@ export const selectionIsDue = ({ context }: AggregatorArguments): boolean => {
   const parts = offeredParts(context);
   const allAreIn =
     parts.length === agreement.bulletin.serving.length && parts.every((part) => part.complete && !isUnread(part));
-  return allAreIn && !makeQuorum(context, parts);
+  return allAreIn && !partsHaveQuorum(context, parts);
 };
 
 /** Like `selectionIsDue`, after the round's time-out: the members' updates do not make a quorum. */
@@ -46,11 +46,11 @@ export const replacementsAreDue = (now: AggregatorArguments): boolean => {
   const parts = offeredParts(context);
   const earlierRequests = drawing?.term === agreement.term && drawing.round === ledger.round + 1 ? drawing.requests : 0;
   const hasWaited = allHaveAnswered(context, parts) || requests - earlierRequests > requestsAwaitedMax;
-  return hasWaited && !parts.some(isUnread) && !makeQuorum(context, parts);
+  return hasWaited && !parts.some(isUnread) && !partsHaveQuorum(context, parts);
 };
 
-export const select = step((draft) => {
-  const { context, nowUs } = draft;
+function select(step: AggregatorStep): void {
+  const { state: context, mono: nowUs } = step;
   const {
     options,
     ledger,
@@ -63,7 +63,7 @@ export const select = step((draft) => {
   const attempts = context.attempts + 1;
   const key = `select-${round}-${attempts}`;
   const atUs = Math.round(nowUs - firstSelectionUs);
-  patch(draft, { attempts, firstSelectionUs, drawing: { key, term, round, atUs, requests } });
+  step.set({ attempts, firstSelectionUs, drawing: { key, term, round, atUs, requests } });
   const size =
     earlier?.size ?? Math.max(workersPerRound(options, countTakingPart(ledger)), leastUpdates(options.aggregate));
   const input: SelectInput = {
@@ -73,12 +73,12 @@ export const select = step((draft) => {
     atUs,
     admitted: takingPart(ledger),
     earlier: earlier?.list ?? null,
-    wanted: Math.max(1, size - countedIn(offeredParts(context))),
+    wanted: Math.max(1, size - updateCountOf(offeredParts(context))),
     history: ledger.carried?.history ?? null,
     ...(context.devices && { devices: rowsIn(context.devices) }),
   };
-  draft.commands.push(compute(selectTask.name, key, input));
-});
+  step.compute(selectTask.name, key, input);
+}
 
 export const isDraw = ({ context, event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.drawing?.key;
@@ -90,28 +90,29 @@ export const drawFoundWorkers = ({ context, event }: AggregatorArguments): boole
   return added > 0 && count >= leastUpdates(context.options.aggregate);
 };
 
-export const proposeSelection = step((draft, event) => {
-  if (event.type !== 'computed') return;
-  const { list, count } = event.result as Drawn;
-  const { round, atUs } = present(draft.context.drawing, 'the draw that ended');
-  const { draw, size } = openSelection(draft.context.ledger) ?? { draw: 0, size: count };
-  proposeCommand(draft, { kind: 'workersSelected', selection: { round, draw: draw + 1, size, count, list, atUs } });
-});
+function proposeSelection(step: AggregatorStep, { result }: EventOf<'computed'>): void {
+  const { list, count } = result as Drawn;
+  const { round, atUs } = present(step.state.drawing, 'the draw that ended');
+  const { draw, size } = openSelection(step.state.ledger) ?? { draw: 0, size: count };
+  proposeCommand(step, { kind: 'workersSelected', selection: { round, draw: draw + 1, size, count, list, atUs } });
+}
 
 /** A draw found too few. The round waits, unless waiting cannot help. */
-export const noteFruitlessDraw = step((draft, event) => {
-  if (event.type !== 'computed') return;
-  const { count, added, away } = event.result as Drawn;
-  const { ledger, options, stopReason } = draft.context;
-  draft.commands.push(record('selection-delayed', { round: ledger.round + 1, available: added, away }));
+function noteFruitlessDraw(step: AggregatorStep, { result }: EventOf<'computed'>): void {
+  const { count, added, away } = result as Drawn;
+  const { ledger, options, stopReason } = step.state;
+  step.observe('selection-delayed', { round: ledger.round + 1, available: added, away });
   const possible = count + away;
   // A worker that joins late may be one that the traces make available.
-  const allCame = ledger.workers.length >= draft.context.declaredWorkers;
+  const allCame = ledger.workers.length >= step.state.declaredWorkers;
   const tooFew =
     allCame && possible < leastUpdates(options.aggregate) ? refusalOf(options.aggregate, possible) : undefined;
-  const reason = stopReason ?? tooFewLeft(draft.context) ?? (tooFew && `too few workers are ever available: ${tooFew}`);
-  if (reason !== undefined) patch(draft, { stopReason: reason });
+  const reason =
+    stopReason ?? whyTooFewAreLeft(step.state) ?? (tooFew && `too few workers are ever available: ${tooFew}`);
+  if (reason !== undefined) step.set({ stopReason: reason });
   else if (possible > 0) {
-    stopIfTooManyFailed(draft, possible, quorumOf(options.quorum, quorumBaseOf(ledger)) / possible);
+    stopIfTooManyFailed(step, possible, quorumOf(options.quorum, quorumBaseOf(ledger)) / possible);
   }
-});
+}
+
+export const selectionHandlers = { select, proposeSelection, noteFruitlessDraw };

@@ -4,50 +4,16 @@ import { perhapsSooner, periodMs, retryDelayMs } from '../../../authoring/actors
 import { seatDelays } from '../../raft/seat.ts';
 import { takeDeviceReport } from '../device-reports.ts';
 import { presenceDelays } from '../presence.ts';
-import {
-  askWhereAllStand,
-  beatAsLeader,
-  hearCommittee,
-  isCommitteeSave,
-  noteFailedSave,
-  restartsElectionWait,
-  restoreSeat,
-  standForElection,
-  stands,
-  takeList,
-  takeSave,
-  tryToSaveAgain,
-} from './agreement.ts';
-import { assess, assessmentIsDue } from './assessing.ts';
-import {
-  giveUpPart,
-  isPart,
-  makePart,
-  nothingIsMade,
-  noteRequest,
-  partIsDue,
-  takePart,
-  takeUpdate,
-} from './collecting.ts';
+import { committeeHandlers, isCommitteeSave, restartsElectionWait, stands } from './agreement.ts';
+import { assessmentIsDue, assessMerge } from './assessing.ts';
+import { isPart, nothingIsMade, partIsDue, updateHandlers } from './collecting.ts';
 import type { AggregatorContext, AggregatorEvent } from './context.ts';
+import { noteEmptyMerge } from './contributions.ts';
 import { noteLostLink } from './dividing.ts';
-import { giveUpdates, takeUpdates } from './exchanging.ts';
+import { exchangeHandlers } from './exchanging.ts';
 import { followRoster } from './following-roster.ts';
+import { enoughApplied, everybodyApplied, isCutEvent, joiningHandlers, somebodyTakesPart } from './joining.ts';
 import {
-  admitApplicants,
-  enoughApplied,
-  everybodyApplied,
-  hearHeartbeat,
-  isCutEvent,
-  letGo,
-  noteUncut,
-  somebodyTakesPart,
-  takeApplicant,
-  takeConfirmation,
-  takeShare,
-} from './joining.ts';
-import {
-  computeFirstWeights,
   hasBegun,
   isFinished,
   isFirstWeights,
@@ -56,72 +22,32 @@ import {
   isStopped,
   leadsNoMore,
   leadsNow,
-  merge,
   mergeAddsUp,
-  noteAbandoned,
   nothingIsProposed,
-  proposeBeginning,
-  proposeRound,
-  proposeStop,
+  onlyEvaluationFailed,
   requestIsAnswered,
-  requestParts,
+  roundHandlers,
   roundIsComplete,
   stopIsAsked,
-  takeOffer,
-  onlyEvaluationFailed,
 } from './leading.ts';
 import { isListing, noteUnlisted } from './listing.ts';
-import { takeDecline, takeProbeAnswer, takeStranded } from './reaching.ts';
-import { takeClaim, takeRemoval, takeReport } from './removing.ts';
+import { reachabilityHandlers } from './reaching.ts';
+import { removalHandlers } from './removing.ts';
+import { clientHandlers, evaluationIsDue, isEvaluation, lastIsEvaluated } from './reporting.ts';
+import { drawFoundWorkers, isDraw, replacementsAreDue, selectionHandlers, selectionIsDue } from './selecting.ts';
+import { siteRequestHandlers } from './site-errands.ts';
+import { siteGuards, siteLeaderHandlers } from './site-leading.ts';
+import { actionsOf } from './step.ts';
 import {
-  evaluate,
-  evaluationIsDue,
-  isEvaluation,
-  lastIsEvaluated,
-  noteFailure,
-  noteFollower,
-  noteStop,
-  noteWrongMerge,
-  reportRound,
-  sendToLeader,
-  tellAllFinished,
-  tellAllStopped,
-  tellFinished,
-  tellStarted,
-  tellStopped,
-  welcomeFollower,
-} from './reporting.ts';
-import {
-  drawFoundWorkers,
-  isDraw,
-  noteFruitlessDraw,
-  proposeSelection,
-  replacementsAreDue,
-  select,
-  selectionIsDue,
-} from './selecting.ts';
-import { siteActions, siteGuards } from './site-leading.ts';
-import {
-  beginSum,
   isAwaitedAnswer,
-  noteLateAnswer,
   nothingIsSummed,
   overdueSumIsDue,
+  secureSumHandlers,
   sumIsDue,
   sumIsProposed,
   sumIsUnmasked,
-  takeAnswer,
-  takeProgress,
-  timeOutStep,
 } from './summing.ts';
-import {
-  beginVerifying,
-  failVerification,
-  isVerification,
-  hasEntryToVerify,
-  nothingIsVerified,
-  takeVerification,
-} from './verifying.ts';
+import { hasEntryToVerify, isVerification, nothingIsVerified, verificationHandlers } from './verifying.ts';
 import { lookAround, watchEveryUs } from './watching.ts';
 
 /** The pause after a draw that found too few workers. */
@@ -176,75 +102,27 @@ const guards = {
   nothingIsSummed,
 };
 
-const actions = {
-  ...siteActions,
-  restoreSeat,
-  hearCommittee,
-  standForElection,
-  askWhereAllStand,
-  beatAsLeader,
-  takeSave,
-  noteFailedSave,
-  tryToSaveAgain,
-  takeApplicant,
-  takeConfirmation,
-  takeShare,
-  noteUncut,
-  admitApplicants,
-  hearHeartbeat,
-  letGo,
-  takeRemoval,
-  lookAround,
+/** Each handler becomes the chart's action of the same name. */
+export const aggregatorHandlers = {
+  ...committeeHandlers,
+  ...updateHandlers,
+  ...exchangeHandlers,
+  ...joiningHandlers,
+  ...roundHandlers,
+  ...reachabilityHandlers,
+  ...removalHandlers,
+  ...clientHandlers,
+  ...selectionHandlers,
+  ...siteRequestHandlers,
+  ...siteLeaderHandlers,
+  ...secureSumHandlers,
+  ...verificationHandlers,
+  assess: assessMerge,
+  noteEmptyMerge,
   noteLostLink,
-  takeUpdate,
-  giveUpdates,
-  takeUpdates,
-  takeClaim,
-  takeReport,
-  makePart,
-  takePart,
-  giveUpPart,
-  noteRequest,
-  beginVerifying,
-  takeVerification,
-  failVerification,
-  takeList,
-  noteUnlisted,
-  computeFirstWeights,
-  proposeBeginning,
-  takeOffer,
-  requestParts,
-  merge,
-  noteAbandoned,
-  proposeRound,
-  proposeStop,
-  noteFollower,
-  welcomeFollower,
-  sendToLeader,
-  tellStarted,
-  evaluate,
-  reportRound,
-  tellAllFinished,
-  tellFinished,
-  tellAllStopped,
-  tellStopped,
-  noteStop,
-  noteFailure,
-  noteWrongMerge,
-  select,
-  proposeSelection,
-  noteFruitlessDraw,
-  assess,
-  takeDeviceReport,
-  beginSum,
-  takeAnswer,
-  noteLateAnswer,
-  takeProgress,
-  timeOutStep,
-  takeStranded,
-  takeProbeAnswer,
-  takeDecline,
   followRoster,
+  noteUnlisted,
+  lookAround,
 };
 
 /** Names of everything that the chart refers to: its guards, delays and actions. */
@@ -281,6 +159,6 @@ export function aggregatorSetup() {
       computeAgain: ({ context, event }) => retryDelayMs(context.options.retryAfter, 1, event.dice),
       saveAgain: ({ context, event }) => retryDelayMs(context.options.retryAfter, context.failedSaves, event.dice),
     },
-    actions,
+    actions: { ...actionsOf(aggregatorHandlers), takeDeviceReport },
   });
 }

@@ -1,12 +1,12 @@
-import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 /** What an aggregator holds only with sites or privacy, or where rounds wait for workers that compute. */
+import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Pool, SiteReport } from '../../../protocols/learning/training/site-figures.ts';
 import type { SiteRequest } from '../../../protocols/learning/training/site-messages.ts';
 
 /** The answers of a member's sites to its newest errand. */
-export type Survey = {
+export type SiteSurvey = {
   readonly errand: SiteRequest;
   readonly announcedUs: Micros;
   readonly reports: { readonly [site: NodeId]: SiteReport };
@@ -20,7 +20,7 @@ export type OfferedPool = SiteRequest & {
 };
 
 export interface SiteContext {
-  readonly survey?: Survey;
+  readonly survey?: SiteSurvey;
   /** Under `privacy`: that of all updates which it has seen, late ones too. */
   readonly spending?: Spending;
 

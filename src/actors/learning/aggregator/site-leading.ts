@@ -1,8 +1,8 @@
-import { record, send, stampOf } from '../../../authoring/actors/define.ts';
 /**
  * How a leader waits for the sites: for their figures of each model, which it commits before it closes another round,
  * and for their receipts of the last model, before it tells the clients.
  */
+import { stampOf } from '../../../authoring/actors/define.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { countTakingPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { progressOf } from '../../../protocols/learning/training/early-stopping.ts';
@@ -11,33 +11,34 @@ import { hasQuorum } from '../../../protocols/learning/work-sharing/rules.ts';
 import { sizeOf } from '../roster-tree.ts';
 import { rowOf } from '../roster.ts';
 import { proposeCommand } from './agreement.ts';
-import { applicantsOf, leads, patch, step, type AggregatorArguments, type AggregatorContext } from './context.ts';
-import { firstMergeIsEmpty, noteEmptyMerge } from './contributions.ts';
+import { applicantsOf, leads, type AggregatorArguments, type AggregatorContext } from './context.ts';
+import { firstMergeIsEmpty } from './contributions.ts';
 import type { OfferedPool } from './site-context.ts';
-import { errandActions, errandOf, isSameErrand } from './site-errands.ts';
+import { siteRequestOf, isSameSiteRequest } from './site-errands.ts';
+import type { AggregatorStep, EventOf } from './step.ts';
 
 /** A member may learn of a commit before its leader, so a pool is matched to the errand only when it is used. */
-const takePool = step((draft, event) => {
-  const { agreement, pools, options } = draft.context;
-  if (event.type !== 'PoolOffered' || options.sites === undefined || !agreement.members.includes(event.from)) return;
-  patch(draft, { pools: { ...pools, [event.from]: event.message } });
-});
+function takePool(step: AggregatorStep, { from, message }: EventOf<'PoolOffered'>): void {
+  const { agreement, pools, options } = step.state;
+  if (options.sites === undefined || !agreement.members.includes(from)) return;
+  step.set({ pools: { ...pools, [from]: message } });
+}
 
 function currentPools(context: AggregatorContext): OfferedPool[] {
   const { term, bulletin } = context.agreement;
   return bulletin.serving
     .flatMap((member) => context.pools?.[member] ?? [])
     .filter((offer) => offer.term === term && offer.version === bulletin.version)
-    .filter((offer) => isSameErrand(offer, errandOf(context)));
+    .filter((offer) => isSameSiteRequest(offer, siteRequestOf(context)));
 }
 
 const allHaveReported = (context: AggregatorContext): boolean =>
   currentPools(context).filter(({ complete }) => complete).length === context.agreement.bulletin.serving.length;
 
-const proposeEvaluation = step((draft) => {
-  const { ledger, options } = draft.context;
+function proposeEvaluation(step: AggregatorStep): void {
+  const { ledger, options } = step.state;
   const { earlyStopping } = options;
-  const joined = joinPools(currentPools(draft.context).map(({ pool }) => pool));
+  const joined = joinPools(currentPools(step.state).map(({ pool }) => pool));
   const evaluation = evaluationOf(ledger.round, joined);
   const watched = (earlyStopping?.metric ?? 'loss').replace(/^metrics\./u, '');
   const reporters = joined.totals.find(({ name }) => name === watched)?.sites ?? 0;
@@ -46,54 +47,54 @@ const proposeEvaluation = step((draft) => {
   const score = isComparable ? evaluation.means.find(({ name }) => name === watched)?.mean : undefined;
   if (earlyStopping !== undefined && score === undefined) {
     const warning = `training.earlyStopping skips a round: ${counted(reporters, 'site')} reported ${watched}, no quorum`;
-    draft.commands.push(record('metric-missing', { round: ledger.round, warning }));
+    step.observe('metric-missing', { round: ledger.round, warning });
   }
   const progress =
     earlyStopping && score !== undefined && progressOf(earlyStopping, ledger.carried?.best, ledger.round, score);
-  proposeCommand(draft, { kind: 'roundEvaluated', evaluation, ...progress });
-});
+  proposeCommand(step, { kind: 'roundEvaluated', evaluation, ...progress });
+}
 
 /** A new leader repeats the newest evaluation, because the one before may have died without reporting it. */
-const reportPooled = step((draft) => {
-  const { ledger, evaluated, followers } = draft.context;
+function reportPooled(step: AggregatorStep): void {
+  const { ledger, evaluated, followers } = step.state;
   const { evaluation } = ledger;
   if (evaluation === undefined || evaluation.round <= evaluated) return;
   const shown = shownEvaluation(evaluation);
   const { round, accuracy = 0 } = shown;
-  patch(draft, { evaluated: round });
-  if (evaluation.sites > 0 || evaluation.failed === 0) draft.commands.push(record('round-evaluated', shown));
+  step.set({ evaluated: round });
+  if (evaluation.sites > 0 || evaluation.failed === 0) step.observe('round-evaluated', shown);
   for (const client of followers) {
-    draft.commands.push(send(client, { kind: 'RoundReported', round, accuracy, evaluation }));
+    step.send(client, { kind: 'RoundReported', round, accuracy, evaluation });
   }
-});
+}
 
-const endDelivery = step((draft) => {
-  patch(draft, { isDelivered: true });
-  if (allHaveReported(draft.context)) return;
+function endDelivery(step: AggregatorStep): void {
+  step.set({ isDelivered: true });
+  if (allHaveReported(step.state)) return;
   const warning = 'a site has yet to receive the finished model: keep the aggregators running until it has';
-  draft.commands.push(record('delivery-overdue', { round: draft.context.ledger.round, warning }));
-});
+  step.observe('delivery-overdue', { round: step.state.ledger.round, warning });
+}
 
-const noteAbsentSites = step(({ context, commands }) => {
+function noteAbsentSites(step: AggregatorStep): void {
+  const context = step.state;
   const absent = context.declaredWorkers - sizeOf(applicantsOf(context));
   if (context.options.sites === undefined || absent <= 0) return;
   const plan = 'Rounds begin with a quorum, and others join later; training.joinTimeout: off waits for all';
-  commands.push(record('sites-absent', { absent, warning: `${counted(absent, 'site')} did not come yet. ${plan}` }));
-});
+  step.observe('sites-absent', { absent, warning: `${counted(absent, 'site')} did not come yet. ${plan}` });
+}
 
 /** A member passes its worker's sign on, and the leader notes it. */
-const hearOfWork = step((draft, event) => {
-  const { context, nowUs } = draft;
+function hearOfWork(step: AggregatorStep, { from, message }: EventOf<'WorkContinued'>): void {
+  const { state: context, mono: nowUs } = step;
   const { agreement, ledger, workers, computing, options } = context;
-  if (event.type !== 'WorkContinued' || options.computingMaxUs === undefined) return;
-  const { from, message } = event;
+  if (options.computingMaxUs === undefined) return;
   if (message.round !== ledger.round) return;
   const isOwn = rowOf(workers, from) !== undefined;
   if (leads(context) && (isOwn || agreement.members.includes(from))) {
     const firstUs = computing?.round === ledger.round ? computing.firstUs : nowUs;
-    patch(draft, { computing: { round: ledger.round, firstUs, latestUs: nowUs } });
-  } else if (isOwn && agreement.leader !== null) draft.commands.push(send(agreement.leader, message));
-});
+    step.set({ computing: { round: ledger.round, firstUs, latestUs: nowUs } });
+  } else if (isOwn && agreement.leader !== null) step.send(agreement.leader, message);
+}
 
 /** Whether a worker has computed within the last time-out. One that only claims so holds a round for a bounded time. */
 function workContinues({ context, event }: AggregatorArguments): boolean {
@@ -107,27 +108,18 @@ function workContinues({ context, event }: AggregatorArguments): boolean {
 
 /** Without a time-out, a site that never evaluates would prevent a stop. */
 const isStopHeldUp = (context: AggregatorContext): boolean =>
-  context.stopReason !== null && context.options.roundTimeout === null && errandOf(context)?.purpose === 'evaluate';
+  context.stopReason !== null &&
+  context.options.roundTimeout === null &&
+  siteRequestOf(context)?.purpose === 'evaluate';
 
 export const siteGuards = {
-  sitesMustEvaluate: ({ context }: AggregatorArguments): boolean => errandOf(context)?.purpose === 'evaluate',
-  evaluationIsCommitted: ({ context }: AggregatorArguments): boolean => errandOf(context)?.purpose !== 'evaluate',
+  sitesMustEvaluate: ({ context }: AggregatorArguments): boolean => siteRequestOf(context)?.purpose === 'evaluate',
+  evaluationIsCommitted: ({ context }: AggregatorArguments): boolean => siteRequestOf(context)?.purpose !== 'evaluate',
   deliveryIsDue: ({ context }: AggregatorArguments): boolean =>
-    errandOf(context)?.purpose === 'keep' && context.isDelivered !== true,
+    siteRequestOf(context)?.purpose === 'keep' && context.isDelivered !== true,
   sitesHaveReported: ({ context }: AggregatorArguments): boolean => allHaveReported(context) || isStopHeldUp(context),
   workContinues,
   firstMergeIsEmpty,
-};
-
-export const siteActions = {
-  ...errandActions,
-  takePool,
-  proposeEvaluation,
-  reportPooled,
-  endDelivery,
-  noteAbsentSites,
-  hearOfWork,
-  noteEmptyMerge,
 };
 
 /** For the root of the aggregator's chart. */
@@ -138,3 +130,12 @@ export const siteTransitions = {
   PoolOffered: { actions: 'takePool' },
   WorkContinued: { actions: 'hearOfWork' },
 } as const;
+
+export const siteLeaderHandlers = {
+  takePool,
+  proposeEvaluation,
+  reportPooled,
+  endDelivery,
+  noteAbsentSites,
+  hearOfWork,
+};

@@ -1,4 +1,3 @@
-import { observe, send, vault } from '../../../authoring/actors/define.ts';
 /**
  * How a leader runs the secure sum of a round (protocols/learning/secure-sum).
  *
@@ -40,20 +39,18 @@ import { proposeCommand } from './agreement.ts';
 import {
   clipOf,
   fewestMasked,
-  patch,
   ruleWithout,
-  step,
   type AggregatorArguments,
   type AggregatorContext,
-  type Draft,
-  type Summing,
+  type SecureSumState,
 } from './context.ts';
 import { totalSpending } from './contributions.ts';
-import { serverOf } from './dividing.ts';
+import { membersOfWorker } from './dividing.ts';
 import { offeredParts } from './leadership.ts';
-import { makeQuorum, nothingIsProposed, requestIsAnswered, roundIsComplete } from './leading.ts';
-import { bypass, hasRoomToBypass, stepAside } from './reaching.ts';
+import { partsHaveQuorum, nothingIsProposed, requestIsAnswered, roundIsComplete } from './leading.ts';
+import { bypassMember, hasRoomToBypass, stepAside } from './reaching.ts';
 import { selectionIsDue } from './selecting.ts';
+import type { AggregatorStep, EventOf } from './step.ts';
 
 /**
  * Unanswered requests may hold this many bytes, or one request. More would delay the leader's heartbeats until it loses
@@ -69,9 +66,9 @@ const attemptsPerTerm = 4_294_967_296;
 
 const optionsOf = ({ options }: AggregatorContext): SecureSumOptions =>
   present(options.secureAggregation, 'the options of secure sums');
-const summingOf = ({ summing }: AggregatorContext): Summing => present(summing, 'the secure sum under way');
-const change = (draft: Draft, fields: Partial<Summing>): void =>
-  patch(draft, { summing: { ...summingOf(draft.context), ...fields } });
+const summingOf = ({ summing }: AggregatorContext): SecureSumState => present(summing, 'the secure sum under way');
+const updateSum = (step: AggregatorStep, fields: Partial<SecureSumState>): void =>
+  step.set({ summing: { ...summingOf(step.state), ...fields } });
 const poissonRateOf = ({ options: { privacy } }: AggregatorContext): number =>
   privacy?.mechanism === 'dp-fedavg' ? privacy.samplingRate : 1;
 
@@ -86,29 +83,29 @@ export const sumIsProposed = (now: AggregatorArguments): boolean =>
   now.context.summing === null && !nothingIsProposed(now);
 export const nothingIsSummed = ({ context }: AggregatorArguments): boolean => context.summing === null;
 
-export const beginSum = step((draft) => {
-  const { context } = draft;
+function beginSum(step: AggregatorStep): void {
+  const context = step.state;
   const parts = offeredParts(context);
   const transcript = openSelection(context.ledger)?.sum;
   const invited = quorumBaseOf(context.ledger);
-  patch(draft, {
+  step.set({
     summing: { parts, invited, serving: null, answers: {}, declined: {}, unsent: [], inFlight: [], tries: 0 },
   });
-  if (transcript === undefined) return invite(draft);
-  if (!makeQuorum(context, parts)) {
-    if (goAround(draft, emptyHandedMember(context))) return;
+  if (transcript === undefined) return inviteToSum(step);
+  if (!partsHaveQuorum(context, parts)) {
+    if (retryWithoutMember(step, emptyHandedMember(context))) return;
     const failed = parts.flatMap((part) => part.failed ?? []);
     // As without masks. Further rounds would only spend the budgets of the other sites.
     const stopReason = hasFullResult(context.options)
       ? whyUnable(context, countTakingPart(context.ledger), failed)
       : undefined;
-    if (stopReason !== undefined && failed.length > 0) return patch(draft, { summing: null, stopReason });
-    return skipRound(draft, whyTooFew(context, invited, failed));
+    if (stopReason !== undefined && failed.length > 0) return step.set({ summing: null, stopReason });
+    return skipRound(step, whyTooFew(context, invited, failed));
   }
   const survivors = parts.flatMap(({ counted }) => counted.map(({ worker }) => worker));
   const masked = { survivors, parts: parts.flatMap(({ sum }) => sum ?? []) };
-  draft.commands.push(vault('sum', beginUnmasking.call({ options: optionsOf(context), transcript, masked })));
-});
+  step.vault('sum', beginUnmasking.call({ options: optionsOf(context), transcript, masked }));
+}
 
 /**
  * A member that heard from none of its workers, although they have just exchanged keys and other members heard theirs.
@@ -116,22 +113,22 @@ export const beginSum = step((draft) => {
 function emptyHandedMember(context: AggregatorContext): NodeId | undefined {
   const parts = offeredParts(context);
   if (parts.every(({ counted }) => counted.length === 0)) return undefined;
-  const servers = new Set(context.cohort?.workers.map((worker) => serverOf(context, worker)?.server));
+  const servers = new Set(context.cohort?.workers.map((worker) => membersOfWorker(context, worker)?.server));
   return parts.find(({ node, counted, failed }) => servers.has(node) && counted.length === 0 && !failed)?.node;
 }
 
 /** Before a round is lost, tries it without a member that may be cut from the workers. Tells whether it does. */
-function goAround(draft: Draft, member: NodeId | undefined): boolean {
+function retryWithoutMember(step: AggregatorStep, member: NodeId | undefined): boolean {
   // Dead workers look the same, so the search ends when no further member can be spared.
-  if (member === undefined || !hasRoomToBypass(draft, member)) return false;
-  if (member === draft.context.agreement.self) stepAside(draft);
-  else bypass(draft, member);
-  patch(draft, { summing: null });
+  if (member === undefined || !hasRoomToBypass(step, member)) return false;
+  if (member === step.state.agreement.self) stepAside(step);
+  else bypassMember(step, member);
+  step.set({ summing: null });
   return true;
 }
 
-function invite(draft: Draft): void {
-  const { context } = draft;
+function inviteToSum(step: AggregatorStep): void {
+  const context = step.state;
   const { options, ledger, agreement } = context;
   const round = ledger.round + 1;
   const attempts = context.attempts + 1;
@@ -151,21 +148,19 @@ function invite(draft: Draft): void {
     length: maskedLengthOf(options),
     about,
   };
-  patch(draft, { attempts });
-  draft.commands.push(
-    vault('sum', inviteWorkers.call({ options: optionsOf(context), sum, rate: poissonRateOf(context) })),
-  );
+  step.set({ attempts });
+  step.vault('sum', inviteWorkers.call({ options: optionsOf(context), sum, rate: poissonRateOf(context) }));
 }
 
 // One step.
 
 /** The workers that have yet to answer the step, in no certain order. */
-export const awaitedIn = ({ serving, answers, declined }: Summing): NodeId[] =>
+export const awaitedIn = ({ serving, answers, declined }: SecureSumState): NodeId[] =>
   Object.keys(serving?.asked ?? {}).filter((worker) => !(worker in answers) && !(worker in declined));
 
-function beginStep(draft: Draft, serving: Serving): void {
+function beginSumStep(step: AggregatorStep, serving: Serving): void {
   const unsent = inIdOrder(Object.keys(serving.asked));
-  change(draft, {
+  updateSum(step, {
     serving,
     answers: {},
     declined: {},
@@ -174,21 +169,21 @@ function beginStep(draft: Draft, serving: Serving): void {
     tries: 1,
     ...(serving.step === 'keys' && { invited: unsent.length }),
   });
-  draft.commands.push(observe('sum-step-begun', { round: serving.round, step: serving.step, workers: unsent.length }));
-  sendRequests(draft);
+  step.observe('sum-step-begun', { round: serving.round, step: serving.step, workers: unsent.length });
+  sendRequests(step);
 }
 
-function sendRequests(draft: Draft): void {
-  const { serving, unsent, inFlight } = summingOf(draft.context);
+function sendRequests(step: AggregatorStep): void {
+  const { serving, unsent, inFlight } = summingOf(step.state);
   const { round, attempt, step: name, asked } = present(serving, 'the step of a sum');
   let bytes = inFlight.reduce((sum, worker) => sum + asked[worker]!.bytes, 0);
   let count = 0;
   for (; count < unsent.length && bytes < bytesInFlightMax; count += 1) {
     const body = asked[unsent[count]!]!;
-    draft.commands.push(send(unsent[count]!, { kind: 'SumAsked', round, attempt, step: name, body }));
+    step.send(unsent[count]!, { kind: 'SumAsked', round, attempt, step: name, body });
     bytes += body.bytes;
   }
-  change(draft, { unsent: unsent.slice(count), inFlight: [...inFlight, ...unsent.slice(0, count)] });
+  updateSum(step, { unsent: unsent.slice(count), inFlight: [...inFlight, ...unsent.slice(0, count)] });
 }
 
 /** Before masking, the workers that are left must also make the round's quorum. */
@@ -199,17 +194,17 @@ function areEnough(context: AggregatorContext, count: number): boolean {
   );
 }
 
-function endStep(draft: Draft): void {
-  const { context } = draft;
+function endSumStep(step: AggregatorStep): void {
+  const context = step.state;
   const summing = summingOf(context);
   const { answers } = summing;
   const serving = present(summing.serving, 'the step of a sum');
-  if (serving.step === 'keys') patch(draft, { absent: inIdOrder(awaitedIn(summing)) });
-  if (!areEnough(context, Object.keys(answers).length)) return giveUp(draft);
-  change(draft, { hadKeys: true });
+  if (serving.step === 'keys') step.set({ absent: inIdOrder(awaitedIn(summing)) });
+  if (!areEnough(context, Object.keys(answers).length)) return abandonSum(step);
+  updateSum(step, { hadKeys: true });
   const isWeighted = context.options.privacy?.mechanism !== 'dp-fedavg';
   const closing = { options: optionsOf(context), serving, answers, isWeighted, ...unitField(context.options) };
-  draft.commands.push(vault('sum', finishStep.call(closing)));
+  step.vault('sum', finishStep.call(closing));
 }
 
 export const isAwaitedAnswer = ({ context: { summing }, event }: AggregatorArguments): boolean => {
@@ -221,18 +216,16 @@ export const isAwaitedAnswer = ({ context: { summing }, event }: AggregatorArgum
   return isOfStep && from in serving.asked && !(from in answers) && !(from in declined);
 };
 
-export const takeAnswer = step((draft, event) => {
-  if (event.type !== 'SumAnswered' && event.type !== 'SumDeclined') return;
-  const { from, message } = event;
-  const { answers, declined, inFlight, unsent } = summingOf(draft.context);
-  change(draft, {
+function takeAnswer(step: AggregatorStep, { from, message }: EventOf<'SumAnswered' | 'SumDeclined'>): void {
+  const { answers, declined, inFlight, unsent } = summingOf(step.state);
+  updateSum(step, {
     ...(message.kind === 'SumAnswered' && { answers: { ...answers, [from]: message.body } }),
     ...(message.kind === 'SumDeclined' && { declined: { ...declined, [from]: message.reason } }),
     inFlight: inFlight.filter((worker) => worker !== from),
     unsent: unsent.filter((worker) => worker !== from),
   });
-  sendRequests(draft);
-  const { context } = draft;
+  sendRequests(step);
+  const context = step.state;
   const awaited = awaitedIn(summingOf(context));
   // Otherwise a dead worker would cost every round a time-out.
   const awaitsOnlyAbsent = message.step === 'keys' && awaited.every((worker) => context.absent?.includes(worker));
@@ -240,68 +233,68 @@ export const takeAnswer = step((draft, event) => {
     awaited.length === 0 ||
     (awaitsOnlyAbsent && areEnough(context, Object.keys(summingOf(context).answers).length))
   ) {
-    endStep(draft);
+    endSumStep(step);
   }
-});
+}
 
 /** A worker that answers too late is waited for in the next sum. */
-export const noteLateAnswer = step((draft, event) => {
-  const { absent } = draft.context;
-  if ('from' in event && absent?.includes(event.from) === true) {
-    patch(draft, { absent: absent.filter((worker) => worker !== event.from) });
+function noteLateAnswer(step: AggregatorStep, { from }: EventOf<'SumAnswered' | 'SumDeclined'>): void {
+  const { absent } = step.state;
+  if (absent?.includes(from) === true) {
+    step.set({ absent: absent.filter((worker) => worker !== from) });
   }
-});
+}
 
 /** No answer has come for `stepTimeout`. */
-export const timeOutStep = step((draft) => {
-  const summing = summingOf(draft.context);
+function timeOutStep(step: AggregatorStep): void {
+  const summing = summingOf(step.state);
   const { unsent, answers, declined, tries } = summing;
   const isUnheard = unsent.length === 0 && tries >= triesMax && Object.keys({ ...answers, ...declined }).length === 0;
-  if (isUnheard && goAround(draft, draft.context.agreement.self)) return;
-  if (unsent.length === 0 && (tries >= triesMax || areEnough(draft.context, Object.keys(answers).length))) {
-    return endStep(draft);
+  if (isUnheard && retryWithoutMember(step, step.state.agreement.self)) return;
+  if (unsent.length === 0 && (tries >= triesMax || areEnough(step.state, Object.keys(answers).length))) {
+    return endSumStep(step);
   }
-  change(
-    draft,
+  updateSum(
+    step,
     unsent.length > 0 ? { inFlight: [] } : { inFlight: [], unsent: inIdOrder(awaitedIn(summing)), tries: tries + 1 },
   );
-  sendRequests(draft);
-});
+  sendRequests(step);
+}
 
 // The end of a step.
 
-export const takeProgress = step((draft, event) => {
+function takeProgress(step: AggregatorStep, event: EventOf<'vaultDone' | 'vaultRefused'>): void {
   const progress = (event.type === 'vaultDone' ? event.results[0] : { kind: 'belowThreshold' }) as Progress;
-  if (progress.kind === 'serving') beginStep(draft, progress.serving);
-  else if (progress.kind === 'prepared') proposeCohort(draft, progress.transcript, progress.list, progress.count);
-  else if (progress.kind === 'unmasked') takeTotals(draft, progress);
-  else giveUp(draft);
-});
-
-function proposeCohort(draft: Draft, sum: BlobRef, list: BlobRef, count: number): void {
-  if (!areEnough(draft.context, count)) return giveUp(draft);
-  const round = draft.context.ledger.round + 1;
-  const size = summingOf(draft.context).invited;
-  patch(draft, { summing: null, failedAttempts: 0 });
-  draft.commands.push(observe('sum-step-begun', { round, step: 'mask', workers: count }));
-  proposeCommand(draft, { kind: 'workersSelected', selection: { round, draw: 1, size, count, list, atUs: 0, sum } });
+  if (progress.kind === 'serving') beginSumStep(step, progress.serving);
+  else if (progress.kind === 'prepared') proposeCohort(step, progress.transcript, progress.list, progress.count);
+  else if (progress.kind === 'unmasked') takeTotals(step, progress);
+  else abandonSum(step);
 }
 
-function takeTotals(draft: Draft, { totals, misfits, spoilt }: Extract<Progress, { kind: 'unmasked' }>): void {
-  const { round, count: cohort } = present(draft.context.ledger.selection, 'the selection of a sum');
-  const revealers = Object.keys(summingOf(draft.context).answers).length;
-  draft.commands.push(observe('sum-unmasked', { round, groups: totals.length, misfits, spoilt, cohort, revealers }));
+function proposeCohort(step: AggregatorStep, sum: BlobRef, list: BlobRef, count: number): void {
+  if (!areEnough(step.state, count)) return abandonSum(step);
+  const round = step.state.ledger.round + 1;
+  const size = summingOf(step.state).invited;
+  step.set({ summing: null, failedAttempts: 0 });
+  step.observe('sum-step-begun', { round, step: 'mask', workers: count });
+  proposeCommand(step, { kind: 'workersSelected', selection: { round, draw: 1, size, count, list, atUs: 0, sum } });
+}
+
+function takeTotals(step: AggregatorStep, { totals, misfits, spoilt }: Extract<Progress, { kind: 'unmasked' }>): void {
+  const { round, count: cohort } = present(step.state.ledger.selection, 'the selection of a sum');
+  const revealers = Object.keys(summingOf(step.state).answers).length;
+  step.observe('sum-unmasked', { round, groups: totals.length, misfits, spoilt, cohort, revealers });
   const exposed = misfits + spoilt;
-  const refusal = refusalOf(ruleWithout(draft.context, exposed), totals.length, 'Byzantine worker');
+  const refusal = refusalOf(ruleWithout(step.state, exposed), totals.length, 'Byzantine worker');
   if (refusal === undefined) {
-    patch(draft, { failedSums: 0 });
-    return change(draft, { totals, exposed });
+    step.set({ failedSums: 0 });
+    return updateSum(step, { totals, exposed });
   }
-  if (misfits > 0) return skipRound(draft, 'shares that workers revealed do not fit together, so the sum stays masked');
+  if (misfits > 0) return skipRound(step, 'shares that workers revealed do not fit together, so the sum stays masked');
   if (spoilt > 0) {
-    return skipRound(draft, 'the unmasked total is no sum of valid updates: a worker sent a wrong vector or share');
+    return skipRound(step, 'the unmasked total is no sum of valid updates: a worker sent a wrong vector or share');
   }
-  skipRound(draft, `too few groups reached the threshold, for ${refusal}`);
+  skipRound(step, `too few groups reached the threshold, for ${refusal}`);
 }
 
 /** Why so many failures leave too few of these workers for good; undefined if they do not. */
@@ -318,46 +311,46 @@ const whyTooFew = (context: AggregatorContext, invited: number, failed: readonly
  * Too few workers are left. If all were invited and none has masked, the leader tries again, unless they can never be
  * enough.
  */
-function giveUp(draft: Draft): void {
-  const { context } = draft;
+function abandonSum(step: AggregatorStep): void {
+  const context = step.state;
   const { ledger, options, declaredWorkers, failedAttempts = 0 } = context;
   const { invited, declined, serving, hadKeys = false } = summingOf(context);
   const failed = inIdOrder(Object.keys(declined)).map((worker) => ({ workers: 1, reason: declined[worker]! }));
   const admitted = countTakingPart(ledger);
   if (admitted < fewestMasked(context) && ledger.workers.length >= declaredWorkers) {
     const needed = `${leastUpdates(options.aggregate)} × the threshold of ${optionsOf(context).threshold}`;
-    return patch(draft, { summing: null, stopReason: `${admitted} workers are left, and a round needs ${needed}` });
+    return step.set({ summing: null, stopReason: `${admitted} workers are left, and a round needs ${needed}` });
   }
   const isSampled = poissonRateOf(context) < 1 || workersPerRound(options, admitted) < admitted;
   // To draw again would make the sampling depend on its result, and the accountant assumes that it does not.
   if (serving === null && poissonRateOf(context) < 1) {
-    return skipRound(draft, 'the sample has fewer workers than the threshold', false);
+    return skipRound(step, 'the sample has fewer workers than the threshold', false);
   }
   // The next round has other groups.
   const isStuck = hadKeys && failedAttempts + 1 >= triesMax;
   if (isSampled || isStuck || openSelection(ledger) !== undefined) {
-    return skipRound(draft, whyTooFew(context, invited, failed));
+    return skipRound(step, whyTooFew(context, invited, failed));
   }
   const reason = serving?.step === 'keys' ? whyUnable(context, invited, failed) : undefined;
   if (reason === undefined) {
-    draft.commands.push(observe('sum-postponed', { round: ledger.round + 1, reason: whyTooFew(context, invited, []) }));
+    step.observe('sum-postponed', { round: ledger.round + 1, reason: whyTooFew(context, invited, []) });
   }
-  patch(draft, { summing: null, failedAttempts: failedAttempts + Number(hadKeys), ...defined({ stopReason: reason }) });
+  step.set({ summing: null, failedAttempts: failedAttempts + Number(hadKeys), ...defined({ stopReason: reason }) });
 }
 
 /** Closes the open round with the model and state as they are. */
-function skipRound(draft: Draft, reason: string, isFailure: boolean = true): void {
-  const { ledger, options, failedSums = 0 } = draft.context;
+function skipRound(step: AggregatorStep, reason: string, isFailure: boolean = true): void {
+  const { ledger, options, failedSums = 0 } = step.state;
   const round = ledger.round + 1;
-  patch(draft, { summing: null, failedAttempts: 0, failedSums: failedSums + Number(isFailure) });
-  draft.commands.push(observe('round-skipped', { round, reason }));
+  step.set({ summing: null, failedAttempts: 0, failedSums: failedSums + Number(isFailure) });
+  step.observe('round-skipped', { round, reason });
   if (isFailure && failedSums + 1 >= failuresMax) {
-    return patch(draft, { stopReason: toShortText(`${failuresMax} rounds in a row failed: ${reason}`) });
+    return step.set({ stopReason: toShortText(`${failuresMax} rounds in a row failed: ${reason}`) });
   }
   // Only a round with updates begins the lineage, which unlike `failedSums` outlasts a change of the leader.
   const areAllEmpty = hasFullResult(options) ? ledger.lineage === undefined : isFailure && failedSums + 1 === round;
   if (options.sites !== undefined && round >= options.rounds && areAllEmpty) {
-    return patch(draft, { stopReason: toShortText(`no site contributed: ${reason}`) });
+    return step.set({ stopReason: toShortText(`no site contributed: ${reason}`) });
   }
   const { state, broadcast, best, clip } = ledger.carried ?? {};
   const model = present(ledger.model, 'the model of a round');
@@ -372,7 +365,9 @@ function skipRound(draft: Draft, reason: string, isFailure: boolean = true): voi
     attendance: 0,
     admitted: countTakingPart(ledger),
     ...unchanged,
-    ...totalSpending(draft.context, offeredParts(draft.context)),
+    ...totalSpending(step.state, offeredParts(step.state)),
   } as const;
-  proposeCommand(draft, closed, { kind: 'model', model, ...server }, model, server);
+  proposeCommand(step, closed, { kind: 'model', model, ...server }, model, server);
 }
+
+export const secureSumHandlers = { beginSum, takeAnswer, noteLateAnswer, timeOutStep, takeProgress };

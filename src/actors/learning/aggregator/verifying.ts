@@ -1,4 +1,3 @@
-import { compute, record } from '../../../authoring/actors/define.ts';
 /**
  * How a member verifies a leader's result: it recomputes the model from the evidence, and only then keeps and
  * acknowledges the entry. Its acknowledgement is its vote for the model's hash.
@@ -34,23 +33,21 @@ import { compressionField } from '../../../protocols/learning/training/compressi
 import { mergeFields } from '../../../protocols/learning/training/strategy.ts';
 import { isWitnessOf } from '../../../protocols/learning/work-sharing/rules.ts';
 import { rowsIn } from '../roster-tree.ts';
-import { settle } from './agreement.ts';
+import { applyRaftOutcome } from './agreement.ts';
 import {
   claimsOf,
-  patch,
   ruleWithout,
-  step,
   type AggregatorArguments,
   type AggregatorContext,
-  type Draft,
-  type Merged,
+  type MergeResult,
 } from './context.ts';
 import { fetchUpdates, heldUpdates } from './exchanging.ts';
 import { compareClaims } from './removing.ts';
+import type { AggregatorStep, EventOf } from './step.ts';
 
-export const firstWeightsTask = 'learning/first-weights';
-export const applySumTask = 'learning/apply-sum';
-export const mergeTask = 'learning/merge';
+export const firstWeightsTaskName = 'learning/first-weights';
+export const applySumTaskName = 'learning/apply-sum';
+export const mergeTaskName = 'learning/merge';
 
 /** An entry that this member can recompute now. */
 function nextEntry(context: AggregatorContext): HeldEntry | undefined {
@@ -84,28 +81,28 @@ function modelsBefore(
 }
 
 /** Begins to recompute the next entry; one that brings its model only needs to be compared. */
-export const beginVerifying = step((draft) => {
-  const { context } = draft;
+function beginVerifying(step: AggregatorStep): void {
+  const context = step.state;
   const entry = nextEntry(context);
   if (entry === undefined) return;
   const { index, term, decree, evidence } = entry;
   const attempts = context.attempts + 1;
   const key = `verify-${index}-${attempts}`;
-  patch(draft, { attempts, verifying: { index, term, key } });
+  step.set({ attempts, verifying: { index, term, key } });
   const { model, seed, start } = context.options;
-  if (evidence?.kind === 'model') return conclude(draft, evidence.model, null, evidence);
+  if (evidence?.kind === 'model') return acceptOrDispute(step, evidence.model, null, evidence);
   if (decree.kind === 'trainingBegun') {
-    return void draft.commands.push(compute(firstWeightsTask, key, { model, seed, start }));
+    return step.compute(firstWeightsTaskName, key, { model, seed, start });
   }
   if (decree.kind !== 'roundClosed' || evidence === null) return;
   if (evidence.kind !== 'totals' && evidence.lists !== undefined && evidence.isRead !== true) {
     // A sum is recomputed without its rows: only those of the workers that this member witnesses are needed.
     const only = evidence.kind === 'sums' ? witnessedBy(context) : null;
-    return void draft.commands.push(compute(countedLists.read.name, key, { lists: evidence.lists, only }));
+    return step.compute(countedLists.read.name, key, { lists: evidence.lists, only });
   }
   const { weights, before, state } = modelsBefore(context, index);
   const ofStrategy = mergeFields(context.options, decree.round, state);
-  compareClaims(draft, decree.round, evidence);
+  compareClaims(step, decree.round, evidence);
   if (evidence.kind === 'updates') {
     const updates = present(heldUpdates(context, evidence.updates), 'the updates of an entry that is recomputed');
     const input = {
@@ -117,17 +114,15 @@ export const beginVerifying = step((draft) => {
       ...ofStrategy,
       ...compressionField(context.options),
     };
-    return void draft.commands.push(compute(mergeTask, key, input));
+    return step.compute(mergeTaskName, key, input);
   }
   if (evidence.kind === 'totals') {
     const input = { model, weights, before, ...ofStrategy, ...totalsFields(context, evidence) };
-    return void draft.commands.push(compute(mergeTotalsTask.name, key, input));
+    return step.compute(mergeTotalsTask.name, key, input);
   }
   const { total, samples } = evidence;
-  draft.commands.push(
-    compute(applySumTask, key, { model, weights, seed, round: decree.round, total, samples, ...ofStrategy }),
-  );
-});
+  step.compute(applySumTaskName, key, { model, weights, seed, round: decree.round, total, samples, ...ofStrategy });
+}
 
 /**
  * The updates that DP-FedAvg expects of a group in the open round. Sites join and leave, so the scenario's number would
@@ -166,9 +161,9 @@ function witnessedBy(context: AggregatorContext): readonly NodeId[] {
 }
 
 /** The lists of the evidence are read: the entry is recomputed next, unless it was replaced meanwhile. */
-function takeRows(draft: Draft, rows: readonly CountedUpdate[]): void {
-  const { agreement, verifying } = draft.context;
-  patch(draft, { verifying: null });
+function takeEvidenceRows(step: AggregatorStep, rows: readonly CountedUpdate[]): void {
+  const { agreement, verifying } = step.state;
+  step.set({ verifying: null });
   const entry = agreement.log.find(({ index, term }) => index === verifying?.index && term === verifying.term);
   if (
     entry === undefined ||
@@ -180,56 +175,54 @@ function takeRows(draft: Draft, rows: readonly CountedUpdate[]): void {
   }
   const filled =
     entry.evidence.kind === 'sums' ? { ...entry.evidence, counted: rows } : { ...entry.evidence, updates: rows };
-  patch(draft, { agreement: offerEvidence(agreement, entry.index, { ...filled, isRead: true }) });
-  fetchUpdates(draft);
+  step.set({ agreement: offerEvidence(agreement, entry.index, { ...filled, isRead: true }) });
+  fetchUpdates(step);
 }
 
 export const isVerification = ({ context, event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.verifying?.key;
 export const nothingIsVerified = ({ context }: AggregatorArguments): boolean => context.verifying === null;
 
-export const takeVerification = step((draft, event) => {
-  if (event.type !== 'computed') return;
-  if (event.task === countedLists.read.name) {
-    return takeRows(draft, (event.result as { readonly rows: readonly CountedUpdate[] }).rows);
+function takeVerification(step: AggregatorStep, { task, result }: EventOf<'computed'>): void {
+  if (task === countedLists.read.name) {
+    return takeEvidenceRows(step, (result as { readonly rows: readonly CountedUpdate[] }).rows);
   }
-  const merged = event.result as Merged;
-  conclude(draft, merged.weights, merged.fingerprint ?? null, merged);
-});
+  const merged = result as MergeResult;
+  acceptOrDispute(step, merged.weights, merged.fingerprint ?? null, merged);
+}
 
 /** An entry could not be recomputed: it is disputed, unless only the device failed, and a retry may succeed. */
-export const failVerification = step((draft, event) => {
-  if (event.type !== 'computeFailed') return;
-  const { agreement } = draft.context;
-  const verifying = present(draft.context.verifying, 'the entry that could not be recomputed');
-  assert(event.key === verifying.key, 'the failed task is not the one that recomputes the entry');
-  patch(draft, { verifying: null });
-  draft.commands.push(record('task-failed', { task: event.task, reason: event.reason }));
-  if (event.reason !== deviceFailed) settle(draft, dispute(agreement, verifying.index, verifying.term, event.reason));
-});
+function failVerification(step: AggregatorStep, { key, task, reason }: EventOf<'computeFailed'>): void {
+  const { agreement } = step.state;
+  const verifying = present(step.state.verifying, 'the entry that could not be recomputed');
+  assert(key === verifying.key, 'the failed task is not the one that recomputes the entry');
+  step.set({ verifying: null });
+  step.observe('task-failed', { task, reason });
+  if (reason !== deviceFailed) applyRaftOutcome(step, dispute(agreement, verifying.index, verifying.term, reason));
+}
 
 /** Accepts the entry if it matches the recomputed result, and disputes it otherwise. */
-function conclude(draft: Draft, model: BlobRef, fingerprint: number | null, server: ServerState): void {
-  const { agreement, verifying } = draft.context;
-  patch(draft, { verifying: null });
+function acceptOrDispute(step: AggregatorStep, model: BlobRef, fingerprint: number | null, server: ServerState): void {
+  const { agreement, verifying } = step.state;
+  step.set({ verifying: null });
   const entry = agreement.log.find(({ index, term }) => index === verifying?.index && term === verifying.term);
   if (verifying === null || entry === undefined || entry.verified) return;
   const { index, term, decree } = entry;
   if (decree.kind !== 'roundClosed' && decree.kind !== 'trainingBegun') return;
   const reason =
-    differenceOf(draft.context, decree.model, model) ??
-    wrongState(decree, server) ??
-    wrongParts(draft.context, entry, fingerprint);
-  if (reason === undefined) settle(draft, verify(agreement, index, term, model, server));
-  else settle(draft, dispute(agreement, index, term, reason));
+    faultOfModel(step.state, decree.model, model) ??
+    faultOfState(decree, server) ??
+    faultOfParts(step.state, entry, fingerprint);
+  if (reason === undefined) applyRaftOutcome(step, verify(agreement, index, term, model, server));
+  else applyRaftOutcome(step, dispute(agreement, index, term, reason));
 }
 
-function differenceOf({ agreement }: AggregatorContext, said: ModelName, found: BlobRef): string | undefined {
+function faultOfModel({ agreement }: AggregatorContext, said: ModelName, found: BlobRef): string | undefined {
   if (said.digest === found.blob && said.bytes === found.bytes) return undefined;
   return `${agreement.leader ?? 'the leader'} says ${said.digest.slice(0, 12)}, and it is ${found.blob.slice(0, 12)}`;
 }
 
-function wrongState(decree: LogCommand, found: ServerState): string | undefined {
+function faultOfState(decree: LogCommand, found: ServerState): string | undefined {
   if (decree.kind !== 'roundClosed') return undefined;
   const part = (['state', 'broadcast'] as const).find((name) => decree[name] !== found[name]?.blob);
   if (part === undefined) return undefined;
@@ -238,7 +231,7 @@ function wrongState(decree: LogCommand, found: ServerState): string | undefined 
 }
 
 /** What is wrong with the parts of a mean; undefined when nothing is. */
-function wrongParts(
+function faultOfParts(
   { offers, agreement }: AggregatorContext,
   entry: HeldEntry,
   fingerprint: number | null,
@@ -261,3 +254,5 @@ function wrongParts(
   );
   return isKnown ? undefined : `the part of ${agreement.self} is not one that it offered`;
 }
+
+export const verificationHandlers = { beginVerifying, takeVerification, failVerification };

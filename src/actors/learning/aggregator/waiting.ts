@@ -7,14 +7,14 @@ import { rowsIn } from '../roster-tree.ts';
 import { rowOf } from '../roster.ts';
 import { applicantsOf, isOver, leads, type AggregatorContext } from './context.ts';
 import { offeredParts } from './leadership.ts';
-import { awaitedSites, errandOf, isSameErrand } from './site-errands.ts';
+import { awaitedSites, siteRequestOf, isSameSiteRequest } from './site-errands.ts';
 import { awaitedIn } from './summing.ts';
 
 /** Further nodes are only counted. */
 const namedNodesMax = 8;
 
 /** A sentence such as "round 3 waits for an update from worker-01"; undefined if this member waits for no node. */
-export function describeWait(context: AggregatorContext): string | undefined {
+export function describeAggregatorWait(context: AggregatorContext): string | undefined {
   if (context.agreement.standing === 'returning') return describeRecovery(context);
 
   const awaited = describeAwaited(context);
@@ -39,8 +39,8 @@ function describeRecovery(context: AggregatorContext): string {
 
 function describeAwaited(context: AggregatorContext): string | undefined {
   const { round, model } = context.ledger;
-  const ofSites = describeErrandWait(context);
-  if (isOver(context) && errandOf(context)?.purpose !== 'evaluate') return ofSites;
+  const ofSites = describeSiteWait(context);
+  if (isOver(context) && siteRequestOf(context)?.purpose !== 'evaluate') return ofSites;
 
   const urgent = describeCommitteeWait(context) ?? ofSites;
   if (urgent !== undefined || model === null || isOver(context)) return urgent;
@@ -80,9 +80,9 @@ function describeCommitteeWait(context: AggregatorContext): string | undefined {
   return `${isCommitting ? `entry ${ledger.index + 1} of the log` : 'the election of a leader'} waits for ${voters}`;
 }
 
-function describeErrandWait(context: AggregatorContext): string | undefined {
+function describeSiteWait(context: AggregatorContext): string | undefined {
   const { survey } = context;
-  if (survey === undefined || !isSameErrand(survey.errand, errandOf(context))) return undefined;
+  if (survey === undefined || !isSameSiteRequest(survey.errand, siteRequestOf(context))) return undefined;
 
   const { round, purpose } = survey.errand;
   const sites = listNodes(context, awaitedSites(context, survey));

@@ -1,4 +1,3 @@
-import { record } from '../../../authoring/actors/define.ts';
 /** How an aggregator detects dead nodes: it checks from time to time which ones have been silent for too long. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
@@ -6,17 +5,18 @@ import { resumeAfterPause, watcherPauseUs, type Pulse } from '../../../protocols
 import { forgetUnverified, nextEntryToVerify } from '../../../protocols/learning/round-commit/committee.ts';
 import { logEntriesMax } from '../../../protocols/learning/round-commit/sizes.ts';
 import { mapRows } from '../roster.ts';
-import { settle } from './agreement.ts';
-import { isLarge, patch, step, type AggregatorContext, type Draft } from './context.ts';
-import { cutShares, openNextRound, redivide } from './dividing.ts';
-import { fetchAgain, heldUpdates } from './exchanging.ts';
+import { applyRaftOutcome } from './agreement.ts';
+import { isLarge, type AggregatorContext } from './context.ts';
+import { cutMissingShards, openNextRound, reassignWorkers } from './dividing.ts';
+import { retryFetches, heldUpdates } from './exchanging.ts';
 import { dropRemovedWorkers } from './following-roster.ts';
-import { admitLate } from './joining.ts';
+import { admitLateWorkers } from './joining.ts';
 import { suspectSilent, watchMembers } from './leadership.ts';
-import { readCheckpoint, readCohort, readParts, writeCheckpoint } from './listing.ts';
+import { readCheckpointList, readCohort, readParts, writeCheckpointList } from './listing.ts';
 import { watchProbe } from './reaching.ts';
 import { askAgainForRemovals } from './removing.ts';
-import { tendErrand } from './site-errands.ts';
+import { repeatSiteRequest } from './site-errands.ts';
+import type { AggregatorStep } from './step.ts';
 
 /** The interval between checks. */
 export const watchEveryUs = ({ options, committee }: AggregatorContext): Micros =>
@@ -26,59 +26,59 @@ export const watchEveryUs = ({ options, committee }: AggregatorContext): Micros 
 const looksPerHeartbeat = 2;
 
 /** Time during which this node itself was paused does not count as other nodes' silence. */
-function forgiveOwnPause(draft: Draft): void {
-  const { checkedUs, workers, watched } = draft.context;
-  const pausedUs = checkedUs === null ? 0 : watcherPauseUs(checkedUs, draft.nowUs, watchEveryUs(draft.context));
-  patch(draft, { checkedUs: draft.nowUs });
+function forgiveOwnPause(step: AggregatorStep): void {
+  const { checkedUs, workers, watched } = step.state;
+  const pausedUs = checkedUs === null ? 0 : watcherPauseUs(checkedUs, step.mono, watchEveryUs(step.state));
+  step.set({ checkedUs: step.mono });
   if (pausedUs === 0) return;
   const resumed = <R extends { readonly node: NodeId; readonly pulse: Pulse }>(row: R): R => ({
     ...row,
-    pulse: resumeAfterPause(row.pulse, pausedUs, draft.nowUs),
+    pulse: resumeAfterPause(row.pulse, pausedUs, step.mono),
   });
-  patch(draft, { workers: mapRows(workers, resumed), watched: mapRows(watched, resumed) });
+  step.set({ workers: mapRows(workers, resumed), watched: mapRows(watched, resumed) });
 }
 
 /** Drops an entry that still lacks updates for its recomputation, if the leader would resend it with its model. */
-function dropUnverifiable(draft: Draft): void {
-  const { agreement, lacking } = draft.context;
+function dropUnverifiable(step: AggregatorStep): void {
+  const { agreement, lacking } = step.state;
   const evidence = nextEntryToVerify(agreement)?.evidence;
-  if (evidence?.kind !== 'updates' || heldUpdates(draft.context, evidence.updates) !== undefined) return;
+  if (evidence?.kind !== 'updates' || heldUpdates(step.state, evidence.updates) !== undefined) return;
 
   const leaderLacksUpdates = lacking.some(({ node }) => node === agreement.leader);
-  settle(draft, forgetUnverified(agreement, leaderLacksUpdates));
+  applyRaftOutcome(step, forgetUnverified(agreement, leaderLacksUpdates));
 }
 
 /**
  * The periodic check: suspects nodes that were silent for too long, and retries pending removals, shard computations
  * and fetches.
  */
-export const lookAround = step((draft) => {
-  forgiveOwnPause(draft);
-  watchProbe(draft);
-  const hasBeats = draft.context.options.heartbeatEvery !== null;
-  const [workers, silent] = suspectSilent(draft, draft.context.workers, (row) => hasBeats && row.leaving === null);
-  if (silent.length > 0) patch(draft, { workers });
-  for (const worker of silent) draft.commands.push(record('worker-suspected', { worker }));
-  const before = draft.context;
-  watchMembers(draft);
+export function lookAround(step: AggregatorStep): void {
+  forgiveOwnPause(step);
+  watchProbe(step);
+  const hasBeats = step.state.options.heartbeatEvery !== null;
+  const [workers, silent] = suspectSilent(step, step.state.workers, (row) => hasBeats && row.leaving === null);
+  if (silent.length > 0) step.set({ workers });
+  for (const worker of silent) step.observe('worker-suspected', { worker });
+  const before = step.state;
+  watchMembers(step);
   // A new list holds for this leader at once, as it does for each member that receives it.
-  redivide(draft, before);
-  openNextRound(draft);
-  tendErrand(draft);
-  askAgainForRemovals(draft);
-  dropRemovedWorkers(draft);
-  cutShares(draft);
-  readCohort(draft);
-  dropUnverifiable(draft);
-  fetchAgain(draft);
-  if (isLarge(draft.context)) tendLargeTraining(draft);
-});
+  reassignWorkers(step, before);
+  openNextRound(step);
+  repeatSiteRequest(step);
+  askAgainForRemovals(step);
+  dropRemovedWorkers(step);
+  cutMissingShards(step);
+  readCohort(step);
+  dropUnverifiable(step);
+  retryFetches(step);
+  if (isLarge(step.state)) tendLargeTraining(step);
+}
 
-function tendLargeTraining(draft: Draft): void {
-  admitLate(draft);
-  readCheckpoint(draft);
-  readParts(draft);
+function tendLargeTraining(step: AggregatorStep): void {
+  admitLateWorkers(step);
+  readCheckpointList(step);
+  readParts(step);
   // Workers that come and go can fill the log between two rounds.
-  const { ledger, agreement } = draft.context;
-  if (ledger.index - agreement.checkpoint.index > logEntriesMax / 2) writeCheckpoint(draft);
+  const { ledger, agreement } = step.state;
+  if (ledger.index - agreement.checkpoint.index > logEntriesMax / 2) writeCheckpointList(step);
 }
