@@ -1,5 +1,5 @@
-import { rememberedByText } from '../../src/authoring/protocols/remembered.ts';
 /** The accounts of the hunt, and the first ledger of its validator and its replicas. */
+import { rememberedByText } from '../../src/authoring/protocols/remembered.ts';
 import type { StartInput } from '../../src/kernel/contract.ts';
 import { digestOf, type Ledger } from '../../src/protocols/chain/ledger/blocks.ts';
 import { genesisOf } from '../../src/protocols/chain/ledger/genesis.ts';

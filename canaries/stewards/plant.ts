@@ -1,9 +1,9 @@
-import { trainingQueue } from '../../src/actors/learning/queue/queue.ts';
-import type { QueueStep } from '../../src/actors/learning/queue/step.ts';
 /**
  * Plants a bug in the real registrar or follower of a network with invitations. A scenario's role with the name of a
  * steward takes its place, and `steward.planted: false` is the sound twin.
  */
+import { trainingQueue } from '../../src/actors/learning/queue/queue.ts';
+import type { QueueStep } from '../../src/actors/learning/queue/step.ts';
 import type { RoleDefinition } from '../../src/authoring/actors/define.ts';
 import { defineSteward } from '../../src/authoring/actors/roster/steward.ts';
 import { switchOf } from '../stage.ts';

@@ -1,10 +1,10 @@
-import type { SystemDefinition } from '../authoring/actors/system.ts';
 /**
  * The registry: the systems that ship. The framework works with any other list, the empty one included.
  *
  * After adding a system here, or a role or a top-level verb to a system, run `npm run reference`. It derives the lists
  * through which commands load systems on demand; tools/reference/system-lists.ts says which files it looks for.
  */
+import type { SystemDefinition } from '../authoring/actors/system.ts';
 import { asynchronous } from './asynchronous/system.ts';
 import { chain } from './chain/system.ts';
 import { flower } from './flower/system.ts';

@@ -1,10 +1,10 @@
+/** What verbs/hunt/hunt gives a hunt of seeds or a guided one, and what it gets back. Types only. */
 import type { SubjectRequest } from '../analysis/explain/subject.ts';
 import type { HuntSettings } from '../analysis/hunt/conduct.ts';
 import type { Planned } from '../analysis/hunt/plan.ts';
 import type { HuntPlan } from '../analysis/hunt/work.ts';
 import type { QueueLink } from '../analysis/queue/link.ts';
 import type { ServingOptions } from '../analysis/queue/served-work.ts';
-/** What verbs/hunt/hunt gives a hunt of seeds or a guided one, and what it gets back. Types only. */
 import type { SystemDefinition } from '../authoring/actors/system.ts';
 import type { ScenarioDigest } from '../report/hunt/digest.ts';
 import type { PacedLines } from './paced-lines.ts';

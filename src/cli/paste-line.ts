@@ -1,5 +1,5 @@
-import { listSetFlags } from '../platform/masking.ts';
 /** The command to paste that repeats a run, quoted for a POSIX shell. */
+import { listSetFlags } from '../platform/masking.ts';
 import { shellWord } from '../platform/user-shell.ts';
 import { scenarioArgument } from '../scenario/project-name.ts';
 

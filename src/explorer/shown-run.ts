@@ -1,6 +1,3 @@
-import type { FailureStory } from '../analysis/results/story.ts';
-import { NodeStates } from '../analysis/time-travel/node-states.ts';
-import { TraceRecords } from '../analysis/time-travel/trace-records.ts';
 /**
  * A run that the explorer can show, from any source: a folder, finished or not, or the memory of a page that
  * simulated it.
@@ -9,6 +6,9 @@ import { TraceRecords } from '../analysis/time-travel/trace-records.ts';
  * data; they are loaded with the first such request, and where they are not available, everything else can
  * still be shown.
  */
+import type { FailureStory } from '../analysis/results/story.ts';
+import { NodeStates } from '../analysis/time-travel/node-states.ts';
+import { TraceRecords } from '../analysis/time-travel/trace-records.ts';
 import type { SystemDefinition } from '../authoring/actors/system.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import { inIdOrder, type NodeId } from '../kernel/ids.ts';

@@ -1,5 +1,5 @@
-import { isEnabled, type Edition } from '../kernel/editions.ts';
 /** How chaos generates faults of one kind. */
+import { isEnabled, type Edition } from '../kernel/editions.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Ways } from '../kernel/network/machines.ts';
 import type { Micros } from '../kernel/time.ts';

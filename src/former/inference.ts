@@ -1,3 +1,4 @@
+/** The parts of inference, with the form of a step that earlier programs pass. */
 import * as chart from '../actors/inference/chart.ts';
 import * as operations from '../actors/inference/client-operations.ts';
 import * as requests from '../actors/inference/client-requests.ts';
@@ -10,7 +11,6 @@ import * as receiptsServer from '../actors/inference/receipts/server.ts';
 import * as receiptsSettling from '../actors/inference/receipts/settling.ts';
 import type { Server } from '../actors/inference/server-state.ts';
 import * as batches from '../actors/inference/server-steps.ts';
-/** The parts of inference, with the form of a step that earlier programs pass. */
 import { observe, type IssuedCommand } from '../authoring/actors/define.ts';
 import type { AnyPart } from '../authoring/actors/parts.ts';
 import type { Dice } from '../kernel/draws.ts';

@@ -1,10 +1,10 @@
+/** The functions of the mesh, with the form of a step that earlier programs pass. */
 import * as couriers from '../actors/mesh/couriers.ts';
 import * as flooding from '../actors/mesh/flooding.ts';
 import * as receiving from '../actors/mesh/receiving.ts';
 import * as phoneStep from '../actors/mesh/step.ts';
 import * as sync from '../actors/mesh/sync.ts';
 import * as workload from '../actors/mesh/workload.ts';
-/** The functions of the mesh, with the form of a step that earlier programs pass. */
 import type { IssuedCommand } from '../authoring/actors/define.ts';
 import { Step } from '../kernel/step.ts';
 import type { Micros } from '../kernel/time.ts';

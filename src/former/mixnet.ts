@@ -1,7 +1,7 @@
+/** The functions of the mixnet, with the form of a step that earlier programs pass. */
 import * as member from '../actors/mixnet/member.ts';
 import * as mixes from '../actors/mixnet/mix.ts';
 import type { EventOf, MixnetEvent, MixnetStep } from '../actors/mixnet/step.ts';
-/** The functions of the mixnet, with the form of a step that earlier programs pass. */
 import { act, type IssuedCommand, type RoleAction, type RoleDefinition } from '../authoring/actors/define.ts';
 import type { Stamp } from '../kernel/contract.ts';
 import { Step as SharedStep } from '../kernel/step.ts';

@@ -1,8 +1,8 @@
-import { rememberedByText } from '../authoring/protocols/remembered.ts';
 /**
  * Per receiver and message kind, the occurrence counts and draw keys of one sender's incarnation. Implements both
  * editions.
  */
+import { rememberedByText } from '../authoring/protocols/remembered.ts';
 import type { Value } from '../kernel/codec.ts';
 import { NameTable } from '../kernel/collections/name-table.ts';
 import { childKey, numberedKey, type DrawKey } from '../kernel/draws.ts';

@@ -1,10 +1,10 @@
-import type { ResultWords } from '../authoring/protocols/results/result.ts';
 /**
  * Defines the charts of a run's report, with their titles and captions.
  *
  * The specifications are reports/charts/*.json, the tables come from run-tables. A chart whose tables have no
  * rows is omitted, so that the report of a run with unknown roles has only the general charts.
  */
+import type { ResultWords } from '../authoring/protocols/results/result.ts';
 import { limitOf } from '../judge/end-bounds.ts';
 import { comparisonWords, measureWords, type MeasureBound } from '../judge/measures.ts';
 import { capitalized } from '../kernel/text/plain-words.ts';

@@ -1,5 +1,5 @@
-import type { ResultWords } from '../authoring/protocols/results/result.ts';
 /** The data of the charts that open a training's report: the faults on its learning curve, and each site's share. */
+import type { ResultWords } from '../authoring/protocols/results/result.ts';
 import { abridged, counted } from '../kernel/text/plain-words.ts';
 import { tableOf, type Table } from '../kernel/text/table.ts';
 import type { PageChart } from './figure.ts';

@@ -1,10 +1,10 @@
-import type { CheckpointWatch } from '../authoring/protocols/results/checkpoints.ts';
 /**
  * Judges a run in progress: trace, properties, causes and outcome, fed by one watcher.
  *
  * It does not depend on the runtime. The simulator feeds it as things happen; for a live run, the journals of all nodes
  * are fed to it in order when the run is over.
  */
+import type { CheckpointWatch } from '../authoring/protocols/results/checkpoints.ts';
 import { isAwaited, withoutSecrets } from '../faults/calls/plan.ts';
 import type { Acceleration } from '../judge/acceleration.ts';
 import { CauseRing, type Cause } from '../judge/causes.ts';

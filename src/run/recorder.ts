@@ -1,10 +1,10 @@
-import type { StoredCheckpoint } from '../authoring/protocols/results/checkpoints.ts';
 /**
  * The interface through which a run hands over its trace, observations and files while it goes on.
  *
  * run/execute uses this interface only, so that it needs no file system and runs in a browser; run/folder.ts is the
  * recorder that writes a folder. All calls are synchronous and cheap.
  */
+import type { StoredCheckpoint } from '../authoring/protocols/results/checkpoints.ts';
 import type { ChainName } from '../judge/trace-format.ts';
 import type { TraceHashes, TraceSegment } from '../judge/trace.ts';
 import type { InputEvent } from '../kernel/contract.ts';

@@ -1,4 +1,3 @@
-import { bytesToSign } from '../authoring/protocols/signed-frames.ts';
 /**
  * Decodes inputs from a trace (simulator/watching/recorder): a stamp, followed by an event or, for a message, its
  * sender and content.
@@ -7,6 +6,7 @@ import { bytesToSign } from '../authoring/protocols/signed-frames.ts';
  * A signed frame also has its sender's incarnation. The signature is stored only for live runs; in a simulated run it
  * follows from the seed, and is recomputed when it is read.
  */
+import { bytesToSign } from '../authoring/protocols/signed-frames.ts';
 import { sha256Pure } from '../crypto/digest.ts';
 import { ed25519Pure } from '../crypto/ed25519.ts';
 import { SimulatedIdentities } from '../crypto/simulated-identities.ts';

@@ -1,10 +1,10 @@
-import type { Misbehaviour } from '../authoring/protocols/define.ts';
 /**
  * Names the nodes that a scenario makes misbehave: those under `wrap`, and those that a key of a system makes dishonest.
  *
  * A deployment leaves faults out, but these nodes attack there as they do in a run. So whoever deploys them is warned,
  * and so is the owner of each one.
  */
+import type { Misbehaviour } from '../authoring/protocols/define.ts';
 import { makeNodeId, type NodeId } from '../kernel/ids.ts';
 import type { Loaded } from './load.ts';
 

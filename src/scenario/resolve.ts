@@ -1,5 +1,3 @@
-import { SectionRefused } from '../authoring/protocols/define.ts';
-import type { DefaultsInput } from '../authoring/protocols/sections/section-defaults.ts';
 /**
  * From the text of a scenario file to a ResolvedScenario, or to everything that is wrong with it.
  *
@@ -7,6 +5,8 @@ import type { DefaultsInput } from '../authoring/protocols/sections/section-defa
  * the registry (words.ts), and decide what the words mean for the nodes of this scenario. Nothing is
  * read or written here; role files are loaded beforehand by run/load.
  */
+import { SectionRefused } from '../authoring/protocols/define.ts';
+import type { DefaultsInput } from '../authoring/protocols/sections/section-defaults.ts';
 import { generatorsOf } from '../faults/calls/plan.ts';
 import type { NetworkEnvironment } from '../faults/environment.ts';
 import { faultKindOf } from '../faults/registry.ts';

@@ -1,6 +1,6 @@
-import { isEnabled } from '../kernel/editions.ts';
 /** The key `siteRules`, by which simulations from before the policies of sites keep their results. */
 import type { SiteRules } from '../authoring/protocols/sections/sites.ts';
+import { isEnabled } from '../kernel/editions.ts';
 import { youngerKey, type Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
 

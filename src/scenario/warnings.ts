@@ -1,5 +1,5 @@
-import { stepsOf, valueAt, type IdleKeys, type Settings } from '../authoring/protocols/sections/idle-keys.ts';
 /** Warnings about a valid scenario: keys that have no effect in it, and the advice of its sections. */
+import { stepsOf, valueAt, type IdleKeys, type Settings } from '../authoring/protocols/sections/idle-keys.ts';
 import { allNewcomersOf } from '../faults/members.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import { printable } from '../kernel/text/plain-words.ts';

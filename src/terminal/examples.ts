@@ -1,5 +1,5 @@
-import { isWindows } from '../platform/user-shell.ts';
 /** The two examples at the end of every `--help`. A test parses each of them with the program. */
+import { isWindows } from '../platform/user-shell.ts';
 import { helpColumns } from './help-layout.ts';
 
 /** What a command does, and the command as a shell takes it. */

@@ -1,8 +1,8 @@
-import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 /**
  * What datagrams may do that streams do not: vanish, come twice, come altered. A crier calls numbers to a listener
  * and waits for nothing.
  */
+import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import { irrelevant, satisfied, type Observation, type Outcome, type Property } from '../../src/kernel/properties.ts';
 
 export type Cried = { kind: 'Cried'; number: number };

@@ -1,9 +1,9 @@
-import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 /**
  * What a mailbox takes, and what becomes of the rest. A mutterer tells itself more in two steps than may wait for it:
  * most at once, and some more when it hears the first word. Peers hardly fill the mailbox of a live node: it reads on
  * in a protocol of theirs when its actor has heard what came before.
  */
+import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import { limits } from '../../src/kernel/limits.ts';
 import { irrelevant, satisfied, unmet, type Property } from '../../src/kernel/properties.ts';
 

@@ -1,5 +1,5 @@
-import { rosterProtocol } from '../../src/authoring/protocols/roster/protocol.ts';
 /** Generates docs/reference/invitations.md. No scenario names a steward, so the pages of the systems lack these. */
+import { rosterProtocol } from '../../src/authoring/protocols/roster/protocol.ts';
 import { queueProtocol } from '../../src/protocols/learning/queue/protocol.ts';
 import { blocks, code, table } from './markdown.ts';
 

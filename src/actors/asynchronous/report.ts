@@ -1,5 +1,5 @@
-import type { ReportDefinition, ReportReader } from '../../authoring/actors/system.ts';
 /** What the report of an asynchronous training shows: each worker's updates, and what was discarded. */
+import type { ReportDefinition, ReportReader } from '../../authoring/actors/system.ts';
 import { observing } from '../../kernel/properties.ts';
 import { tableOf } from '../../kernel/text/table.ts';
 import type { AsynchronousData } from '../../protocols/asynchronous/observations.ts';

@@ -1,8 +1,8 @@
-import type { Spending } from '../../authoring/protocols/results/artifacts.ts';
 /**
  * What a parameter server adds in a training with sites, noise or consents. It polls the sites, and so learns which are
  * alive, which train no more, and what they have measured. It sends them the models to evaluate, and the last one.
  */
+import type { Spending } from '../../authoring/protocols/results/artifacts.ts';
 import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';

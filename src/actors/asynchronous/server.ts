@@ -1,12 +1,12 @@
+/**
+ * The parameter server. It takes updates one by one: it checks one, and saves it in the buffer or saves the model that
+ * the full buffer makes. Only then does the sender get its verdict. Evaluation runs beside that.
+ */
 import { repeatingWhile } from '../../authoring/actors/alarms.ts';
 import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
 import { periodMs } from '../../authoring/actors/delays.ts';
 import { stepActions } from '../../authoring/actors/step-actions.ts';
 import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
-/**
- * The parameter server. It takes updates one by one: it checks one, and saves it in the buffer or saves the model that
- * the full buffer makes. Only then does the sender get its verdict. Evaluation runs beside that.
- */
 import { deviceFailed } from '../../kernel/node/tasks.ts';
 import { Step } from '../../kernel/step.ts';
 import { asynchronousProtocol } from '../../protocols/asynchronous/protocol.ts';

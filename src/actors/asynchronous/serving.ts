@@ -1,5 +1,5 @@
-import { without } from '../../authoring/actors/handlers/node.ts';
 /** What a parameter server knows, and what it does at each event. Its chart is in server.ts. */
+import { without } from '../../authoring/actors/handlers/node.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';

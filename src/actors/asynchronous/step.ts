@@ -1,5 +1,5 @@
-import type { RoleEvent } from '../../authoring/actors/define.ts';
 /** The events and the step of server and worker. */
+import type { RoleEvent } from '../../authoring/actors/define.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Step } from '../../kernel/step.ts';
 import type { AsynchronousMessage } from '../../protocols/asynchronous/messages.ts';

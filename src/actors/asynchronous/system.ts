@@ -1,5 +1,5 @@
-import type { SystemDefinition } from '../../authoring/actors/system.ts';
 /** Learning without rounds: FedBuff, and a parameter server that applies each update as it comes. */
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { privacyGauges } from '../learning/privacy-gauges.ts';
 import { asynchronousAdversaries } from './adversaries.ts';
 import { asynchronousOutline } from './outline.ts';

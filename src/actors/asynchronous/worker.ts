@@ -1,11 +1,11 @@
-import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
-import { retryDelayMs } from '../../authoring/actors/delays.ts';
-import { stepActions } from '../../authoring/actors/step-actions.ts';
 /**
  * A worker without rounds: it trains on the model that it is given, sends the change, and waits for the verdict on it.
  * It saves each result before it sends it, so that after a restart it can still learn which residual of error feedback
  * is the right one.
  */
+import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
+import { retryDelayMs } from '../../authoring/actors/delays.ts';
+import { stepActions } from '../../authoring/actors/step-actions.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { Step } from '../../kernel/step.ts';

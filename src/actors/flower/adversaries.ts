@@ -1,3 +1,4 @@
+/** The Byzantine workers of learning, in the forms in which they wrap a SuperNode. They leave evaluations honest. */
 import {
   changedResult,
   defineAdversary,
@@ -8,7 +9,6 @@ import {
   type Turn,
 } from '../../authoring/actors/adversaries/define.ts';
 import { compute, observe, type IssuedCommand } from '../../authoring/actors/define.ts';
-/** The Byzantine workers of learning, in the forms in which they wrap a SuperNode. They leave evaluations honest. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';

@@ -1,3 +1,4 @@
+/** What a hunt of a Flower project learns from its run without faults. */
 import type {
   Adjustment,
   BaselineLearner,
@@ -5,7 +6,6 @@ import type {
   ObservedBaseline,
   ObservedRun,
 } from '../../authoring/actors/baseline-learner.ts';
-/** What a hunt of a Flower project learns from its run without faults. */
 import { observing } from '../../kernel/properties.ts';
 import { counted } from '../../kernel/text/plain-words.ts';
 import { dimensions, writeQuantity } from '../../kernel/text/units.ts';

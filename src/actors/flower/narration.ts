@@ -1,5 +1,5 @@
-import type { Narrated, SeenObservation } from '../../authoring/actors/system.ts';
 /** The lines of `why` for a Flower run: the app's messages, the nodes that come and go, and its exceptions. */
+import type { Narrated, SeenObservation } from '../../authoring/actors/system.ts';
 import type { ObservationOf } from '../../kernel/properties.ts';
 import { counted } from '../../kernel/text/plain-words.ts';
 import type { FlowerData } from '../../protocols/flower/observations.ts';

@@ -1,5 +1,5 @@
-import type { ReportReader } from '../../authoring/actors/system.ts';
 /** What a report shows of a Flower project: how many updates the server has received from each client. */
+import type { ReportReader } from '../../authoring/actors/system.ts';
 import { inIdOrder } from '../../kernel/ids.ts';
 import type { ObservationOf } from '../../kernel/properties.ts';
 import { tableOf } from '../../kernel/text/table.ts';

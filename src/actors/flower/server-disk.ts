@@ -1,5 +1,5 @@
-import { timerId } from '../../authoring/actors/alarms.ts';
 /** The files of a server that may be killed. Python reports each state that they pass through, and each is saved. */
+import { timerId } from '../../authoring/actors/alarms.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { ServerFile } from '../../protocols/flower/tasks.ts';
 import type { LinkStep } from './link-context.ts';

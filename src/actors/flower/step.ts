@@ -1,5 +1,5 @@
-import type { RoleEvent } from '../../authoring/actors/define.ts';
 /** What both roles share: their events, their step, and how they report on Python. */
+import type { RoleEvent } from '../../authoring/actors/define.ts';
 import type { Step } from '../../kernel/step.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import type { FlowerMessage } from '../../protocols/flower/messages.ts';

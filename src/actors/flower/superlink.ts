@@ -1,7 +1,7 @@
+/** The SuperLink with its ServerApp. fleet.ts serves the SuperNodes, grid.ts the app, and this file keeps the time. */
 import { isBeforeAlarm, timerId } from '../../authoring/actors/alarms.ts';
 import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
 import { stepActions } from '../../authoring/actors/step-actions.ts';
-/** The SuperLink with its ServerApp. fleet.ts serves the SuperNodes, grid.ts the app, and this file keeps the time. */
 import { assert } from '../../kernel/assert.ts';
 import type { Stamp } from '../../kernel/contract.ts';
 import { Step } from '../../kernel/step.ts';

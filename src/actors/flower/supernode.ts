@@ -1,11 +1,11 @@
-import { timerId } from '../../authoring/actors/alarms.ts';
-import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
-import { stepActions } from '../../authoring/actors/step-actions.ts';
 /**
  * The SuperNode: it sends heartbeats, pulls one message at a time, and pushes the reply of its ClientApp.
  *
  * As in Flower, a restart loses `Context.state` and the pulled message, and keeps the files that the app wrote.
  */
+import { timerId } from '../../authoring/actors/alarms.ts';
+import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
+import { stepActions } from '../../authoring/actors/step-actions.ts';
 import { present } from '../../kernel/assert.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';

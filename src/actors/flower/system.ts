@@ -1,5 +1,5 @@
-import type { ProjectDefaults, SystemDefinition } from '../../authoring/actors/system.ts';
 /** Flower: a project's ServerApp and ClientApp run in Python, and these roles carry their messages. */
+import type { ProjectDefaults, SystemDefinition } from '../../authoring/actors/system.ts';
 import { projectChaos, projectDefaults } from '../../protocols/flower/defaults.ts';
 import { planGuess } from '../../protocols/flower/guess.ts';
 import { assumeNodeCount, readProjectFile, readUserNodeCount } from '../../protocols/flower/project-file.ts';

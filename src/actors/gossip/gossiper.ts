@@ -1,6 +1,3 @@
-import { defineRole, roleSetup, type RoleEvent } from '../../authoring/actors/define.ts';
-import { perhapsSooner, periodMs } from '../../authoring/actors/delays.ts';
-import { stepActions, type EventOf } from '../../authoring/actors/step-actions.ts';
 /**
  * The gossiper: it tells its neighbours what it hears, and asks them what it has missed.
  *
@@ -10,6 +7,9 @@ import { stepActions, type EventOf } from '../../authoring/actors/step-actions.t
  * et al., "Epidemic algorithms for replicated database maintenance", PODC 1987). Only the first incarnation of a teller
  * tells rumours, because a later one does not know how many there were.
  */
+import { defineRole, roleSetup, type RoleEvent } from '../../authoring/actors/define.ts';
+import { perhapsSooner, periodMs } from '../../authoring/actors/delays.ts';
+import { stepActions, type EventOf } from '../../authoring/actors/step-actions.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { choose } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';

@@ -1,5 +1,5 @@
-import { defineAdversary, type AdversaryDefinition } from '../../authoring/actors/adversaries/define.ts';
 /** Servers that compute honestly, and then send something else. */
+import { defineAdversary, type AdversaryDefinition } from '../../authoring/actors/adversaries/define.ts';
 import { choose, type Dice } from '../../kernel/draws.ts';
 import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import { parseNodeId } from '../../kernel/ids.ts';

@@ -1,8 +1,8 @@
+/** The chart of both roles of inference: a list of parts that share one state and one alarm. */
 import { alarm } from '../../authoring/actors/alarms.ts';
 import { roleSetup, type RoleEvent } from '../../authoring/actors/define.ts';
 import { joinParts, type AnyPart, type Part } from '../../authoring/actors/parts.ts';
 import { stepActions } from '../../authoring/actors/step-actions.ts';
-/** The chart of both roles of inference: a list of parts that share one state and one alarm. */
 import type { Message, StartInput } from '../../kernel/contract.ts';
 import { Step } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';

@@ -1,5 +1,5 @@
-import type { EventOf } from '../../authoring/actors/step-actions.ts';
 /** The life of a request: it waits for its turn, runs, releases verified tokens, and ends. */
+import type { EventOf } from '../../authoring/actors/step-actions.ts';
 import { Step } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { layerCount } from '../../ml/transformer/shape.ts';

@@ -1,5 +1,5 @@
-import type { EventOf } from '../../authoring/actors/step-actions.ts';
 /** How a client sends steps, takes their results, and deals with servers that are late. */
+import type { EventOf } from '../../authoring/actors/step-actions.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { backOff, type Micros } from '../../kernel/time.ts';
 import { afterMiss, afterResult, deadlineUs } from '../../protocols/inference/deadlines.ts';

@@ -1,5 +1,5 @@
-import { defineRole } from '../../authoring/actors/define.ts';
 /** The client of a language model whose layers lie on many servers. It holds no weights. */
+import { defineRole } from '../../authoring/actors/define.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { inferenceTasks } from '../../ml/transformer/tasks.ts';
 import { inferenceOperations } from '../../protocols/inference/operations.ts';

@@ -1,5 +1,5 @@
-import { defineAdversary } from '../../authoring/actors/adversaries/define.ts';
 /** A server that promises memory that it lacks. */
+import { defineAdversary } from '../../authoring/actors/adversaries/define.ts';
 import { layerCount } from '../../ml/transformer/shape.ts';
 import { inferenceOptionsOf } from '../../protocols/inference/options.ts';
 import type { Offer } from '../../protocols/inference/placement/messages.ts';

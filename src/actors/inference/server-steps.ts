@@ -1,8 +1,8 @@
-import type { EventOf } from '../../authoring/actors/step-actions.ts';
 /**
  * How a server computes steps. Those that arrive during one batch form the next, so requests join and leave between
  * tokens (continuous batching: G.-I. Yu et al., "Orca", OSDI 2022).
  */
+import type { EventOf } from '../../authoring/actors/step-actions.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { spanWeights } from '../../ml/transformer/manifest.ts';
 import { layerCount } from '../../ml/transformer/shape.ts';

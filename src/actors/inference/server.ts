@@ -1,5 +1,5 @@
-import { defineRole } from '../../authoring/actors/define.ts';
 /** A server of some layers of a language model. */
+import { defineRole } from '../../authoring/actors/define.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { inferenceTasks } from '../../ml/transformer/tasks.ts';
 import { inferenceOptionsOf } from '../../protocols/inference/options.ts';

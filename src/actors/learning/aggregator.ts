@@ -1,5 +1,5 @@
-import { defineRole } from '../../authoring/actors/define.ts';
 /** The aggregator: a member of the committee that commits one model per round. */
+import { defineRole } from '../../authoring/actors/define.ts';
 import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';
 import { leaderActs } from '../../protocols/learning/private-training/leader-acts.ts';
 import { privateTrainingProtocol } from '../../protocols/learning/private-training/protocol.ts';

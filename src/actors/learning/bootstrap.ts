@@ -1,3 +1,12 @@
+/**
+ * The bootstrap: all nodes know its address, and it tells them the addresses of others.
+ *
+ * It keeps what it hears in memory only; after a restart announcements and exchanges fill it again. In
+ * an exchange it tells every other bootstrap the digest of its view, and is sent what the other knows
+ * where they differ (anti-entropy by pull, with checksums: A. Demers et al., "Epidemic algorithms for
+ * replicated database maintenance", PODC 1987). Which nodes count as present is decided when a node
+ * asks, so that no timer for each peer is needed.
+ */
 import {
   act,
   defineRole,
@@ -11,15 +20,6 @@ import {
 } from '../../authoring/actors/define.ts';
 import { perhapsSooner, periodMs } from '../../authoring/actors/delays.ts';
 import { rememberedByText } from '../../authoring/protocols/remembered.ts';
-/**
- * The bootstrap: all nodes know its address, and it tells them the addresses of others.
- *
- * It keeps what it hears in memory only; after a restart announcements and exchanges fill it again. In
- * an exchange it tells every other bootstrap the digest of its view, and is sent what the other knows
- * where they differ (anti-entropy by pull, with checksums: A. Demers et al., "Epidemic algorithms for
- * replicated database maintenance", PODC 1987). Which nodes count as present is decided when a node
- * asks, so that no timer for each peer is needed.
- */
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';

@@ -1,7 +1,7 @@
-import type { ReportDefinition, ReportReader, SeenObservation } from '../../authoring/actors/system.ts';
 /**
  * What the report of a compressed training says of it: the bytes of its updates, and the accuracy that they reached.
  */
+import type { ReportDefinition, ReportReader, SeenObservation } from '../../authoring/actors/system.ts';
 import { tableOf } from '../../kernel/text/table.ts';
 
 const rounded = (value: number, places: 10 | 10_000): number => Math.round(value * places) / places;

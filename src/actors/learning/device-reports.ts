@@ -1,10 +1,10 @@
-import { act, record, reject, send, type IssuedCommand } from '../../authoring/actors/define.ts';
 /**
  * How workers' devices reach the selection of a round, under `selection.devices`.
  *
  * A worker reports to its aggregator, which tells the other members, so that a new leader knows as much as the last.
  * Members need not know the same: only the leader draws, and the committee agrees on the list that it drew.
  */
+import { act, record, reject, send, type IssuedCommand } from '../../authoring/actors/define.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import { fitReport, reportAfter } from '../../protocols/device-policy/rules.ts';
 import type { AggregatorContext, AggregatorEvent } from './aggregator/context.ts';

@@ -1,5 +1,5 @@
-import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
 /** The tasks that every role with a model offers. A compute thread loads this file without the roles. */
+import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
 import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import { learningTasks } from '../../ml/tasks/tasks.ts';
 

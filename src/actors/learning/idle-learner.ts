@@ -1,5 +1,5 @@
-import { act, roleSetup, type RoleDefinition, type RoleEvent } from '../../authoring/actors/define.ts';
 /** A node with enrolled persons between two trainings. */
+import { act, roleSetup, type RoleDefinition, type RoleEvent } from '../../authoring/actors/define.ts';
 import { beginRevocation, finishRevocation } from '../../protocols/learning/learner/row-access.ts';
 import { revocationOperations, revokeSubject } from '../../protocols/personal-data/revocation.ts';
 

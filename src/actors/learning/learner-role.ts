@@ -1,5 +1,5 @@
-import type { RoleDefinition } from '../../authoring/actors/define.ts';
 /** What the roles and systems that train in local steps (protocols/learning/learner) have in common. */
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import type { RecoveryRule } from '../../kernel/storage/recovery.ts';

@@ -1,5 +1,5 @@
-import type { AttackLadder, ReferenceRule, SystemOutline } from '../../authoring/actors/system.ts';
 /** What the framework knows of the system `learning` without loading its roles. */
+import type { AttackLadder, ReferenceRule, SystemOutline } from '../../authoring/actors/system.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { withWeakenedAttacks } from './adversaries/weakened.ts';
 import { withCompression } from './compression-report.ts';

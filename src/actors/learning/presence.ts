@@ -1,11 +1,11 @@
-import { act, record, send, stampOf, type IssuedCommand } from '../../authoring/actors/define.ts';
-import { perhapsSooner, periodMs, retryDelayMs } from '../../authoring/actors/delays.ts';
 /**
  * How every role but the bootstraps announces itself (a chart region) and looks up peers.
  *
  * A node announces itself to all bootstraps until one acknowledges, and again from time to time; when it leaves
  * gracefully it says so. Asking for addresses goes to one bootstrap at a time, to another one at each try.
  */
+import { act, record, send, stampOf, type IssuedCommand } from '../../authoring/actors/define.ts';
+import { perhapsSooner, periodMs, retryDelayMs } from '../../authoring/actors/delays.ts';
 import { present } from '../../kernel/assert.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';

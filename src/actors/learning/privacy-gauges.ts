@@ -1,5 +1,5 @@
-import type { GaugeDefinition, NodeAtRest } from '../../authoring/actors/system.ts';
 /** The privacy budget among the metrics of a live worker. They name no person. */
+import type { GaugeDefinition, NodeAtRest } from '../../authoring/actors/system.ts';
 import { hostSettingsOf } from '../../protocols/learning/learner/site.ts';
 import type { PrivateOptions } from '../../protocols/learning/private-training/options.ts';
 import { siteAccountHandle, type SiteAccount } from '../../protocols/learning/private-training/site-budget.ts';

@@ -1,9 +1,9 @@
-import { rememberedByIdentity } from '../../authoring/protocols/remembered.ts';
 /**
  * A table that may hold all nodes of a network: a persistent B-tree whose leaves are rosters.
  *
  * Adding or replacing a row copies one path, where a roster copies all rows. A small tree is a roster.
  */
+import { rememberedByIdentity } from '../../authoring/protocols/remembered.ts';
 import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
 import { rosterOf, rowOf, withRow, type Roster, type Row } from './roster.ts';
 

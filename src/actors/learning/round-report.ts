@@ -1,4 +1,3 @@
-import type { ReportDefinition, ReportReader, SeenObservation, TimelineSpan } from '../../authoring/actors/system.ts';
 /**
  * What a report shows of rounds: when each was open, who took part, and how long it took from its last update until all
  * nodes had its model.
@@ -6,6 +5,7 @@ import type { ReportDefinition, ReportReader, SeenObservation, TimelineSpan } fr
  * Made from the observations that training and work-sharing emit (`round-opened`, `round-closed`, `update-counted`,
  * `worker-suspected`…). Where no role emits them, the tables have no rows.
  */
+import type { ReportDefinition, ReportReader, SeenObservation, TimelineSpan } from '../../authoring/actors/system.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { tableOf, type Cell, type Table } from '../../kernel/text/table.ts';
 import { microsPerMs, microsPerSecond, type Micros } from '../../kernel/time.ts';

@@ -1,5 +1,5 @@
-import type { ReportDefinition, ReportReader, SeenObservation } from '../../authoring/actors/system.ts';
 /** What the report of a training of sites says of each: its own figures, and what went wrong with it. */
+import type { ReportDefinition, ReportReader, SeenObservation } from '../../authoring/actors/system.ts';
 import { compareNodeIds } from '../../kernel/ids.ts';
 import { tableOf, type Cell, type Table } from '../../kernel/text/table.ts';
 import { isKind, type SiteEvaluated } from '../../protocols/learning/training/site-delivery.ts';

@@ -1,5 +1,5 @@
-import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
 /** The tasks of learning as roles offer them: their inputs are checked by closures, as messages are. */
+import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
 import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import { leakageTask } from '../../ml/tasks/leakage-task.ts';
 import {

@@ -1,5 +1,5 @@
-import type { WorkDefinition, WorkState, WorkView } from '../../authoring/actors/system.ts';
 /** A training as work of a live network: the role that requests it, and its progress as one node sees it. */
+import type { WorkDefinition, WorkState, WorkView } from '../../authoring/actors/system.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';

@@ -1,10 +1,10 @@
-import { defineRole, raise } from '../../authoring/actors/define.ts';
 /**
  * The worker: it takes a share of the data, trains on it, and submits what it learned.
  *
  * It has three parallel regions: `presence` announces it, `heart` sends heartbeats, and `work` joins and trains.
  * Whichever aggregator opens a round for it serves it from then on.
  */
+import { defineRole, raise } from '../../authoring/actors/define.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { notesOnDeclining, whySiteDeclines } from '../../protocols/learning/learner/site-limit.ts';
 import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';

@@ -1,6 +1,6 @@
+/** Parties that cheat in the exchange of a leased round for its pay. Those of jobs are under `market.strategies`. */
 import { defineAdversary, type AdversaryDefinition } from '../../authoring/actors/adversaries/define.ts';
 import { send } from '../../authoring/actors/define.ts';
-/** Parties that cheat in the exchange of a leased round for its pay. Those of jobs are under `market.strategies`. */
 import { parseNodeId } from '../../kernel/ids.ts';
 import type { ResultGiven } from '../../protocols/market/home/messages.ts';
 

@@ -1,6 +1,6 @@
+/** The market's tab in the explorer. */
 import type { ViewDefinition, ViewReader, ViewTable } from '../../authoring/actors/system-view.ts';
 import { numberIn } from '../../authoring/actors/view-fields.ts';
-/** The market's tab in the explorer. */
 import type { Value } from '../../kernel/codec.ts';
 import { chainOf, momentCell, valueText, type Chain } from '../chain/explorer/cells.ts';
 import { History } from '../chain/explorer/history.ts';

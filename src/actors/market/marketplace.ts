@@ -1,9 +1,9 @@
-import { act, defineRole, reject, roleSetup, type Effects, type RoleEvent } from '../../authoring/actors/define.ts';
-import { sometimes } from '../../authoring/protocols/sometimes.ts';
 /**
  * The marketplace: one node that runs the real ledger and all participants of a market, with a block each second. It
  * has no consensus, network or signatures, so a study can afford thousands of runs.
  */
+import { act, defineRole, reject, roleSetup, type Effects, type RoleEvent } from '../../authoring/actors/define.ts';
+import { sometimes } from '../../authoring/protocols/sometimes.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { ledgerProtocol } from '../../protocols/chain/ledger/protocol.ts';
 import { economyProtocol } from '../../protocols/market/economy/economy.ts';

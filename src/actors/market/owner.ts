@@ -1,5 +1,5 @@
-import { defineRole } from '../../authoring/actors/define.ts';
 /** The role `owner`: it offers its persons' rows as data products, and trains requesters' models on them privately. */
+import { defineRole } from '../../authoring/actors/define.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { RecoveryRule } from '../../kernel/storage/recovery.ts';

@@ -1,5 +1,5 @@
-import type { ReportDefinition, ReportReader } from '../../authoring/actors/system.ts';
 /** What the report of a run shows of a market: the profit accounts, and what became of jobs and leases. */
+import type { ReportDefinition, ReportReader } from '../../authoring/actors/system.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { tableOf, type Cell, type Table } from '../../kernel/text/table.ts';

@@ -1,7 +1,7 @@
-import { defineRole } from '../../authoring/actors/define.ts';
 /**
  * The role `requester`: a sponsor of the market. It posts jobs on its own data, serves them, and reviews each result.
  */
+import { defineRole } from '../../authoring/actors/define.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { isLess } from '../../protocols/chain/ledger/amounts.ts';
 import type { Digest } from '../../protocols/chain/simplex/votes.ts';

@@ -1,6 +1,6 @@
+/** Phones that attack the mesh. Each also runs an honest phone. */
 import { defineAdversary, ownPrefix, type AdversaryCommand } from '../../authoring/actors/adversaries/define.ts';
 import { send } from '../../authoring/actors/define.ts';
-/** Phones that attack the mesh. Each also runs an honest phone. */
 import { choose, expand, type Dice } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { decodePacket, encodePacket, packetOf, packetTypes, ttlMax } from '../../protocols/mesh/packet.ts';

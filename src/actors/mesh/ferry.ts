@@ -1,4 +1,3 @@
-import { timerId } from '../../authoring/actors/alarms.ts';
 /**
  * The phone as the carrier `mesh`. A piece has no receipt and no courier, and never reaches the disk: the carriage
  * repeats what is lost.
@@ -6,6 +5,7 @@ import { timerId } from '../../authoring/actors/alarms.ts';
  * A piece goes straight to a neighbour that is its recipient. Otherwise it is flooded, and relays note the neighbour from
  * which each sender is heard. While the recipient answers, pieces follow those ways back instead.
  */
+import { timerId } from '../../authoring/actors/alarms.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';

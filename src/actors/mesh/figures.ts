@@ -1,5 +1,5 @@
-import type { CarrierDefinition } from '../../authoring/actors/carrier.ts';
 /** What the mesh promises as a carrier. */
+import type { CarrierDefinition } from '../../authoring/actors/carrier.ts';
 import { frameBytesMax, piecePace } from '../../protocols/mesh/bounds.ts';
 import type { MeshOptions } from '../../protocols/mesh/options.ts';
 import { checkMeshReach } from '../../protocols/mesh/piece-reach.ts';

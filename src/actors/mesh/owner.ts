@@ -1,6 +1,6 @@
+/** The operations `send` and `receive` of a phone's owner. */
 import { timerId } from '../../authoring/actors/alarms.ts';
 import type { ReceiveInput } from '../../authoring/protocols/own-messages.ts';
-/** The operations `send` and `receive` of a phone's owner. */
 import { forgetEntries } from '../../crypto/acts.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';

@@ -1,9 +1,9 @@
+/** The phone: it sends its owner's messages, and relays, carries and syncs those of others. */
 import { delayUntilMs, repeatingWhile } from '../../authoring/actors/alarms.ts';
 import { carryReceive, carrySend } from '../../authoring/actors/carrier.ts';
 import { defineRole, roleSetup, type RoleEvent } from '../../authoring/actors/define.ts';
 import { stepActions, type EventOf } from '../../authoring/actors/step-actions.ts';
 import { ownMessageOperations } from '../../authoring/protocols/own-messages.ts';
-/** The phone: it sends its owner's messages, and relays, carries and syncs those of others. */
 import type { StartInput } from '../../kernel/contract.ts';
 import { uniform } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';

@@ -1,8 +1,8 @@
-import { rememberedByIdentity } from '../../authoring/protocols/remembered.ts';
 /**
  * What a phone does with a frame. A signed packet enters no store, and is not passed on, before the vault has verified
  * it.
  */
+import { rememberedByIdentity } from '../../authoring/protocols/remembered.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { checkAnnounce, read, receiptBytes, type Read } from '../../protocols/mesh/acts.ts';

@@ -1,5 +1,5 @@
-import type { ReportDefinition, ReportReader } from '../../authoring/actors/system.ts';
 /** What the report of a run shows of the mesh. */
+import type { ReportDefinition, ReportReader } from '../../authoring/actors/system.ts';
 import { tableOf } from '../../kernel/text/table.ts';
 import { crossingUs, emptyHistory, fatesOf, note, type Fate } from '../../protocols/mesh/reach.ts';
 

@@ -1,5 +1,5 @@
-import type { EventOf } from '../../authoring/actors/step-actions.ts';
 /** The state of a phone, and one step of it. */
+import type { EventOf } from '../../authoring/actors/step-actions.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Step } from '../../kernel/step.ts';

@@ -1,3 +1,6 @@
+/**
+ * Adversaries of a mixnet: one that watches all links, mixes that tell it what they know, and nodes that abuse packets.
+ */
 import {
   defineAdversary,
   type AdversaryCommand,
@@ -5,9 +8,6 @@ import {
 } from '../../authoring/actors/adversaries/define.ts';
 import { observe, send, type IssuedCommand } from '../../authoring/actors/define.ts';
 import { without } from '../../authoring/actors/handlers/node.ts';
-/**
- * Adversaries of a mixnet: one that watches all links, mixes that tell it what they know, and nodes that abuse packets.
- */
 import { choose, type Dice } from '../../kernel/draws.ts';
 import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';

@@ -1,9 +1,9 @@
-import type { CarrierDefinition } from '../../authoring/actors/carrier.ts';
-import { SectionRefused } from '../../authoring/protocols/define.ts';
 /**
  * A mix client as the carrier `mixnet`. A piece is a packet without a reply block, and takes the place of drop cover.
  * The carriage repairs losses and discards copies, so the client remembers no piece.
  */
+import type { CarrierDefinition } from '../../authoring/actors/carrier.ts';
+import { SectionRefused } from '../../authoring/protocols/define.ts';
 import { forgetEntries } from '../../crypto/acts.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { microsPerSecond } from '../../kernel/time.ts';

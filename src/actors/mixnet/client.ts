@@ -1,10 +1,3 @@
-import { repeating } from '../../authoring/actors/alarms.ts';
-import { carryReceive, carrySend, isCarrying } from '../../authoring/actors/carrier.ts';
-import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
-import { periodMs } from '../../authoring/actors/delays.ts';
-import { without } from '../../authoring/actors/handlers/node.ts';
-import { stepActions } from '../../authoring/actors/step-actions.ts';
-import { ownMessageOperations } from '../../authoring/protocols/own-messages.ts';
 /**
  * A client of a mixnet. It sends at the times of a Poisson process: a queued message or reply if there is one,
  * else a piece of its passengers, else drop cover to a random client. Loops are a second process. So its link looks the
@@ -13,6 +6,13 @@ import { ownMessageOperations } from '../../authoring/protocols/own-messages.ts'
  * Each attempt of a message is a new packet on a new route, with a new reply block. The reply is also the
  * acknowledgement.
  */
+import { repeating } from '../../authoring/actors/alarms.ts';
+import { carryReceive, carrySend, isCarrying } from '../../authoring/actors/carrier.ts';
+import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
+import { periodMs } from '../../authoring/actors/delays.ts';
+import { without } from '../../authoring/actors/handlers/node.ts';
+import { stepActions } from '../../authoring/actors/step-actions.ts';
+import { ownMessageOperations } from '../../authoring/protocols/own-messages.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { choose } from '../../kernel/draws.ts';

@@ -1,12 +1,12 @@
-import { repeating } from '../../authoring/actors/alarms.ts';
-import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
-import { periodMs } from '../../authoring/actors/delays.ts';
-import { stepActions } from '../../authoring/actors/step-actions.ts';
 /**
  * The directory of a mixnet: counts epochs, collects the signed keys of mixes and clients, and publishes those of the
  * current epoch. Its timer is the only clock of the epochs, so the clocks of other nodes need not agree. It saves only
  * the number of the epoch.
  */
+import { repeating } from '../../authoring/actors/alarms.ts';
+import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
+import { periodMs } from '../../authoring/actors/delays.ts';
+import { stepActions } from '../../authoring/actors/step-actions.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { Step } from '../../kernel/step.ts';

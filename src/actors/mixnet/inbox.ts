@@ -1,9 +1,9 @@
-import { timerId } from '../../authoring/actors/alarms.ts';
-import type { ReceiveInput } from '../../authoring/protocols/own-messages.ts';
 /**
  * The messages that arrive for the owner of a mix client, and the operation `receive`. The inbox itself is in the
  * vault. A message is acknowledged once it is on disk, and stays there until the owner confirms it.
  */
+import { timerId } from '../../authoring/actors/alarms.ts';
+import type { ReceiveInput } from '../../authoring/protocols/own-messages.ts';
 import { forgetEntries } from '../../crypto/acts.ts';
 import { arrivedHandle } from '../../protocols/mixnet/packet-acts.ts';
 import { receiptOf } from '../../protocols/mixnet/parts.ts';

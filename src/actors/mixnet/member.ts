@@ -1,9 +1,9 @@
-import { periodMs } from '../../authoring/actors/delays.ts';
-import { without } from '../../authoring/actors/handlers/node.ts';
 /**
  * What mixes and clients share: keys that follow the directory's epochs, the keys of others, and loops that find dead
  * mixes.
  */
+import { periodMs } from '../../authoring/actors/delays.ts';
+import { without } from '../../authoring/actors/handlers/node.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { expand, exponential, uniform, type Dice } from '../../kernel/draws.ts';

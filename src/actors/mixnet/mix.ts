@@ -1,13 +1,13 @@
-import { repeating } from '../../authoring/actors/alarms.ts';
-import { defineRole, roleSetup, type RoleDefinition } from '../../authoring/actors/define.ts';
-import { periodMs } from '../../authoring/actors/delays.ts';
-import { stepActions } from '../../authoring/actors/step-actions.ts';
 /**
  * A mix: takes one layer off each packet, holds it for the delay that its sender chose, and passes it on.
  *
  * A packet leaves only after its replay tag is durable. One write is under way at a time, and the tags that arrive
  * meanwhile share the next one.
  */
+import { repeating } from '../../authoring/actors/alarms.ts';
+import { defineRole, roleSetup, type RoleDefinition } from '../../authoring/actors/define.ts';
+import { periodMs } from '../../authoring/actors/delays.ts';
+import { stepActions } from '../../authoring/actors/step-actions.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { Step } from '../../kernel/step.ts';

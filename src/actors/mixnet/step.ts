@@ -1,4 +1,3 @@
-import type { RoleEvent } from '../../authoring/actors/define.ts';
 /**
  * The events and the step of mixes, clients and the directory.
  *
@@ -8,6 +7,7 @@ import type { RoleEvent } from '../../authoring/actors/define.ts';
  * 2. In the receiver's file, write `function answerPing(step: MixnetStep<Mix>, { from }: EventOf<'MixPing'>)`.
  * 3. In the chart below it, add `answerPing` to `actions`, and `MixPing: { actions: 'answerPing' }` to `on`.
  */
+import type { RoleEvent } from '../../authoring/actors/define.ts';
 import type { Step } from '../../kernel/step.ts';
 import type { MixnetMessage } from '../../protocols/mixnet/messages.ts';
 import type { MixnetData } from '../../protocols/mixnet/observations.ts';

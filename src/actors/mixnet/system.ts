@@ -1,9 +1,9 @@
-import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
-import type { SystemDefinition } from '../../authoring/actors/system.ts';
 /**
  * A mixnet: clients exchange messages through layers of mixes, which hide from an observer of all links who writes to
  * whom.
  */
+import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { mixnetProtocol } from '../../protocols/mixnet/protocol.ts';
 import { mixnetAdversaries } from './adversaries.ts';
 import { mixClient } from './client.ts';

@@ -1,8 +1,8 @@
-import { defineRole, roleSetup, type RoleDefinition } from '../../authoring/actors/define.ts';
 /**
  * The role `proxy`: a node that faults can strike. Forwarding is the network's job, as it is the transport's on live
  * nodes.
  */
+import { defineRole, roleSetup, type RoleDefinition } from '../../authoring/actors/define.ts';
 import { proxyProtocol, type ProxyOptions } from '../../protocols/peers/proxy/protocol.ts';
 
 export const proxy: RoleDefinition = defineRole({

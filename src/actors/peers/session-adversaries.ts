@@ -1,3 +1,4 @@
+/** Byzantine peers that attack the handshakes of the others. */
 import {
   defineAdversary,
   ownPrefix,
@@ -7,7 +8,6 @@ import {
   type Turn,
 } from '../../authoring/actors/adversaries/define.ts';
 import { send, vault } from '../../authoring/actors/define.ts';
-/** Byzantine peers that attack the handshakes of the others. */
 import { forgetEntries } from '../../crypto/acts.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { InputEvent, Message } from '../../kernel/contract.ts';

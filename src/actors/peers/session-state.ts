@@ -1,9 +1,9 @@
-import { isBeforeAlarm, timerId } from '../../authoring/actors/alarms.ts';
-import type { IssuedCommand } from '../../authoring/actors/define.ts';
 /**
  * The context of the role `peer`, and one step of it under way. Tables are lists, because strangers choose some of
  * their keys.
  */
+import { isBeforeAlarm, timerId } from '../../authoring/actors/alarms.ts';
+import type { IssuedCommand } from '../../authoring/actors/define.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { ArmCommand, InputEvent, Message, Stamp } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';

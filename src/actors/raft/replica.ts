@@ -1,6 +1,3 @@
-import { roleSetup, stampOf, type IssuedCommand, type RoleEvent } from '../../authoring/actors/define.ts';
-import { retryDelayMs } from '../../authoring/actors/delays.ts';
-import { stepActions, type EventOf } from '../../authoring/actors/step-actions.ts';
 /**
  * A role that replicates a state machine across all its nodes.
  *
@@ -9,6 +6,9 @@ import { stepActions, type EventOf } from '../../authoring/actors/step-actions.t
  * member that does not lead hands a client's message on to the leader. While there is none the message is lost, so
  * clients repeat what is not answered, and `apply` has to deduplicate a command that is committed twice.
  */
+import { roleSetup, stampOf, type IssuedCommand, type RoleEvent } from '../../authoring/actors/define.ts';
+import { retryDelayMs } from '../../authoring/actors/delays.ts';
+import { stepActions, type EventOf } from '../../authoring/actors/step-actions.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { Message, StartInput } from '../../kernel/contract.ts';
 import { encodedSize } from '../../kernel/encoding/encoded-size.ts';

@@ -1,5 +1,3 @@
-import { stampOf } from '../../authoring/actors/define.ts';
-import { perhapsSooner, periodMs } from '../../authoring/actors/delays.ts';
 /**
  * How a role takes part in Raft: two regions of its chart, with their delays and guards.
  *
@@ -8,6 +6,8 @@ import { perhapsSooner, periodMs } from '../../authoring/actors/delays.ts';
  * of another member), standForElection, askWhereAllStand, beatAsLeader, noteFailedSave and tryToSaveAgain; and the
  * delay saveAgain. It takes acknowledged saves at the root of its chart.
  */
+import { stampOf } from '../../authoring/actors/define.ts';
+import { perhapsSooner, periodMs } from '../../authoring/actors/delays.ts';
 import { uniform } from '../../kernel/draws.ts';
 import type { RaftOptions, RaftState } from '../../protocols/raft/member.ts';
 import { ownsKey } from '../../protocols/raft/storage.ts';

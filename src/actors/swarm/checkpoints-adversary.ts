@@ -1,6 +1,6 @@
+/** Holders of shared checkpoints that train honestly, and deceive the peers that fetch. */
 import { defineAdversary, ownPrefix, type Turn } from '../../authoring/actors/adversaries/define.ts';
 import { compute, send } from '../../authoring/actors/define.ts';
-/** Holders of shared checkpoints that train honestly, and deceive the peers that fetch. */
 import { choose } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';

@@ -1,6 +1,6 @@
+/** What the chart of a role needs to embed shared checkpoints. Its context has them under `checkpoints`. */
 import type { RoleEvent } from '../../authoring/actors/define.ts';
 import { periodMs } from '../../authoring/actors/delays.ts';
-/** What the chart of a role needs to embed shared checkpoints. Its context has them under `checkpoints`. */
 import { needsTicks, type CheckpointInput } from '../../protocols/swarm/shared-checkpoints/checkpoints.ts';
 import type { CheckpointMessage } from '../../protocols/swarm/shared-checkpoints/messages.ts';
 import type { Checkpoints } from '../../protocols/swarm/shared-checkpoints/state.ts';

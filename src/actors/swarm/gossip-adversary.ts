@@ -1,6 +1,6 @@
+/** A Byzantine `gossip-learner`. Its models are well formed, so only a robust rule keeps them out. */
 import { defineAdversary, ownPrefix } from '../../authoring/actors/adversaries/define.ts';
 import { compute, send } from '../../authoring/actors/define.ts';
-/** A Byzantine `gossip-learner`. Its models are well formed, so only a robust rule keeps them out. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 

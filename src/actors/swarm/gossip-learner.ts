@@ -1,11 +1,11 @@
+/**
+ * The role `gossip-learner`. Its rounds are in protocols/swarm/gossip-averaging/learner; the chart adds the timers.
+ */
 import { repeating } from '../../authoring/actors/alarms.ts';
 import { act, defineRole, roleSetup, type RoleEvent } from '../../authoring/actors/define.ts';
 import { periodMs } from '../../authoring/actors/delays.ts';
 import { stepActions } from '../../authoring/actors/step-actions.ts';
 import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
-/**
- * The role `gossip-learner`. Its rounds are in protocols/swarm/gossip-averaging/learner; the chart adds the timers.
- */
 import { deviceFailed } from '../../kernel/node/tasks.ts';
 import { Step } from '../../kernel/step.ts';
 import { asItWas } from '../../kernel/storage/recovery.ts';

@@ -1,5 +1,5 @@
-import type { SystemOutline } from '../../authoring/actors/system.ts';
 /** What the framework knows of the system `swarm` without loading its roles. */
+import type { SystemOutline } from '../../authoring/actors/system.ts';
 import { learnerProgress } from '../learning/learner-progress.ts';
 import { swarmReport } from './report.ts';
 

@@ -1,6 +1,6 @@
+/** A peer that tries to get round the robust rule by handing the others a whole state. */
 import { defineAdversary } from '../../authoring/actors/adversaries/define.ts';
 import { send } from '../../authoring/actors/define.ts';
-/** A peer that tries to get round the robust rule by handing the others a whole state. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { GroupRefused, MatchmakingMessage } from '../../protocols/swarm/matchmaking/messages.ts';

@@ -1,7 +1,7 @@
+/** The peer of a swarm. Its chart follows the phase that the functions in peer/ decide, and keeps the timers. */
 import { alarm } from '../../authoring/actors/alarms.ts';
 import { act, defineRole, roleSetup } from '../../authoring/actors/define.ts';
 import { periodMs } from '../../authoring/actors/delays.ts';
-/** The peer of a swarm. Its chart follows the phase that the functions in peer/ decide, and keeps the timers. */
 import type { StartInput } from '../../kernel/contract.ts';
 import { asItWas } from '../../kernel/storage/recovery.ts';
 import { ownShardOf, startLearner } from '../../protocols/learning/learner/local-learner.ts';

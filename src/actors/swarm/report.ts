@@ -1,5 +1,5 @@
-import type { ReportDefinition, ReportReader } from '../../authoring/actors/system.ts';
 /** What the report of a swarm adds: the work of each peer, and what held peers up. */
+import type { ReportDefinition, ReportReader } from '../../authoring/actors/system.ts';
 import { tableOf } from '../../kernel/text/table.ts';
 
 /** Observations that say in `words` what went wrong. */

@@ -1,5 +1,5 @@
-import type { SystemDefinition } from '../../authoring/actors/system.ts';
 /** Learning without a server: peers average what they have learned, in groups or by gossip. */
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { privacyGauges } from '../learning/privacy-gauges.ts';
 import { allReduceAdversaries } from './adversaries/all-reduce.ts';
 import { falseShares } from './checkpoints-adversary.ts';

@@ -1,6 +1,6 @@
+/** Routes that are hostile to the tunnels that they carry. */
 import { defineAdversary, type AdversaryDefinition } from '../../authoring/actors/adversaries/define.ts';
 import { send } from '../../authoring/actors/define.ts';
-/** Routes that are hostile to the tunnels that they carry. */
 import type { Message } from '../../kernel/contract.ts';
 import { choose, expand, type Dice } from '../../kernel/draws.ts';
 import { ticketBytes } from '../../protocols/tunnels/htx/tickets.ts';

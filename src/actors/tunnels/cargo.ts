@@ -1,10 +1,3 @@
-import {
-  carryReceive,
-  carrySend,
-  type CarrierDefinition,
-  type CarrierFigures,
-  type CarrierNetwork,
-} from '../../authoring/actors/carrier.ts';
 /**
  * The ends as the carrier `tunnels`. A carried piece is data of the session that names the end which it is for. It
  * belongs to no flow and needs no credit: where a queue is full, the piece is dropped and counted, so one slow client
@@ -12,6 +5,13 @@ import {
  *
  * The ends need no keys of their own (protocols/tunnels/tunnel/vouching.ts).
  */
+import {
+  carryReceive,
+  carrySend,
+  type CarrierDefinition,
+  type CarrierFigures,
+  type CarrierNetwork,
+} from '../../authoring/actors/carrier.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import { isPrivateRef, privateHandle } from '../../kernel/vault.ts';
 import { isEnabled } from '../../protocols/tunnels/editions.ts';

@@ -1,7 +1,7 @@
+/** The role `tunnel-client`: the transport manager, as an actor. */
 import { isCarrying } from '../../authoring/actors/carrier.ts';
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { role } from '../../authoring/actors/handlers/role.ts';
-/** The role `tunnel-client`: the transport manager, as an actor. */
 import { asItWas } from '../../kernel/storage/recovery.ts';
 import { isRecord } from '../../kernel/values/rich-values.ts';
 import { beginCarrying, scenarioKeys, tunnelActs } from '../../protocols/tunnels/tunnel/acts.ts';

@@ -1,9 +1,9 @@
-import type { RoleDefinition } from '../../authoring/actors/define.ts';
-import { role } from '../../authoring/actors/handlers/role.ts';
 /**
  * The role `gateway`: a simulated route. It joins each link of a client to one of its own to the server, and forwards
  * blindly. As the stand-in of a shaped route, it keeps to that route's pace.
  */
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
+import { role } from '../../authoring/actors/handlers/role.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { asItWas } from '../../kernel/storage/recovery.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';

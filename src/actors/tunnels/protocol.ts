@@ -1,5 +1,5 @@
-import { protocol } from '../../authoring/actors/handlers/protocol.ts';
 /** The protocol `tunnels`, put together from protocols/tunnels/tunnel for roles that are written as handlers. */
+import { protocol } from '../../authoring/actors/handlers/protocol.ts';
 import { tunnelInvariants, tunnelPhrases } from '../../protocols/tunnels/tunnel/invariants.ts';
 import { routeMessages } from '../../protocols/tunnels/tunnel/messages.ts';
 import { tunnelMeasures, tunnelObservations } from '../../protocols/tunnels/tunnel/observations.ts';

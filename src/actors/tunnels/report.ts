@@ -1,5 +1,5 @@
-import type { ReportDefinition, ReportReader } from '../../authoring/actors/system.ts';
 /** What the report of a run shows of tunnels: which route carried each session when, and what that cost. */
+import type { ReportDefinition, ReportReader } from '../../authoring/actors/system.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { observing } from '../../kernel/properties.ts';
 import { tableOf } from '../../kernel/text/table.ts';

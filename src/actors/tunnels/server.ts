@@ -1,6 +1,3 @@
-import type { RoleDefinition } from '../../authoring/actors/define.ts';
-import { without } from '../../authoring/actors/handlers/node.ts';
-import { role } from '../../authoring/actors/handlers/role.ts';
 /**
  * The role `tunnel-server`. It admits links by their tickets, and keeps one session for each client key, so no client
  * can name another's. It sends on the link that the client tells it to use.
@@ -8,6 +5,9 @@ import { role } from '../../authoring/actors/handlers/role.ts';
  * In a network with invitations, the host also verifies the tickets of invited and of removed clients. They reach only
  * the server's own machine, where the registrar is.
  */
+import type { RoleDefinition } from '../../authoring/actors/define.ts';
+import { without } from '../../authoring/actors/handlers/node.ts';
+import { role } from '../../authoring/actors/handlers/role.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { asItWas } from '../../kernel/storage/recovery.ts';

@@ -1,5 +1,5 @@
-import { without } from '../../authoring/actors/handlers/node.ts';
 /** A session at either end: its numbered pieces, and the flows that they carry. It knows nothing of links. */
+import { without } from '../../authoring/actors/handlers/node.ts';
 import { privateHandle } from '../../kernel/vault.ts';
 import { keepContent, type Content } from '../../protocols/tunnels/tunnel/acts.ts';
 import {

@@ -1,8 +1,8 @@
-import { without, type RoleNode } from '../../authoring/actors/handlers/node.ts';
 /**
  * One step of either end. It collects what the step sends and erases, and hands that to the vault when the step is
  * over.
  */
+import { without, type RoleNode } from '../../authoring/actors/handlers/node.ts';
 import { forgetEntries } from '../../crypto/acts.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';

@@ -1,9 +1,9 @@
-import { without } from '../../authoring/actors/handlers/node.ts';
 /**
  * The owner of a simulated end. It writes numbered messages to each flow and reads what arrives, by the calls that
  * serve a live owner. The server ends a flow only after the client has, so a client that reads the end knows that both
  * directions are complete.
  */
+import { without } from '../../authoring/actors/handlers/node.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
 import { digestContents, digestOf } from '../../protocols/tunnels/tunnel/acts.ts';

@@ -1,10 +1,10 @@
-import { SectionRefused } from '../../authoring/protocols/define.ts';
 /**
  * Finds the faults that a failure needs, by running its scenario without each one.
  *
  * A lost message or a dead node causes by absence, so no chain of steps leads back to it. An adversary counts as a
  * fault.
  */
+import { SectionRefused } from '../../authoring/protocols/define.ts';
 import { faultWords } from '../../faults/naming.ts';
 import { failsTheSameWay, type FailureShape } from '../../judge/failure-shape.ts';
 import type { Finding } from '../../judge/verdict.ts';

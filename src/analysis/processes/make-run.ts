@@ -1,10 +1,10 @@
-import { SectionRefused } from '../../authoring/protocols/define.ts';
 /**
  * Executes one run of a study or hunt in this process: no folder, no threads, figures instead of files.
  *
  * Tasks are computed on this process's own thread, because there is a process for each processor already. An exception
  * in a run becomes a verdict, so that it never affects other runs.
  */
+import { SectionRefused } from '../../authoring/protocols/define.ts';
 import { IntentWatch } from '../../host/intent.ts';
 import { shapeText } from '../../judge/failure-shape.ts';
 import { present } from '../../kernel/assert.ts';

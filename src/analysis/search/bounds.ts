@@ -1,10 +1,10 @@
-import { rememberedByText } from '../../authoring/protocols/remembered.ts';
 /**
  * Which faults a search may inject: what `chaos` permits, or what the search assumes for a scenario without it.
  *
  * The defaults of `lasting`, `strikes` and `strength.delay` are no claims about a protocol, so only written values
  * bind.
  */
+import { rememberedByText } from '../../authoring/protocols/remembered.ts';
 import { networkSpanUsMax } from '../../faults/bounds.ts';
 import type { ChaosField } from '../../faults/drawn-kind.ts';
 import { present } from '../../kernel/assert.ts';

@@ -1,5 +1,5 @@
-import { rememberedByText } from '../../authoring/protocols/remembered.ts';
 /** The random choices of a search, and the hash of its situations. */
+import { rememberedByText } from '../../authoring/protocols/remembered.ts';
 import { drawUniform, numberedKey, purposes, seedKey, type DrawKey } from '../../kernel/draws.ts';
 import { hashOfText } from '../../kernel/hashing/short-hash.ts';
 

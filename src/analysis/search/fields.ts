@@ -1,5 +1,5 @@
-import { rememberedByIdentity, rememberedByText } from '../../authoring/protocols/remembered.ts';
 /** Reads the state of a node as a list of counts, words and collections, without knowing what they mean. */
+import { rememberedByIdentity, rememberedByText } from '../../authoring/protocols/remembered.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { isList, itemsFrom } from '../../kernel/collections/sparse-tree.ts';
 import type { NodeId } from '../../kernel/ids.ts';

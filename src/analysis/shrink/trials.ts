@@ -1,4 +1,3 @@
-import { SectionRefused } from '../../authoring/protocols/define.ts';
 /**
  * Tests whether a changed scenario still fails in the same way.
  *
@@ -6,6 +5,7 @@ import { SectionRefused } from '../../authoring/protocols/define.ts';
  * no cost. A change that no scenario file can express (a fault without nodes, no `sometimes` left) gives no answer and
  * counts as refused. What to change is decided elsewhere.
  */
+import { SectionRefused } from '../../authoring/protocols/define.ts';
 import { failsTheSameWay, type FailureShape } from '../../judge/failure-shape.ts';
 import type { Finding } from '../../judge/verdict.ts';
 import { present } from '../../kernel/assert.ts';

@@ -1,10 +1,10 @@
-import { firstEdition } from '../../kernel/editions.ts';
 /**
  * study.resolved.yaml: everything that determined a study, as a file that can be read.
  *
  * It states what every run set and what each value of an axis sets, in paths, so that a cell can be reproduced alone:
  * `orrery run` on the scenario with those as --set. It holds no results and nothing machine-specific.
  */
+import { firstEdition } from '../../kernel/editions.ts';
 import type { Change } from '../../scenario/text/overrides.ts';
 import { plainValue } from '../../scenario/text/source.ts';
 import { yamlText } from '../../scenario/text/yaml-text.ts';

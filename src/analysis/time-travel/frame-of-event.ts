@@ -1,10 +1,10 @@
-import { declaredKey, type MessageDefinition } from '../../authoring/protocols/define.ts';
 /**
  * The identity of the frame that an event delivered, by which a fault can name it.
  *
  * The trace gives the sender and the message of an arrival, but not its occurrence number. So the frames of the
  * sender's incarnation are counted again from its commands, with the same counter that its host uses.
  */
+import { declaredKey, type MessageDefinition } from '../../authoring/protocols/define.ts';
 import { frameIdentityText } from '../../host/frames.ts';
 import { KeyCounts } from '../../host/occurrences.ts';
 import { asReceived } from '../../host/sealing.ts';

@@ -1,8 +1,8 @@
-import { SectionRefused } from '../../authoring/protocols/define.ts';
 /**
  * `orrery ready`: the checklist before a launch. It says go only if every check has passed, or was waived with a
  * reason.
  */
+import { SectionRefused } from '../../authoring/protocols/define.ts';
 import { printable, printableJson } from '../../kernel/text/plain-words.ts';
 import { dimensions, readQuantity } from '../../kernel/text/units.ts';
 import { FolderRefused } from '../../platform/refused.ts';

@@ -1,5 +1,5 @@
-import { intruderFinishes } from '../../authoring/protocols/security.ts';
 /** An attack as a scenario: one fault `intrude`, whose steps hold recipes over the frames that came before. */
+import { intruderFinishes } from '../../authoring/protocols/security.ts';
 import type { Recipe } from '../../crypto/recipes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeStep } from '../actors/node-steps.ts';

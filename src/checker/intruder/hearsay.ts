@@ -1,8 +1,8 @@
-import type { Atom } from '../../authoring/protocols/security.ts';
 /**
  * What the intruder has at one moment: the frames that it has heard, what it computes from them, and what it can put
  * into a field.
  */
+import type { Atom } from '../../authoring/protocols/security.ts';
 import { keyBytes, tagBytes } from '../../crypto/primitives.ts';
 import { recipeOf } from '../../crypto/recipes.ts';
 import { Knowledge, type Given } from '../../crypto/symbolic/knowledge.ts';

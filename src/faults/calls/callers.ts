@@ -1,3 +1,4 @@
+/** The callers of services as users: each has a session with each role, and the ids that earlier answers gave it. */
 import {
   keptIdsMax,
   sessionField,
@@ -7,7 +8,6 @@ import {
   type KeptValue,
   type Session,
 } from '../../authoring/protocols/http-callers.ts';
-/** The callers of services as users: each has a session with each role, and the ids that earlier answers gave it. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import { isEnabled } from '../../kernel/editions.ts';
 import type { NodeId } from '../../kernel/ids.ts';

@@ -1,10 +1,10 @@
-import { isRateLimited, readStatus } from '../../authoring/protocols/http-callers.ts';
 /**
  * Takes a run with `finally` through its last phases, in any world: heal, settle, verify, probe.
  *
  * The fault engine ends the faults by itself. This class observes where each phase ends, and makes the calls of the
  * last two phases, one at a time.
  */
+import { isRateLimited, readStatus } from '../../authoring/protocols/http-callers.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { microsPerMs, microsPerSecond, backOff, type Micros } from '../../kernel/time.ts';
 import type { CallOptions, CallWorld } from './call-world.ts';

@@ -1,9 +1,9 @@
-import { readStatus } from '../../authoring/protocols/http-callers.ts';
 /**
  * Gives new values to a probe that is refused because its input is used up, as the name of a sign-up is.
  *
  * A field keeps its value if the operation has ever accepted one value twice there. So a key that is stuck stays a find.
  */
+import { readStatus } from '../../authoring/protocols/http-callers.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { CallEnd, NextCall } from './plan.ts';
 

@@ -1,5 +1,5 @@
-import { SectionRefused, withoutModules } from '../../authoring/protocols/define.ts';
 /** Asks a user's generator for the calls of a workload. It is guarded like a step, and works on copies. */
+import { SectionRefused, withoutModules } from '../../authoring/protocols/define.ts';
 import { guarded, installTripwires } from '../../host/tripwires.ts';
 import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';

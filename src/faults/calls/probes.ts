@@ -1,4 +1,3 @@
-import { isClientError, isLoginFailure, readStatus } from '../../authoring/protocols/http-callers.ts';
 /**
  * Chooses the probes of `recovers`: a call of each operation that the scenario uses, at each living node that it calls,
  * and for each key that a workload draws. A final read that a node has declined, but answered earlier, is probed too.
@@ -6,6 +5,7 @@ import { isClientError, isLoginFailure, readStatus } from '../../authoring/proto
  * A probe that fails goes to the end of the queue, because it may need another one first, as a withdrawal needs a
  * deposit. A service is probed by each of its users, and by one who has yet to sign up.
  */
+import { isClientError, isLoginFailure, readStatus } from '../../authoring/protocols/http-callers.ts';
 import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';

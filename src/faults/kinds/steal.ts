@@ -1,9 +1,9 @@
-import { claimSecret } from '../../authoring/protocols/security.ts';
-import type { Attempt, Period } from '../../authoring/protocols/thief.ts';
 /**
  * A thief copies the memory and disk of a node, which runs on. It hears every frame of the run, and sends none. It is
  * granted what sessions carry, as a journal would show it, so that only end-to-end encryption protects a message.
  */
+import { claimSecret } from '../../authoring/protocols/security.ts';
+import type { Attempt, Period } from '../../authoring/protocols/thief.ts';
 import { decode, encode, type Value } from '../../kernel/codec.ts';
 import type { Attacker, AttackerWorld } from '../attacker.ts';
 import { defineFault } from '../define.ts';

@@ -1,6 +1,6 @@
+/** Serves the calls of a scenario by requests to a program. */
 import { sessionField, type CallerReport, type Session } from '../../authoring/protocols/http-callers.ts';
 import { fieldsOf, operationIn, type HttpOperation, type HttpWords } from '../../authoring/protocols/http-calls.ts';
-/** Serves the calls of a scenario by requests to a program. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import { programLimits } from '../limits.ts';
 import type { Machine } from '../machine/machine.ts';

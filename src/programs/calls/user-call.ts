@@ -1,3 +1,7 @@
+/**
+ * One call of a caller with a session. It signs up and logs in first where that is needed, as an app's client does.
+ * Since that is part of the call, any calls can be written out, reordered or removed, and the rest stay logged in.
+ */
 import {
   describeLoginFailure,
   lackingWords,
@@ -15,10 +19,6 @@ import {
   type HttpWords,
   type LoginPart,
 } from '../../authoring/protocols/http-calls.ts';
-/**
- * One call of a caller with a session. It signs up and logs in first where that is needed, as an app's client does.
- * Since that is part of the call, any calls can be written out, reordered or removed, and the rest stay logged in.
- */
 import type { ValueMap } from '../../kernel/codec.ts';
 import { abridged } from '../../kernel/text/plain-words.ts';
 import { Masker } from '../wire/masker.ts';

@@ -1,5 +1,5 @@
-import { sometimes } from '../../authoring/protocols/sometimes.ts';
 /** What holds in every training without rounds, and what its scenarios may ask for. */
+import { sometimes } from '../../authoring/protocols/sometimes.ts';
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../kernel/properties.ts';
 import type { AsynchronousData } from './observations.ts';
 

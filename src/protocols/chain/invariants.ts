@@ -1,8 +1,8 @@
-import { sometimes } from '../../authoring/protocols/sometimes.ts';
 /**
  * Properties of storing and syncing. Those of consensus are in protocols/chain/simplex, and those of money in
  * protocols/chain/ledger.
  */
+import { sometimes } from '../../authoring/protocols/sometimes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import {
   factOf,

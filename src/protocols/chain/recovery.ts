@@ -1,8 +1,8 @@
-import { recoveryProperties } from '../../authoring/protocols/recovery-properties.ts';
 /**
  * A validator that is restored from a backup has an old log of votes, so it starts suspended
  * (actors/chain/validator/greeting).
  */
+import { recoveryProperties } from '../../authoring/protocols/recovery-properties.ts';
 import type { Property } from '../../kernel/properties.ts';
 import { withoutPrefixes, type RecoveryRule } from '../../kernel/storage/recovery.ts';
 import { handleOf } from './acts.ts';

@@ -1,5 +1,5 @@
-import type { ProjectGuess } from '../../authoring/protocols/sections/project-guess.ts';
 /** Lets Python guess what a scenario leaves open about a project of scripts: their commands, and the number of clients. */
+import type { ProjectGuess } from '../../authoring/protocols/sections/project-guess.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { counted } from '../../kernel/text/plain-words.ts';
 import { flowerProgram } from './program.ts';

@@ -1,5 +1,5 @@
-import type { ProgramDefinition } from '../../authoring/protocols/define.ts';
 /** The Python process that runs a project's apps: sdk/python/orrery_trainer/flower_app. */
+import type { ProgramDefinition } from '../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { checkScripts, listCommands, type Commands } from './scripts.ts';

@@ -1,5 +1,5 @@
-import { SectionRefused } from '../../authoring/protocols/define.ts';
 /** The options of a project that starts Flower from scripts. */
+import { SectionRefused } from '../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { makeNodeId } from '../../kernel/ids.ts';
 import { makeFlowerId } from './link-state.ts';

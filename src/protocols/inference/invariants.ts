@@ -1,8 +1,8 @@
-import { sometimes } from '../../authoring/protocols/sometimes.ts';
 /**
  * The properties of inference. The expected tokens come from a loop over the whole model in one process, which shares
  * only the kernels with the servers: no task, cache key, chunk or batch.
  */
+import { sometimes } from '../../authoring/protocols/sometimes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import {
   factOf,

@@ -1,5 +1,5 @@
-import { sometimes } from '../../authoring/protocols/sometimes.ts';
 /** The settlement of receipts as a module of the ledger. */
+import { sometimes } from '../../authoring/protocols/sometimes.ts';
 import type { LedgerModule } from '../chain/ledger/module.ts';
 import { declaration, type Types } from './ledger-declaration.ts';
 import { settleReceipt } from './receipts/settlement.ts';

@@ -1,5 +1,5 @@
-import type { Measure } from '../../authoring/protocols/define.ts';
 /** What clients and servers observe. Nothing here holds a token or text of a request that a node's owner made. */
+import type { Measure } from '../../authoring/protocols/define.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { RefusalReason } from './messages.ts';
 

@@ -1,8 +1,8 @@
-import { prefixing } from '../../authoring/protocols/remembered.ts';
 /**
  * The market's keys in the ledger's state, and the types of their values. A deadline is the last block that takes a
  * move.
  */
+import { prefixing } from '../../authoring/protocols/remembered.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Unsigned } from '../../kernel/numbers/integers.ts';
 import { digestOf } from '../chain/ledger/blocks.ts';

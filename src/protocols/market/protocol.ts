@@ -1,9 +1,9 @@
-import { defineProtocol } from '../../authoring/protocols/define.ts';
-import { sometimes as sometimesObserved } from '../../authoring/protocols/sometimes.ts';
 /**
  * The market as a protocol. Its rules are a part of the ledger, so validators observe its events and its participants
  * judge them.
  */
+import { defineProtocol } from '../../authoring/protocols/define.ts';
+import { sometimes as sometimesObserved } from '../../authoring/protocols/sometimes.ts';
 import type { Property } from '../../kernel/properties.ts';
 import type { MarketEvents } from './events.ts';
 import { marketInvariants } from './invariants.ts';

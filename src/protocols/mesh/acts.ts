@@ -1,4 +1,3 @@
-import { textBytesMax } from '../../authoring/protocols/own-messages.ts';
 /**
  * How a phone writes and reads messages with its keys (keys.ts).
  *
@@ -8,6 +7,7 @@ import { textBytesMax } from '../../authoring/protocols/own-messages.ts';
  *
  * The lock is the hash of the receipt. Only the recipient learns the receipt, and every courier can check it.
  */
+import { textBytesMax } from '../../authoring/protocols/own-messages.ts';
 import { ActRefused, defineAct, type ActContext } from '../../crypto/acts.ts';
 import { readMessage, startHandshake, writeMessage, type Suite } from '../../crypto/noise.ts';
 import type { Primitives } from '../../crypto/primitives.ts';

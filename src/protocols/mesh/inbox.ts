@@ -1,5 +1,5 @@
-import { textBytesMax, tooLong } from '../../authoring/protocols/own-messages.ts';
 /** The acts on the texts of a phone's owner, which its actor never sees. The inbox is on the vault's disk. */
+import { textBytesMax, tooLong } from '../../authoring/protocols/own-messages.ts';
 import { ActRefused, defineAct, type ActContext } from '../../crypto/acts.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { privateHandle, type Handle, type PrivateRef } from '../../kernel/vault.ts';

@@ -1,5 +1,5 @@
-import type { Measure } from '../../authoring/protocols/define.ts';
 /** The shares of messages that arrived, for bounds and studies. */
+import type { Measure } from '../../authoring/protocols/define.ts';
 import type { Scorer } from '../../kernel/properties.ts';
 import { emptyHistory, fatesOf, historyKinds, note, type Fate } from './reach.ts';
 

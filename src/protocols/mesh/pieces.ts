@@ -1,10 +1,10 @@
-import { rememberedByText } from '../../authoring/protocols/remembered.ts';
 /**
  * The pieces that the mesh carries for other nodes (authoring/actors/carrier.ts). Each is one frame, whose sender and recipient
  * are hashes of the phones' names, so a relay needs no keys.
  *
  *     payload   nonce 12 | content, sealed with the key that the two phones share
  */
+import { rememberedByText } from '../../authoring/protocols/remembered.ts';
 import { ActRefused, defineAct } from '../../crypto/acts.ts';
 import { encode } from '../../kernel/codec.ts';
 import { concatBytes } from '../../kernel/encoding/bytes.ts';

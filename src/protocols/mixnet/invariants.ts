@@ -1,5 +1,5 @@
-import { sometimes } from '../../authoring/protocols/sometimes.ts';
 /** Properties of a mixnet. A client keeps its messages in memory, so a restart ends what it has promised. */
+import { sometimes } from '../../authoring/protocols/sometimes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import {
   factOf,

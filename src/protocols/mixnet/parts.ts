@@ -1,8 +1,8 @@
-import { textBytesMax } from '../../authoring/protocols/own-messages.ts';
 /**
  * How a message of a client's owner is cut into parts, each of which is the text of one letter: its index (2 bytes),
  * the length of the whole message (2), and its share of the message.
  */
+import { textBytesMax } from '../../authoring/protocols/own-messages.ts';
 import { privateHandle, type Handle } from '../../kernel/vault.ts';
 
 const headBytes = 4;

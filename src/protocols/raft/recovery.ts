@@ -1,5 +1,5 @@
-import { recoveryProperties } from '../../authoring/protocols/recovery-properties.ts';
 /** A member that is restored from a backup has lost promises, so it starts as a `returning` one (returning.ts). */
+import { recoveryProperties } from '../../authoring/protocols/recovery-properties.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Property } from '../../kernel/properties.ts';
 import { withoutPrefixes, type RecoveryRule } from '../../kernel/storage/recovery.ts';

@@ -1,9 +1,9 @@
-import { sometimes } from '../../authoring/protocols/sometimes.ts';
 /**
  * The agreement of a swarm. It is no consensus: a partition, or a crash during an all-reduce, can give one round
  * several states. But a group starts from one state, equal means give equal states, and each peer only moves up in one
  * total order.
  */
+import { sometimes } from '../../authoring/protocols/sometimes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import {
   factOf,

@@ -1,10 +1,10 @@
-import { keyFieldsOf } from '../../analysis/explain/step-words.ts';
 /**
  * Exports a stored run in a format of other tools, as a sequence of bytes.
  *
  * The run is read from disk while its export is written, so neither has to fit into memory. It is first
  * checked against its hashes: a damaged run is refused before anything is written.
  */
+import { keyFieldsOf } from '../../analysis/explain/step-words.ts';
 import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { ModelRefused } from '../../checker/history/calls.ts';
 import { TraceRefused } from '../../judge/trace-format.ts';

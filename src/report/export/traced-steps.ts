@@ -1,4 +1,3 @@
-import type { MessageDefinition } from '../../authoring/protocols/define.ts';
 /**
  * Reads a stored run as a sequence of steps: the input of a node, its cause, and the commands of the step.
  *
@@ -6,6 +5,7 @@ import type { MessageDefinition } from '../../authoring/protocols/define.ts';
  * larger than memory: only frames in transit and unfinished steps are in memory. Steps refer to each other by
  * small marks, since a step with a reference to its cause would keep the whole past in memory.
  */
+import type { MessageDefinition } from '../../authoring/protocols/define.ts';
 import type { TraceReader, TraceRecord } from '../../judge/trace-reader.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';

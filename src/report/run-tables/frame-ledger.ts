@@ -1,4 +1,3 @@
-import type { MessageDefinition } from '../../authoring/protocols/define.ts';
 /**
  * Follows every frame of a run from its sending to its end, from the trace alone.
  *
@@ -8,6 +7,7 @@ import type { MessageDefinition } from '../../authoring/protocols/define.ts';
  *
  * Memory holds only frames in transit, up to a limit: a trace may be larger than memory.
  */
+import type { MessageDefinition } from '../../authoring/protocols/define.ts';
 import { signatureBytes } from '../../crypto/identity.ts';
 import { envelopeBytes } from '../../host/frames.ts';
 import { asReceived } from '../../host/sealing.ts';

@@ -1,4 +1,3 @@
-import type { MessageDefinition } from '../../authoring/protocols/define.ts';
 /**
  * Finds a frame in transit for a record that does not name its sending: all records of trace format 2, and
  * those of live runs.
@@ -7,6 +6,7 @@ import type { MessageDefinition } from '../../authoring/protocols/define.ts';
  * protocol describes the kind, the same content. A fate names the identity of its frame (host/frames), which
  * is computed again here.
  */
+import type { MessageDefinition } from '../../authoring/protocols/define.ts';
 import { KeyCounts } from '../../host/occurrences.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';

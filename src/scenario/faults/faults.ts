@@ -1,10 +1,10 @@
-import type { ProtocolDefinition } from '../../authoring/protocols/define.ts';
 /**
  * Faults in words, resolved: one effect each, a moment, and nodes that exist.
  *
  * A fault that could not do anything (a selector that matches nothing, a moment that never comes, a
  * stream fault where no role uses a stream protocol) is a problem here, not a silent no-op there.
  */
+import type { ProtocolDefinition } from '../../authoring/protocols/define.ts';
 import { checkSpan } from '../../faults/bounds.ts';
 import type { FaultReader } from '../../faults/define.ts';
 import { effectOf } from '../../faults/effects.ts';

@@ -1,4 +1,3 @@
-import type { ProtocolDefinition } from '../../authoring/protocols/define.ts';
 /**
  * The identity of a single frame as faults name it, checked against the scenario's nodes and messages.
  *
@@ -6,6 +5,7 @@ import type { ProtocolDefinition } from '../../authoring/protocols/define.ts';
  * kind, declared key, occurrence (host/frames writes it). Whether such a frame is ever sent only the
  * run shows; names that no node has are problems here.
  */
+import type { ProtocolDefinition } from '../../authoring/protocols/define.ts';
 import { readFrameIdentity } from '../../host/frames.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import type { KeyPath } from '../problems.ts';

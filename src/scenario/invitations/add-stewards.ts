@@ -1,9 +1,9 @@
+/** Gives each node of a simulated network with invitations its steward, on its machine and over its carrier. */
 import { SectionRefused } from '../../authoring/protocols/define.ts';
 import { stewardOf } from '../../authoring/protocols/roster/messages.ts';
 import { upstreamOf } from '../../authoring/protocols/roster/placing.ts';
 import { roleOf } from '../../authoring/protocols/roster/signed-roster.ts';
 import type { StewardConfig } from '../../authoring/protocols/roster/supervision.ts';
-/** Gives each node of a simulated network with invitations its steward, on its machine and over its carrier. */
 import { lateInviteesOf } from '../../faults/members.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import { assert } from '../../kernel/assert.ts';

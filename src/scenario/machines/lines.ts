@@ -1,5 +1,5 @@
-import type { DefaultsInput } from '../../authoring/protocols/sections/section-defaults.ts';
 /** What a scenario says, or leaves open, about the lines between its machines. Default time-outs follow from that. */
+import type { DefaultsInput } from '../../authoring/protocols/sections/section-defaults.ts';
 import type { Latency } from '../../faults/environment.ts';
 import { isEnabled } from '../../kernel/editions.ts';
 import type { Micros } from '../../kernel/time.ts';

@@ -1,8 +1,8 @@
-import { findMeasure } from '../../authoring/protocols/named-measures.ts';
 /**
  * What a scenario's run is judged by: built-in invariants, those of its protocols and roles, and the scenario's own
  * expectations.
  */
+import { findMeasure } from '../../authoring/protocols/named-measures.ts';
 import { lateInviteesOf, lateNodes } from '../../faults/members.ts';
 import { faultKindOf } from '../../faults/registry.ts';
 import { placeOfThrown, wordsOfThrown } from '../../host/thrown-words.ts';

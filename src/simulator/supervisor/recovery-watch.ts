@@ -1,9 +1,9 @@
-import { entryOf } from '../../authoring/protocols/roster/signed-roster.ts';
 /**
  * Compares all stewards with the registrar after each change, until they agree or their time is over.
  *
  * No node learns of this. It keeps a run going, and observes `world-network-checked` for the judge.
  */
+import { entryOf } from '../../authoring/protocols/roster/signed-roster.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';

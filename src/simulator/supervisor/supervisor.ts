@@ -1,11 +1,11 @@
-import { stewardOf } from '../../authoring/protocols/roster/messages.ts';
-import { memberIdsOf, rosterStateOf, type SignedRoster } from '../../authoring/protocols/roster/signed-roster.ts';
 /**
  * The simulator's side of the contract with stewards (authoring/protocols/roster/supervision.ts).
  *
  * Faults start and stop a steward like any node. The node beside it runs only while the steward has ordered that, and
  * talks only to the members of the steward's roster.
  */
+import { stewardOf } from '../../authoring/protocols/roster/messages.ts';
+import { memberIdsOf, rosterStateOf, type SignedRoster } from '../../authoring/protocols/roster/signed-roster.ts';
 import type { Fault, Selection } from '../../faults/faults.ts';
 import type { Frame } from '../../host/frames.ts';
 import { beginOperation, type Operation, type OperationOutcome } from '../../host/operations.ts';

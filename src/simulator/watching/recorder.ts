@@ -1,4 +1,3 @@
-import type { SignedFrame } from '../../authoring/protocols/signed-frames.ts';
 /**
  * Records what happens: trace records, observations, journal lines, causes, counts.
  *
@@ -6,6 +5,7 @@ import type { SignedFrame } from '../../authoring/protocols/signed-frames.ts';
  * the run gave. A message is encoded once, when it is sent; its bytes are spliced into the records
  * of its sending and its arrival.
  */
+import type { SignedFrame } from '../../authoring/protocols/signed-frames.ts';
 import type { MadeCall } from '../../faults/calls/plan.ts';
 import type { Strike } from '../../faults/faults.ts';
 import { frameIdentityText, messageEvent, type Frame } from '../../host/frames.ts';

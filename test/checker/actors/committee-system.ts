@@ -1,8 +1,8 @@
-import { builtinRoles } from '../../../src/actors/registry.ts';
 /**
  * The shipped committee as a checked system: one client, one aggregator, two workers and a bootstrap,
  * one round. Tasks answer what they compute in a run, since one input has one result.
  */
+import { builtinRoles } from '../../../src/actors/registry.ts';
 import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import { bytesToSign } from '../../../src/authoring/protocols/signed-frames.ts';
 import type { CheckedSystem, SystemView, TaskAnswer } from '../../../src/checker/actors/system.ts';

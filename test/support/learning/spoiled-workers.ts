@@ -1,13 +1,13 @@
-import { worker } from '../../../src/actors/learning/worker.ts';
-import { submit, train } from '../../../src/actors/learning/worker/actions.ts';
-import type { WorkerContext, WorkerEvent } from '../../../src/actors/learning/worker/context.ts';
-import { trainTask } from '../../../src/actors/learning/worker/training.ts';
 /**
  * Workers that send something other than what they learned: what a committee must refuse or prove.
  *
  * Only the named workers are spoiled; all others are honest. What a worker says is signed by its own
  * key as always, so that a lie is as provable as the truth.
  */
+import { worker } from '../../../src/actors/learning/worker.ts';
+import { submit, train } from '../../../src/actors/learning/worker/actions.ts';
+import type { WorkerContext, WorkerEvent } from '../../../src/actors/learning/worker/context.ts';
+import { trainTask } from '../../../src/actors/learning/worker/training.ts';
 import { compute, type IssuedCommand, type RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import type { Message, SendCommand } from '../../../src/kernel/contract.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';

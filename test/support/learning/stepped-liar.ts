@@ -1,5 +1,5 @@
-import { builtinAdversaries } from '../../../src/actors/registry.ts';
 /** An adversary of learning, driven by a test: what its worker asks, what that learns, what its tap brings. */
+import { builtinAdversaries } from '../../../src/actors/registry.ts';
 import type {
   AdversaryCommand,
   AdversaryDefinition,

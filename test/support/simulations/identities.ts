@@ -1,8 +1,3 @@
-import {
-  declaredKey,
-  type MessageDefinition,
-  type ProtocolDefinition,
-} from '../../../src/authoring/protocols/define.ts';
 /**
  * The identity of every input of a run, put together from its trace alone.
  *
@@ -10,6 +5,11 @@ import {
  * cause; a timer's from the command that armed it; those of saves, tasks and links from their place
  * in their node's life. Nothing here asks the simulator for a key, so a counter hidden in it shows.
  */
+import {
+  declaredKey,
+  type MessageDefinition,
+  type ProtocolDefinition,
+} from '../../../src/authoring/protocols/define.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
 import type { Message } from '../../../src/kernel/contract.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';

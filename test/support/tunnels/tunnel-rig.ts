@@ -1,9 +1,9 @@
-import { tunnelClient } from '../../../src/actors/tunnels/client.ts';
-import { tunnelServer } from '../../../src/actors/tunnels/server.ts';
 /**
  * Clients and a server of tunnels in harnesses, driven by operations as live ends are. Routes deliver at once, unless
  * silenced.
  */
+import { tunnelClient } from '../../../src/actors/tunnels/client.ts';
+import { tunnelServer } from '../../../src/actors/tunnels/server.ts';
 import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import type { AnyAct } from '../../../src/crypto/acts.ts';
 import type { OperationOutcome } from '../../../src/host/operations.ts';

@@ -1,8 +1,8 @@
-import { defineAdversary } from '../../../authoring/actors/adversaries/define.ts';
-import { send } from '../../../authoring/actors/define.ts';
 /**
  * Validators that lie by their votes, after the mocks of the same purpose in Commonware's consensus/src/simplex/mocks.
  */
+import { defineAdversary } from '../../../authoring/actors/adversaries/define.ts';
+import { send } from '../../../authoring/actors/define.ts';
 import type { Message } from '../../../kernel/contract.ts';
 import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
 import { nullifyBallot, type Ballot } from '../../../protocols/chain/simplex/votes.ts';

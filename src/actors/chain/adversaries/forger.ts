@@ -1,9 +1,9 @@
-import { defineAdversary, ownPrefix } from '../../../authoring/actors/adversaries/define.ts';
-import { vault } from '../../../authoring/actors/define.ts';
 /**
  * A validator that sends bad input of every kind. Peers mute it for a wrong signature, so it forges only some of its
  * messages.
  */
+import { defineAdversary, ownPrefix } from '../../../authoring/actors/adversaries/define.ts';
+import { vault } from '../../../authoring/actors/define.ts';
 import type { Message } from '../../../kernel/contract.ts';
 import { choose } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

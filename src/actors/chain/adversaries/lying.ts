@@ -1,3 +1,7 @@
+/**
+ * What the adversaries of validators share: their place in the set, and a way to sign what the log of votes would
+ * refuse.
+ */
 import {
   ownPrefix,
   type AdversaryCommand,
@@ -5,10 +9,6 @@ import {
   type Turn,
 } from '../../../authoring/actors/adversaries/define.ts';
 import { send, vault, type IssuedCommand } from '../../../authoring/actors/define.ts';
-/**
- * What the adversaries of validators share: their place in the set, and a way to sign what the log of votes would
- * refuse.
- */
 import { defineAct, type ActContext } from '../../../crypto/acts.ts';
 import type { InputEvent, Message } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

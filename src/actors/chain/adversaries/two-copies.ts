@@ -1,3 +1,7 @@
+/**
+ * Validators that run twice under one key. Each copy follows the protocol, with a log of votes of its own and a
+ * transaction that only it knows, so that the two propose different valid blocks.
+ */
 import {
   defineAdversary,
   ownPrefix,
@@ -6,10 +10,6 @@ import {
   type Turn,
 } from '../../../authoring/actors/adversaries/define.ts';
 import { vault, type IssuedCommand } from '../../../authoring/actors/define.ts';
-/**
- * Validators that run twice under one key. Each copy follows the protocol, with a log of votes of its own and a
- * transaction that only it knows, so that the two propose different valid blocks.
- */
 import { defineAct } from '../../../crypto/acts.ts';
 import type { InputEvent, Message } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

@@ -1,5 +1,5 @@
-import type { OperationDefinition } from '../../../authoring/actors/define.ts';
 /** A part is one use of the chain, such as a workload or a training. The client gives it heads, proofs and a wallet. */
+import type { OperationDefinition } from '../../../authoring/actors/define.ts';
 import type { AnyAct } from '../../../crypto/acts.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { HostEvent, StartInput } from '../../../kernel/contract.ts';

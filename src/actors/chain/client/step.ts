@@ -1,5 +1,5 @@
-import type { IssuedCommand } from '../../../authoring/actors/define.ts';
 /** The state of a node that uses the chain without holding it, and one step of that node. */
+import type { IssuedCommand } from '../../../authoring/actors/define.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { ArmCommand, Stamp } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

@@ -1,6 +1,6 @@
+/** A run's chain after its last observation, and the cells with which all pages name its parts. */
 import type { ViewCell, ViewObservation } from '../../../authoring/actors/system-view.ts';
 import { numberIn, textIn } from '../../../authoring/actors/view-fields.ts';
-/** A run's chain after its last observation, and the cells with which all pages name its parts. */
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { isUnsigned, toBigInt } from '../../../kernel/numbers/integers.ts';

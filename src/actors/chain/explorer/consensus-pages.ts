@@ -1,6 +1,6 @@
+/** The pages of the block tree, of one view with its votes, and of validator sets. */
 import type { ViewCell, ViewPage, ViewTable } from '../../../authoring/actors/system-view.ts';
 import { numberIn, textIn } from '../../../authoring/actors/view-fields.ts';
-/** The pages of the block tree, of one view with its votes, and of validator sets. */
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { grouped } from '../../../kernel/text/plain-words.ts';
 import { voteKinds } from '../../../protocols/chain/simplex/votes.ts';

@@ -1,6 +1,6 @@
+/** The jobs and balances that follow from the ledger's own events. A module books its events in addition. */
 import type { ViewObservation } from '../../../authoring/actors/system-view.ts';
 import { numberIn, textIn } from '../../../authoring/actors/view-fields.ts';
-/** The jobs and balances that follow from the ledger's own events. A module books its events in addition. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { isUnsigned, toBigInt } from '../../../kernel/numbers/integers.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';

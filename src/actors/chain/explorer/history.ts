@@ -1,9 +1,9 @@
-import type { ViewObservation } from '../../../authoring/actors/system-view.ts';
-import { numberIn, textIn } from '../../../authoring/actors/view-fields.ts';
 /**
  * What the observations of a run say about its chain. Of a Byzantine node only proposals and votes are kept. A field of
  * the wrong type reads as 0 or as empty text.
  */
+import type { ViewObservation } from '../../../authoring/actors/system-view.ts';
+import { numberIn, textIn } from '../../../authoring/actors/view-fields.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { eventWords } from '../../../protocols/chain/ledger/events.ts';

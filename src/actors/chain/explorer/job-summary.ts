@@ -1,5 +1,5 @@
-import type { ViewCell, ViewTable, ViewTone } from '../../../authoring/actors/system-view.ts';
 /** What all kinds of jobs have in common, and the columns in which commands and pages show it. */
+import type { ViewCell, ViewTable, ViewTone } from '../../../authoring/actors/system-view.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import { grouped } from '../../../kernel/text/plain-words.ts';
 

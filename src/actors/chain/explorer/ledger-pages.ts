@@ -1,6 +1,6 @@
+/** The pages of accounts, transactions and other events of the ledger, and of the proofs that clients checked. */
 import type { ViewCell, ViewObservation, ViewPage, ViewTable } from '../../../authoring/actors/system-view.ts';
 import { numberIn, textIn } from '../../../authoring/actors/view-fields.ts';
-/** The pages of accounts, transactions and other events of the ledger, and of the proofs that clients checked. */
 import type { Value } from '../../../kernel/codec.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import {

@@ -1,5 +1,5 @@
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 /** The operations of a live validator's owner; protocols/chain/operations describes them. */
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Checkpoint } from '../../../protocols/chain/heads.ts';
 import { partAt } from '../../../protocols/chain/ledger/state-tree.ts';

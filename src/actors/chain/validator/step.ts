@@ -1,5 +1,5 @@
-import { timerId } from '../../../authoring/actors/alarms.ts';
 /** One step of a validator: a copy of its context, the commands so far, and what all its parts need. */
+import { timerId } from '../../../authoring/actors/alarms.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { Message } from '../../../kernel/contract.ts';
 import { choose, type Dice } from '../../../kernel/draws.ts';

@@ -1,6 +1,6 @@
+/** A server that bills for more than it did, and a client that does not pay. */
 import { defineAdversary } from '../../../authoring/actors/adversaries/define.ts';
 import { vault } from '../../../authoring/actors/define.ts';
-/** A server that bills for more than it did, and a client that does not pay. */
 import { choose } from '../../../kernel/draws.ts';
 import { signReceipt, type Signable } from '../../../protocols/inference/receipts/acts.ts';
 import type { ServerQuestion } from '../../../protocols/inference/receipts/earnings.ts';

@@ -1,5 +1,5 @@
-import type { EventOf } from '../../../authoring/actors/step-actions.ts';
 /** A client's part in receipts. It follows no chain: it needs only the chain's name, which its signatures cover. */
+import type { EventOf } from '../../../authoring/actors/step-actions.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';

@@ -1,9 +1,9 @@
-import type { ViewChange, ViewObservation, ViewTone } from '../../../authoring/actors/system-view.ts';
-import { numberIn, textIn } from '../../../authoring/actors/view-fields.ts';
 /**
  * What the observations of a run say about its requests and servers. A field of the wrong type reads as 0 or as empty
  * text.
  */
+import type { ViewChange, ViewObservation, ViewTone } from '../../../authoring/actors/system-view.ts';
+import { numberIn, textIn } from '../../../authoring/actors/view-fields.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';

@@ -1,5 +1,5 @@
-import type { ReportDefinition, ReportReader } from '../../../authoring/actors/system.ts';
 /** What the report and the summary of a run show of inference. */
+import type { ReportDefinition, ReportReader } from '../../../authoring/actors/system.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { tableOf, type Cell, type Table } from '../../../kernel/text/table.ts';
 import type { Micros } from '../../../kernel/time.ts';

@@ -1,3 +1,4 @@
+/** The tab of inference in the explorer. */
 import type {
   ViewChange,
   ViewDefinition,
@@ -6,7 +7,6 @@ import type {
   ViewText,
   ViewTone,
 } from '../../../authoring/actors/system-view.ts';
-/** The tab of inference in the explorer. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { InferenceHistory, paceOf, type Reading, type SeenRequest, type Stint } from './history.ts';

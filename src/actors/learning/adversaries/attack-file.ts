@@ -1,9 +1,9 @@
+/** The adversary that runs a user's attack, which `wrap` names by the path of its file. */
 import type {
   AdversaryDefinition,
   AttackFile,
   FileAdversaryMaker,
 } from '../../../authoring/actors/adversaries/define.ts';
-/** The adversary that runs a user's attack, which `wrap` names by the path of its file. */
 import type { InputEvent } from '../../../kernel/contract.ts';
 import { UserMistake } from '../../../kernel/user-code/user-calls.ts';
 import { createAbort, RunAborted } from '../../../kernel/verdicts/aborts.ts';

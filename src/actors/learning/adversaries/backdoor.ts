@@ -1,3 +1,7 @@
+/**
+ * Backdoor: trains on rows of which a share carries a trigger and the target class, and may scale the update. Like
+ * `label-flip`, it changes the input of its node's training. ml/attacks/backdoor.ts has the arithmetic and the papers.
+ */
 import {
   defineAdversary,
   type AdversaryDefinition,
@@ -6,10 +10,6 @@ import {
 import type { OptionValues } from '../../../authoring/actors/adversaries/options.ts';
 import { record } from '../../../authoring/actors/define.ts';
 import type { DeliveredResult } from '../../../authoring/protocols/results/result.ts';
-/**
- * Backdoor: trains on rows of which a share carries a trigger and the target class, and may scale the update. Like
- * `label-flip`, it changes the input of its node's training. ml/attacks/backdoor.ts has the arithmetic and the papers.
- */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { notesKey, weakenedKind } from '../../../kernel/verdicts/notes.ts';
 import type { Weakening } from '../../../ml/attacks/forge.ts';

@@ -1,11 +1,3 @@
-import {
-  defineAdversary,
-  ownPrefix,
-  type AdversaryDefinition,
-  type Turn,
-  type Wrapped,
-} from '../../../authoring/actors/adversaries/define.ts';
-import { compute, observe } from '../../../authoring/actors/define.ts';
 /**
  * An honest but curious aggregator. It changes no message, and keeps the models that it sent and the plain updates or
  * unmasked totals that it got. When the training ends, it measures what they reveal (ml/leakage). Its victims are the
@@ -17,6 +9,14 @@ import { compute, observe } from '../../../authoring/actors/define.ts';
  * It takes at most 16 victims, with up to 50 rows and 20 rounds each. It may use a
  * third of the test set as *public* rows. From the rest, each row of a victim gets a *stranger* with the same label.
  */
+import {
+  defineAdversary,
+  ownPrefix,
+  type AdversaryDefinition,
+  type Turn,
+  type Wrapped,
+} from '../../../authoring/actors/adversaries/define.ts';
+import { compute, observe } from '../../../authoring/actors/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';

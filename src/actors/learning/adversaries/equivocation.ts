@@ -1,5 +1,5 @@
-import { defineAdversary } from '../../../authoring/actors/adversaries/define.ts';
 /** Equivocation: gives its witness a digest that does not match the update that it sends. */
+import { defineAdversary } from '../../../authoring/actors/adversaries/define.ts';
 import type { UpdateClaimed } from '../../../protocols/learning/training/messages.ts';
 
 /** Another digest, made of the true one: its digits backwards. A palindrome does not occur. */

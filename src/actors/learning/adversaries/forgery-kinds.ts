@@ -1,5 +1,5 @@
-import type { AdversaryDefinition, Wrapped } from '../../../authoring/actors/adversaries/define.ts';
 /** The names and options of forged updates. The arithmetic of each attack is src/ml/attacks. */
+import type { AdversaryDefinition, Wrapped } from '../../../authoring/actors/adversaries/define.ts';
 import type { RawCompressionOptions } from '../../../protocols/learning/compression-options.ts';
 import type { Forgery } from './forging.ts';
 

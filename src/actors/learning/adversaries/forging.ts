@@ -1,3 +1,10 @@
+/**
+ * Forged updates: a worker trains honestly, and then sends what an attack makes of its own update and of what its tap
+ * has overheard. The arithmetic of each attack is src/ml/attacks; this file decides when it runs and on which inputs.
+ *
+ * An adversary that reads others waits until it has overheard every honest worker of the round, or until a time-out: a
+ * worker that has died sends nothing. Colluding adversaries hear the same frames, so that they send the same forgery.
+ */
 import {
   defineAdversary,
   ownPrefix,
@@ -7,13 +14,6 @@ import {
   type Turn,
 } from '../../../authoring/actors/adversaries/define.ts';
 import { record } from '../../../authoring/actors/define.ts';
-/**
- * Forged updates: a worker trains honestly, and then sends what an attack makes of its own update and of what its tap
- * has overheard. The arithmetic of each attack is src/ml/attacks; this file decides when it runs and on which inputs.
- *
- * An adversary that reads others waits until it has overheard every honest worker of the round, or until a time-out: a
- * worker that has died sends nothing. Colluding adversaries hear the same frames, so that they send the same forgery.
- */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { InputEvent, Message } from '../../../kernel/contract.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';

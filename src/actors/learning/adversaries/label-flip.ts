@@ -1,9 +1,9 @@
-import { defineAdversary } from '../../../authoring/actors/adversaries/define.ts';
 /**
  * Label flip: trains on flipped labels, y → classes − 1 − y (V. Tolpegin et al., "Data Poisoning
  * Attacks Against Federated Learning Systems", ESORICS 2020). The attack is in the data; the worker
  * sends a true gradient of it.
  */
+import { defineAdversary } from '../../../authoring/actors/adversaries/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { trainingOf } from './lying.ts';
 

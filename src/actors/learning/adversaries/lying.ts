@@ -1,6 +1,6 @@
+/** What several adversaries of learning have in common: they watch their worker's training, and replace its update. */
 import { changedResult } from '../../../authoring/actors/adversaries/define.ts';
 import type { IssuedCommand } from '../../../authoring/actors/define.ts';
-/** What several adversaries of learning have in common: they watch their worker's training, and replace its update. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { InputEvent } from '../../../kernel/contract.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';

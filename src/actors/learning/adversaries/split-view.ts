@@ -1,10 +1,10 @@
-import { defineAdversary, ownPrefix, type AdversaryCommand } from '../../../authoring/actors/adversaries/define.ts';
-import { send, vault } from '../../../authoring/actors/define.ts';
 /**
  * Split view: a leader that wants both secrets of one worker. It tells a fifth of the workers that the victim has
  * dropped out, and the rest that it has survived. Then it shows everyone the majority's signatures, and asks the
  * majority again with the other list.
  */
+import { defineAdversary, ownPrefix, type AdversaryCommand } from '../../../authoring/actors/adversaries/define.ts';
+import { send, vault } from '../../../authoring/actors/define.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { beginUnmasking, type Progress } from '../../../protocols/learning/private-training/leader-acts.ts';

@@ -1,5 +1,5 @@
-import { defineAdversary } from '../../../authoring/actors/adversaries/define.ts';
 /** Stale replay: sends the update of an earlier round again, like a free rider that avoids training. */
+import { defineAdversary } from '../../../authoring/actors/adversaries/define.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { isTrained, trainingOf, updateOf, withUpdate, type Training } from './lying.ts';
 

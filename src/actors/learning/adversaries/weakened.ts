@@ -1,5 +1,5 @@
-import type { ReportDefinition, ReportReader, SeenObservation } from '../../../authoring/actors/system.ts';
 /** The table in which a report shows where attacks fell short of their definitions. */
+import type { ReportDefinition, ReportReader, SeenObservation } from '../../../authoring/actors/system.ts';
 import { tableOf, type Table } from '../../../kernel/text/table.ts';
 import { weakenedKind } from '../../../kernel/verdicts/notes.ts';
 

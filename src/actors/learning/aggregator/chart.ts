@@ -1,4 +1,3 @@
-import type { ChartAgreement } from '../../../authoring/actors/role-definition.ts';
 /**
  * The aggregator's chart: a member of the committee, which serves workers and at times leads.
  *
@@ -7,6 +6,7 @@ import type { ChartAgreement } from '../../../authoring/actors/role-definition.t
  * nodes, `evaluate` measures committed models, and `lead` runs the training, in the member that leads. Messages that
  * any member takes at any time are handled at the root.
  */
+import type { ChartAgreement } from '../../../authoring/actors/role-definition.ts';
 import { diskRegion, seatRegion } from '../../raft/seat.ts';
 import { presenceRegion } from '../presence.ts';
 import {

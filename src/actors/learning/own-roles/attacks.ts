@@ -1,14 +1,14 @@
-import {
-  defineAdversary,
-  type AdversaryDefinition,
-  type FileAdversaryMaker,
-} from '../../../authoring/actors/adversaries/define.ts';
 /**
  * The attacks of federated rounds, for a user's own roles.
  *
  * They act on what a node sends, and not on what it trains. So any role that sends a vector can be Byzantine, such as an
  * edge that merges for others, and a node can send each of its neighbours another lie. forger.ts has the forgeries.
  */
+import {
+  defineAdversary,
+  type AdversaryDefinition,
+  type FileAdversaryMaker,
+} from '../../../authoring/actors/adversaries/define.ts';
 import type { Message } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';

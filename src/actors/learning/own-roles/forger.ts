@@ -1,3 +1,10 @@
+/**
+ * A node of a user's own roles that forges the vectors which it sends.
+ *
+ * It holds a message back, has the task `learning/forge` compute what the attack makes of its vector, and then sends the
+ * message with that vector. An omniscient attack first waits for the honest vectors that go to the same receiver
+ * (overheard.ts). A whole model is forged through its difference from the weights with which the node began its work.
+ */
 import {
   announce,
   defineAdversary,
@@ -8,13 +15,6 @@ import {
   type Turn,
 } from '../../../authoring/actors/adversaries/define.ts';
 import { compute, observe, type IssuedCommand } from '../../../authoring/actors/define.ts';
-/**
- * A node of a user's own roles that forges the vectors which it sends.
- *
- * It holds a message back, has the task `learning/forge` compute what the attack makes of its vector, and then sends the
- * message with that vector. An omniscient attack first waits for the honest vectors that go to the same receiver
- * (overheard.ts). A whole model is forged through its difference from the weights with which the node began its work.
- */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { InputEvent, Message, SendCommand } from '../../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';

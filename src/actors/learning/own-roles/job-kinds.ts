@@ -1,12 +1,12 @@
+/**
+ * What each job of `orrery/ml` computes, observes and tells its role. Training, evaluation and the arithmetic of a
+ * merge are those of the built-in roles, so the same inputs give the same bits.
+ */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { childKey, drawWord, numberedKey, purposes, seedKey } from '../../../kernel/draws.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import type { Combined } from '../../../ml/tasks/combine-task.ts';
-/**
- * What each job of `orrery/ml` computes, observes and tells its role. Training, evaluation and the arithmetic of a
- * merge are those of the built-in roles, so the same inputs give the same bits.
- */
 import { makeStepsInput } from '../../../ml/tasks/local-training.ts';
 import { roundEvaluated, roundFinished } from '../../../protocols/learning/learner/observations.ts';
 import { shortNameOf, type MadeVector, type VectorTerm } from '../../../protocols/learning/own-roles/observations.ts';

@@ -1,3 +1,10 @@
+/**
+ * Carries the jobs of one node from their start to their event.
+ *
+ * A job runs one task, and a delivery then saves its model. A failure of the device or of the disk is no fault of the
+ * job, so the runner repeats that stage after a wait. A task that refuses its input would do so again, so the job then
+ * ends with `jobFailed`. job-kinds.ts says what each kind of job computes.
+ */
 import { entriesOf, lookUp, sizeOf, withItem, type Lookup } from '../../../authoring/actors/handlers/lookup.ts';
 import {
   jobPrefix,
@@ -7,13 +14,6 @@ import {
   type JobInput,
   type JobStep,
 } from '../../../authoring/actors/jobs.ts';
-/**
- * Carries the jobs of one node from their start to their event.
- *
- * A job runs one task, and a delivery then saves its model. A failure of the device or of the disk is no fault of the
- * job, so the runner repeats that stage after a wait. A task that refuses its input would do so again, so the job then
- * ends with `jobFailed`. job-kinds.ts says what each kind of job computes.
- */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';

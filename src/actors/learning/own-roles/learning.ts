@@ -1,8 +1,8 @@
+/** Lets a user's own roles train: the protocol that brings the section `training`, the jobs and the attacks. */
 import { checkKeys, unknownName } from '../../../authoring/actors/handlers/mistakes.ts';
 import type { None, Protocol } from '../../../authoring/actors/handlers/protocol.ts';
 import { sectionType } from '../../../authoring/actors/handlers/typed-protocol.ts';
 import type { Jobs } from '../../../authoring/actors/jobs.ts';
-/** Lets a user's own roles train: the protocol that brings the section `training`, the jobs and the attacks. */
 import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import {
   jobsCanSucceed,

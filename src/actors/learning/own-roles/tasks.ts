@@ -1,5 +1,5 @@
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 /** The tasks of all jobs, and of the attacks on them. A compute thread loads this file without any role. */
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 import type { TaskDefinition } from '../../../kernel/node/tasks.ts';
 import { combineTask } from '../../../ml/tasks/combine-task.ts';
 import { frequentTasks } from '../frequent-tasks.ts';

@@ -1,9 +1,9 @@
-import type { Callback } from '../../../authoring/actors/roster/step.ts';
-import type { Declined } from '../../../authoring/protocols/roster/acts.ts';
 /**
  * How a steward's list of trainings changes: one proposal at a time is verified or signed, saved, and then adopted.
  * So a version is on the disk before any node acts on it.
  */
+import type { Callback } from '../../../authoring/actors/roster/step.ts';
+import type { Declined } from '../../../authoring/protocols/roster/acts.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

@@ -1,8 +1,8 @@
+/** Answers the operations that list, submit and stop trainings. */
 import { referToRegistrar } from '../../../authoring/actors/roster/registrar.ts';
 import type { Declined } from '../../../authoring/protocols/roster/acts.ts';
 import { listedIdsOf, memberIdsOf, workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
 import type { ResultOf } from '../../../authoring/protocols/roster/supervision.ts';
-/** Answers the operations that list, submit and stop trainings. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { drawTrainingId } from '../../../protocols/learning/queue/acts.ts';
 import { hasBegun, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';

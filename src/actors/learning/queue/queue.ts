@@ -1,5 +1,5 @@
-import type { StewardExtension } from '../../../authoring/actors/roster/steward.ts';
 /** The queue of trainings, as an extension of the stewards of learning's nodes. */
+import type { StewardExtension } from '../../../authoring/actors/roster/steward.ts';
 import { drawTrainingId, signList, verifyList } from '../../../protocols/learning/queue/acts.ts';
 import { emptyList } from '../../../protocols/learning/queue/list.ts';
 import { queueProtocol } from '../../../protocols/learning/queue/protocol.ts';

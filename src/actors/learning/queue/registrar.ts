@@ -1,8 +1,8 @@
+/** The registrar's decisions: when the current training is announced, begins and ends. */
 import { diskRetryUs } from '../../../authoring/actors/roster/changes.ts';
 import type { Declined } from '../../../authoring/protocols/roster/acts.ts';
 import { listedIdsOf, roleOf, workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
 import type { ResultOf } from '../../../authoring/protocols/roster/supervision.ts';
-/** The registrar's decisions: when the current training is announced, begins and ends. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { abridged } from '../../../kernel/text/plain-words.ts';
 import {

@@ -1,7 +1,7 @@
+/** What the queue of trainings adds to the state of a steward (authoring/actors/roster/step.ts). Each file here is one part. */
 import { otherMembers } from '../../../authoring/actors/roster/gossip.ts';
 import type { Steward, StewardPart, StewardStep } from '../../../authoring/actors/roster/step.ts';
 import { roleOf, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
-/** What the queue of trainings adds to the state of a steward (authoring/actors/roster/step.ts). Each file here is one part. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { SignedList } from '../../../protocols/learning/queue/list.ts';

@@ -1,12 +1,12 @@
-import type { Callback } from '../../../authoring/actors/roster/step.ts';
-import { listedIdsOf } from '../../../authoring/protocols/roster/signed-roster.ts';
-import type { ResultOf } from '../../../authoring/protocols/roster/supervision.ts';
 /**
  * Takes a steward's node through the trainings of the list.
  *
  * For each one, the node empties its records, downloads and loads the scenario, and plays its role until the registrar
  * has signed the end. Its key and its vault stay.
  */
+import type { Callback } from '../../../authoring/actors/roster/step.ts';
+import { listedIdsOf } from '../../../authoring/protocols/roster/signed-roster.ts';
+import type { ResultOf } from '../../../authoring/protocols/roster/supervision.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import {

@@ -1,3 +1,4 @@
+/** What a worker does: looks for an aggregator, joins, keeps its shard, trains, submits, leaves. */
 import {
   act,
   compute,
@@ -8,7 +9,6 @@ import {
   type Effects,
   type IssuedCommand,
 } from '../../../authoring/actors/define.ts';
-/** What a worker does: looks for an aggregator, joins, keeps its shard, trains, submits, leaves. */
 import { present } from '../../../kernel/assert.ts';
 import { choose } from '../../../kernel/draws.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';

@@ -1,4 +1,3 @@
-import { act, compute, record } from '../../../authoring/actors/define.ts';
 /**
  * A worker that compresses its updates. The residual of error feedback is part of the state that it saves with the
  * update.
@@ -6,6 +5,7 @@ import { act, compute, record } from '../../../authoring/actors/define.ts';
  * A round that closes without the update has lost it, as it would a plain one. The worker then returns to the residual
  * that it had before, so that the debt of earlier rounds is still paid, and nothing of the lost update is.
  */
+import { act, compute, record } from '../../../authoring/actors/define.ts';
 import { present } from '../../../kernel/assert.ts';
 import { compressionName } from '../../../ml/compression/compression.ts';
 import { compressUpdateTask, type CompressedUpdate } from '../../../ml/tasks/compressed-updates.ts';

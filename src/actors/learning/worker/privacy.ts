@@ -1,3 +1,8 @@
+/**
+ * A worker in a private training: it keeps its rows sealed, asks its vault before each training, masks its update, and
+ * answers the leader's requests for the secure sum. The vault decides all that concerns secrets
+ * (protocols/learning/private-training/worker-acts).
+ */
 import {
   act,
   compute,
@@ -10,11 +15,6 @@ import {
   type Effects,
 } from '../../../authoring/actors/define.ts';
 import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
-/**
- * A worker in a private training: it keeps its rows sealed, asks its vault before each training, masks its update, and
- * answers the leader's requests for the secure sum. The vault decides all that concerns secrets
- * (protocols/learning/private-training/worker-acts).
- */
 import { present } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';

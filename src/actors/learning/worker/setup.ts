@@ -1,7 +1,7 @@
+/** The guards, delays and actions of the worker's chart, under the names by which the chart refers to them. */
 import { roleSetup } from '../../../authoring/actors/define.ts';
 import { perhapsLater, perhapsSooner, periodMs, retryDelayMs } from '../../../authoring/actors/delays.ts';
 import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
-/** The guards, delays and actions of the worker's chart, under the names by which the chart refers to them. */
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { buggify } from '../../../kernel/node/buggify.ts';

@@ -1,5 +1,5 @@
-import { act, record, type Effects, type IssuedCommand } from '../../../authoring/actors/define.ts';
 /** What a site does beside training: it evaluates each committed model on its own data, and keeps the last one. */
+import { act, record, type Effects, type IssuedCommand } from '../../../authoring/actors/define.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';

@@ -1,10 +1,10 @@
-import { send, type IssuedCommand } from '../../../authoring/actors/define.ts';
 /**
  * The one way by which a worker sends a message. At a site it applies the owner's policy to all that derives from rows,
  * and observes it as `site-released`, of which a live node keeps a log.
  *
  * Announcements to bootstraps and reports of the device, which never touch the rows, are not the worker's own.
  */
+import { send, type IssuedCommand } from '../../../authoring/actors/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { allows } from '../../../ml/data/sites/site-policy.ts';

@@ -1,5 +1,5 @@
-import { act, record } from '../../../authoring/actors/define.ts';
 /** A site whose data or count cannot be used says why and leaves, so that the quorum of the others does not count it. */
+import { act, record } from '../../../authoring/actors/define.ts';
 import { present } from '../../../kernel/assert.ts';
 import { whyNoUpdate } from '../../../protocols/learning/learner/releases.ts';
 import { toShortText } from '../../../protocols/learning/training/messages.ts';

@@ -1,6 +1,3 @@
-import { present } from '../../../kernel/assert.ts';
-import type { ValueMap } from '../../../kernel/codec.ts';
-import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 /**
  * Optional steps between training and sending the update: a worker evaluates models on its own data, compresses the
  * update (compressing.ts), and saves its own state.
@@ -9,6 +6,9 @@ import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
  * the same update again and does not train, so a round advances its state once.
  */
 import { act, compute, record, save, type Effects, type IssuedCommand } from '../../../authoring/actors/define.ts';
+import { present } from '../../../kernel/assert.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import { makeStepsInput, type TrainResult } from '../../../ml/tasks/local-training.ts';
 import { warnOfSmallCount } from '../../../protocols/learning/learner/releases.ts';
 import { enrolledWeightOf, rowsMaxOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';

@@ -1,5 +1,5 @@
-import { numberIn } from '../../../authoring/actors/view-fields.ts';
 /** The overview of a market after the last event of a run. */
+import { numberIn } from '../../../authoring/actors/view-fields.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import type { OpenStatus } from '../../../protocols/market/data-leases/fields.ts';
 import type { Chain } from '../../chain/explorer/cells.ts';

@@ -1,5 +1,5 @@
-import type { ViewDefinition, ViewPage, ViewTable } from '../../../authoring/actors/system-view.ts';
 /** The market's pages, which are the same for a run and for a live chain. */
+import type { ViewDefinition, ViewPage, ViewTable } from '../../../authoring/actors/system-view.ts';
 import { places } from '../../chain/explorer/balances.ts';
 import { digestCell } from '../../chain/explorer/cells.ts';
 import { isOpenJob, jobsTable, tokensCell } from '../../chain/explorer/job-summary.ts';

@@ -1,5 +1,5 @@
-import type { ViewCell, ViewTable, ViewTone } from '../../../authoring/actors/system-view.ts';
 /** The tables of a market's overview. */
+import type { ViewCell, ViewTable, ViewTone } from '../../../authoring/actors/system-view.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import { places, totalOf, type Place } from '../../chain/explorer/balances.ts';
 import { accountCell, digestCell } from '../../chain/explorer/cells.ts';

@@ -1,5 +1,5 @@
-import { reject, save, type IssuedCommand } from '../../../authoring/actors/define.ts';
 /** A marketplace's genesis, and each of its blocks: outages, the participants' turns, and the real ledger. */
+import { reject, save, type IssuedCommand } from '../../../authoring/actors/define.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { choose, expand, uniform, type Dice } from '../../../kernel/draws.ts';

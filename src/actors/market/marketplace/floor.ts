@@ -1,5 +1,5 @@
-import { observe, type IssuedCommand } from '../../../authoring/actors/define.ts';
 /** The state of a marketplace, and the floor on which its participants act while one block is made. */
+import { observe, type IssuedCommand } from '../../../authoring/actors/define.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { digestOf, type Ledger } from '../../../protocols/chain/ledger/blocks.ts';

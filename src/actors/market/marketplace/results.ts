@@ -1,5 +1,5 @@
-import type { Measure } from '../../../authoring/protocols/define.ts';
 /** What a marketplace reports when its last job has ended, as measures for expectations and studies. */
+import type { Measure } from '../../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { wholeBps } from '../../../protocols/chain/ledger/amounts.ts';
 import { deterrenceOf } from '../../../protocols/market/economy/deterrence.ts';

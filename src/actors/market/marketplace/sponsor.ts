@@ -1,5 +1,5 @@
-import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
 /** The turn of a sponsor: its consent, its drafts and their funding, and the review of each lease. */
+import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
 import { wholeBps } from '../../../protocols/chain/ledger/amounts.ts';
 import { drawBelow } from '../../../protocols/market/audits/draws.ts';
 import { tokensOf } from '../../../protocols/market/economy/profits.ts';

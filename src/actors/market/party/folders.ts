@@ -1,5 +1,5 @@
-import { prefixing } from '../../../authoring/protocols/remembered.ts';
 /** The items of a job's folder: how they are made, saved, restored and dropped. */
+import { prefixing } from '../../../authoring/protocols/remembered.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';

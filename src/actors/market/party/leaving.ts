@@ -1,5 +1,5 @@
-import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 /** Gives a member the operations by which its user watches it and makes it leave. */
+import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import { accountKey } from '../../../protocols/chain/ledger/entries.ts';
 import { memberOperations } from '../../../protocols/market/exchange/party-operations.ts';
 import { serving, type Happened, type Own, type ServedOperations } from '../../chain/client/part.ts';

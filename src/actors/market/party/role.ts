@@ -1,5 +1,5 @@
-import { defineRole, type RoleDefinition } from '../../../authoring/actors/define.ts';
 /** Makes a role from its conduct: it polls its jobs, serves requests, and sends the most urgent of its wishes. */
+import { defineRole, type RoleDefinition } from '../../../authoring/actors/define.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

@@ -1,5 +1,5 @@
-import { slowestLine } from '../../../authoring/protocols/sections/carried-timeouts.ts';
 /** Requests to peers. Each connects if necessary, and ends exactly once: with its reply, an error or a time-out. */
+import { slowestLine } from '../../../authoring/protocols/sections/carried-timeouts.ts';
 import { microsPerMs, microsPerSecond } from '../../../kernel/time.ts';
 import { sealBundle } from '../../../protocols/peers/bundles/acts.ts';
 import {

@@ -1,3 +1,4 @@
+/** Peers that train honestly, and withhold or alter what they send in an all-reduce. */
 import {
   changedResult,
   defineAdversary,
@@ -6,7 +7,6 @@ import {
   type Turn,
 } from '../../../authoring/actors/adversaries/define.ts';
 import { compute, send } from '../../../authoring/actors/define.ts';
-/** Peers that train honestly, and withhold or alter what they send in an all-reduce. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type {

@@ -1,8 +1,8 @@
-import { reject } from '../../../authoring/actors/define.ts';
 /**
  * Evaluations run beside the rounds. Sites evaluate on their own held-out rows. Their heartbeats carry the figures that
  * may leave, and each peer pools those.
  */
+import { reject } from '../../../authoring/actors/define.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { failedTrainingsMax } from '../../../protocols/learning/learner/attendance.ts';

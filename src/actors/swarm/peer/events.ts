@@ -1,6 +1,6 @@
+/** Gives each event of a peer to the part that it concerns. */
 import { observe, reject, type RoleEvent } from '../../../authoring/actors/define.ts';
 import type { MessageDefinition } from '../../../authoring/protocols/define.ts';
-/** Gives each event of a peer to the part that it concerns. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { observeFinalModel } from '../../../protocols/learning/learner/delivery.ts';

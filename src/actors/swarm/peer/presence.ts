@@ -1,5 +1,5 @@
-import { send } from '../../../authoring/actors/define.ts';
 /** Heartbeats: which peers live, and which state each holds. */
+import { send } from '../../../authoring/actors/define.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { judgeSilence, silentBeatsMax } from '../../../protocols/learning/learner/silence.ts';
 import type { Standing } from '../../../protocols/swarm/messages.ts';

@@ -1,8 +1,8 @@
-import { observe } from '../../../authoring/actors/define.ts';
 /**
  * Under `byzantine`, a crash or an equivocation can leave each peer with a state that too few hold for any other to
  * take it. The peers then go back to a state that they had in common, and repeat the round.
  */
+import { observe } from '../../../authoring/actors/define.ts';
 import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
 import { compareRanks, doubled } from '../../../protocols/swarm/rules.ts';
 import { candidatesOf, isCredible } from './presence.ts';

@@ -1,5 +1,5 @@
-import { observe } from '../../../authoring/actors/define.ts';
 /** The loop of a peer: train, find a group, reduce, step. */
+import { observe } from '../../../authoring/actors/define.ts';
 import { uniform } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';

@@ -1,7 +1,7 @@
-import { observe, save } from '../../../authoring/actors/define.ts';
 /**
  * How a peer comes by a state: it makes the first one, recovers one from the shares, steps, or takes that of another.
  */
+import { observe, save } from '../../../authoring/actors/define.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { isBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';

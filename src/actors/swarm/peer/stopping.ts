@@ -1,8 +1,8 @@
-import { observe, save } from '../../../authoring/actors/define.ts';
 /**
  * A swarm of sites stops before its last round if too few can train. Each peer decides that by itself, and then ends as
  * after the last round. Until it closes, it goes on if enough sites return.
  */
+import { observe, save } from '../../../authoring/actors/define.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { describeMissingSites } from '../../../protocols/learning/learner/attendance.ts';
 import { judgeSilence } from '../../../protocols/learning/learner/silence.ts';

@@ -1,5 +1,5 @@
-import { reject, send } from '../../../authoring/actors/define.ts';
 /** The state from one peer to another, for a peer that is behind the checkpoints or on the wrong side of a fork. */
+import { reject, send } from '../../../authoring/actors/define.ts';
 import { uniform } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';

@@ -1,5 +1,5 @@
-import { compute, type IssuedCommand } from '../../../authoring/actors/define.ts';
 /** The state of a peer of a swarm, and one step of it. */
+import { compute, type IssuedCommand } from '../../../authoring/actors/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand } from '../../../kernel/contract.ts';
 import type { Dice } from '../../../kernel/draws.ts';

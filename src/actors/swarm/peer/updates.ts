@@ -1,5 +1,5 @@
-import { observe } from '../../../authoring/actors/define.ts';
 /** How a peer's training ends: with an update, a refusal of the local learner, or a failed task. */
+import { observe } from '../../../authoring/actors/define.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { failedTrainingsMax, failedTrainingsReason } from '../../../protocols/learning/learner/attendance.ts';
 import type { Trained } from '../../../protocols/learning/learner/commands.ts';

@@ -1,5 +1,5 @@
-import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /** The entry point of the process of one lane of a guided hunt. It searches as its parent asks, and writes nothing. */
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { startBackends } from '../../../compute/backends.ts';
 import { failureShape, shapeDepth, shapeText } from '../../../judge/failure-shape.ts';
 import { present } from '../../../kernel/assert.ts';

@@ -1,8 +1,8 @@
-import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /**
  * The tiny language model in a browser. A bundler copies the files that these addresses name, and the first run with it
  * fetches them.
  */
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { describingFiles, readDescription } from '../../../ml/language/description.ts';
 import { checkpointTypes, tensorSources } from '../../../ml/language/stored-tensors.ts';

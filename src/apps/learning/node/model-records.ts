@@ -1,5 +1,5 @@
-import type { RunOutcome } from '../../../authoring/protocols/define.ts';
 /** What a live node keeps beside its actor's records: its provenance, its best model, and the number of its training. */
+import type { RunOutcome } from '../../../authoring/protocols/define.ts';
 import { decode, encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import { BlobStore, isBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { NodeWatcher } from '../../../live/node/host/watcher.ts';

@@ -1,5 +1,5 @@
-import type { Hearing, NodeProvenance } from '../../../authoring/protocols/results/provenance.ts';
 /** Keeps the provenance of a deployed node on its disk: before the node starts, and before it listens to a peer. */
+import type { Hearing, NodeProvenance } from '../../../authoring/protocols/results/provenance.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

@@ -1,7 +1,7 @@
+/** Sorts the observations of a run by training, since each counts its rounds and terms from the start. */
 import { registrarSteward } from '../../../authoring/protocols/roster/messages.ts';
 import type { RosterData } from '../../../authoring/protocols/roster/observations.ts';
 import { roleOf, workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
-/** Sorts the observations of a run by training, since each counts its rounds and terms from the start. */
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import {

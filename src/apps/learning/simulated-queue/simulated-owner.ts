@@ -1,6 +1,6 @@
+/** The owner of a simulated site, who answers for a training as a line of `operate` says, and otherwise approves. */
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { roleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
-/** The owner of a simulated site, who answers for a training as a line of `operate` says, and otherwise approves. */
 import type { WrittenCall } from '../../../faults/calls/plan.ts';
 import type { NodeSpecification } from '../../../host/node.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';

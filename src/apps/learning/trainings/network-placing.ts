@@ -1,5 +1,5 @@
-import { placingUnder } from '../../../authoring/protocols/roster/placing.ts';
 /** A submitted training takes the `machines` and `carry` of its network, so that its time-outs follow from them. */
+import { placingUnder } from '../../../authoring/protocols/roster/placing.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { routeOf } from '../../../scenario/machines/route-scenario.ts';

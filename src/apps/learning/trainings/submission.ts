@@ -1,5 +1,5 @@
-import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /** Makes what travels to the nodes from a scenario file: its words as JSON, and a summary with the first weights. */
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { allNewcomersOf } from '../../../faults/members.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';

@@ -1,4 +1,3 @@
-import { routeFileOf, routeText, type Route } from '../../../authoring/protocols/roster/route.ts';
 /**
  * `orrery deploy SCENARIO --target compose|kubernetes|systemd --out DIR`: files that run a scenario as a live
  * network, and the keys of its nodes.
@@ -6,6 +5,7 @@ import { routeFileOf, routeText, type Route } from '../../../authoring/protocols
  * It starts nothing and connects to no cluster. src/deploy has the contents of the files; the keys and the
  * user's edits in DIR are kept.
  */
+import { routeFileOf, routeText, type Route } from '../../../authoring/protocols/roster/route.ts';
 import { componentLettersMore } from '../../../deploy/kubernetes-sets.ts';
 import { objectName } from '../../../deploy/kubernetes-target.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

@@ -1,5 +1,5 @@
-import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /** Lets `orrery deploy` say of a carrier's time-outs what `orrery run` says. */
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { BlobStore } from '../../../kernel/storage/blobs.ts';
 import type { LoadedScenario } from '../../../live/service/data/node-needs.ts';
 import { gunzipData } from '../../../platform/gunzip.ts';

@@ -1,5 +1,5 @@
-import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /** `orrery run SCENARIO`: loads and executes a scenario, and prints its verdict. */
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { reasonForReference } from '../../../host/step.ts';
 import { BackendUnavailable } from '../../../kernel/node/tasks.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';

@@ -1,5 +1,5 @@
-import type { NetworkOpening } from '../../../authoring/protocols/define.ts';
 /** A short-lived client of an open network. It has a new key, listens nowhere, and calls public operations. */
+import type { NetworkOpening } from '../../../authoring/protocols/define.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

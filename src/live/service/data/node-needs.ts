@@ -1,6 +1,6 @@
+/** Which of a scenario's data files and programs a deployed node needs. */
 import type { SummaryUse } from '../../../authoring/protocols/define.ts';
 import type { ShareUse } from '../../../authoring/protocols/sections/section-supplies.ts';
-/** Which of a scenario's data files and programs a deployed node needs. */
 import { present } from '../../../kernel/assert.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { Loaded } from '../../../scenario/load.ts';

@@ -1,3 +1,4 @@
+/** The roster that a node's steward has told its supervisor to admit, as the node's transport and actor see it. */
 import { placingUnder } from '../../../authoring/protocols/roster/placing.ts';
 import {
   entriesMax,
@@ -9,7 +10,6 @@ import {
   type Entry,
   type SignedRoster,
 } from '../../../authoring/protocols/roster/signed-roster.ts';
-/** The roster that a node's steward has told its supervisor to admit, as the node's transport and actor see it. */
 import { present, assert } from '../../../kernel/assert.ts';
 import { fromHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

@@ -1,10 +1,10 @@
+/** Runs the follower of a site that has yet to join (authoring/actors/roster/joining.ts), with a connection for each question. */
 import { invitationText, publicKeyOf, type Invitation } from '../../../authoring/protocols/roster/invitation.ts';
 import type { Failure, Question } from '../../../authoring/protocols/roster/messages.ts';
 import { joiningOperations } from '../../../authoring/protocols/roster/operations.ts';
 import type { Application } from '../../../authoring/protocols/roster/roster-changes.ts';
 import { peerOf, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { rosterRecord } from '../../../authoring/protocols/roster/supervision.ts';
-/** Runs the follower of a site that has yet to join (authoring/actors/roster/joining.ts), with a connection for each question. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { fromHex } from '../../../kernel/encoding/bytes.ts';
 import { BlobStore } from '../../../kernel/storage/blobs.ts';

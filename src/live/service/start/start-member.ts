@@ -1,5 +1,5 @@
-import { placingUnder } from '../../../authoring/protocols/roster/placing.ts';
 /** Starts the transport of a node whose scenario has `machines` or `carry`. No other node loads this module. */
+import { placingUnder } from '../../../authoring/protocols/roster/placing.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { Ways, type Placing } from '../../../kernel/network/machines.ts';
 import { openSocketsOf } from '../../../platform/open-sockets.ts';

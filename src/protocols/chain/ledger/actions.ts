@@ -1,5 +1,5 @@
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 /** One transaction: its nonce, its fee and its action. */
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ModuleAction } from '../../ledger-modules/declarations.ts';
 import { ledgerModules } from '../../ledger-modules/modules.ts';

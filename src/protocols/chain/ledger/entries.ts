@@ -1,7 +1,7 @@
-import { prefixing } from '../../../authoring/protocols/remembered.ts';
 /**
  * The keys of the ledger's state and the types of their values. Accounts and keys are hexadecimal, and time is height.
  */
+import { prefixing } from '../../../authoring/protocols/remembered.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Unsigned } from '../../../kernel/numbers/integers.ts';

@@ -1,9 +1,9 @@
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 /**
  * Builds and executes blocks. A block punishes its evidence, judges the skipped views, and runs its transactions. Its
  * end hands out fees, ends the locks that are due, advances the market, elects validators, and advances proposals. The
  * caller verifies signatures.
  */
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { assert, present } from '../../../kernel/assert.ts';
 import { checkedAdd, compareUnsigned, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import type { ReplacedRules } from '../../ledger-modules/declarations.ts';

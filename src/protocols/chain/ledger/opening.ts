@@ -1,5 +1,5 @@
-import type { NetworkOpening } from '../../../authoring/protocols/define.ts';
 /** Which strangers a chain with `ledger.open` admits. */
+import type { NetworkOpening } from '../../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { ledgerModules } from '../../ledger-modules/modules.ts';
 

@@ -1,5 +1,5 @@
-import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /** A genesis in names instead of keys, and the checks that it adds up. */
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { compareText, inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { fromBigInt, toBigInt, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import type { OptionsOfModules, PlanOfModules } from '../../ledger-modules/declarations.ts';

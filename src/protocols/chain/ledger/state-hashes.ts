@@ -1,8 +1,8 @@
-import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
 /**
  * Hashes and sizes of the parts of the state tree. They are cached: the proposer of a block, each validator and each
  * reader of a proof need the same ones, and a block leaves most of them as they were.
  */
+import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
 

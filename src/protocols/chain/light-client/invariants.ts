@@ -1,9 +1,9 @@
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /**
  * Properties of light clients and wallets. They compare what clients accept with what honest validators observe.
  *
  * A Byzantine validator can prove a block before an honest one has stored it, so either side may come first.
  */
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import {
   factOf,

@@ -1,10 +1,10 @@
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /**
  * The properties of Simplex, over the observations of honest validators.
  *
  * The first eight are those of Commonware's fuzzer (consensus/fuzz/src/invariants.rs). They import nothing of the rules
  * or of the quorum arithmetic, so that a bug there cannot hide itself.
  */
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import type { ChainData } from '../observations.ts';

@@ -1,5 +1,5 @@
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /** Ties what light clients verify to what contributors trained, the sponsor merged, and the ledger paid. */
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import {

@@ -1,8 +1,8 @@
-import { between, BlobRefSchema, defineMessage, DigestSchema } from '../../../authoring/protocols/define.ts';
 /**
  * Models and updates travel between sponsor and contributors. The chain holds their digests, which are the names of
  * their blobs.
  */
+import { between, BlobRefSchema, defineMessage, DigestSchema } from '../../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { roundsMax } from '../ledger/transactions.ts';

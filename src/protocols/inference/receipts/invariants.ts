@@ -1,7 +1,7 @@
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /**
  * Properties of receipts. They add up what clients, servers and validators observe, and share no code with any of them.
  */
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 import {
   factOf,
   handlerOf,

@@ -1,9 +1,9 @@
-import type { RunOutcome } from '../../../authoring/protocols/define.ts';
-import type { DeliveryDefinition } from '../../../authoring/protocols/results/delivery.ts';
 /**
  * How a training in local steps ends where it has sites, noise or consents: each node reports its finished model, and
  * gets it as a file with metrics and an artifact.
  */
+import type { RunOutcome } from '../../../authoring/protocols/define.ts';
+import type { DeliveryDefinition } from '../../../authoring/protocols/results/delivery.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

@@ -1,8 +1,8 @@
-import type { Measure, RunOutcome } from '../../../authoring/protocols/define.ts';
 /**
  * What every way of training observes, so that measures, `at: round N`, progress, reports and the model's file serve
  * them all.
  */
+import type { Measure, RunOutcome } from '../../../authoring/protocols/define.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';

@@ -1,8 +1,8 @@
-import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 /**
  * How sites learn from tables, from edition 5 on. test/protocols/learning/learner/pooled-study.long.test.ts compares
  * these defaults with training on pooled rows.
  */
+import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { isEnabled } from '../editions.ts';
 

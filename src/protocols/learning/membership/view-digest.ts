@@ -1,10 +1,10 @@
-import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
 /**
  * A short digest by which two bootstraps compare which nodes they count as present.
  *
  * It covers ids alone: versions change with every announcement, while the set of present nodes does not. Two views with
  * equal digests are taken to be the same.
  */
+import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

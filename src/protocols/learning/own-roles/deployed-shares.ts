@@ -1,5 +1,5 @@
-import type { DeployedShares } from '../../../authoring/protocols/sections/section-supplies.ts';
 /** Which rows of a training by a user's own roles `orrery deploy` gives to which node. */
+import type { DeployedShares } from '../../../authoring/protocols/sections/section-supplies.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';

@@ -1,6 +1,6 @@
+/** Finds the result of a training by a user's own roles in the observations of a run. */
 import type { RunOutcome } from '../../../authoring/protocols/define.ts';
 import type { DeliveredResult, ReadBlob, ResultWatch } from '../../../authoring/protocols/results/result.ts';
-/** Finds the result of a training by a user's own roles in the observations of a run. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { compareText, type NodeId } from '../../../kernel/ids.ts';
 import { observing, type Observation } from '../../../kernel/properties.ts';

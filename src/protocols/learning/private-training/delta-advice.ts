@@ -1,5 +1,5 @@
-import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 /** Warns of a large δ. From δ = 1 / n on, publishing the data of one of n persons would satisfy the guarantee. */
+import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';

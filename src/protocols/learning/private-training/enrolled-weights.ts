@@ -1,10 +1,10 @@
-import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /**
  * The weights of updates from enrolled rows: their worker's rows. Under DP-SGD, read persons for rows in this file.
  *
  * Aggregators cannot count those rows, and a round weighs less than `mergedSamplesMax`. So each worker has a limit:
  * the rows that the scenario declares for it, or else an equal part of what a round can weigh.
  */
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { mergedSamplesMax } from '../../../ml/merging/merge.ts';
 

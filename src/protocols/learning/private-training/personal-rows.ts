@@ -1,10 +1,10 @@
-import type { PrepareInput } from '../../../authoring/protocols/define.ts';
 /**
  * Reads the rows of persons from a CSV file into the layout of a scenario's data set.
  *
  * Columns, categories, classes and scaling all come from that public data set, so no person's rows change how another's
  * are encoded.
  */
+import type { PrepareInput } from '../../../authoring/protocols/define.ts';
 import { present } from '../../../kernel/assert.ts';
 import {
   DatasetRefused,

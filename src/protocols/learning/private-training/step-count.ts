@@ -1,5 +1,5 @@
-import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 /** How a site's vault counts the noisy steps of one training, across kills, resets and restores. */
+import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 import { defineAct, type ActContext } from '../../../crypto/acts.ts';
 import type { PrivacyOptions } from './options.ts';
 import { payableRounds } from './round-costs.ts';

@@ -1,6 +1,6 @@
+/** The acts by which the vault of a steward signs and verifies the list of trainings. */
 import { schemeOf, signerOf } from '../../../authoring/protocols/roster/acts.ts';
 import { signDocument } from '../../../authoring/protocols/roster/signed-roster.ts';
-/** The acts by which the vault of a steward signs and verifies the list of trainings. */
 import { defineAct } from '../../../crypto/acts.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';

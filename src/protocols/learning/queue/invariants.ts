@@ -1,6 +1,6 @@
+/** What a network promises across its trainings. roster/invariants.ts says when a steward has lost its records. */
 import { hasLostRecords, type KeptFact } from '../../../authoring/protocols/roster/invariants.ts';
 import { registrarSteward } from '../../../authoring/protocols/roster/messages.ts';
-/** What a network promises across its trainings. roster/invariants.ts says when a steward has lost its records. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import { hasEnded } from '../training-operations.ts';

@@ -1,5 +1,5 @@
-import type { ReadBlob } from '../../../authoring/protocols/results/result.ts';
 /** What a run computes at its end from a data set that was dealt to the workers. No node takes part in that. */
+import type { ReadBlob } from '../../../authoring/protocols/results/result.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';

@@ -1,5 +1,5 @@
-import type { DeliveredResult, ReadBlob, ResultWatch } from '../../../authoring/protocols/results/result.ts';
 /** Finds the result of a training on one data set that is dealt to the workers. It changes nothing of the trace. */
+import type { DeliveredResult, ReadBlob, ResultWatch } from '../../../authoring/protocols/results/result.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';

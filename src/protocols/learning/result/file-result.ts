@@ -1,5 +1,5 @@
-import type { DeliveredResult, ResultWords } from '../../../authoring/protocols/results/result.ts';
 /** The result of a job, a data lease or peers' work. One node has both the model and the held-out rows, and scores it. */
+import type { DeliveredResult, ResultWords } from '../../../authoring/protocols/results/result.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import { readForm } from '../../../kernel/text/stored-forms.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';

@@ -1,5 +1,5 @@
-import type { DeliveredResult, ResultDefinition, ResultWatch } from '../../../authoring/protocols/results/result.ts';
 /** Finds the result of a training in the observations of a run. */
+import type { DeliveredResult, ResultDefinition, ResultWatch } from '../../../authoring/protocols/results/result.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';

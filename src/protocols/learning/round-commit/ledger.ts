@@ -1,4 +1,3 @@
-import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 /**
  * The committee's replicated state: the round, its model, the participating workers, and whether the training has
  * ended.
@@ -6,6 +5,7 @@ import type { Spending } from '../../../authoring/protocols/results/artifacts.ts
  * It is a fold over committed entries with the same result on every member. A late or duplicate command (a round closed
  * by two leaders, a worker admitted again) has no effect.
  */
+import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { joinSpending, replaceSpending } from '../private-training/spending.ts';

@@ -1,5 +1,5 @@
-import { defineProtocol } from '../../../authoring/protocols/define.ts';
 /** The round-commit protocol: a committee decides on one model per round, as long as a majority is up. */
+import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import { factOf, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import { raftInvariants, raftObservations, raftPhrases } from '../../raft/invariants.ts';
 import { membershipObservations, membershipPhrases } from '../../raft/membership-properties.ts';

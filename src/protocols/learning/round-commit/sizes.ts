@@ -1,4 +1,3 @@
-import type { LargestBlob } from '../../../authoring/protocols/define.ts';
 /**
  * How large a training may be, and which version of round-commit and work-sharing it speaks.
  *
@@ -6,6 +5,7 @@ import type { LargestBlob } from '../../../authoring/protocols/define.ts';
  * as blobs (worker-lists.ts) and larger committees. A network that fits version 1 speaks it, so that it can be upgraded
  * node by node.
  */
+import type { LargestBlob } from '../../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 
 /** Workers whose ids and digests fit into one frame of 64 KiB. */

@@ -1,5 +1,5 @@
-import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /** Fits the options of the adversary `backdoor` to the data of a training, and scores a model against the result. */
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { stampTrigger } from '../../../ml/attacks/backdoor.ts';

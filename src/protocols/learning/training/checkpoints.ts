@@ -1,12 +1,12 @@
+/**
+ * Makes the checkpoints of a training from its nodes' observations, so that no node spends time or messages on them.
+ */
 import type {
   BlobsByName,
   CheckpointDefinition,
   CheckpointWatch,
   StoredCheckpoint,
 } from '../../../authoring/protocols/results/checkpoints.ts';
-/**
- * Makes the checkpoints of a training from its nodes' observations, so that no node spends time or messages on them.
- */
 import { sha256Pure } from '../../../crypto/digest.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';

@@ -1,4 +1,3 @@
-import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /**
  * What the key `compression` means for federated rounds, and which combinations it refuses.
  *
@@ -18,6 +17,7 @@ import { SectionRefused } from '../../../authoring/protocols/define.ts';
  * - The update was merged, yet its receipt was lost, and no repetition reached the round in time. The earlier residual
  *   is sent twice.
  */
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { compressionName, type Compression } from '../../../ml/compression/compression.ts';
 import { updateBytes, type UpdateForm } from '../../../ml/tasks/compressed-updates.ts';

@@ -1,5 +1,5 @@
-import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 /** Loads the data of a training, in the encoding of the model that it starts from (docs/learning/data.md). */
+import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';

@@ -1,3 +1,4 @@
+/** Keys that have no effect beside certain other values, for all sections that have the keys of `training`. */
 import {
   idleIf,
   notWith,
@@ -7,7 +8,6 @@ import {
   type IdleKeys,
   type Settings,
 } from '../../../authoring/protocols/sections/idle-keys.ts';
-/** Keys that have no effect beside certain other values, for all sections that have the keys of `training`. */
 import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
 import { dataWords, wordsOfFormats } from '../../data-sets/words.ts';

@@ -1,6 +1,6 @@
+/** The training protocol: aggregators, their workers, and the clients that want a model. */
 import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import type { DeliveryDefinition } from '../../../authoring/protocols/results/delivery.ts';
-/** The training protocol: aggregators, their workers, and the clients that want a model. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { commonRecords, learnerMeasures } from '../learner/observations.ts';
 import { trainingArtifact } from '../private-training/artifact.ts';

@@ -1,6 +1,6 @@
+/** The settings that a model file carries in its metadata, and how a later training finds them. */
 import type { PrepareInput } from '../../../authoring/protocols/define.ts';
 import { checkpointFile } from '../../../authoring/protocols/results/checkpoints.ts';
-/** The settings that a model file carries in its metadata, and how a later training finds them. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { fillForm } from '../../../kernel/text/stored-forms.ts';

@@ -1,5 +1,5 @@
-import type { SiteRules } from '../../../authoring/protocols/sections/sites.ts';
 /** What the roles of a training know when each site keeps its data (`dataset: sites`, docs/learning/data.md). */
+import type { SiteRules } from '../../../authoring/protocols/sections/sites.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { OwnFormat } from '../../../ml/data/own-options.ts';
 import { defaultPolicy, openPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';

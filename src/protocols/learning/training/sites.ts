@@ -1,11 +1,11 @@
-import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../../authoring/protocols/define.ts';
-import type { SiteDefinition, SiteOwner, SiteRead, SiteRules } from '../../../authoring/protocols/sections/sites.ts';
 /**
  * Prepares a training whose data stay at their sites.
  *
  * What all nodes share follows from the scenario alone. A site's data then go into the configuration of its worker
  * only: from `sites.folder` in a run, and from the node key `site` in a deployment.
  */
+import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../../authoring/protocols/define.ts';
+import type { SiteDefinition, SiteOwner, SiteRead, SiteRules } from '../../../authoring/protocols/sections/sites.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';

@@ -1,7 +1,7 @@
-import type { PrepareInput } from '../../../authoring/protocols/define.ts';
 /**
  * How a training weighs updates whose samples the aggregators did not deal, and what its strategy is told about them.
  */
+import type { PrepareInput } from '../../../authoring/protocols/define.ts';
 import { builtInStrategies } from '../../../ml/strategies/built-in.ts';
 import { prepareEnrolledWeights, totalWeightOf } from '../private-training/enrolled-weights.ts';
 import { hasRealPersons, type PrivateOptions, type RawPrivateOptions } from '../private-training/options.ts';

@@ -1,5 +1,5 @@
-import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 /** Attackers that hold no data (`holdsData: false` under `wrap`): the data are dealt among the other workers. */
+import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 

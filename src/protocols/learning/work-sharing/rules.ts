@@ -1,11 +1,11 @@
-import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
-import type { SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
 /**
  * Arithmetic of shared work: which member serves which worker, which updates count, which parts complete a round.
  *
  * Pure functions over plain values in id order. The aggregator's chart decides what to do with the answers;
  * src/ml adds updates up.
  */
+import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
+import type { SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
 import { childKey, drawWord, purposes, seedKey } from '../../../kernel/draws.ts';
 import { compareNodeIds, inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';

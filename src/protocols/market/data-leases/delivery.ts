@@ -1,5 +1,5 @@
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 /** Whether the files of a round are those that a lease names, and whether they follow its terms. */
+import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';

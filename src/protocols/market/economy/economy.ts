@@ -1,9 +1,9 @@
-import { defineProtocol } from '../../../authoring/protocols/define.ts';
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /**
  * The market's participants as a protocol: their workload, what they observe of themselves, and what a scenario may
  * expect of profits.
  */
+import { defineProtocol } from '../../../authoring/protocols/define.ts';
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import {
   factOf,

@@ -1,7 +1,7 @@
-import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /**
  * Refuses a scenario in whose market no job could be done, and warns of one that may not show what its author expects.
  */
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { makeNodeId } from '../../../kernel/ids.ts';
 import type { LedgerOptions } from '../../chain/ledger/plan.ts';
 import type { MarketParameters } from '../parameters.ts';

@@ -1,9 +1,9 @@
-import { defineProtocol } from '../../../authoring/protocols/define.ts';
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /**
  * The parties of a market as light clients. The ledger has the jobs (protocols/market); this protocol moves their
  * blobs.
  */
+import { defineProtocol } from '../../../authoring/protocols/define.ts';
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { irrelevant, observing, satisfied, unmet, violated, type Property } from '../../../kernel/properties.ts';

@@ -1,5 +1,5 @@
-import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /** Turns the terms of a lease into a model, its first weights and the noise. It sees no row. */
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { present } from '../../../kernel/assert.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';

@@ -1,5 +1,5 @@
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /** What a requester and its owners observe of a joint lease, and what must hold of it. */
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 import {
   factOf,
   irrelevant,

@@ -1,5 +1,5 @@
-import type { ReadBlob } from '../../../authoring/protocols/results/result.ts';
 /** Finds the result of a run's last job in the ledger's events and the scenario's calls. */
+import type { ReadBlob } from '../../../authoring/protocols/results/result.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { observing, type Observation } from '../../../kernel/properties.ts';
 import { decodeDataset, type Dataset } from '../../../ml/data/dataset.ts';

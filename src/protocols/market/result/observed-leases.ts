@@ -1,5 +1,5 @@
-import type { ReadBlob } from '../../../authoring/protocols/results/result.ts';
 /** Finds the result of a run's last data lease, single or joint, in its observations. */
+import type { ReadBlob } from '../../../authoring/protocols/results/result.ts';
 import { observing, type Observation } from '../../../kernel/properties.ts';
 import { DatasetRefused } from '../../../ml/data/dataset.ts';
 import type { DataEvents } from '../data-leases/events.ts';

@@ -1,10 +1,10 @@
+/** The result of a run of the market: that of the job or the data lease that ended last. */
 import type {
   DeliveredResult,
   OrderedWork,
   OrderedWorkWatch,
   ReadBlob,
 } from '../../../authoring/protocols/results/result.ts';
-/** The result of a run of the market: that of the job or the data lease that ended last. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';

@@ -1,8 +1,8 @@
-import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
 /**
  * A worker's commitment: the Merkle root over the digests of its checkpoints, from the first state of its span to the
  * last.
  */
+import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { merkleTree, verifyMerkleProof, type MerkleTree } from '../../../crypto/merkle.ts';
 import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';

@@ -1,5 +1,5 @@
-import { rememberedByIdentity, rememberedByText } from '../../../authoring/protocols/remembered.ts';
 /** The built-in kinds of job: their contracts, batches and first states. */
+import { rememberedByIdentity, rememberedByText } from '../../../authoring/protocols/remembered.ts';
 import { assert } from '../../../kernel/assert.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
 import { featuresPerSample, type Dataset, type PixelDataset } from '../../../ml/data/dataset.ts';

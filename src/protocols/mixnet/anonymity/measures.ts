@@ -1,8 +1,8 @@
-import type { Measure } from '../../../authoring/protocols/define.ts';
 /**
  * Scores a run: builds the adversary's view from what adversaries observed, runs the attacks on it, and compares with
  * the ground truth.
  */
+import type { Measure } from '../../../authoring/protocols/define.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { observing, type Scorer, type SeenObservation } from '../../../kernel/properties.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';

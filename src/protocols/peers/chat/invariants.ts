@@ -1,8 +1,8 @@
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /**
  * Properties of chat. They share no code with the protocol, and assume no order between the observations of different
  * nodes.
  */
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import {

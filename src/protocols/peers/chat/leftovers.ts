@@ -1,5 +1,5 @@
-import type { Loot } from '../../../authoring/protocols/thief.ts';
 /** Searches a stolen device for texts and keys that should have been erased, in all its entries and fields. */
+import type { Loot } from '../../../authoring/protocols/thief.ts';
 import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { ChatText } from './messages.ts';

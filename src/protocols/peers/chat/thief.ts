@@ -1,4 +1,3 @@
-import type { Attempt, Loot, Period, Thief } from '../../../authoring/protocols/thief.ts';
 /**
  * The thief of chats. What it reads is decided by decrypting; what it must not read, by observations alone, without a
  * look at keys.
@@ -7,6 +6,7 @@ import type { Attempt, Loot, Period, Thief } from '../../../authoring/protocols/
  * answers. An answer is written after a message of the leg before has arrived. From the third leg on, a round trip lies
  * behind each message.
  */
+import type { Attempt, Loot, Period, Thief } from '../../../authoring/protocols/thief.ts';
 import type { Primitives } from '../../../crypto/primitives.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

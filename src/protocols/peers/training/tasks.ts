@@ -1,5 +1,5 @@
-import { SectionRefused } from '../../../authoring/protocols/define.ts';
 /** The tasks of training between peers. They combine those of src/ml. */
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { ActRefused } from '../../../crypto/acts.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';

@@ -1,10 +1,10 @@
+/** The result of a run of peers: that of the training which closed a round last. */
 import type {
   DeliveredResult,
   OrderedWork,
   OrderedWorkWatch,
   ReadBlob,
 } from '../../../authoring/protocols/results/result.ts';
-/** The result of a run of peers: that of the training which closed a round last. */
 import { observing, type Observation } from '../../../kernel/properties.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { describeDocument, makeFileResult, stateResult } from '../../learning/result/file-result.ts';

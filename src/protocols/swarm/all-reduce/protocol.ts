@@ -1,6 +1,6 @@
+/** All-reduce as a protocol: a role lists it, and embeds the module of all-reduce.ts. */
 import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import { sometimes } from '../../../authoring/protocols/sometimes.ts';
-/** All-reduce as a protocol: a role lists it, and embeds the module of all-reduce.ts. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';

@@ -1,4 +1,3 @@
-import { blindWaitUsMax } from '../../../authoring/protocols/sections/carried-timeouts.ts';
 /**
  * One node's rounds: train, send the model to the neighbours, wait for theirs, mix.
  *
@@ -8,6 +7,7 @@ import { blindWaitUsMax } from '../../../authoring/protocols/sections/carried-ti
  *
  * With sites, noise or consents, site-rounds.ts takes over between the rounds.
  */
+import { blindWaitUsMax } from '../../../authoring/protocols/sections/carried-timeouts.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand, RecordCommand, SaveCommand, SendCommand } from '../../../kernel/contract.ts';

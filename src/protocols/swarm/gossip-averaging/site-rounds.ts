@@ -1,8 +1,8 @@
-import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 /**
  * The rounds of a gossip learner with sites, noise or consents. It trains and evaluates through the local learner, and
  * exchanges models as learner.ts does. `proceed` runs after each of the other handlers.
  */
+import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';

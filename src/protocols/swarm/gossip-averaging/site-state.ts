@@ -1,5 +1,5 @@
-import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 /** What a gossip learner knows in a training with sites, noise or consents. Its time counts in beats, one each `wait`. */
+import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

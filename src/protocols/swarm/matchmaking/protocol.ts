@@ -1,6 +1,6 @@
+/** The matchmaking protocol, and what holds of every group. */
 import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import { sometimes } from '../../../authoring/protocols/sometimes.ts';
-/** The matchmaking protocol, and what holds of every group. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { factOf, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import type { SwarmData } from '../observations.ts';

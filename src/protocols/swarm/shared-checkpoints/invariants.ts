@@ -1,5 +1,5 @@
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /** Properties of shared checkpoints. */
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import {
   factOf,

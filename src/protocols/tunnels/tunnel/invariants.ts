@@ -1,5 +1,5 @@
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 /** What tunnels promise. These properties read observations only, and share no code with the choice of routes. */
+import { sometimes } from '../../../authoring/protocols/sometimes.ts';
 import {
   factOf,
   irrelevant,

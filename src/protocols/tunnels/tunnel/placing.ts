@@ -1,8 +1,8 @@
+/** The defaults of tunnels that follow from routes, `machines` and `carry`: the times of routes, and the battery. */
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { slowestLine } from '../../../authoring/protocols/sections/carried-timeouts.ts';
 import type { CarrierPace, PlacedInput } from '../../../authoring/protocols/sections/placed-sections.ts';
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
-/** The defaults of tunnels that follow from routes, `machines` and `carry`: the times of routes, and the battery. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import { isEnabled } from '../editions.ts';

@@ -1,6 +1,6 @@
+/** A run dials no real address. A gateway plays each real route, so that faults and adversaries can strike it alone. */
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import type { CastStandIns } from '../../../authoring/protocols/sections/placed-sections.ts';
-/** A run dials no real address. A gateway plays each real route, so that faults and adversaries can strike it alone. */
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { findRouteProblems, isRealRoute, type Route, type TunnelOptions } from './options.ts';
 

@@ -1,9 +1,9 @@
-import { falseShares } from '../../../../src/actors/swarm/checkpoints-adversary.ts';
-import { checkpointEvents, checkpointInputOf, checkpointTicks } from '../../../../src/actors/swarm/checkpoints.ts';
 /**
  * A role that embeds shared checkpoints and nothing else. Its state is a function of the step, and it steps on whole
  * seconds.
  */
+import { falseShares } from '../../../../src/actors/swarm/checkpoints-adversary.ts';
+import { checkpointEvents, checkpointInputOf, checkpointTicks } from '../../../../src/actors/swarm/checkpoints.ts';
 import {
   act,
   compute,

@@ -1,4 +1,3 @@
-import { SectionRefused } from '../../../../authoring/protocols/define.ts';
 /**
  * `orrery data show NAME`: how Orrery reads a data set, and how its training samples are divided among
  * workers.
@@ -6,6 +5,7 @@ import { SectionRefused } from '../../../../authoring/protocols/define.ts';
  * The result has a line for each worker with its samples of each class, as in a run with the same training
  * seed and number of workers. The command reads, splits and divides, and does not train.
  */
+import { SectionRefused } from '../../../../authoring/protocols/define.ts';
 import { toHex } from '../../../../kernel/encoding/bytes.ts';
 import { makeNodeId } from '../../../../kernel/ids.ts';
 import { limits } from '../../../../kernel/limits.ts';

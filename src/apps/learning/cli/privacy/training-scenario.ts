@@ -1,5 +1,5 @@
-import { SectionRefused } from '../../../../authoring/protocols/define.ts';
 /** Loads the training of a scenario as its nodes would. */
+import { SectionRefused } from '../../../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../../../kernel/codec.ts';
 import { BlobStore } from '../../../../kernel/storage/blobs.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';

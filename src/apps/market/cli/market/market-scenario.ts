@@ -1,8 +1,8 @@
-import { SectionRefused } from '../../../../authoring/protocols/define.ts';
 /**
  * Reads the market of a scenario. Parameters under which cheating pays are read too, so that a verb can say what is
  * wrong with them.
  */
+import { SectionRefused } from '../../../../authoring/protocols/define.ts';
 import { featuresPerSample } from '../../../../ml/data/dataset.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { ledgerOptionsOf } from '../../../../protocols/chain/ledger/options.ts';

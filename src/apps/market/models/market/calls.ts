@@ -1,8 +1,8 @@
-import { rememberedByText } from '../../../../authoring/protocols/remembered.ts';
 /**
  * The calls that the model tries all of, and from which the hunt for the known faults draws. The rules decide which of
  * them succeed.
  */
+import { rememberedByText } from '../../../../authoring/protocols/remembered.ts';
 import { digestOf } from '../../../../protocols/chain/ledger/blocks.ts';
 import type { Digest } from '../../../../protocols/chain/simplex/votes.ts';
 import { commitmentTo } from '../../../../protocols/market/audits/beacon.ts';

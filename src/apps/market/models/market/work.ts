@@ -1,7 +1,7 @@
-import { rememberedByText } from '../../../../authoring/protocols/remembered.ts';
 /**
  * One tiny job of the VM, and every way in which a worker may do a lease of it: honestly, or with one step left out.
  */
+import { rememberedByText } from '../../../../authoring/protocols/remembered.ts';
 import type { Digest } from '../../../../protocols/chain/simplex/votes.ts';
 import { hiddenRoot } from '../../../../protocols/market/audits/seals.ts';
 import type { Lease } from '../../../../protocols/market/entries.ts';

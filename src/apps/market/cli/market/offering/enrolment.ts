@@ -1,5 +1,5 @@
-import { SectionRefused } from '../../../../../authoring/protocols/define.ts';
 /** Reads and checks the files of `orrery market offer`, before the node is asked anything. */
+import { SectionRefused } from '../../../../../authoring/protocols/define.ts';
 import { encode } from '../../../../../kernel/codec.ts';
 import { limits } from '../../../../../kernel/limits.ts';
 import { decodeText } from '../../../../../kernel/text/text-encoding.ts';
