@@ -1,3 +1,4 @@
+/** How a protocol tells the simulator that its nodes talk over a short-range radio. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 

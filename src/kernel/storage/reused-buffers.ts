@@ -45,7 +45,10 @@ export function holdBuffer({ buffer }: Uint8Array): void {
 export function releaseBuffer({ buffer }: Uint8Array): void {
   const count = holderCounts.get(buffer);
   if (count === undefined) return;
-  if (count > 1) return void holderCounts.set(buffer, count - 1);
+  if (count > 1) {
+    holderCounts.set(buffer, count - 1);
+    return;
+  }
 
   holderCounts.delete(buffer);
   addSpare(new Uint8Array(buffer));

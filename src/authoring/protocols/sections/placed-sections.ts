@@ -1,3 +1,4 @@
+/** How a section adapts its options when a scenario puts nodes on shared machines, or behind a carrier. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';

@@ -1,3 +1,4 @@
+/** The input from which a section computes defaults that depend on the rest of its scenario. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Edition } from '../../../kernel/editions.ts';
 

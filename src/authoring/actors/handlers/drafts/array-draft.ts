@@ -106,7 +106,7 @@ export class ArrayDraft extends Draft<number, StoredList> implements ProxyHandle
       const item = this.item(index);
       if (!this.wasStoredAs(this.start + index, stored)) continue;
       if (draft?.access !== this.access) return item;
-      scope.reliesOnIdentity(draft.first, draft);
+      scope.noteRelianceOnIdentity(draft.first, draft);
     }
     return wanted;
   }

@@ -25,7 +25,7 @@ export interface Scope {
   /** The stored form of a value that is read-only in depth; undefined for others. */
   storeIfReadOnly(value: object, field: string): Value | undefined;
   /** Is told where a handler changes or looks for an object, which goes wrong if that has a second place. */
-  reliesOnIdentity(stored: Value, draft: Draft): void;
+  noteRelianceOnIdentity(stored: Value, draft: Draft): void;
 }
 
 /** How a draft treats its parts. */
@@ -161,7 +161,7 @@ export abstract class Draft<Slot = unknown, Stored extends Value = Value> implem
   /** A change of a part is one of all that hold it. */
   private reportChange(scope: Scope): void {
     if (this.parent === undefined) return;
-    scope.reliesOnIdentity(this.first, this);
+    scope.noteRelianceOnIdentity(this.first, this);
     this.parent.reportChange(scope);
   }
 

@@ -127,7 +127,7 @@ export class StateDraft implements Scope, Access {
     return isStoredTable(stored) ? new TableDraft(this, stored).proxy : openedLeaf(stored);
   }
 
-  reliesOnIdentity(stored: Value, draft: Draft): void {
+  noteRelianceOnIdentity(stored: Value, draft: Draft): void {
     // The second place of a value that this step has assigned may show only at its end.
     if (draft.origin !== undefined || isShared(stored)) {
       (this.#changedShared ??= new Map()).set(stored, draft.fieldAt());
