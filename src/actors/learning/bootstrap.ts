@@ -1,31 +1,24 @@
 /**
  * The bootstrap: all nodes know its address, and it tells them the addresses of others.
  *
- * It keeps what it hears in memory only; after a restart announcements and exchanges fill it again. In
- * an exchange it tells every other bootstrap the digest of its view, and is sent what the other knows
- * where they differ (anti-entropy by pull, with checksums: A. Demers et al., "Epidemic algorithms for
- * replicated database maintenance", PODC 1987). Which nodes count as present is decided when a node
- * asks, so that no timer for each peer is needed.
+ * A bootstrap keeps its table of peers in memory only. After a restart, announcements and exchanges fill the table again.
+ * In an exchange, a bootstrap sends every other one the digest of its view, and those whose view differs answer with
+ * their entries (anti-entropy by pull, with checksums: A. Demers et al., "Epidemic algorithms for replicated database
+ * maintenance", PODC 1987). Which nodes count as present is decided when a node asks, so no peer needs a timer.
  */
-import {
-  act,
-  defineRole,
-  record,
-  reject,
-  roleSetup,
-  send,
-  type Effects,
-  type IssuedCommand,
-  type RoleEvent,
-} from '../../authoring/actors/define.ts';
+import { defineRole, roleSetup, type RoleEvent } from '../../authoring/actors/define.ts';
 import { perhapsSooner, periodMs } from '../../authoring/actors/delays.ts';
+import { stepActions } from '../../authoring/actors/step-actions.ts';
 import { rememberedByText } from '../../authoring/protocols/remembered.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
+import { Step } from '../../kernel/step.ts';
 import { asItWas } from '../../kernel/storage/recovery.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { MembershipMessage, PeerEntry } from '../../protocols/learning/membership/messages.ts';
+import type { MembershipData } from '../../protocols/learning/membership/observations.ts';
 import { membershipOptionsOf, type MembershipOptions } from '../../protocols/learning/membership/options.ts';
 import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';
 import {
@@ -40,24 +33,38 @@ import { viewDigest } from '../../protocols/learning/membership/view-digest.ts';
 import { findRow, putRow, rowsIn, sizeOf, treeFilter, type RosterTree } from './roster-tree.ts';
 import { rosterOf } from './roster.ts';
 
-/** `struckOff` keeps an expired peer from being reported twice. */
+/** `struckOff` is set once a peer has been observed as expired, so that it is not reported twice. */
 type Peer = KnownPeer & { readonly struckOff: boolean };
 
 interface BootstrapContext {
   readonly self: NodeId;
+  /** The other bootstraps. */
   readonly others: readonly NodeId[];
   readonly options: MembershipOptions;
   readonly peers: RosterTree<Peer>;
-  /** Exchanges begun. */
+  /** How many exchanges this bootstrap has begun. */
   readonly round: number;
 }
 
 type BootstrapEvent = RoleEvent<MembershipMessage>;
+type EventOf<Type extends BootstrapEvent['type']> = Extract<BootstrapEvent, { readonly type: Type }>;
+type BootstrapStep = Step<BootstrapContext, MembershipMessage, MembershipData & Record<string, ValueMap>>;
+
+const { actions } = stepActions(
+  (context: BootstrapContext, event: BootstrapEvent): BootstrapStep => new Step({ ...context }, event),
+);
 
 function bootstrapChart() {
   return roleSetup<BootstrapContext, BootstrapEvent>()
     .extend({
-      actions: { begin, hear, answer, exchange, passOn, learn },
+      actions: actions({
+        begin: observeStart,
+        hear: takeAnnouncement,
+        answer: answerPeersRequest,
+        exchange: beginExchange,
+        passOn: answerDigest,
+        learn: mergeEntries,
+      }),
       delays: {
         exchangeEvery: ({ context, event }) =>
           perhapsSooner(periodMs(context.options.exchangeEvery), event.dice, 'exchanged early'),
@@ -89,97 +96,87 @@ function firstContext({ self, config }: StartInput): BootstrapContext {
   return { self, others, options: membershipOptionsOf(config), peers: rosterOf<Peer>([]), round: 0 };
 }
 
-const begin = act<BootstrapContext, BootstrapEvent>(() => ({ commands: [record('bootstrap-started', {})] }));
+function observeStart(step: BootstrapStep): void {
+  step.observe('bootstrap-started', {});
+}
 
-/** Handles a node's own announcement or departure. */
-const hear = act<BootstrapContext, BootstrapEvent>(({ context, event }) => {
-  if (event.type !== 'PresenceAnnounced' && event.type !== 'Departed') return {};
-  const { role, life, announcement } = event.message;
-  const departed = event.type === 'Departed';
-  const said = { node: event.from, role, life, announcement, departed };
-  const learned = take(context.peers, said, 'itself', event.mono);
-  const commands: IssuedCommand[] = [...learned.commands];
-  if (!departed) commands.push(send(event.from, { kind: 'PresenceAcknowledged', announcement }));
-  return { context: { peers: learned.peers }, commands };
-});
+/** Takes a node's own announcement or departure. */
+function takeAnnouncement(step: BootstrapStep, { from, message }: EventOf<'PresenceAnnounced' | 'Departed'>): void {
+  const { role, life, announcement } = message;
+  const departed = message.kind === 'Departed';
+  mergeEntry(step, { node: from, role, life, announcement, departed }, 'itself', step.mono);
+  if (!departed) step.send(from, { kind: 'PresenceAcknowledged', announcement });
+}
 
 const rolesRememberedMax = 16;
-const withRole = rememberedByText(rolesRememberedMax, (role) => treeFilter<Peer>((peer) => peer.role === role));
+const filterForRole = rememberedByText(rolesRememberedMax, (role) => treeFilter<Peer>((peer) => peer.role === role));
 
-const answer = act<BootstrapContext, BootstrapEvent>(({ context, event }) => {
-  if (event.type !== 'PeersRequested') return {};
-  const { role, attempt } = event.message;
-  const peers = peersOfRole(withRole(role)(context.peers), role, attempt, event.mono, context.options);
-  return { commands: [send(event.from, { kind: 'PeersFound', role, attempt, peers })] };
-});
+function answerPeersRequest(
+  step: BootstrapStep,
+  { from, message: { role, attempt } }: EventOf<'PeersRequested'>,
+): void {
+  const known = filterForRole(role)(step.state.peers);
+  const peers = peersOfRole(known, role, attempt, step.mono, step.state.options);
+  step.send(from, { kind: 'PeersFound', role, attempt, peers });
+}
 
-/** Compares its view with every other bootstrap's, and removes nodes that fell silent. */
-const exchange = act<BootstrapContext, BootstrapEvent>(({ context, event }) => {
-  const { options, others } = context;
-  const round = context.round + 1;
-  const isSilent = (peer: Peer) =>
-    !peer.struckOff && !peer.departed && !isPresent(peer, event.mono, options.presenceTimeout);
-  const silent = rowsIn(context.peers).filter(isSilent);
-  const peers = silent.reduce((tree, peer) => putRow(tree, { ...peer, struckOff: true }), context.peers);
-  const present = presentPeers(context, event.mono);
+/** Sends the digest of this bootstrap's view to all other bootstraps. */
+function beginExchange(step: BootstrapStep): void {
+  const { options, others } = step.state;
+  const round = step.state.round + 1;
+  step.set({ round });
+  expireSilentPeers(step);
+
+  const present = presentPeers(step.state, step.mono);
   const digest = viewDigest(present);
-  const refresh = present.some((peer) => isOverdue(peer, event.mono, options));
-  const held = record('view-held', { present: present.length, digest, everyUs: options.exchangeEvery });
-  const message: MembershipMessage = { kind: 'ViewCompared', round, digest, refresh };
-  const expired = silent.map(({ node }) => record('peer-expired', { peer: node }));
-  return { context: { round, peers }, commands: [...expired, held, ...others.map((other) => send(other, message))] };
-});
+  // The digest covers only ids. A peer that is about to expire here may have announced itself to another bootstrap.
+  const refresh = present.some((peer) => isOverdue(peer, step.mono, options));
+  step.observe('view-held', { present: present.length, digest, everyUs: options.exchangeEvery! });
+  const message = { kind: 'ViewCompared', round, digest, refresh } as const;
+  for (const other of others) step.send(other, message);
+}
+
+function expireSilentPeers(step: BootstrapStep): void {
+  const { mono } = step;
+  for (const peer of rowsIn(step.state.peers)) {
+    if (peer.struckOff || peer.departed || isPresent(peer, mono, step.state.options.presenceTimeout)) continue;
+    step.set({ peers: putRow(step.state.peers, { ...peer, struckOff: true }) });
+    step.observe('peer-expired', { peer: peer.node });
+  }
+}
 
 /** Answers another bootstrap's digest with the entries known here, if the views differ or it asks for a refresh. */
-const passOn = act<BootstrapContext, BootstrapEvent>(({ context, event }) => {
-  if (event.type !== 'ViewCompared') return {};
-  const {
-    from,
-    message: { round, digest, refresh },
-  } = event;
-  if (!context.others.includes(from)) return { commands: [reject('foreignExchange', { from })] };
-  if (!refresh && digest === viewDigest(presentPeers(context, event.mono))) return {};
-  const parts = exchangeParts(rowsIn(context.peers), event.mono, context.options.presenceTimeout);
-  return { commands: parts.map((entries, part) => send(from, { kind: 'PeersExchanged', round, part, entries })) };
-});
+function answerDigest(step: BootstrapStep, { from, message }: EventOf<'ViewCompared'>): void {
+  const { others, peers, options } = step.state;
+  const { round, digest, refresh } = message;
+  if (!others.includes(from)) return step.reject('foreignExchange', from);
+  if (!refresh && digest === viewDigest(presentPeers(step.state, step.mono))) return;
+  const parts = exchangeParts(rowsIn(peers), step.mono, options.presenceTimeout);
+  for (const [part, entries] of parts.entries()) step.send(from, { kind: 'PeersExchanged', round, part, entries });
+}
 
 /** The present peers, in id order. */
 function presentPeers({ peers, options }: BootstrapContext, nowUs: Micros): readonly Peer[] {
   return rowsIn(peers).filter((peer) => isPresent(peer, nowUs, options.presenceTimeout));
 }
 
-/** Merges the entries that another bootstrap sent. */
-const learn = act<BootstrapContext, BootstrapEvent>(({ context, event }): Effects<BootstrapContext> => {
-  if (event.type !== 'PeersExchanged') return {};
-  if (!context.others.includes(event.from)) return { commands: [reject('foreignExchange', { from: event.from })] };
-  let { peers } = context;
-  const commands: IssuedCommand[] = [];
-  for (const entry of event.message.entries) {
-    const learned = take(peers, entry, 'exchange', event.mono - entry.silentUs);
-    peers = learned.peers;
-    commands.push(...learned.commands);
-  }
-  return { context: { peers }, commands };
-});
+/** Merges the entries that another bootstrap has sent. */
+function mergeEntries(step: BootstrapStep, { from, message }: EventOf<'PeersExchanged'>): void {
+  if (!step.state.others.includes(from)) return step.reject('foreignExchange', from);
+  for (const entry of message.entries) mergeEntry(step, entry, 'exchange', step.mono - entry.silentUs);
+}
 
-/**
- * Merges one entry, announced at `heardUs`. Emits an observation only for a new, restarted, returned or departed peer.
- */
-function take(
-  peers: RosterTree<Peer>,
-  said: PeerEntry,
-  from: 'itself' | 'exchange',
-  heardUs: Micros,
-): { peers: RosterTree<Peer>; commands: readonly IssuedCommand[] } {
-  const known = findRow(peers, said.node);
-  if (!isNewer(said, known)) return { peers, commands: [] };
-  if (known === undefined && sizeOf(peers) >= limits.nodesMax) {
-    return { peers, commands: [reject('tooManyPeers', { from: said.node })] };
-  }
-  const { node, role, life, announcement, departed } = said;
+/** Merges one entry, announced at `heardUs`. Only a new, restarted, returned or departed peer is observed. */
+function mergeEntry(step: BootstrapStep, entry: PeerEntry, source: 'itself' | 'exchange', heardUs: Micros): void {
+  const { peers } = step.state;
+  const { node, role, life, announcement, departed } = entry;
+  const known = findRow(peers, node);
+  if (!isNewer(entry, known)) return;
+  if (known === undefined && sizeOf(peers) >= limits.nodesMax) return step.reject('tooManyPeers', node);
+
+  step.set({ peers: putRow(peers, { node, role, life, announcement, departed, heardUs, struckOff: false }) });
   const isNews = known === undefined || known.struckOff || known.life !== life || known.departed !== departed;
-  const commands = isNews ? [record('peer-known', { peer: node, role, life, announcement, departed, from })] : [];
-  return { peers: putRow(peers, { node, role, life, announcement, departed, heardUs, struckOff: false }), commands };
+  if (isNews) step.observe('peer-known', { peer: node, role, life, announcement, departed, from: source });
 }
 
 export const bootstrap = defineRole({

@@ -1,18 +1,20 @@
 /**
- * The client: it wants a model. It starts a training or follows the one that runs, may stop it, and
- * is done when it knows how the training ended.
+ * The client: it asks the committee for a trained model. It starts a training or follows the one that runs, may stop
+ * that training, and is done when it knows how the training has ended.
  *
- * It keeps nothing on disk, because asking again is harmless: a training is started once, however
- * often and by however many it is asked for.
+ * The client keeps nothing on disk, because asking again is harmless: a training is started once, however often and by
+ * however many clients it is requested.
  */
 import * as Schema from 'effect/Schema';
-import { act, defineRole, raise, record, roleSetup, send, type RoleEvent } from '../../authoring/actors/define.ts';
+import { defineRole, raise, roleSetup, type RoleEvent } from '../../authoring/actors/define.ts';
 import { perhapsSooner, periodMs, retryDelayMs } from '../../authoring/actors/delays.ts';
+import { stepActions } from '../../authoring/actors/step-actions.ts';
 import type { SectionDefinition } from '../../authoring/protocols/define.ts';
 import { CountOrOff, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import { present } from '../../kernel/assert.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { CopyingStep, type Step } from '../../kernel/step.ts';
 import { asItWas } from '../../kernel/storage/recovery.ts';
 import type { MembershipMessage } from '../../protocols/learning/membership/messages.ts';
 import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';
@@ -33,7 +35,7 @@ import {
 } from './presence.ts';
 
 /** Unanswered requests after which a client switches to another aggregator. */
-const questionsUnheardMax = 2;
+const requestsUnheardMax = 2;
 
 interface ClientContext extends WithPresence {
   readonly options: TrainingOptions;
@@ -41,29 +43,36 @@ interface ClientContext extends WithPresence {
   readonly aggregator: NodeId | null;
   /** Aggregators that have failed to answer since the last answer from any. */
   readonly avoided: readonly NodeId[];
-  /** Redirects that were followed in the present try. */
+  /** Redirects that were followed in the present attempt. */
   readonly redirects: number;
   /** Requests since the aggregator's last message. */
   readonly unheard: number;
-  /** Tries of the present request, from 1. */
+  /** Attempts of the present request, from 1. */
   readonly attempt: number;
+  /** How often the client has renewed its subscription to the rounds. */
   readonly sequence: number;
-  /** In a submitted training the client keeps the model, also where no site gets it from the committee. */
+  /** Set in a submitted training, whose client keeps the final model even if the training has no sites. */
   readonly keepsModel?: true;
 }
 
 type ClientEvent = RoleEvent<MembershipMessage | TrainingMessage, Leaving>;
+type EventOf<Type extends ClientEvent['type']> = Extract<ClientEvent, { readonly type: Type }>;
+type ClientStep = Step<ClientContext, MembershipMessage | TrainingMessage>;
+
+const { actions } = stepActions(
+  (context: ClientContext, event: ClientEvent): ClientStep => new CopyingStep(context, event),
+);
 
 const raiseLeaving = raise<ClientContext, ClientEvent>(() => ({ type: 'Leaving' }));
 
 /** The end of the training ends a client's work in every state. */
-const theEnd = {
+const onTrainingEnd = {
   TrainingFinished: { guard: 'isFromCommittee', target: 'done', actions: ['keepModel', 'recordEnd', raiseLeaving] },
   TrainingStopped: { guard: 'isFromCommittee', target: 'done', actions: ['keepModel', 'recordEnd', raiseLeaving] },
 } as const;
 
 /** Follows a redirect immediately, unless this attempt has reached the redirect limit. */
-const askingWhere = <Here extends 'requesting' | 'stopping'>(target: Here) =>
+const redirectedWhile = <Here extends 'requesting' | 'stopping'>(target: Here) =>
   [
     { guard: 'leadsOn', target, reenter: true, actions: 'turnTo' },
     { guard: 'isFromCommittee', actions: 'turnTo' },
@@ -73,15 +82,15 @@ const asking = {
   restoring: { on: { restored: { target: 'seeking' } } },
   seeking: {
     entry: 'seek',
-    on: { ...theEnd, PeersFound: { guard: 'foundSomebody', target: 'requesting', actions: 'chooseAggregator' } },
+    on: { ...onTrainingEnd, PeersFound: { guard: 'foundSomebody', target: 'requesting', actions: 'chooseAggregator' } },
     after: { tryAgain: { target: 'seeking', reenter: true } },
   },
   requesting: {
     entry: 'request',
     on: {
-      ...theEnd,
+      ...onTrainingEnd,
       TrainingStarted: { guard: 'isFromCommittee', target: 'following', actions: 'recordStarted' },
-      Redirected: askingWhere('requesting'),
+      Redirected: redirectedWhile('requesting'),
     },
     after: {
       tryAgain: [
@@ -92,7 +101,7 @@ const asking = {
   },
   following: {
     on: {
-      ...theEnd,
+      ...onTrainingEnd,
       TrainingStarted: { guard: 'isFromCommittee', actions: 'noteAnswer' },
       RoundReported: [
         { guard: 'stopIsDue', target: 'stopping' },
@@ -113,8 +122,8 @@ const asking = {
   stopping: {
     entry: 'requestStop',
     on: {
-      ...theEnd,
-      Redirected: askingWhere('stopping'),
+      ...onTrainingEnd,
+      Redirected: redirectedWhile('stopping'),
       PeersFound: { guard: 'foundSomebody', target: 'stopping', reenter: true, actions: 'chooseAggregator' },
     },
     after: {
@@ -133,10 +142,11 @@ function clientChart() {
       guards: {
         foundSomebody: ({ event }) => event.type === 'PeersFound' && event.message.peers.length > 0,
         isFromCommittee: ({ event }) => 'from' in event && isAggregator(event.from),
+        // Whether a redirect may be followed at once. Aggregators that disagree could send a client in circles.
         leadsOn: ({ context, event }) =>
           event.type === 'Redirected' && isAggregator(event.from) && context.redirects < redirectsAtOnceMax,
-        isUnheard: ({ context }) => context.unheard >= questionsUnheardMax,
-        // Every fourth try asks the bootstraps again, in case the aggregator has changed.
+        isUnheard: ({ context }) => context.unheard >= requestsUnheardMax,
+        // Every fourth attempt asks the bootstraps again, in case the aggregator has changed.
         shouldLookElsewhere: ({ context }) => context.attempt % 4 === 0,
         stopIsDue: ({ context, event }) =>
           event.type === 'RoundReported' &&
@@ -154,22 +164,22 @@ function clientChart() {
             'asked again early',
           ),
       },
-      actions: {
-        seek,
+      actions: actions({
+        seek: seekAggregator,
         chooseAggregator,
         askForAnother,
         avoidAggregator,
-        turnTo,
-        tryAnew,
+        turnTo: followRedirect,
+        tryAnew: resetRedirects,
         noteAnswer,
-        request,
+        request: requestTraining,
         recordStarted,
-        follow,
+        follow: renewSubscription,
         requestStop,
         recordEnd,
         keepModel,
         confirmReach,
-      },
+      }),
     })
     .createMachine({
       id: 'client',
@@ -204,94 +214,88 @@ const afterAnAnswer = { unheard: 0, avoided: [], redirects: 0 } as const;
 
 const isAggregator = (node: NodeId): boolean => parseNodeId(node)?.role === 'aggregator';
 
-const toAggregator = ({ aggregator }: ClientContext) => present(aggregator, 'the aggregator of a client');
+const aggregatorOf = ({ aggregator }: ClientContext): NodeId => present(aggregator, 'the aggregator of a client');
 
-const seek = act<ClientContext, ClientEvent>(({ context }) => {
-  const attempt = context.attempt + 1;
-  return { context: { attempt }, commands: askForPeers(context.presence, 'aggregator', attempt) };
-});
+function seekAggregator(step: ClientStep): void {
+  step.set({ attempt: step.state.attempt + 1 });
+  askForPeers(step, 'aggregator', step.state.attempt);
+}
 
-const chooseAggregator = act<ClientContext, ClientEvent>(({ context, event }) => {
-  if (event.type !== 'PeersFound') return {};
-  const { peers } = event.message;
+function chooseAggregator(step: ClientStep, { message: { peers } }: EventOf<'PeersFound'>): void {
   // An aggregator that did not answer may be dead or cut off, although bootstraps have yet to notice.
-  const { chosen, avoided } = rendezvousAvoiding(context.presence.self, peers, context.avoided);
-  const aggregator = present(chosen, 'an aggregator among those found');
-  const next = { aggregator, avoided, unheard: 0, redirects: 0 };
-  return { context: next, commands: [record('peers-found', { role: 'aggregator', peers })] };
-});
+  const { chosen, avoided } = rendezvousAvoiding(step.state.presence.self, peers, step.state.avoided);
+  step.set({ aggregator: present(chosen, 'an aggregator among those found'), avoided, unheard: 0, redirects: 0 });
+  step.observe('peers-found', { role: 'aggregator', peers });
+}
 
-/** The aggregator does not answer a stop: asks for others. */
-const askForAnother = act<ClientContext, ClientEvent>(({ context }) => ({
-  context: { avoided: [...context.avoided, toAggregator(context)] },
-  commands: askForPeers(context.presence, 'aggregator', context.attempt),
-}));
+/** Leaves a silent aggregator out of the next choice. */
+function avoidAggregator(step: ClientStep): void {
+  step.set({ avoided: [...step.state.avoided, aggregatorOf(step.state)] });
+}
 
-/** The aggregator does not answer: avoid it in the next choice. */
-const avoidAggregator = act<ClientContext, ClientEvent>(({ context }) => ({
-  context: { avoided: [...context.avoided, toAggregator(context)] },
-}));
+/** The aggregator does not answer the request to stop, so the client asks a bootstrap for the others. */
+function askForAnother(step: ClientStep): void {
+  avoidAggregator(step);
+  askForPeers(step, 'aggregator', step.state.attempt);
+}
 
-/** Follows a redirect. Its target may be down, so this does not count as an answer yet. */
-const turnTo = act<ClientContext, ClientEvent>(({ context, event }) =>
-  event.type === 'Redirected'
-    ? { context: { aggregator: event.message.to, unheard: 0, redirects: context.redirects + 1 } }
-    : {},
-);
+/** The target of a redirect may be down, so a redirect does not reset `avoided` and `redirects` as an answer does. */
+function followRedirect(step: ClientStep, { message }: EventOf<'Redirected'>): void {
+  step.set({ aggregator: message.to, unheard: 0, redirects: step.state.redirects + 1 });
+}
 
-/** Resets the redirect count when a timer starts a new attempt. */
-const tryAnew = act<ClientContext, ClientEvent>(() => ({ context: { redirects: 0 } }));
+/** Each attempt may follow a limited number of redirects at once. */
+function resetRedirects(step: ClientStep): void {
+  step.set({ redirects: 0 });
+}
 
-const noteAnswer = act<ClientContext, ClientEvent>(() => ({ context: afterAnAnswer }));
+function noteAnswer(step: ClientStep): void {
+  step.set(afterAnAnswer);
+}
 
-const request = act<ClientContext, ClientEvent>(({ context }) => {
-  const attempt = context.attempt + 1;
-  return { context: { attempt }, commands: [send(toAggregator(context), { kind: 'TrainingRequested', attempt })] };
-});
+function requestTraining(step: ClientStep): void {
+  const attempt = step.state.attempt + 1;
+  step.set({ attempt });
+  step.send(aggregatorOf(step.state), { kind: 'TrainingRequested', attempt });
+}
 
-const recordStarted = act<ClientContext, ClientEvent>(({ event }) =>
-  event.type === 'TrainingStarted'
-    ? {
-        context: { ...afterAnAnswer, attempt: 0, aggregator: event.from },
-        commands: [record('client-started', { aggregator: event.from, round: event.message.round })],
-      }
-    : {},
-);
+function recordStarted(step: ClientStep, { from, message }: EventOf<'TrainingStarted'>): void {
+  step.set({ ...afterAnAnswer, attempt: 0, aggregator: from });
+  step.observe('client-started', { aggregator: from, round: message.round });
+}
 
-const follow = act<ClientContext, ClientEvent>(({ context }) => {
-  const sequence = context.sequence + 1;
-  const unheard = context.unheard + 1;
-  return {
-    context: { sequence, unheard },
-    commands: [send(toAggregator(context), { kind: 'TrainingFollowed', sequence })],
-  };
-});
+function renewSubscription(step: ClientStep): void {
+  const sequence = step.state.sequence + 1;
+  step.set({ sequence, unheard: step.state.unheard + 1 });
+  step.send(aggregatorOf(step.state), { kind: 'TrainingFollowed', sequence });
+}
 
-const requestStop = act<ClientContext, ClientEvent>(({ context }) => {
-  const attempt = context.attempt + 1;
-  return { context: { attempt }, commands: [send(toAggregator(context), { kind: 'StopRequested', attempt })] };
-});
+function requestStop(step: ClientStep): void {
+  const attempt = step.state.attempt + 1;
+  step.set({ attempt });
+  step.send(aggregatorOf(step.state), { kind: 'StopRequested', attempt });
+}
 
-const confirmReach = act<ClientContext, ClientEvent>(({ event }) =>
-  event.type === 'ReachProbed' ? { commands: [send(event.from, { kind: 'ReachConfirmed' })] } : {},
-);
+function confirmReach(step: ClientStep, { from }: EventOf<'ReachProbed'>): void {
+  step.send(from, { kind: 'ReachConfirmed' });
+}
 
-const keepModel = act<ClientContext, ClientEvent>(({ context, event }) => {
-  if (event.type !== 'TrainingFinished' && event.type !== 'TrainingStopped') return {};
-  if (event.message.result !== undefined) return { commands: [modelReceived(event.message.result)] };
-  if (event.type === 'TrainingStopped' || context.keepsModel !== true) return {};
-  return { commands: [modelReceived({ round: event.message.rounds, weights: event.message.model })] };
-});
-
-const recordEnd = act<ClientContext, ClientEvent>(({ event }) => {
-  if (event.type === 'TrainingStopped') {
-    const { round, reason } = event.message;
-    return { commands: [record('client-finished', { rounds: round, stopped: true, reason })] };
+/** A live node writes the model's files when it observes `model-received`. Only a training of sites has a `result`. */
+function keepModel(step: ClientStep, { message }: EventOf<'TrainingFinished' | 'TrainingStopped'>): void {
+  if (message.result !== undefined) {
+    step.issue(modelReceived(message.result));
+  } else if (message.kind === 'TrainingFinished' && step.state.keepsModel === true) {
+    step.issue(modelReceived({ round: message.rounds, weights: message.model }));
   }
-  if (event.type !== 'TrainingFinished') return {};
-  const { rounds, model } = event.message;
-  return { commands: [record('client-finished', { rounds, stopped: false, weights: model.blob })] };
-});
+}
+
+function recordEnd(step: ClientStep, { message }: EventOf<'TrainingFinished' | 'TrainingStopped'>): void {
+  if (message.kind === 'TrainingStopped') {
+    step.observe('client-finished', { rounds: message.round, stopped: true, reason: message.reason });
+  } else {
+    step.observe('client-finished', { rounds: message.rounds, stopped: false, weights: message.model.blob });
+  }
+}
 
 const clientSection: SectionDefinition = {
   key: 'client',

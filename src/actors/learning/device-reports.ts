@@ -4,34 +4,11 @@
  * A worker reports to its aggregator, which tells the other members, so that a new leader knows as much as the last.
  * Members need not know the same: only the leader draws, and the committee agrees on the list that it drew.
  */
-import { act, record, reject, send, type IssuedCommand } from '../../authoring/actors/define.ts';
+import { act, reject, send } from '../../authoring/actors/define.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
-import { fitReport, reportAfter } from '../../protocols/device-policy/rules.ts';
 import type { AggregatorContext, AggregatorEvent } from './aggregator/context.ts';
 import { findRow, putRow, sizeOf } from './roster-tree.ts';
 import { rosterOf } from './roster.ts';
-import type { WorkerContext, WorkerEvent } from './worker/context.ts';
-
-/** A report is repeated after so many heartbeats, because a broken link or a restart loses it. */
-const heartbeatsPerReport = 8;
-
-export const deviceReportOf = ({ device, aggregator, presence }: WorkerContext): IssuedCommand[] =>
-  device === undefined || aggregator === null
-    ? []
-    : [send(aggregator, { kind: 'DeviceReported', worker: presence.self, device })];
-
-export const repeatedDeviceReport = (context: WorkerContext): IssuedCommand[] =>
-  context.heartbeats % heartbeatsPerReport === 0 ? deviceReportOf(context) : [];
-
-export const takeReading = act<WorkerContext, WorkerEvent>(({ context, event }) => {
-  if (event.type !== 'deviceRead') return {};
-  const device = reportAfter(context.device ?? fitReport, event.device, context.options.selection?.devices ?? null);
-  if (device === context.device) return {};
-  return {
-    context: { device },
-    commands: [record('worker-device-changed', device), ...deviceReportOf({ ...context, device })],
-  };
-});
 
 /** A worker speaks only for itself; a member passes on what its workers said. */
 export const takeDeviceReport = act<AggregatorContext, AggregatorEvent>(({ context, event }) => {

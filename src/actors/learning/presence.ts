@@ -1,14 +1,15 @@
 /**
- * How every role but the bootstraps announces itself (a chart region) and looks up peers.
+ * How workers, aggregators and clients announce themselves to the bootstraps, and ask them for the addresses of others.
  *
- * A node announces itself to all bootstraps until one acknowledges, and again from time to time; when it leaves
- * gracefully it says so. Asking for addresses goes to one bootstrap at a time, to another one at each try.
+ * `presenceRegion` is a region for the role's parallel chart. A node announces itself to all bootstraps until one
+ * acknowledges, and again from time to time. When it leaves gracefully, it says so.
  */
-import { act, record, send, stampOf, type IssuedCommand } from '../../authoring/actors/define.ts';
+import { act, stampOf, type IssuedCommand } from '../../authoring/actors/define.ts';
 import { perhapsSooner, periodMs, retryDelayMs } from '../../authoring/actors/delays.ts';
 import { present } from '../../kernel/assert.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { Step } from '../../kernel/step.ts';
 import type { MembershipMessage } from '../../protocols/learning/membership/messages.ts';
 import { membershipOptionsOf, type MembershipOptions } from '../../protocols/learning/membership/options.ts';
 
@@ -19,6 +20,7 @@ export type Leaving = { readonly type: 'Leaving' };
 export interface Presence {
   readonly self: NodeId;
   readonly role: string;
+  /** The node's incarnation, by which bootstraps tell a restart from a repeated announcement. */
   readonly life: number;
   readonly bootstraps: readonly NodeId[];
   /** How often this incarnation has announced itself. */
@@ -60,29 +62,47 @@ export const presenceDelays = {
     retryDelayMs(context.presence.options.retryAfter, context.presence.unanswered, stampOf(event).dice),
 };
 
+/** The state of this step is the region's own part of the context. */
+type PresenceStep = Step<Presence, MembershipMessage>;
+
+function announce(step: PresenceStep): void {
+  step.set({ announcement: step.state.announcement + 1, unanswered: step.state.unanswered + 1 });
+  tellBootstraps(step, 'PresenceAnnounced');
+}
+
+function noteAcknowledged(step: PresenceStep): void {
+  const { announcement, unanswered, life } = step.state;
+  const isFirstSinceStart = announcement === unanswered;
+  if (isFirstSinceStart) step.observe('presence-registered', { life });
+  step.set({ unanswered: 0 });
+}
+
+function depart(step: PresenceStep): void {
+  tellBootstraps(step, 'Departed');
+}
+
+function tellBootstraps(step: PresenceStep, kind: 'PresenceAnnounced' | 'Departed'): void {
+  const { role, life, announcement, bootstraps } = step.state;
+  const message = { kind, role, life, announcement };
+  for (const bootstrap of bootstraps) step.send(bootstrap, message);
+}
+
 /** The region `presence` of a parallel chart. */
 export function presenceRegion<Context extends WithPresence & object, Event extends { type: string }>() {
-  const announce = act<Context, Event>(({ context }) => {
-    const { presence } = context;
-    const announcement = presence.announcement + 1;
-    const next: Presence = { ...presence, announcement, unanswered: presence.unanswered + 1 };
-    return { context: { presence: next } as Partial<Context>, commands: announcementOf(next, 'PresenceAnnounced') };
-  });
-  const noteAcknowledged = act<Context, Event>(({ context }) => {
-    const { presence } = context;
-    const patch = { presence: { ...presence, unanswered: 0 } } as Partial<Context>;
-    // Only the first one after a start is observed.
-    const isFirst = presence.announcement === presence.unanswered;
-    return { context: patch, commands: isFirst ? [record('presence-registered', { life: presence.life })] : [] };
-  });
-  const depart = act<Context, Event>(({ context }) => ({ commands: announcementOf(context.presence, 'Departed') }));
+  // Unlike `stepActions`, this gives a handler only `context.presence`, so that the region fits into any role.
+  const action = (handler: (step: PresenceStep) => void) =>
+    act<Context, Event>(({ context }) => {
+      const step: PresenceStep = new Step({ ...context.presence }, {});
+      handler(step);
+      return { context: { presence: step.state } as Partial<Context>, commands: step.commands as IssuedCommand[] };
+    });
   return {
     initial: 'announcing',
-    on: { Leaving: { target: '.gone', actions: depart } },
+    on: { Leaving: { target: '.gone', actions: action(depart) } },
     states: {
       announcing: {
-        entry: announce,
-        on: { PresenceAcknowledged: { target: 'announced', actions: noteAcknowledged } },
+        entry: action(announce),
+        on: { PresenceAcknowledged: { target: 'announced', actions: action(noteAcknowledged) } },
         after: { announceAgain: { target: 'announcing', reenter: true } },
       },
       announced: { after: { announceEvery: { target: 'announcing' } } },
@@ -91,18 +111,14 @@ export function presenceRegion<Context extends WithPresence & object, Event exte
   } as const;
 }
 
-function announcementOf(presence: Presence, kind: 'PresenceAnnounced' | 'Departed'): IssuedCommand[] {
-  const { role, life, announcement, bootstraps } = presence;
-  const message: MembershipMessage = { kind, role, life, announcement };
-  return bootstraps.map((bootstrap) => send(bootstrap, message));
-}
+/** The step of any role that has the region. */
+type AskingStep = Pick<Step<WithPresence, Extract<MembershipMessage, { kind: 'PeersRequested' }>>, 'state' | 'send'>;
 
-/** Requests a role's addresses, rotating through the bootstraps by attempt. */
-export function askForPeers(presence: Presence, role: string, attempt: number): IssuedCommand[] {
-  const { bootstraps, self } = presence;
-  if (bootstraps.length === 0) return [];
+/** Asks one bootstrap for the nodes of a role; `PeersFound` answers. Each attempt goes to the next bootstrap. */
+export function askForPeers(step: AskingStep, role: string, attempt: number): void {
+  const { bootstraps, self } = step.state.presence;
+  if (bootstraps.length === 0) return;
   // Nodes begin at different bootstraps, by their own index.
   const start = present(parseNodeId(self), 'the index in a node id').index;
-  const message: MembershipMessage = { kind: 'PeersRequested', role, attempt };
-  return [send(bootstraps[(start + attempt) % bootstraps.length]!, message)];
+  step.send(bootstraps[(start + attempt) % bootstraps.length]!, { kind: 'PeersRequested', role, attempt });
 }

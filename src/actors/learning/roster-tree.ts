@@ -24,15 +24,15 @@ export const sizeOf = (tree: RosterTree<Row>): number => ('rows' in tree ? tree.
 
 /** All rows, in id order. */
 export function rowsIn<R extends Row>(tree: RosterTree<R>): readonly R[] {
-  return 'rows' in tree ? tree.rows : joined(tree.children.map(rowsIn));
+  return 'rows' in tree ? tree.rows : concatenate(tree.children.map(rowsIn));
 }
 
-const joined = <R>(lists: readonly (readonly R[])[]): readonly R[] => ([] as R[]).concat(...lists);
+const concatenate = <R>(lists: readonly (readonly R[])[]): readonly R[] => ([] as R[]).concat(...lists);
 
 /** A filter of rows that looks only at the leaves that have changed since it last saw a tree. */
 export function treeFilter<R extends Row>(isWanted: (row: R) => boolean): (tree: RosterTree<R>) => readonly R[] {
   const filter = rememberedByIdentity((tree: RosterTree<R>): readonly R[] =>
-    'rows' in tree ? tree.rows.filter(isWanted) : joined(tree.children.map(filter)),
+    'rows' in tree ? tree.rows.filter(isWanted) : concatenate(tree.children.map(filter)),
   );
   return filter;
 }

@@ -1,8 +1,22 @@
 /**
- * The worker: it takes a share of the data, trains on it, and submits what it learned.
+ * The worker: it holds a shard of the data, trains the shared model on it, and submits the change (its update).
  *
- * It has three parallel regions: `presence` announces it, `heart` sends heartbeats, and `work` joins and trains.
- * Whichever aggregator opens a round for it serves it from then on.
+ * A worker first joins: it finds an aggregator, is given a shard, and saves it. A worker at a site, such as a hospital,
+ * brings its own rows instead. Then each round takes it through three states:
+ *
+ * 1. `resting`, until an aggregator sends the model in `RoundOpened`. That aggregator serves the worker from then on.
+ * 2. `training`, while a task computes the update. Depending on the scenario, the worker then evaluates its own model,
+ *    compresses the update, saves its state, or masks the update for a secure sum.
+ * 3. `submitting`, where it sends `UpdateSubmitted` until `UpdateReceived` comes. A newer round ends the attempt.
+ *
+ * This file has the chart. Its region `work` does the above, `heart` sends heartbeats, and `presence` (presence.ts)
+ * announces the node to the bootstraps. The guards and actions that the chart names are in worker/:
+ *
+ * - context.ts: what the worker remembers and saves.
+ * - step.ts: the step that actions take, and how to add a message. setup.ts: the guards and delays.
+ * - joining.ts: joining and heartbeats. rounds.ts: the plain round.
+ * - training.ts, compressing.ts, privacy.ts: the optional steps of a round.
+ * - site-gate.ts: what a site may send. site-requests.ts: its evaluations and final model. trial.ts: its trainer's trial.
  */
 import { defineRole, raise } from '../../authoring/actors/define.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
@@ -19,39 +33,40 @@ import { revocationOperations, revokeSubject } from '../../protocols/personal-da
 import { attackWorkerByFile } from './adversaries/attack-file.ts';
 import { presencePoints, presenceRegion } from './presence.ts';
 import { workerTasks } from './tasks.ts';
-import { describeWait } from './worker/actions.ts';
-import { firstContext, workerSection, type WorkerContext, type WorkerEvent } from './worker/context.ts';
+import { firstWorkerContext, workerSection, type WorkerContext, type WorkerEvent } from './worker/context.ts';
+import { describeWait } from './worker/rounds.ts';
 import { workerSetup } from './worker/setup.ts';
-import { errandTransitions } from './worker/site-errands.ts';
 
-const raiseHeld = raise<WorkerContext, WorkerEvent>(() => ({ type: 'ShardHeld' }));
+// These events tell the other regions of the chart to start their heartbeats, or to end.
+const raiseShardHeld = raise<WorkerContext, WorkerEvent>(() => ({ type: 'ShardHeld' }));
 const raiseLeaving = raise<WorkerContext, WorkerEvent>(() => ({ type: 'Leaving' }));
 
-/** Transitions on RoundOpened; a round older than the last one is rejected. */
-const openings = [
+/** How a worker that is not computing takes `RoundOpened`. It rejects a round that is older than the last one. */
+const onRoundOpened = [
   { guard: 'opensNewRound', target: 'training', actions: ['restoreResidual', 'takeRound'] },
   { guard: 'repeatsAnswered', target: 'submitting', reenter: true, actions: 'takeServer' },
-  // Its training task was refused and a retry would be too, but another aggregator may serve this worker by now.
+  // The update is in flight, or the worker has given up the round. Another aggregator may serve the worker by now.
   { guard: 'repeatsRound', actions: 'takeServer' },
   { actions: 'refuseStale' },
 ] as const;
-/** Another aggregator does not know that this worker holds its share. */
+/** An aggregator accepts the worker a second time if it does not know that the worker holds its shard. */
 const acceptedAgain = { guard: 'isFromCommittee', actions: 'confirmAgain' } as const;
 const redirected = { guard: 'isFromCommittee', actions: 'turnTo' } as const;
 /** Follows a redirect immediately, unless this attempt has reached the redirect limit. */
-const askingWhere = <Here extends 'joining' | 'submitting'>(target: Here) =>
+const redirectedWhile = <Here extends 'joining' | 'submitting'>(target: Here) =>
   [{ guard: 'leadsOn', target, reenter: true, actions: 'turnTo' }, redirected] as const;
+/** An aggregator invites a worker to join again if the committee does not count it as admitted. */
 const invitedAgain = { guard: 'isFromCommittee', target: 'joining', actions: 'tryAnew' } as const;
 
-const givenShare = [
+const onJoinAccepted = [
   { guard: 'isEmptyShare', target: 'idle' },
   { guard: 'bringsShare', target: 'storing', actions: 'takeShare' },
 ] as const;
 
-const leavingRefused = { target: 'refused', actions: ['noteSiteRefusal', raiseLeaving] } as const;
+const leaveAsRefused = { target: 'refused', actions: ['noteSiteRefusal', raiseLeaving] } as const;
 const refusedAgain = { guard: 'isFromCommittee', actions: 'tellSiteRefusal' } as const;
 
-/** From the start until the shard is on disk. */
+/** The states from the start until the shard is on disk. */
 const joining = {
   restoring: {
     on: {
@@ -70,15 +85,15 @@ const joining = {
     on: {
       PeersFound: { guard: 'foundSomebody', target: 'joining', actions: 'chooseAggregator' },
       // A late answer over a slow link, from an aggregator that the worker gave up on too soon.
-      JoinAccepted: givenShare,
+      JoinAccepted: onJoinAccepted,
     },
     after: { tryAgain: { target: 'seeking', reenter: true } },
   },
   joining: {
     entry: 'askToJoin',
     on: {
-      JoinAccepted: givenShare,
-      Redirected: askingWhere('joining'),
+      JoinAccepted: onJoinAccepted,
+      Redirected: redirectedWhile('joining'),
     },
     after: {
       tryAgain: [
@@ -91,10 +106,10 @@ const joining = {
     entry: 'saveShard',
     on: {
       saved: [
-        { guard: 'isSiteRefused', ...leavingRefused },
-        // Its heartbeats say that it knows the round, so no aggregator would ask for this update again.
+        { guard: 'isSiteRefused', ...leaveAsRefused },
+        // The worker's heartbeats say that it knows the round, so no aggregator would ask for this update again.
         { guard: 'rejoinsWithUpdate', target: 'submitting', actions: 'confirm' },
-        { guard: 'isShard', target: 'resting', actions: ['confirm', raiseHeld] },
+        { guard: 'isShard', target: 'resting', actions: ['confirm', raiseShardHeld] },
       ],
       saveFailed: { guard: 'isShard', target: 'storingDelayed' },
       vaultDone: { guard: 'isSealing', actions: 'saveSealed' },
@@ -104,16 +119,18 @@ const joining = {
       ],
     },
   },
+  /** The disk has refused the shard, and may have room later. */
   storingDelayed: { after: { tryAgain: { target: 'storing' } } },
   /** There are more workers than parts of the data: nothing is left for this one. */
   idle: {},
-  /** Its site's data or count do not fit the scenario. */
+  /** The site's data or its count of samples do not fit the scenario. The worker only repeats that it has left. */
   refused: {
     entry: 'tellSiteRefusal',
     on: {
       RoundOpened: refusedAgain,
       JoinAccepted: refusedAgain,
       Redirected: redirected,
+      // An empty transition keeps the root of the chart from handling the message.
       SumAsked: {},
       ModelAnnounced: {},
     },
@@ -134,14 +151,14 @@ const whileInRound = {
 
 /** Messages that a worker handles while its update waits for a receipt. */
 const whileSubmitting = {
-  RoundOpened: openings,
+  RoundOpened: onRoundOpened,
   UpdateReceived: [
     { guard: 'mayLeave', target: 'left', actions: ['sayGoodbye', raiseLeaving] },
     { guard: 'isReceiptOfRound', target: 'resting', actions: ['restoreResidual', 'noteReceipt'] },
   ],
   JoinAccepted: acceptedAgain,
   // A redirect to its current aggregator only confirms it, so the update is not resent.
-  Redirected: [{ guard: 'isToItsServer', actions: 'turnTo' }, ...askingWhere('submitting')],
+  Redirected: [{ guard: 'isToItsServer', actions: 'turnTo' }, ...redirectedWhile('submitting')],
   JoinInvited: invitedAgain,
 } as const;
 
@@ -162,7 +179,7 @@ const working = {
       RoundOpened: [
         { guard: 'reopensSavedSum', target: 'masking', actions: 'takeRound' },
         { guard: 'reopensSavedRound', target: 'submitting', actions: ['takeRound', 'releaseUpdate'] },
-        ...openings,
+        ...onRoundOpened,
       ],
       JoinAccepted: acceptedAgain,
       Redirected: redirected,
@@ -177,7 +194,7 @@ const working = {
       ...whileInRound,
       computed: [
         trainingAfterTrial,
-        { guard: 'gaveUnfitCount', ...leavingRefused },
+        { guard: 'gaveUnfitCount', ...leaveAsRefused },
         { guard: 'gaveMoreThanUpdate', target: 'trained', actions: 'takeTrained' },
         { guard: 'isTrainingOfRound', target: 'submitting', actions: 'takeUpdate' },
       ],
@@ -197,8 +214,9 @@ const working = {
       ],
     },
   },
-  /** Its device failed, and not the training: the round may still need the update. */
+  /** The device or the disk has failed, and not the training itself, so the worker trains again after a while. */
   recovering: { on: whileInRound, after: { tryAgain: { target: 'training' } } },
+  /** Chooses the next optional step, in this order. Evaluating and compressing come back here. */
   trained: {
     always: [
       { guard: 'hasModelToEvaluate', target: 'evaluating' },
@@ -266,6 +284,7 @@ const working = {
   left: { type: 'final' },
 } as const;
 
+/** Answers of the vault that may come in any state. */
 const vaultAnswers = [
   { guard: 'isOfSum', actions: 'answerSum' },
   { guard: 'isRevocation', actions: 'answerRevocation' },
@@ -276,9 +295,14 @@ function workerChart() {
   return workerSetup().createMachine({
     id: 'worker',
     type: 'parallel',
-    context: ({ input }) => firstContext(input),
+    context: ({ input }) => firstWorkerContext(input),
+    // The worker handles these events in every state, unless a state has a transition of its own for them.
     on: {
-      ...errandTransitions,
+      ModelAnnounced: { guard: 'isFromCommittee', actions: 'hearAnnouncement' },
+      EvaluationRequested: { guard: 'isFromCommittee', actions: 'evaluateSent' },
+      ModelDelivered: { guard: 'isFromCommittee', actions: 'keepModel' },
+      computed: { guard: 'isSiteEvaluation', actions: 'takeFigures' },
+      computeFailed: { guard: 'isSiteEvaluation', actions: 'noteFailedEvaluation' },
       deviceRead: { actions: 'takeReading' },
       ReachProbed: { actions: 'confirmReach' },
       SumAsked: { actions: 'askVaultForAnswer' },

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { learning } from '../../../src/actors/learning/system.ts';
 import { worker } from '../../../src/actors/learning/worker.ts';
-import { compress } from '../../../src/actors/learning/worker/compressing.ts';
+import { workerActions } from '../../../src/actors/learning/worker/setup.ts';
 import { compute, type RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { SaveCommand } from '../../../src/kernel/contract.ts';
@@ -144,7 +144,7 @@ function garbling(garblers: readonly string[], bytes: number): RoleDefinition {
     small: () => true,
     run: (_, context) => ({ update: context.write(new Uint8Array(bytes).fill(255)) }),
   };
-  const planted = altered(compress, (honestly, given) =>
+  const planted = altered(workerActions.compress, (honestly, given) =>
     garblers.includes(given.context.presence.self)
       ? { commands: [compute(garble.name, `compress-${given.context.round}`, {})] }
       : honestly(given),

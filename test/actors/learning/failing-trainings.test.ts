@@ -1,7 +1,7 @@
 /** Trainings in which workers cannot deliver: a few are ridden out, too many end the training with their reason. */
 import { describe, expect, it } from 'vitest';
 import { worker } from '../../../src/actors/learning/worker.ts';
-import { train } from '../../../src/actors/learning/worker/actions.ts';
+import { workerActions } from '../../../src/actors/learning/worker/setup.ts';
 import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { ComputeCommand } from '../../../src/kernel/contract.ts';
@@ -15,7 +15,7 @@ const rate = 1_000;
 
 /** Workers of which some train at that rate. */
 function workersThatDiverge(diverging: readonly NodeId[]): RoleDefinition {
-  const planted = altered(train, (honestly, given) => {
+  const planted = altered(workerActions.train, (honestly, given) => {
     const { commands } = honestly(given);
     if (!diverging.includes(given.context.presence.self)) return { commands };
     const [{ input, ...task }] = commands as readonly [ComputeCommand];

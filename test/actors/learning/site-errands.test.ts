@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
 import { worker } from '../../../src/actors/learning/worker.ts';
 import type { WorkerContext, WorkerEvent } from '../../../src/actors/learning/worker/context.ts';
-import { errandActions } from '../../../src/actors/learning/worker/site-errands.ts';
+import { workerActions } from '../../../src/actors/learning/worker/setup.ts';
 import type { RoleAction } from '../../../src/authoring/actors/define.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { altered, withActions } from '../../support/actors/altered-actions.ts';
@@ -30,7 +30,7 @@ const inRound = (record: string, round: number): object => ({ record, where: { r
 
 /** worker-03 sends this report in place of its own. */
 const lying = (report: ValueMap): RoleAction<WorkerContext, WorkerEvent> =>
-  altered(errandActions.takeFigures, (honestly, given) => {
+  altered(workerActions.takeFigures, (honestly, given) => {
     const { context, commands } = honestly(given);
     if (context.presence.self !== 'worker-03') return { context, commands };
     return {

@@ -7,11 +7,12 @@ import { repositoryRoot } from '../../tidy/sources.ts';
 import { overflowing } from './coordinator-keys.ts';
 import { rowsOfSite, siteProject, stepsOfSite } from './site-releases.ts';
 
-test('the gate is the only file of the worker that sends', () => {
+test('the worker sends only through its step, which applies the gate', () => {
   const folder = join(repositoryRoot, 'src/actors/learning/worker');
   const files = [...readdirSync(folder), '../worker.ts'];
-  const senders = files.filter((name) => /\bsend\(|type: 'send'/u.test(readFileSync(join(folder, name), 'utf8')));
-  expect(senders).toEqual(['site-gate.ts']);
+  const otherSend = /(?<!\bstep\.)\bsend\(|type: 'send'|\bnew (?:Copying)?Step\b/u;
+  const senders = files.filter((name) => otherSend.test(readFileSync(join(folder, name), 'utf8')));
+  expect(senders).toEqual(['step.ts']);
 });
 
 const reportsOf = (sent: { kind: string; purpose?: string; report?: object }[]) =>

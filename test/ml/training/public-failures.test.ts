@@ -1,7 +1,7 @@
 /** No part of the reason of a failed training reaches other nodes, whatever its wording. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { failureWords } from '../../../src/actors/learning/worker/privacy.ts';
+import { publicFailureReason } from '../../../src/actors/learning/worker/privacy.ts';
 import {
   divergedWords,
   dpSgdFailures,
@@ -11,7 +11,7 @@ import {
 
 const trainer = nameTrainer('worker-01', 2);
 const tell = (task: string, reason: string): string =>
-  failureWords({ type: 'computeFailed', task, key: 'round-2', reason } as never, trainer);
+  publicFailureReason({ type: 'computeFailed', task, key: 'round-2', reason } as never, trainer);
 
 test('a secret stays out of what is told, after any beginning', () => {
   const mistakes = Object.values(trainerMistakes).map((mistake) => `${trainer} ${mistake}`);

@@ -5,8 +5,8 @@
  * key as always, so that a lie is as provable as the truth.
  */
 import { worker } from '../../../src/actors/learning/worker.ts';
-import { submit, train } from '../../../src/actors/learning/worker/actions.ts';
 import type { WorkerContext, WorkerEvent } from '../../../src/actors/learning/worker/context.ts';
+import { workerActions } from '../../../src/actors/learning/worker/setup.ts';
 import { trainTask } from '../../../src/actors/learning/worker/training.ts';
 import { compute, type IssuedCommand, type RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import type { Message, SendCommand } from '../../../src/kernel/contract.ts';
@@ -41,7 +41,7 @@ type Step = { readonly context: WorkerContext; readonly event: WorkerEvent };
 
 /** Workers of which some send updates of one value, or of another size, instead of training. */
 export function workersThatSpoil(spoiled: readonly NodeId[], { value, extraBytes = 0 }: Spoilage): RoleDefinition {
-  const planted = altered(train, (honestly, given) => {
+  const planted = altered(workerActions.train, (honestly, given) => {
     const { weights, round, presence } = given.context;
     if (!spoiled.includes(presence.self) || weights === null) return honestly(given);
     return {
@@ -68,7 +68,7 @@ export function workersThatSay(
     context: WorkerContext,
   ) => readonly { readonly to: NodeId; readonly message: Message }[],
 ): RoleDefinition {
-  const planted = altered(submit, (honestly, given) => {
+  const planted = altered(workerActions.submit, (honestly, given) => {
     const deed = honestly(given);
     if (!lying.includes(given.context.presence.self)) return deed;
     const said = instead(deed.commands as readonly Saying[], deed.context);

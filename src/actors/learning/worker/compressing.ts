@@ -1,27 +1,28 @@
 /**
- * A worker that compresses its updates. The residual of error feedback is part of the state that it saves with the
- * update.
+ * How a worker compresses its update. With error feedback, what the compression drops (the residual) is added to the
+ * next update. The residual is part of the state that the worker saves with the update.
  *
- * A round that closes without the update has lost it, as it would a plain one. The worker then returns to the residual
- * that it had before, so that the debt of earlier rounds is still paid, and nothing of the lost update is.
+ * If a round closes without the update, the update is lost, as an uncompressed one would be. The worker then returns to
+ * the residual that it had before, so that its next update makes up for earlier rounds, but not for the lost one.
  */
 import { act, compute, record } from '../../../authoring/actors/define.ts';
 import { present } from '../../../kernel/assert.ts';
 import { compressionName } from '../../../ml/compression/compression.ts';
 import { compressUpdateTask, type CompressedUpdate } from '../../../ml/tasks/compressed-updates.ts';
 import { updateFields } from '../../../protocols/learning/training/strategy.ts';
-import type { WorkerArguments, WorkerContext, WorkerEvent } from './context.ts';
+import type { WorkerArguments, WorkerContext } from './context.ts';
+import type { EventOf, WorkerStep } from './step.ts';
 
-const keyOf = ({ round }: WorkerContext): string => `compress-${round}`;
+const compressionKey = ({ round }: WorkerContext): string => `compress-${round}`;
 
 export const hasUpdateToCompress = ({ context: { options, trained } }: WorkerArguments): boolean =>
   options.compression !== undefined && trained?.compressed === undefined;
 
 export const isCompression = ({ context, event }: WorkerArguments): boolean =>
-  (event.type === 'computed' || event.type === 'computeFailed') && event.key === keyOf(context);
+  (event.type === 'computed' || event.type === 'computeFailed') && event.key === compressionKey(context);
 
-export const compress = act<WorkerContext, WorkerEvent>(({ context }) => {
-  const { options, round, presence, trained, kept } = context;
+function compress(step: WorkerStep): void {
+  const { options, round, presence, trained, kept } = step.state;
   const { model, seed } = options;
   const input = {
     model,
@@ -33,35 +34,37 @@ export const compress = act<WorkerContext, WorkerEvent>(({ context }) => {
     update: present(trained, 'the result of a training').update,
     residual: kept?.residual ?? null,
   };
-  return { commands: [compute(compressUpdateTask.name, keyOf(context), input)] };
-});
+  step.compute(compressUpdateTask.name, compressionKey(step.state), input);
+}
 
-export const takeCompressed = act<WorkerContext, WorkerEvent>(({ context, event }) => {
-  if (event.type !== 'computed') return {};
-  const { update, residual } = event.result as CompressedUpdate;
-  const plain = present(context.trained, 'the result of a training');
+function takeCompressed(step: WorkerStep, { result }: EventOf<'computed'>): void {
+  const { update, residual } = result as CompressedUpdate;
+  const plain = present(step.state.trained, 'the result of a training');
   const kept = residual === undefined ? plain.kept : { ...plain.kept, residual };
-  const method = compressionName(context.options.compression ?? null);
-  return {
-    context: { trained: { ...plain, update, kept, compressed: { residualBefore: context.kept?.residual ?? null } } },
-    commands: [
-      record('update-compressed', { round: plain.round, method, bytes: update.bytes, plainBytes: plain.update.bytes }),
-    ],
-  };
-});
+  const residualBefore = step.state.kept?.residual ?? null;
+  step.set({ trained: { ...plain, update, kept, compressed: { residualBefore } } });
+  const method = compressionName(step.state.options.compression ?? null);
+  step.observe('update-compressed', {
+    round: plain.round,
+    method,
+    bytes: update.bytes,
+    plainBytes: plain.update.bytes,
+  });
+}
 
 /**
- * Runs before a receipt or a new round is taken. The update missed its round if the receipt says so, or if none came.
+ * Returns to the earlier residual if the update has missed its round: the receipt says `late`, or the next round opens
+ * without any receipt. The chart runs this action before it takes the receipt or the new round.
  */
-export const restoreResidual = act<WorkerContext, WorkerEvent>(
-  ({ context: { kept, trained, update, round, answered }, event }) => {
-    if (kept?.residual === undefined || update === null || answered === round) return {};
-    if (event.type === 'UpdateReceived' && event.message.late !== true) return {};
-    const { residualBefore } = present(trained?.compressed, 'the compression of the update that was sent');
-    const { residual: _, ...rest } = kept;
-    return {
-      context: { kept: residualBefore === null ? rest : { ...rest, residual: residualBefore } },
-      commands: [record('residual-restored', { round })],
-    };
-  },
-);
+function restoreResidual(step: WorkerStep, event: EventOf<'UpdateReceived' | 'RoundOpened'>): void {
+  const { kept, trained, update, round, answered } = step.state;
+  if (kept?.residual === undefined || update === null || answered === round) return;
+  if (event.type === 'UpdateReceived' && event.message.late !== true) return;
+  const { residualBefore } = present(trained?.compressed, 'the compression of the update that was sent');
+  const { residual: _, ...rest } = kept;
+  step.set({ kept: residualBefore === null ? rest : { ...rest, residual: residualBefore } });
+  step.observe('residual-restored', { round });
+}
+
+/** The actions of this file, under their names in the chart. */
+export const compressionActions = { compress, takeCompressed, restoreResidual };

@@ -1,4 +1,4 @@
-/** What a worker holds, what it keeps on disk, and what a scenario may set for it alone. */
+/** The worker's context, its events, its two records on disk, and its section of a scenario. */
 import * as Schema from 'effect/Schema';
 import type { GuardArguments, RoleEvent } from '../../../authoring/actors/define.ts';
 import type { SectionDefinition } from '../../../authoring/protocols/define.ts';
@@ -39,8 +39,8 @@ export type StoredShard = {
   readonly sealed?: { readonly rows: BlobRef | null; readonly of: string | null };
 };
 
-/** The digest of the shard that a worker need not be sent. */
-export const holdingOf = (held: StoredShard | null): string | null => held?.sealed?.of ?? held?.shard?.blob ?? null;
+/** The digest of the shard on a worker's disk, which an aggregator therefore need not send again. */
+export const heldDigestOf = (held: StoredShard | null): string | null => held?.sealed?.of ?? held?.shard?.blob ?? null;
 
 /** What a worker carries from round to round: what its training keeps, and the residual of error feedback. */
 export type WorkerState = Kept & { readonly residual?: BlobRef };
@@ -52,11 +52,11 @@ export type TrainedRound = {
   readonly update: BlobRef;
   readonly samples: number;
   readonly kept: WorkerState | null;
-  /** The training may give another update if it is repeated. */
+  /** Names the arithmetic of a training that may give another update if it is repeated, as on an accelerator. */
   readonly numerics?: string;
   /** Once the update is compressed: the residual that went into it. */
   readonly compressed?: { readonly residualBefore: BlobRef | null };
-  /** With secure sums: what it trained on. After a restart the round may be opened with another model. */
+  /** With secure sums: the model that the worker trained on. After a restart the round may be opened with another model. */
   readonly basis?: Basis;
   /** The metrics for the `client-trained` observation. */
   readonly figures: Readonly<Record<string, number>>;
@@ -78,60 +78,64 @@ export type SiteEvaluation = {
 
 export interface WorkerContext extends WithPresence, HostSettings {
   readonly options: TrainingOptions;
-  /** The round after whose update it leaves; null when it stays. */
+  /** The round after whose update the worker leaves; null if it stays. */
   readonly leaveAfterRound: number | null;
+  /** The aggregator that serves this worker: it gets the heartbeats and the updates. */
   readonly aggregator: NodeId | null;
   /** Aggregators that have failed to answer since the last answer from any. */
   readonly avoided: readonly NodeId[];
-  /** Redirects that were followed in the present try. */
+  /** Redirects that were followed in the present attempt. */
   readonly redirects: number;
-  /** The aggregator that receives the digest of its update. */
+  /** A second aggregator, which receives the digest of the update. */
   readonly witness: NodeId | null;
-  /** Null until one is given; a worker of the quadratic model holds one without data. */
+  /** The worker's shard; null until it is given one. For the quadratic model, a shard has no data. */
   readonly held: StoredShard | null;
   /** Attempts of the current request, from 1; the count continues from seeking an aggregator through joining. */
   readonly attempt: number;
-  /** The newest round that it was told of, and its model. */
+  /** The newest round that was opened for this worker, and the model of that round. */
   readonly round: number;
   readonly weights: BlobRef | null;
   /** What the strategy's server sent with that model. */
   readonly broadcast?: BlobRef;
-  /** Its strategy's state, its personal layers and its residual, on which the next round builds. */
+  /** The strategy's state, the personal layers and the residual, on which the next round builds. */
   readonly kept?: WorkerState | null;
-  /** Its last training, where that gave more than an update. */
+  /** The result of the last training, if that needed further steps (training.ts). */
   readonly trained?: TrainedRound;
-  /** The sealed rows that its owner enrolled. */
+  /** The sealed rows that the node's owner has enrolled. */
   readonly enrolled?: BlobRef;
-  /** What its vault opened for a round, until the training ends. */
+  /** The rows that the vault has opened for a round. They are dropped when the training ends. */
   readonly opened?: Opened | null;
-  /** What its vault has counted for the artifact. */
+  /** What the vault has counted as spent of the privacy budget. The finished model states it. */
   readonly spending?: OwnSpending;
-  /** Its update of that round, once it is computed. */
+  /** The update of the present round, once it may be sent, and its weight. */
   readonly update: BlobRef | null;
   readonly samples: number;
   /** Why there will be no update in this round; null while one is still possible. */
   readonly failure: string | null;
-  /** That update on the way to its aggregator, and how long updates take there; null before the first. */
+  /** The transfer of the update, while the worker waits for a receipt. */
   readonly submitted: (Transfer & { readonly to: NodeId }) | null;
+  /** How long updates take to reach the aggregator; null until one has been measured. */
   readonly pace: Pace | null;
   /** Heartbeats since an aggregator said anything. */
   readonly unheard: number;
-  /** Whether it is asking other aggregators which one serves it, because its aggregator is silent. */
+  /** Whether the worker is about to ask another aggregator which one serves it, because its own is silent. */
   readonly wondering: boolean;
-  /** The newest round in which its update was acknowledged. */
+  /** The newest round in which the worker's update was acknowledged. */
   readonly answered: number;
   readonly heartbeats: number;
-  /** The last round that it refused while `round` was 0, because its disk knows a later one. */
+  /** The last round that the worker refused after a restart, because its disk knows a later one. */
   readonly refusedRound?: number;
-  /** Only with `selection.devices`. */
+  /** The last report of the worker's device; only with `selection.devices`. */
   readonly device?: DeviceReport;
   /** Only of a site that tries its trainer on made-up rows (trial.ts). */
   readonly trial?: 'running' | 'passed' | 'failed';
-  /** Only where rounds wait for workers that compute. */
+  /** Whether a training runs; only where rounds wait for workers that still compute. */
   readonly isTraining?: boolean;
-  /** Only of a site: its newest evaluation, the model that it has asked for, and the round of its finished model. */
+  /** The site's newest evaluation of a committed model. */
   readonly evaluation?: SiteEvaluation;
+  /** The model that the site has asked for. The site does not ask again before `untilUs`. */
   readonly wanted?: SiteRequest & { readonly untilUs: Micros };
+  /** The round of the finished model that the site has received. */
   readonly keptRound?: number;
 }
 
@@ -141,7 +145,14 @@ export type WorkerArguments = GuardArguments<WorkerContext, WorkerEvent>;
 /** The shard is on disk, so the worker takes part from now on. */
 export type ShardHeld = { readonly type: 'ShardHeld' };
 
-export function firstContext(input: StartInput): WorkerContext {
+/** The fields that any answer of an aggregator resets. Spread them last, because V8 is slow to add fields to a copy. */
+export const afterAnAnswer = { unheard: 0, wondering: false, avoided: [], redirects: 0 } as const;
+
+/** The aggregator that serves a worker which has found one. */
+export const aggregatorOf = ({ aggregator }: WorkerContext): NodeId =>
+  present(aggregator, 'the aggregator of a worker');
+
+export function firstWorkerContext(input: StartInput): WorkerContext {
   const { leaveAfterRound } = input.config[workerSection.key] as { leaveAfterRound: number | null };
   const options = trainingOptionsOf(input.config);
   const presence = firstPresence(input);
@@ -188,17 +199,18 @@ export const workerSection: SectionDefinition = {
 };
 
 /** Whether the worker protects its update. A site asks its vault before it trains even if it does not. */
-export const isPrivate = ({ options }: WorkerContext): boolean =>
+export const protectsUpdate = ({ options }: WorkerContext): boolean =>
   (options.consent ?? options.privacy ?? options.secureAggregation) !== undefined;
 
+/** The round and the model that an update belongs to. */
 export const basisOf = ({ round, weights, broadcast }: WorkerContext): Basis => ({
   round,
   model: present(weights, 'the model of the round').blob,
   broadcast: broadcast?.blob ?? '',
 });
 
-/** The worker as the local learner sees it. */
-export function siteOf(context: WorkerContext): Site {
+/** The worker as the functions of protocols/learning/learner take it, which all ways of training share. */
+export function learnerSiteOf(context: WorkerContext): Site {
   const { presence, options, enrolled, held } = context;
   const sealedRows = options.consent?.rows === 'enrolled' ? enrolled : held?.sealed?.rows;
   return { self: presence.self, options, host: context, sealedRows: sealedRows ?? null };

@@ -1,25 +1,16 @@
 /**
  * A worker in a private training: it keeps its rows sealed, asks its vault before each training, masks its update, and
- * answers the leader's requests for the secure sum. The vault decides all that concerns secrets
- * (protocols/learning/private-training/worker-acts).
+ * answers the leader's requests for the secure sum.
+ *
+ * The vault decides all that concerns secrets (protocols/learning/private-training/worker-acts.ts). An action here asks
+ * it with `step.vault` and a ticket. The answer is the next event, and the chart's guards tell answers apart by the ticket.
  */
-import {
-  act,
-  compute,
-  observe,
-  record,
-  reject,
-  save,
-  stampOf,
-  vault,
-  type Effects,
-} from '../../../authoring/actors/define.ts';
 import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import type { VaultCall, VaultEvent } from '../../../kernel/vault.ts';
+import type { VaultCall } from '../../../kernel/vault.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';
 import { describePublicly } from '../../../ml/training/public-failures.ts';
@@ -47,26 +38,27 @@ import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import {
   basisOf,
   shardKey,
-  siteOf,
+  learnerSiteOf,
   type StoredShard,
   type WorkerArguments,
   type WorkerContext,
   type WorkerEvent,
 } from './context.ts';
-import { sendOut } from './site-gate.ts';
+import type { EventOf, WorkerStep } from './step.ts';
 import { trainingInput, trainTask } from './training.ts';
 
-type Asked = Place & { readonly from: NodeId };
+type VaultAnswer = EventOf<'vaultDone' | 'vaultRefused'>;
 
-const isOfVault = (event: WorkerEvent): event is Extract<WorkerEvent, VaultEvent> =>
+/** The ticket of a step of the secure sum: who has asked, and for which step. All other tickets are strings. */
+type SumTicket = Place & { readonly from: NodeId };
+
+const isOfVault = (event: WorkerEvent): event is VaultAnswer =>
   event.type === 'vaultDone' || event.type === 'vaultRefused';
 const ticketOf = (event: WorkerEvent): Value | undefined => (isOfVault(event) ? event.ticket : undefined);
 const hasTicket =
   (...tickets: readonly string[]) =>
   ({ event }: WorkerArguments): boolean =>
     tickets.includes(ticketOf(event) as string);
-const resultOf = <Result>(event: WorkerEvent): Result =>
-  (event.type === 'vaultDone' ? event.results.at(-1) : null) as Result;
 
 export const isSealing = hasTicket('seal');
 export const isWithdrawal = hasTicket('withdraw');
@@ -78,77 +70,79 @@ export const sumsSecurely = ({ context }: WorkerArguments): boolean => context.o
 
 export const isRevocation = ({ event }: WorkerArguments): boolean => isOfVault(event) && endsRevocation(event);
 
-/** A refusal that the disk caused may not recur. */
-export const diskRefused = (given: WorkerArguments): boolean =>
-  given.event.type === 'vaultRefused' &&
-  given.event.call < 0 &&
-  ![isOfSum, isRevocation, isCounting].some((is) => is(given));
+/** Whether the vault could not save what joining or a round needs. Unlike other refusals, that one may not recur. */
+export function diskRefused(given: WorkerArguments): boolean {
+  const hasDiskFailed = given.event.type === 'vaultRefused' && given.event.call < 0;
+  return hasDiskFailed && !isOfSum(given) && !isRevocation(given) && !isCounting(given);
+}
 
 // Keeping rows.
 
-/** Restores the enrolled rows, and asks the vault what has been spent. */
-export const restoreEnrolled = act<WorkerContext, WorkerEvent>(({ context, event }) => {
-  const enrolled = event.type === 'restored' ? (event.records[personalRowsKey] as BlobRef | undefined) : undefined;
-  return { ...(enrolled && { context: { enrolled } }), commands: requestSpending(siteOf(context), false) };
-});
-
-/**
- * No plaintext reaches the disk. Rows that are sealed stay, so that another share cannot bring other persons or fresh
- * budgets.
- */
-export function storePrivately(context: WorkerContext, event: WorkerEvent): Effects<WorkerContext> {
-  const held = present(context.held, 'the shard to be saved');
-  if (context.options.consent?.rows === 'dealt' && held.sealed === undefined) {
-    return { commands: [vault('seal', sealingCall(siteOf(context), stampOf(event).at, held.shard))] };
-  }
-  return saving({ ...held, shard: null });
+/** Restores the enrolled rows, and asks the vault how much of the privacy budget has been spent. */
+function restoreEnrolled(step: WorkerStep, { records }: EventOf<'restored'>): void {
+  const enrolled = records[personalRowsKey] as BlobRef | undefined;
+  if (enrolled) step.set({ enrolled });
+  step.issue(...requestSpending(learnerSiteOf(step.state), false));
 }
 
-const saving = (held: StoredShard): Effects<WorkerContext> => ({ context: { held }, commands: [save(shardKey, held)] });
+/**
+ * Saves the shard under `consent`, where no plaintext may reach the disk, so the vault seals the rows first. Rows that
+ * are sealed already stay, so that another shard cannot bring other persons or fresh budgets.
+ */
+export function storePrivately(step: WorkerStep): void {
+  const held = present(step.state.held, 'the shard to be saved');
+  const needsSealing = step.state.options.consent?.rows === 'dealt' && held.sealed === undefined;
+  if (needsSealing) step.vault('seal', sealingCall(learnerSiteOf(step.state), step.at, held.shard));
+  else saveWithoutPlaintext(step, held);
+}
 
-export const saveSealed = act<WorkerContext, WorkerEvent>(({ context, event }) => {
-  const held = present(context.held, 'the shard that was sealed');
-  return saving({
-    ...held,
-    shard: null,
-    sealed: { rows: resultOf<BlobRef | null>(event), of: held.shard?.blob ?? null },
-  });
-});
+function saveSealed(step: WorkerStep, event: VaultAnswer): void {
+  const held = present(step.state.held, 'the shard that was sealed');
+  const rows = event.type === 'vaultDone' ? (event.results.at(-1) as BlobRef | null) : null;
+  saveWithoutPlaintext(step, { ...held, sealed: { rows, of: held.shard?.blob ?? null } });
+}
 
-// A revocation while the worker runs.
+function saveWithoutPlaintext(step: WorkerStep, stored: StoredShard): void {
+  const held = { ...stored, shard: null };
+  step.set({ held });
+  step.save(shardKey, held);
+}
 
-export const revoke = act<WorkerContext, WorkerEvent>(({ context: { enrolled, held }, event }) => {
-  if (event.type !== 'operation') return {};
-  return { commands: [beginRevocation(enrolled ?? held?.sealed?.rows ?? null, event, event.at)] };
-});
+// A person revokes a consent while the worker runs, through the operation `privacy.revoke`.
 
-/** Also drops the round's plaintext, so that a second attempt opens the rows again. */
-export const answerRevocation = act<WorkerContext, WorkerEvent>(({ context: { round, opened }, event }) => {
-  const commands = isOfVault(event) ? finishRevocation(round, event) : [];
-  if (!opened?.rows || !('persons' in opened.rows)) return { commands };
-  const { persons } = opened.rows;
-  return { context: { opened: { ...opened, rows: null, paid: { persons } } }, commands };
-});
+function revokeConsent(step: WorkerStep, operation: EventOf<'operation'>): void {
+  const { enrolled, held } = step.state;
+  step.issue(beginRevocation(enrolled ?? held?.sealed?.rows ?? null, operation, step.at));
+}
 
-// Spending.
+/** Ends the operation. Also drops the round's plaintext, so that a second attempt opens the rows without the person. */
+function answerRevocation(step: WorkerStep, event: VaultAnswer): void {
+  const { round, opened } = step.state;
+  step.issue(...finishRevocation(round, event));
+  if (!opened?.rows || !('persons' in opened.rows)) return;
+  step.set({ opened: { ...opened, rows: null, paid: { persons: opened.rows.persons } } });
+}
 
+// Counting what the worker has spent of its privacy budget.
+
+/** The persons whose budget an earlier attempt at this round has charged already. */
 const paidOf = ({ opened, round }: WorkerContext): Access['paid'] =>
   opened?.round === round ? opened.paid : undefined;
 
+/** The calls that add this round to the vault's count; none if an earlier attempt has added it. */
 function countingCalls(context: WorkerContext): VaultCall[] {
   const { options, round } = context;
   // Only sites are told of a training's end.
   const isFinished = options.sites === undefined && round > 1 && round === options.rounds;
   return paidOf(context)
     ? []
-    : spendingCalls(siteOf(context), { steps: options.privacy?.steps ?? 0, round, isFinished });
+    : spendingCalls(learnerSiteOf(context), { steps: options.privacy?.steps ?? 0, round, isFinished });
 }
 
-const countIn = (event: WorkerEvent): Pick<WorkerContext, 'spending'> =>
-  event.type === 'vaultDone' ? { spending: event.results[0] as OwnSpending } : {};
-
-/** Takes the vault's answer to `requestSpending`. */
-export const takeSpending = act<WorkerContext, WorkerEvent>(({ event }) => ({ context: countIn(event) }));
+/** Takes the vault's count, which is the first result of each request that counts. */
+function takeSpending(step: WorkerStep, event: VaultAnswer): void {
+  if (event.type === 'vaultDone') step.set({ spending: event.results[0] as OwnSpending });
+}
 
 /** The spending that goes with an update. Earlier releases reject it, so it is left out if the round implies it. */
 export function statedSpending({ spending, round, options }: WorkerContext): Spending {
@@ -159,53 +153,53 @@ export function statedSpending({ spending, round, options }: WorkerContext): Spe
 
 // Training.
 
-const accessOf = (context: WorkerContext, event: WorkerEvent): Access => ({
-  site: siteOf(context),
-  round: context.round,
-  key: `round-${context.round}`,
-  input: trainingInput(context),
-  clock: stampOf(event),
-  callsWithCharge: [
-    ...countingCalls(context),
-    ...(context.options.secureAggregation ? [checkSum.call(basisOf(context))] : []),
-  ],
-  paid: paidOf(context),
-  ticketOf: (stage) => (stage === 'withdrawals' ? 'withdraw' : 'open'),
-});
+/** This round's training, as protocols/learning/learner/row-access.ts takes it. */
+function accessOf(step: WorkerStep): Access {
+  const { state } = step;
+  const sumChecks = state.options.secureAggregation ? [checkSum.call(basisOf(state))] : [];
+  return {
+    site: learnerSiteOf(state),
+    round: state.round,
+    key: `round-${state.round}`,
+    input: trainingInput(state),
+    clock: step,
+    callsWithCharge: [...countingCalls(state), ...sumChecks],
+    paid: paidOf(state),
+    ticketOf: (stage) => (stage === 'withdrawals' ? 'withdraw' : 'open'),
+  };
+}
 
-/** Hands the round to the learner. */
-export const trainPrivately = (context: WorkerContext, event: WorkerEvent): Effects<WorkerContext> => ({
-  commands: [beginAccess(accessOf(context, event), context.opened)],
-});
+/** Begins a training in stages: the vault applies withdrawn consents, then charges and opens the rows, then a task runs. */
+export function trainPrivately(step: WorkerStep): void {
+  step.issue(beginAccess(accessOf(step), step.state.opened));
+}
 
-/** Hands the vault's answer to the learner. */
-export const continueTraining = act<WorkerContext, WorkerEvent>(({ context, event }) => {
-  const stage = isWithdrawal({ context, event }) ? 'withdrawals' : 'opening';
-  const { commands, opened } = continueAccess(accessOf(context, event), stage, resultOf(event));
-  if (opened === undefined) return { commands };
-  return { commands, context: { opened, ...(countingCalls(context).length > 0 && countIn(event)) } };
-});
+/** Takes the vault's answer to one of those stages, and begins the next. */
+function continueTraining(step: WorkerStep, event: EventOf<'vaultDone'>): void {
+  const stage = event.ticket === 'withdraw' ? 'withdrawals' : 'opening';
+  const { commands, opened } = continueAccess(accessOf(step), stage, event.results.at(-1) as Value);
+  step.issue(...commands);
+  if (opened === undefined) return;
+  if (countingCalls(step.state).length > 0) takeSpending(step, event);
+  step.set({ opened });
+}
 
-export const noteRefusal = act<WorkerContext, WorkerEvent>(({ context: { round }, event }) =>
-  event.type === 'vaultRefused'
-    ? { commands: [observe('release-refused', { round, reason: describeActRefusal(event.reason) })] }
-    : {},
-);
+function noteRefusal(step: WorkerStep, { reason }: EventOf<'vaultRefused'>): void {
+  step.observe('release-refused', { round: step.state.round, reason: describeActRefusal(reason) });
+}
 
 /**
  * Why there is no update, as the aggregators are told it. The reason of a task may quote the data, so it stays in the
  * worker's log. `trainer` is the name of the round's trainer, should the model have one.
  */
-export function failureWords(
-  event: Extract<WorkerEvent, { type: 'computeFailed' | 'vaultRefused' }>,
-  trainer?: string,
-): string {
+export function publicFailureReason(event: EventOf<'computeFailed' | 'vaultRefused'>, trainer?: string): string {
   return event.type === 'vaultRefused' ? describeActRefusal(event.reason) : describePublicly(event.reason, trainer);
 }
 
 /**
- * A crafted model or rate can make one row fail a training, and neither the noise of DP-FedAvg nor the masks that an
- * owner requires would cover the refusal. Masks hide a zero update only if it weighs as much as a real one.
+ * Whether the site sends an update of zero when its training fails. A crafted model or rate can make a single row fail a
+ * training, so a refusal would reveal that row, in spite of the noise of DP-FedAvg or the masks that an owner requires.
+ * Masks hide a zero update only if it weighs as much as a real one.
  */
 export function hidesFailures({ options, requiresMasks }: WorkerContext): boolean {
   if (options.sites === undefined || followsNoPolicy(options)) return false;
@@ -219,65 +213,91 @@ export function mustHideFailure({ context, event }: WorkerArguments): boolean {
   return hasFailed && hidesFailures(context);
 }
 
-export const takeZeroUpdate = act<WorkerContext, WorkerEvent>(({ context: { options, round, presence } }) => {
+function computeZeroUpdate(step: WorkerStep): void {
+  const { options, round, presence } = step.state;
   const warning = `a training of ${presence.self} has failed, and counts as an update of zero, which the others cannot tell`;
   const input = {
     length: parameterCount(options.model) * vectorsOfUpdate(options),
     samples: Math.max(siteDataOf(options).samples, policyOf(options).personsMin),
   };
-  return {
-    commands: [record('failure-hidden', { round, warning }), compute(zeroUpdateTask.name, `round-${round}`, input)],
-  };
-});
+  step.observe('failure-hidden', { round, warning });
+  step.compute(zeroUpdateTask.name, `round-${round}`, input);
+}
 
 // Masking.
 
-export const mask = act<WorkerContext, WorkerEvent>(({ context }) => {
-  const { update, samples, basis = basisOf(context) } = present(context.trained, 'the result of a training');
-  const { model, privacy = null } = context.options;
+function askVaultToMask(step: WorkerStep): void {
+  const { options, trained, epsilonMax } = step.state;
+  const { update, samples, basis = basisOf(step.state) } = present(trained, 'the result of a training');
+  const { model, privacy = null } = options;
   const unreleased = privacy?.mechanism === 'dp-fedavg' ? unreleasedRangesOf(model) : [];
-  const masking = { ...basis, update, samples, privacy, ...(unreleased.length > 0 && { unreleased }) };
-  const alone = typeof context.epsilonMax === 'number' && { addsWholeNoise: true };
-  return { commands: [vault('mask', maskUpdate.call({ ...masking, ...alone, ...unitField(context.options) }))] };
-});
+  const input = {
+    ...basis,
+    update,
+    samples,
+    privacy,
+    ...(unreleased.length > 0 && { unreleased }),
+    // A site with a limit of its own does not rely on the noise of the others.
+    ...(typeof epsilonMax === 'number' && { addsWholeNoise: true }),
+    ...unitField(options),
+  };
+  step.vault('mask', maskUpdate.call(input));
+}
 
 /** The worker sends these same bytes to every aggregator that asks in this round. */
-export const takeMasked = act<WorkerContext, WorkerEvent>(({ context: { trained, round }, event }) => ({
-  context: { trained: { ...present(trained, 'the result of a training'), update: resultOf<BlobRef>(event) } },
-  commands: [observe('update-masked', { round })],
-}));
+function takeMasked(step: WorkerStep, { results }: EventOf<'vaultDone'>): void {
+  const trained = present(step.state.trained, 'the result of a training');
+  step.set({ trained: { ...trained, update: results.at(-1) as BlobRef } });
+  step.observe('update-masked', { round: step.state.round });
+}
 
 // The secure sum.
 
 /** A worker that could not release an update says so at the first step, so that no other worker masks with it. */
-export const askVaultForAnswer = act<WorkerContext, WorkerEvent>(({ context, event }) => {
-  if (event.type !== 'SumAsked') return {};
-  const { from, message: request } = event;
-  const { secureAggregation } = context.options;
-  if (secureAggregation === undefined || parseNodeId(from)?.role !== 'aggregator') {
-    return { commands: [reject('foreignSum', { from })] };
+function askVaultForAnswer(step: WorkerStep, { from, message: request }: EventOf<'SumAsked'>): void {
+  const { options, presence, trainingNumber } = step.state;
+  if (options.secureAggregation === undefined || parseNodeId(from)?.role !== 'aggregator') {
+    return step.reject('foreignSum', from);
   }
-  const { round, attempt, step } = request;
-  const training = context.trainingNumber !== undefined && { training: context.trainingNumber };
-  const client = { options: secureAggregation, self: context.presence.self, length: maskedLengthOf(context.options) };
-  const checks = step === 'keys' ? checkingCalls(siteOf(context), event) : [];
-  const answering = answerRequest.call({ ...client, request, ...training });
-  return { commands: [vault({ from, round, attempt, step }, ...checks, answering)] };
-});
+  const checks = request.step === 'keys' ? checkingCalls(learnerSiteOf(step.state), step) : [];
+  const answering = answerRequest.call({
+    options: options.secureAggregation,
+    self: presence.self,
+    length: maskedLengthOf(options),
+    request,
+    ...(trainingNumber !== undefined && { training: trainingNumber }),
+  });
+  const ticket: SumTicket = { from, round: request.round, attempt: request.attempt, step: request.step };
+  step.vault(ticket, ...checks, answering);
+}
 
-export const answerSum = act<WorkerContext, WorkerEvent>(({ context, event }) => {
-  const { from, ...place } = ticketOf(event) as Asked;
+/** Passes the vault's answer, or its refusal, on to the aggregator that has asked. */
+function answerSum(step: WorkerStep, event: VaultAnswer): void {
+  const { from, ...place } = event.ticket as SumTicket;
   if (event.type === 'vaultRefused') {
-    if (event.reason === 'staleSum') return { commands: [reject(event.reason, { from })] };
+    if (event.reason === 'staleSum') return step.reject(event.reason, from);
     const declined = { ...place, reason: describeActRefusal(event.reason) };
-    return {
-      commands: [observe('sum-declined', declined), ...sendOut(context, from, { kind: 'SumDeclined', ...declined })],
-    };
+    step.observe('sum-declined', declined);
+    return step.send(from, { kind: 'SumDeclined', ...declined });
   }
-  const { body, revealed } = resultOf<ClientAnswer>(event);
-  const reply = sendOut(context, from, { kind: 'SumAnswered', ...place, body });
-  return {
-    commands:
-      revealed === undefined ? reply : [observe('shares-revealed', { round: place.round, ...revealed }), ...reply],
-  };
-});
+  const { body, revealed } = event.results.at(-1) as ClientAnswer;
+  if (revealed !== undefined) step.observe('shares-revealed', { round: place.round, ...revealed });
+  step.send(from, { kind: 'SumAnswered', ...place, body });
+}
+
+/** The actions of this file, under their names in the chart. */
+export const privacyActions = {
+  restoreEnrolled,
+  saveSealed,
+  revoke: revokeConsent,
+  answerRevocation,
+  takeSpending,
+  openRows: continueTraining,
+  trainOnOpened: continueTraining,
+  noteRefusal,
+  takeZeroUpdate: computeZeroUpdate,
+  mask: askVaultToMask,
+  takeMasked,
+  askVaultForAnswer,
+  answerSum,
+};

@@ -1,6 +1,11 @@
-/** The guards, delays and actions of the worker's chart, under the names by which the chart refers to them. */
+/**
+ * The guards, delays and actions of the worker's chart, under the names by which the chart refers to them.
+ *
+ * Traces and checkpoints contain these names, so they never change, even where the function behind one has a better name.
+ */
 import { roleSetup } from '../../../authoring/actors/define.ts';
 import { perhapsLater, perhapsSooner, periodMs, retryDelayMs } from '../../../authoring/actors/delays.ts';
+import { stepActions } from '../../../authoring/actors/step-actions.ts';
 import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
@@ -9,87 +14,43 @@ import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { trainPrivatelyTask, zeroUpdateTask } from '../../../protocols/learning/private-training/tasks.ts';
 import { redirectsAtOnceMax } from '../../../protocols/learning/training/rules.ts';
 import { isUnderWay, retransmissionTimeoutUs } from '../../../protocols/learning/training/transfers.ts';
-import { takeReading } from '../device-reports.ts';
 import { presenceDelays } from '../presence.ts';
+import { compressionActions, hasUpdateToCompress, isCompression } from './compressing.ts';
 import {
-  askAnother,
-  askToJoin,
-  askWhoServes,
-  avoidAggregator,
-  beat,
-  chooseAggregator,
-  confirm,
-  confirmAgain,
-  giveUpRound,
-  noteLostUpdate,
-  noteReceipt,
-  recordFailure,
-  refuseStale,
-  sayGoodbye,
-  saveShard,
-  seek,
-  submit,
-  takeRecords,
-  takeRound,
-  takeServer,
-  takeShare,
-  takeUpdate,
-  tellFailedTrial,
-  train,
-  tryAnew,
-  turnTo,
-  confirmReach,
-} from './actions.ts';
-import { compress, hasUpdateToCompress, isCompression, restoreResidual, takeCompressed } from './compressing.ts';
-import {
-  holdingOf,
+  heldDigestOf,
   shardKey,
   storedShardOf,
   type WorkerArguments,
   type WorkerContext,
   type WorkerEvent,
 } from './context.ts';
+import { isSiteRefused, joiningActions } from './joining.ts';
 import {
-  answerRevocation,
-  answerSum,
-  askVaultForAnswer,
-  continueTraining,
   diskRefused,
+  isCounting,
   isMasking,
   isOfSum,
   isOpening,
   isRevocation,
-  isCounting,
   isSealing,
   isWithdrawal,
-  mask,
   mustHideFailure,
-  noteRefusal,
-  restoreEnrolled,
-  takeSpending,
-  revoke,
-  saveSealed,
+  privacyActions,
   sumsSecurely,
-  takeMasked,
-  takeZeroUpdate,
 } from './privacy.ts';
-import { errandActions, isSiteEvaluation } from './site-errands.ts';
-import { isSiteRefused, noteSiteRefusal, tellSiteRefusal } from './site-refusal.ts';
+import { roundActions } from './rounds.ts';
+import { isSiteEvaluation, siteRequestActions } from './site-requests.ts';
+import { WorkerStep } from './step.ts';
 import {
-  evaluate,
-  givesMore,
+  needsFurtherSteps,
   hasModelToEvaluate,
   hasStateToSave,
-  isEvaluation,
+  isLocalEvaluation,
   isSaveOfRound,
-  releaseUpdate,
-  restoreTrained,
-  saveTrained,
-  takeEvaluation,
-  takeTrained,
+  trainingActions,
   trainTask,
 } from './training.ts';
-import { beginTrial, endTrial, isTrial } from './trial.ts';
+import { isTrial, trialActions } from './trial.ts';
 
 /** Unanswered heartbeats after which the worker asks other aggregators which one serves it. */
 const heartbeatsUnheardMax = 5;
@@ -122,6 +83,7 @@ const isTrainingOfRound = ({ context, event }: WorkerArguments): boolean =>
   [trainTask, trainPrivatelyTask.name, zeroUpdateTask.name].includes(event.task) &&
   event.key === `round-${context.round}`;
 
+/** Whether a restarted worker is asked for the round whose update it has on disk. */
 const reopensSavedRound = (given: WorkerArguments): boolean =>
   given.context.round === 0 && roundOpenedBy(given) === given.context.trained?.round;
 
@@ -162,8 +124,10 @@ const guards = {
     event.type === 'restored' && storedShardOf(event.records) !== undefined && !buggify(event.dice, 'share dropped'),
   foundSomebody: ({ event }: WorkerArguments) => event.type === 'PeersFound' && event.message.peers.length > 0,
   isFromCommittee: ({ event }: WorkerArguments) => 'from' in event && isAggregator(event.from),
+  // Whether a redirect may be followed at once. Aggregators that disagree could send a worker in circles.
   leadsOn: ({ context, event }: WorkerArguments) =>
     event.type === 'Redirected' && isAggregator(event.from) && context.redirects < redirectsAtOnceMax,
+  // In these names, the server is the aggregator that serves this worker.
   isToItsServer: ({ context, event }: WorkerArguments) =>
     event.type === 'Redirected' && isAggregator(event.from) && event.message.to === context.aggregator,
   isLinkToServer: ({ context, event }: WorkerArguments) =>
@@ -173,31 +137,32 @@ const guards = {
   bringsShare: ({ context, event }: WorkerArguments) =>
     event.type === 'JoinAccepted' &&
     isAggregator(event.from) &&
-    (!event.message.kept || holdingOf(context.held) !== null),
+    (!event.message.kept || heldDigestOf(context.held) !== null),
   isEmptyShare: ({ event }: WorkerArguments) =>
     event.type === 'JoinAccepted' && isAggregator(event.from) && event.message.samples === 0,
-  // Every fourth try asks the bootstraps again, in case the aggregator has changed.
+  // Every fourth attempt asks the bootstraps again, in case the aggregator has changed.
   shouldLookElsewhere: ({ context }: WorkerArguments) => context.attempt % 4 === 0,
   isShard,
   rejoinsWithUpdate,
-  // After a restart only its disk knows which rounds it has trained in.
+  // After a restart, only the disk knows which rounds the worker has trained in.
   opensNewRound: (given: WorkerArguments) =>
     roundOpenedBy(given) > Math.max(given.context.round, given.context.trained?.round ?? 0),
   reopensSavedRound,
   repeatsRound,
   ...privacyGuards,
   ...compressionGuards,
-  // Do not resend while the update is in flight: the aggregator may just not have received it yet.
+  // Whether the round is opened again although its update is ready. An update that is still in flight is not resent.
   repeatsAnswered: ({ context, event }: WorkerArguments) =>
     repeatsRound({ context, event }) && context.update !== null && !isOnItsWay({ context, event }),
   isUnheard: ({ context }: WorkerArguments) => context.unheard >= heartbeatsUnheardMax,
   isWondering: ({ context }: WorkerArguments) => context.wondering,
   isTrainingOfRound,
   isSiteRefused,
+  // Whether a site's trainer has counted more samples than the scenario allows, or fewer than the policy requires.
   gaveUnfitCount: (given: WorkerArguments) => isTrainingOfRound(given) && isSiteRefused(given),
-  gaveMoreThanUpdate: (given: WorkerArguments) => givesMore(given) && isTrainingOfRound(given),
+  gaveMoreThanUpdate: (given: WorkerArguments) => needsFurtherSteps(given) && isTrainingOfRound(given),
   hasModelToEvaluate,
-  isEvaluation,
+  isEvaluation: isLocalEvaluation,
   hasStateToSave,
   isSiteEvaluation,
   isSaveOfRound,
@@ -210,63 +175,18 @@ const guards = {
     context.round >= context.leaveAfterRound,
 };
 
-const actions = {
-  ...errandActions,
-  beginTrial,
-  endTrial,
-  tellFailedTrial,
-  noteSiteRefusal,
-  tellSiteRefusal,
-  takeRecords,
-  seek,
-  chooseAggregator,
-  askToJoin,
-  takeShare,
-  saveShard,
-  confirm,
-  confirmAgain,
-  avoidAggregator,
-  turnTo,
-  tryAnew,
-  askWhoServes,
-  askAnother,
-  beat,
-  takeRound,
-  takeServer,
-  train,
-  takeUpdate,
-  recordFailure,
-  giveUpRound,
-  submit,
-  noteLostUpdate,
-  noteReceipt,
-  sayGoodbye,
-  refuseStale,
-  restoreTrained,
-  takeTrained,
-  evaluate,
-  takeEvaluation,
-  saveTrained,
-  releaseUpdate,
-  restoreEnrolled,
-  takeSpending,
-  revoke,
-  saveSealed,
-  openRows: continueTraining,
-  trainOnOpened: continueTraining,
-  noteRefusal,
-  mask,
-  takeMasked,
-  takeZeroUpdate,
-  askVaultForAnswer,
-  answerRevocation,
-  answerSum,
-  compress,
-  takeCompressed,
-  restoreResidual,
-  takeReading,
-  confirmReach,
-};
+const { actions } = stepActions((context: WorkerContext, event: WorkerEvent) => new WorkerStep(context, event));
+
+/** All actions of the chart, by name. */
+export const workerActions = actions({
+  ...joiningActions,
+  ...roundActions,
+  ...trainingActions,
+  ...compressionActions,
+  ...privacyActions,
+  ...siteRequestActions,
+  ...trialActions,
+});
 
 export function workerSetup() {
   return roleSetup<WorkerContext, WorkerEvent>().extend({
@@ -282,6 +202,6 @@ export function workerSetup() {
         return perhapsSooner(Math.max(usualMs, onItsWayMs), event.dice, 'asked again early');
       },
     },
-    actions,
+    actions: workerActions,
   });
 }

@@ -1,11 +1,10 @@
 /**
- * Optional steps between training and sending the update: a worker evaluates models on its own data, compresses the
- * update (compressing.ts), and saves its own state.
+ * The input of a worker's training, and the optional steps between the training and the submission: the worker evaluates
+ * models on its own data, compresses the update (compressing.ts), and saves its own state.
  *
  * The state is saved together with the update, before the update is sent. A worker that restarts in that round sends
- * the same update again and does not train, so a round advances its state once.
+ * the same update again and does not train, so a round advances the worker's state only once.
  */
-import { act, compute, record, save, type Effects, type IssuedCommand } from '../../../authoring/actors/define.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
@@ -17,14 +16,14 @@ import { measuredFiguresOf } from '../../../protocols/learning/training/site-fig
 import { batchAtSite, batchOfSteps, policyOf, siteDataOf } from '../../../protocols/learning/training/site-options.ts';
 import {
   basisOf,
-  isPrivate,
-  siteOf,
+  protectsUpdate,
+  learnerSiteOf,
   trainedKey,
   type TrainedRound,
   type WorkerArguments,
   type WorkerContext,
-  type WorkerEvent,
 } from './context.ts';
+import type { EventOf, WorkerStep } from './step.ts';
 
 export const trainTask = 'learning/train';
 const evaluateTask = 'learning/evaluate';
@@ -34,7 +33,7 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
   const { model, seed, strategy, clientTest, localSteps, workerMomentum } = options;
   const shard = options.sites ? siteDataOf(options).train : present(held, 'the shard of a worker that trains').shard;
   const { residual: _, ...ofTraining } = kept ?? {};
-  const measure = options.clientMetrics === true ? 'models' : selectionNeedsMetrics(options) && 'training';
+  const measure = whatToMeasure(options);
   const stepping = hyperparametersOf(options, round);
   const { samples, batchMin } = siteDataOf(options);
   // DP-SGD draws its own batches, and so does a trainer that reads the data itself.
@@ -62,64 +61,72 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
   };
 }
 
+function whatToMeasure(options: WorkerContext['options']): 'models' | 'training' | undefined {
+  if (options.clientMetrics === true) return 'models';
+  return selectionNeedsMetrics(options) ? 'training' : undefined;
+}
+
 function planSteps(options: WorkerContext['options'], steps: number, rows: number): ValueMap {
   const batch = batchOfSteps(options, steps);
   return { ...makeStepsInput(steps, batch, rows), batch };
 }
 
-/** Whether a training gave more than an update. */
-export function givesMore({ context, event }: WorkerArguments): boolean {
-  if (isPrivate(context) || (context.options.compression ?? context.options.sites) !== undefined) return true;
+/** Whether the result of a training needs further steps before its update may be sent. */
+export function needsFurtherSteps({ context, event }: WorkerArguments): boolean {
+  if (protectsUpdate(context) || (context.options.compression ?? context.options.sites) !== undefined) return true;
   const { kept, metrics, numerics } = (event.type === 'computed' ? event.result : {}) as Partial<TrainResult>;
   return kept !== undefined || metrics !== undefined || numerics !== undefined;
 }
 
-const finite = (figures: Readonly<Record<string, number>>): Record<string, number> =>
+const finiteFigures = (figures: Readonly<Record<string, number>>): Record<string, number> =>
   Object.fromEntries(Object.entries(figures).filter(([, figure]) => Number.isFinite(figure)));
 
 const trainedOf = ({ trained }: WorkerContext): TrainedRound => present(trained, 'the result of a training');
 
-/** The weight of an update from so many rows, and an observation if not all of them count. */
-function weigh(
-  { options, presence: { self } }: WorkerContext,
-  rows: number,
-): { weight: number; commands: IssuedCommand[] } {
+/** Returns the weight of an update from so many rows. Warns the owner if not all of the rows count. */
+function weighUpdate(step: WorkerStep, rows: number): number {
+  const { options, presence } = step.state;
   const { enrolledWeights, samplesEach = rows } = options;
-  if (enrolledWeights === undefined) return { weight: samplesEach, commands: [] };
-  const counted = rowsMaxOf(enrolledWeights, self);
-  const unit = options.privacy === undefined ? 'rows' : 'persons';
-  const warning = `only ${counted} of ${rows} enrolled ${unit} count in the mean: state them in training.consent.rowsAt`;
-  return {
-    weight: enrolledWeightOf(enrolledWeights, self, rows),
-    commands: rows > counted ? [record('weight-limited', { rows, counted, warning })] : [],
-  };
+  if (enrolledWeights === undefined) return samplesEach;
+  const counted = rowsMaxOf(enrolledWeights, presence.self);
+  if (rows > counted) {
+    const unit = options.privacy === undefined ? 'rows' : 'persons';
+    const warning = `only ${counted} of ${rows} enrolled ${unit} count in the mean: state them in training.consent.rowsAt`;
+    step.observe('weight-limited', { rows, counted, warning });
+  }
+  return enrolledWeightOf(enrolledWeights, presence.self, rows);
 }
 
-export const takeTrained = act<WorkerContext, WorkerEvent>(({ context, event }) => {
-  if (event.type !== 'computed') return {};
-  const { options, round, weights, opened } = context;
-  const { update, samples, loss, kept = null, metrics, own, numerics, report } = event.result as unknown as TrainResult;
-  const shared = present(weights, 'the model of the round');
-  const test = options.sites === undefined ? (own?.test ?? null) : siteDataOf(options).test;
-  const hasTest = test !== null || !options.sites?.format;
-  const toEvaluate =
-    own === undefined || !hasTest
-      ? []
-      : [
-          { name: 'shared', weights: shared, test },
-          { name: 'personal', ...own, test },
-        ];
-  const figures = finite({ rate: hyperparametersOf(options, round).rate, loss, ...metrics });
-  const basis = options.secureAggregation && { basis: basisOf(context) };
-  const tag = numerics === undefined ? {} : { numerics };
-  const measured = report && { measured: measuredFiguresOf(report, samples) };
-  const { weight, commands } = weigh(context, samples);
-  const trained = { round, update, samples: weight, kept, figures, toEvaluate, ...basis, ...tag, ...measured };
-  return {
-    context: opened === undefined ? { trained } : { trained, opened: null },
-    commands: [...commands, ...warnOfSmallCount(siteOf(context), samples)],
+/** A worker that has a personal model evaluates that model and the shared one, if it has test rows. */
+function modelsToEvaluate({ options, weights }: WorkerContext, own: TrainResult['own']): TrainedRound['toEvaluate'] {
+  if (own === undefined) return [];
+  const test = options.sites === undefined ? (own.test ?? null) : siteDataOf(options).test;
+  if (test === null && options.sites?.format) return [];
+  return [
+    { name: 'shared', weights: present(weights, 'the model of the round'), test },
+    { name: 'personal', ...own, test },
+  ];
+}
+
+/** Takes the result of a training as `trained`, on which the further steps work, and drops the opened rows. */
+function takeTrained(step: WorkerStep, { result }: EventOf<'computed'>): void {
+  const { options, round, opened } = step.state;
+  const { update, samples, loss, kept = null, metrics, own, numerics, report } = result as unknown as TrainResult;
+  const weight = weighUpdate(step, samples);
+  const trained = {
+    round,
+    update,
+    samples: weight,
+    kept,
+    figures: finiteFigures({ rate: hyperparametersOf(options, round).rate, loss, ...metrics }),
+    toEvaluate: modelsToEvaluate(step.state, own),
+    ...(options.secureAggregation && { basis: basisOf(step.state) }),
+    ...(numerics !== undefined && { numerics }),
+    ...(report && { measured: measuredFiguresOf(report, samples) }),
   };
-});
+  step.set(opened === undefined ? { trained } : { trained, opened: null });
+  step.issue(...warnOfSmallCount(learnerSiteOf(step.state), samples));
+}
 
 // Evaluating.
 
@@ -127,84 +134,88 @@ const evaluationKey = ({ round, toEvaluate }: TrainedRound): string => `${toEval
 
 export const hasModelToEvaluate = ({ context }: WorkerArguments): boolean => trainedOf(context).toEvaluate.length > 0;
 
-export const isEvaluation = ({ context, event }: WorkerArguments): boolean =>
+export const isLocalEvaluation = ({ context, event }: WorkerArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === evaluationKey(trainedOf(context));
 
-export const evaluate = act<WorkerContext, WorkerEvent>(({ context }) => {
-  const { model, seed } = context.options;
-  const { weights, test } = trainedOf(context).toEvaluate[0]!;
-  const place = context.options.sites && { worker: context.presence.self, round: context.round };
-  const input = { model, weights, test, seed, ...place };
-  return { commands: [compute(evaluateTask, evaluationKey(trainedOf(context)), input)] };
-});
+function evaluateNextModel(step: WorkerStep): void {
+  const { options, presence, round } = step.state;
+  const { model, seed } = options;
+  const trained = trainedOf(step.state);
+  const { weights, test } = trained.toEvaluate[0]!;
+  const ofSite = options.sites && { worker: presence.self, round };
+  step.compute(evaluateTask, evaluationKey(trained), { model, weights, test, seed, ...ofSite });
+}
 
 /** A failed evaluation only omits its metrics, which the round does not need. */
-export const takeEvaluation = act<WorkerContext, WorkerEvent>(({ context, event }) => {
-  const trained = trainedOf(context);
+function takeEvaluation(step: WorkerStep, event: EventOf<'computed' | 'computeFailed'>): void {
+  const trained = trainedOf(step.state);
   const [evaluated, ...toEvaluate] = trained.toEvaluate;
-  if (event.type !== 'computed') return { context: { trained: { ...trained, toEvaluate } } };
+  if (event.type !== 'computed') return step.set({ trained: { ...trained, toEvaluate } });
   const { loss, accuracy } = event.result as { readonly loss: number; readonly accuracy: number };
-  const figures = finite({
+  const figures = finiteFigures({
     ...trained.figures,
     [`${evaluated!.name}Loss`]: loss,
     [`${evaluated!.name}Accuracy`]: accuracy,
   });
-  return { context: { trained: { ...trained, toEvaluate, figures } } };
-});
+  step.set({ trained: { ...trained, toEvaluate, figures } });
+}
 
 // Saving.
 
 /**
- * Fresh noise, a revocation, a site's new data or the rounding of an accelerator changes an update, and sending two is
- * equivocation. A worker that masks sends none after a restart.
+ * Whether the worker must save before it submits: it has state of its own, or could not compute the same update again.
+ * Fresh noise, a revocation, a site's new data or the rounding of an accelerator changes an update, and to send two
+ * different updates in a round is equivocation. A worker that masks needs no copy, since it sends none after a restart.
  */
 export function hasStateToSave({ context }: WorkerArguments): boolean {
   const { kept, numerics } = trainedOf(context);
+  if (kept !== null) return true;
   const { consent, privacy, sites, secureAggregation } = context.options;
-  return kept !== null || ((consent ?? privacy ?? sites ?? numerics) !== undefined && secureAggregation === undefined);
+  const mayDiffer = (consent ?? privacy ?? sites ?? numerics) !== undefined;
+  return mayDiffer && secureAggregation === undefined;
 }
 
-/** The disk may still be answering the save of an earlier round. */
+/** Whether the event ends the save of this round. The disk may still be answering the save of an earlier one. */
 export const isSaveOfRound = ({ context, event }: WorkerArguments): boolean =>
   (event.type === 'saved' || event.type === 'saveFailed') &&
   event.key === trainedKey &&
   event.ticket === `round-${context.round}`;
 
-export const saveTrained = act<WorkerContext, WorkerEvent>(({ context }) => ({
-  commands: [save(trainedKey, trainedOf(context), `round-${context.round}`)],
-}));
+function saveTrained(step: WorkerStep): void {
+  step.save(trainedKey, trainedOf(step.state), `round-${step.state.round}`);
+}
 
-export const restoreTrained = act<WorkerContext, WorkerEvent>(({ event }) => {
-  const trained =
-    event.type === 'restored' ? (event.records[trainedKey] as unknown as TrainedRound | undefined) : undefined;
-  return trained === undefined ? {} : { context: { trained, kept: trained.kept } };
-});
+function restoreTrained(step: WorkerStep, { records }: EventOf<'restored'>): void {
+  const trained = records[trainedKey] as unknown as TrainedRound | undefined;
+  if (trained !== undefined) step.set({ trained, kept: trained.kept });
+}
 
-/** The update may be sent, and the next training builds on the state that goes with it. */
-export const releaseUpdate = act<WorkerContext, WorkerEvent>(({ context }): Effects<WorkerContext> => {
-  const { round, update, samples, kept, figures } = trainedOf(context);
-  return {
-    // The weight of a masked update is inside of it.
-    context: {
-      update,
-      samples: context.options.secureAggregation === undefined ? samples : 1,
-      kept,
-      submitted: null,
-      attempt: 0,
-      redirects: 0,
-    },
-    commands: [
-      ...(kept === null ? [] : [record('worker-state-kept', { round, kept })]),
-      ...(context.options.clientMetrics === true ? [record('client-trained', { round, samples, ...figures })] : []),
-      record('update-sent', { round, update: update.blob }),
-    ],
-  };
-});
+/** Makes the update ready to be submitted. The next training builds on the state that goes with this update. */
+function releaseUpdate(step: WorkerStep): void {
+  const { options } = step.state;
+  const { round, update, samples, kept, figures } = trainedOf(step.state);
+  // A masked update was multiplied by its weight before it was masked.
+  const weight = options.secureAggregation === undefined ? samples : 1;
+  step.set({ update, samples: weight, kept, submitted: null, attempt: 0, redirects: 0 });
+  if (kept !== null) step.observe('worker-state-kept', { round, kept });
+  if (options.clientMetrics === true) step.observe('client-trained', { round, samples, ...figures });
+  step.observe('update-sent', { round, update: update.blob });
+}
 
-/** What goes with an update for the selection of workers. */
+/** The metrics that go with an update, if the leader selects workers by their loss. */
 export function selectionMetrics({ options, trained }: WorkerContext): {
   readonly metrics?: { readonly lossRms: number };
 } {
   const lossRms = trained?.figures['lossRms'];
   return lossRms !== undefined && selectionNeedsMetrics(options) ? { metrics: { lossRms } } : {};
 }
+
+/** The actions of this file, under their names in the chart. */
+export const trainingActions = {
+  takeTrained,
+  evaluate: evaluateNextModel,
+  takeEvaluation,
+  saveTrained,
+  restoreTrained,
+  releaseUpdate,
+};

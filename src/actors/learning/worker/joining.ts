@@ -1,0 +1,231 @@
+/**
+ * How a worker joins a training, and stays in touch with the aggregator that serves it.
+ *
+ * The worker asks a bootstrap for the aggregators, asks one of them for a shard of the data, saves the shard, and
+ * confirms that. From then on it sends heartbeats, and looks for another aggregator if its own falls silent.
+ */
+import { present } from '../../../kernel/assert.ts';
+import { choose } from '../../../kernel/draws.ts';
+import { fitReport, reportAfter } from '../../../protocols/device-policy/rules.ts';
+import { whyNoUpdate } from '../../../protocols/learning/learner/releases.ts';
+import { toShortText } from '../../../protocols/learning/training/messages.ts';
+import { rendezvousAvoiding } from '../../../protocols/learning/training/rules.ts';
+import { siteDataOf } from '../../../protocols/learning/training/site-options.ts';
+import { askForPeers } from '../presence.ts';
+import {
+  afterAnAnswer,
+  aggregatorOf,
+  heldDigestOf,
+  shardKey,
+  storedShardOf,
+  type StoredShard,
+  type WorkerArguments,
+  type WorkerContext,
+  type WorkerEvent,
+} from './context.ts';
+import { storePrivately } from './privacy.ts';
+import { reportOngoingWork } from './site-requests.ts';
+import type { EventOf, WorkerStep } from './step.ts';
+
+// Finding an aggregator.
+
+function seekAggregator(step: WorkerStep): void {
+  step.set({ attempt: step.state.attempt + 1 });
+  askForPeers(step, 'aggregator', step.state.attempt);
+}
+
+function chooseAggregator(step: WorkerStep, { message: { peers } }: EventOf<'PeersFound'>): void {
+  // An aggregator that did not answer may be dead or cut off, although bootstraps have yet to notice.
+  const { chosen, avoided } = rendezvousAvoiding(step.state.presence.self, peers, step.state.avoided);
+  step.set({ aggregator: present(chosen, 'an aggregator among those found'), avoided, redirects: 0 });
+  step.observe('peers-found', { role: 'aggregator', peers });
+}
+
+/** Leaves a silent aggregator out of the next choice. That aggregator gets heartbeats until another one is found. */
+function avoidAggregator(step: WorkerStep): void {
+  step.set({ avoided: [...step.state.avoided, aggregatorOf(step.state)] });
+}
+
+/** The target of a redirect may be down, so a redirect does not reset `avoided` and `redirects` as an answer does. */
+function followRedirect(step: WorkerStep, { message }: EventOf<'Redirected'>): void {
+  step.set({ aggregator: message.to, unheard: 0, wondering: false, redirects: step.state.redirects + 1 });
+}
+
+/** Each attempt may follow a limited number of redirects at once. */
+function resetRedirects(step: WorkerStep): void {
+  step.set({ redirects: 0 });
+}
+
+// Getting a shard.
+
+/** Restores the shard from disk, so that no aggregator has to compute or send it again. */
+function restoreShard(step: WorkerStep, { records }: EventOf<'restored'>): void {
+  const held = storedShardOf(records);
+  if (held === undefined) return;
+  step.set({ held, aggregator: held.aggregator });
+  step.observe('worker-resumed', { samples: held.samples });
+}
+
+function askToJoin(step: WorkerStep): void {
+  const attempt = step.state.attempt + 1;
+  step.set({ attempt, submitted: null });
+  reportDevice(step);
+  step.send(aggregatorOf(step.state), { kind: 'JoinRequested', attempt, holding: heldDigestOf(step.state.held) });
+}
+
+/** With `kept`, the message carries no shard, because the worker has that shard on its disk already. */
+function takeShard(step: WorkerStep, { from, message }: EventOf<'JoinAccepted'>): void {
+  const earlier = step.state.held;
+  const held: StoredShard = {
+    aggregator: from,
+    shard: message.kept ? (earlier?.shard ?? null) : message.shard,
+    samples: message.samples,
+    ...(earlier?.sealed && { sealed: earlier.sealed }),
+  };
+  step.set({ held, aggregator: from, ...afterAnAnswer });
+}
+
+function saveShard(step: WorkerStep): void {
+  if (step.state.options.consent !== undefined) return storePrivately(step);
+  step.save(shardKey, present(step.state.held, 'the shard to be saved'));
+}
+
+/** Runs once the shard is on disk, because only then may the aggregator count on this worker. */
+function confirmJoin(step: WorkerStep): void {
+  const { held, attempt, options } = step.state;
+  const given = present(held, 'the shard that was saved').samples;
+  // A site has its own rows. The aggregator's number is only the most samples that the site may claim.
+  const samples = options.sites === undefined ? given : siteDataOf(options).samples;
+  step.set({ attempt: 0, ...afterAnAnswer });
+  step.observe('shard-stored', { samples });
+  step.send(aggregatorOf(step.state), { kind: 'JoinConfirmed', attempt });
+}
+
+/** Answers an aggregator that does not know yet that this worker holds its shard. */
+function confirmAgain(step: WorkerStep, { from, message }: EventOf<'JoinAccepted'>): void {
+  step.set({ aggregator: from, ...afterAnAnswer });
+  step.send(from, { kind: 'JoinConfirmed', attempt: message.attempt });
+}
+
+// A site whose data or count of samples cannot be used says why and leaves, so that the quorum does not count it.
+
+function siteRefusalOf({ options }: WorkerContext, event: WorkerEvent): string | undefined {
+  const trained = event.type === 'computed' ? (event.result as { readonly samples: number }) : undefined;
+  return whyNoUpdate(options, trained?.samples);
+}
+
+/** Whether this site must leave. The event is the save of the worker's admission, or the result of a training. */
+export const isSiteRefused = ({ context, event }: WorkerArguments): boolean =>
+  siteRefusalOf(context, event) !== undefined;
+
+function noteSiteRefusal(step: WorkerStep, event: EventOf<'saved' | 'computed'>): void {
+  const reason = toShortText(present(siteRefusalOf(step.state, event), 'the refusal of a site'));
+  const warning = `this site leaves the training, because ${reason}: correct that, and start the node again`;
+  step.set({ failure: reason, attempt: 0 });
+  step.observe('site-left', { reason, warning });
+}
+
+/** The worker repeats its refusal, because its aggregator may fail before the rest of the committee has heard of it. */
+function tellSiteRefusal(step: WorkerStep, event: WorkerEvent): void {
+  const { attempt, round, failure } = step.state;
+  const aggregator = 'from' in event ? event.from : aggregatorOf(step.state);
+  step.set({ aggregator, attempt: attempt + 1 });
+  step.send(aggregator, { kind: 'WorkerLeft', round, reason: present(failure, 'the refusal of a site') });
+}
+
+// Heartbeats.
+
+/** The report of the device is repeated after so many heartbeats, because a broken link or a restart loses it. */
+export const heartbeatsPerDeviceReport = 8;
+
+/** After so many submissions without a receipt, the worker concludes that it cannot reach its aggregator. */
+const submissionsUnansweredMax = 4;
+
+const nextHeartbeat = ({ heartbeats, round, answered }: WorkerContext) =>
+  ({ kind: 'HeartbeatSent', sequence: heartbeats + 1, round, answered }) as const;
+
+function sendHeartbeat(step: WorkerStep): void {
+  const { heartbeats, unheard } = step.state;
+  step.send(aggregatorOf(step.state), nextHeartbeat(step.state));
+  step.set({ heartbeats: heartbeats + 1, unheard: unheard + 1 });
+  reportFailure(step);
+  if (heartbeats % heartbeatsPerDeviceReport === 0) reportDevice(step);
+  reportOngoingWork(step);
+}
+
+/**
+ * If the worker has given up the present round, sends the reason in an extra heartbeat. Every heartbeat repeats the
+ * reason, because another aggregator may serve the worker by then.
+ */
+export function reportFailure(step: WorkerStep): void {
+  const { failure, heartbeats } = step.state;
+  if (failure === null) return;
+  step.send(aggregatorOf(step.state), { ...nextHeartbeat(step.state), failure });
+  step.set({ heartbeats: heartbeats + 1 });
+}
+
+/** The worker's aggregator has long been silent, so the worker asks a bootstrap for the others. `askAnother` follows. */
+function askWhoServes(step: WorkerStep): void {
+  step.set({ wondering: true });
+  askForPeers(step, 'aggregator', step.state.attempt + step.state.heartbeats);
+}
+
+/**
+ * Sends one heartbeat to another aggregator, which will say who serves this worker. The worker's own aggregator may
+ * just have nothing to say, so it still gets every regular heartbeat until a redirect comes.
+ */
+function askAnother(step: WorkerStep, { message }: EventOf<'PeersFound'>): void {
+  const { aggregator, submitted, round, heartbeats } = step.state;
+  const others = message.peers.filter((peer) => peer !== aggregator);
+  const other = others[choose(step.dice, 'another aggregator', Math.max(1, others.length))];
+  if (other === undefined) return;
+  // A worker that cannot deliver its update claims to be a round behind, so that the other aggregator opens the round
+  // for it, and takes the update.
+  const isStuck = (submitted?.tries ?? 0) >= submissionsUnansweredMax;
+  step.send(other, { ...nextHeartbeat(step.state), round: isStuck ? round - 1 : round });
+  step.set({ wondering: false, heartbeats: heartbeats + 1 });
+}
+
+function confirmReach(step: WorkerStep, { from }: EventOf<'ReachProbed'>): void {
+  step.send(from, { kind: 'ReachConfirmed' });
+}
+
+// Under `selection.devices`, the leader selects the workers of a round by the state of their devices.
+
+/** Tells the aggregator the state of this worker's device, if the worker has read it. */
+export function reportDevice(step: WorkerStep): void {
+  const { device, aggregator, presence } = step.state;
+  if (device === undefined || aggregator === null) return;
+  step.send(aggregator, { kind: 'DeviceReported', worker: presence.self, device });
+}
+
+function takeDeviceReading(step: WorkerStep, { device: reading }: EventOf<'deviceRead'>): void {
+  const { device: earlier, options } = step.state;
+  const device = reportAfter(earlier ?? fitReport, reading, options.selection?.devices ?? null);
+  if (device === earlier) return;
+  step.set({ device });
+  step.observe('worker-device-changed', device);
+  reportDevice(step);
+}
+
+/** The actions of this file, under their names in the chart. */
+export const joiningActions = {
+  seek: seekAggregator,
+  chooseAggregator,
+  avoidAggregator,
+  turnTo: followRedirect,
+  tryAnew: resetRedirects,
+  takeRecords: restoreShard,
+  askToJoin,
+  takeShare: takeShard,
+  saveShard,
+  confirm: confirmJoin,
+  confirmAgain,
+  noteSiteRefusal,
+  tellSiteRefusal,
+  beat: sendHeartbeat,
+  askWhoServes,
+  askAnother,
+  confirmReach,
+  takeReading: takeDeviceReading,
+};

@@ -1,0 +1,151 @@
+/**
+ * What the committee asks of a site besides training: to evaluate each committed model on the site's own test rows, and
+ * to keep the last model as the result of the training.
+ *
+ * An aggregator announces such a request until the site has reported. The site asks for the weights only if it lacks them.
+ */
+import type { NodeId } from '../../../kernel/ids.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import {
+  judgeEvaluation,
+  observeEvaluation,
+  siteEvaluationCommand,
+} from '../../../protocols/learning/learner/site-evaluation.ts';
+import { requestSpending } from '../../../protocols/learning/learner/site-limit.ts';
+import { joinSpending, replaceSpending } from '../../../protocols/learning/private-training/spending.ts';
+import { modelReceived } from '../../../protocols/learning/training/site-delivery.ts';
+import type { SiteReport } from '../../../protocols/learning/training/site-figures.ts';
+import { learnerSiteOf, type SiteEvaluation, type WorkerArguments } from './context.ts';
+import type { EventOf, WorkerStep } from './step.ts';
+
+/** Answers the announcement of a request with what the site has already, or else asks for the model. */
+function answerAnnouncement(step: WorkerStep, { from, message: { round, purpose } }: EventOf<'ModelAnnounced'>): void {
+  const { options, evaluation, keptRound, wanted, weights, pace } = step.state;
+  if (options.sites === undefined) return;
+  if (purpose === 'keep' && keptRound === round) return confirmKept(step, from, round);
+  if (purpose === 'evaluate') {
+    if (evaluation !== undefined && evaluation.round > round) return;
+    const known = evaluation?.round === round ? evaluation : undefined;
+    if (known?.phase === 'done') return reportEvaluation(step, from, known);
+    if (known?.phase === 'computing') return step.set({ evaluation: { ...known, asker: from } });
+    if (step.state.round === round + 1 && weights !== null) return beginEvaluation(step, from, round, weights);
+  }
+  // Announcements that waited behind a large frame arrive together, and one request for the model answers them all.
+  const isRepeated = wanted?.round === round && wanted.purpose === purpose && step.mono < wanted.untilUs;
+  if (isRepeated) return;
+  const untilUs = step.mono + options.resendAfter + (pace?.smoothedUs ?? 0);
+  step.set({ wanted: { round, purpose, untilUs } });
+  step.send(from, { kind: 'ModelWanted', round, purpose });
+}
+
+// Evaluating a model.
+
+const evaluationKey = (round: number): string => `site-${round}`;
+
+/** Whether the event ends the task of the site's present evaluation. */
+export const isSiteEvaluation = ({ context: { evaluation }, event }: WorkerArguments): boolean =>
+  (event.type === 'computed' || event.type === 'computeFailed') &&
+  evaluation?.phase === 'computing' &&
+  event.key === evaluationKey(evaluation.round);
+
+/** Starts to evaluate the model of a round, unless the site has begun with that model or a later one already. */
+function beginEvaluation(step: WorkerStep, asker: NodeId, round: number, weights: BlobRef): void {
+  const { options, trained, kept, evaluation: earlier } = step.state;
+  if (options.sites === undefined) return;
+  const isRetry = earlier?.round === round && earlier.phase === 'interrupted';
+  const lastEvaluated = earlier?.round ?? options.resumed?.round ?? 0;
+  if (round <= lastEvaluated && !isRetry) return;
+
+  const training = trained?.round === round ? trained.measured : undefined;
+  const report = isRetry ? earlier.report : { ...(training && { training }) };
+  const evaluation: SiteEvaluation = { round, asker, phase: 'computing', report };
+  const task = siteEvaluationCommand(learnerSiteOf(step.state), evaluationKey(round), {
+    round,
+    weights,
+    kept: kept?.trainer,
+  });
+  if (task === undefined) return finishEvaluation(step, evaluation, {});
+  step.set({ evaluation });
+  step.issue(task);
+}
+
+function evaluateSentModel(step: WorkerStep, { from, message }: EventOf<'EvaluationRequested'>): void {
+  beginEvaluation(step, from, message.round, message.weights);
+}
+
+function takeFigures(step: WorkerStep, { result }: EventOf<'computed'>): void {
+  const evaluation = step.state.evaluation!;
+  const { report, warnings } = judgeEvaluation(learnerSiteOf(step.state), evaluation.round, result);
+  step.issue(...warnings);
+  finishEvaluation(step, evaluation, report);
+}
+
+/** The reason stays at the site, since a trainer's error may quote data. After a failed device, the site tries again. */
+function noteFailedEvaluation(step: WorkerStep, { task, reason }: EventOf<'computeFailed'>): void {
+  const evaluation = step.state.evaluation!;
+  step.observe('task-failed', { task, round: evaluation.round, reason });
+  if (reason === deviceFailed) step.set({ evaluation: { ...evaluation, phase: 'interrupted' } });
+  else finishEvaluation(step, evaluation, { hasFailed: true });
+}
+
+function finishEvaluation(step: WorkerStep, begun: SiteEvaluation, found: SiteReport): void {
+  const evaluation: SiteEvaluation = { ...begun, phase: 'done', report: { ...begun.report, ...found } };
+  step.set({ evaluation });
+  step.issue(observeEvaluation(evaluation.round, evaluation.report));
+  reportEvaluation(step, evaluation.asker, evaluation);
+}
+
+function reportEvaluation(step: WorkerStep, to: NodeId, { round, report }: SiteEvaluation): void {
+  step.send(to, { kind: 'SiteReported', round, purpose: 'evaluate', report });
+}
+
+// Making the round wait for a worker that still computes.
+
+/** The model that opens a round is the result of the round before. A site evaluates it first, as Flower does. */
+function beginComputing(step: WorkerStep): void {
+  const { aggregator, round, weights, options } = step.state;
+  if (aggregator !== null && weights !== null) beginEvaluation(step, aggregator, round - 1, weights);
+  if (options.computingMaxUs !== undefined) step.set({ isTraining: true });
+}
+
+function endComputing(step: WorkerStep): void {
+  if (step.state.isTraining === true) step.set({ isTraining: false });
+}
+
+/** Tells the aggregator which model the worker still evaluates or trains on, so that the round waits for it. */
+export function reportOngoingWork(step: WorkerStep): void {
+  const { options, aggregator, isTraining, round, evaluation } = step.state;
+  if (options.computingMaxUs === undefined || aggregator === null) return;
+  if (evaluation?.phase === 'computing') step.send(aggregator, { kind: 'WorkContinued', round: evaluation.round });
+  else if (isTraining === true) step.send(aggregator, { kind: 'WorkContinued', round: round - 1 });
+}
+
+// Keeping the finished model.
+
+/** A live node writes the model's files when it observes `model-received`. A restarted site is sent the model again. */
+function keepModel(step: WorkerStep, { from, message: { result } }: EventOf<'ModelDelivered'>): void {
+  const { options, keptRound, spending } = step.state;
+  if (options.sites === undefined) return;
+  if (keptRound !== result.round) {
+    step.set({ keptRound: result.round });
+    step.issue(...requestSpending(learnerSiteOf(step.state), true));
+    step.issue(modelReceived(replaceSpending(result, joinSpending([result, spending]))));
+  }
+  confirmKept(step, from, result.round);
+}
+
+function confirmKept(step: WorkerStep, to: NodeId, round: number): void {
+  step.send(to, { kind: 'SiteReported', round, purpose: 'keep', report: {} });
+}
+
+/** The actions of this file, under their names in the chart. */
+export const siteRequestActions = {
+  hearAnnouncement: answerAnnouncement,
+  evaluateSent: evaluateSentModel,
+  takeFigures,
+  noteFailedEvaluation,
+  beginComputing,
+  endComputing,
+  keepModel,
+};
