@@ -1,33 +1,25 @@
 /**
- * How workers' devices reach the selection of a round, under `selection.devices`.
+ * How an aggregator learns the state of the workers' devices, by which `selection.devices` selects the workers of a round.
  *
- * A worker reports to its aggregator, which tells the other members, so that a new leader knows as much as the last.
- * Members need not know the same: only the leader draws, and the committee agrees on the list that it drew.
+ * A worker reports to its aggregator (worker/joining.ts), which tells the other members, so that a new leader knows as
+ * much as the last. Members need not know the same: only the leader draws, and the committee agrees on the drawn list.
  */
-import { act, reject, send } from '../../authoring/actors/define.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
-import type { AggregatorContext, AggregatorEvent } from './aggregator/context.ts';
+import type { AggregatorStep, EventOf } from './aggregator/step.ts';
 import { findRow, putRow, sizeOf } from './roster-tree.ts';
 import { rosterOf } from './roster.ts';
 
-/** A worker speaks only for itself; a member passes on what its workers said. */
-export const takeDeviceReport = act<AggregatorContext, AggregatorEvent>(({ context, event }) => {
-  if (event.type !== 'DeviceReported') return {};
-  const { from, message } = event;
-  const {
-    options,
-    agreement: { members, self },
-    devices = rosterOf([]),
-    declaredWorkers,
-  } = context;
-  const fits = findRow(devices, message.worker) !== undefined || sizeOf(devices) < declaredWorkers;
-  const isOwn = from === message.worker;
-  const isFromWorker = parseNodeId(message.worker)?.role === 'worker' && (isOwn || members.includes(from));
-  if (options.selection?.devices === undefined || !isFromWorker || !fits) {
-    return { commands: [reject('foreignDeviceReport', { from })] };
+/** A worker may report only its own device, and a member passes on what its workers have reported. */
+export function takeDeviceReport(step: AggregatorStep, { from, message }: EventOf<'DeviceReported'>): void {
+  const { options, agreement, devices = rosterOf([]), declaredWorkers } = step.state;
+  const { worker, device } = message;
+  const hasRoom = findRow(devices, worker) !== undefined || sizeOf(devices) < declaredWorkers;
+  const isFirstHand = from === worker;
+  const isCredible = parseNodeId(worker)?.role === 'worker' && (isFirstHand || agreement.members.includes(from));
+  if (options.selection?.devices === undefined || !isCredible || !hasRoom) {
+    return step.reject('foreignDeviceReport', from);
   }
-  return {
-    context: { devices: putRow(devices, { node: message.worker, device: message.device }) },
-    commands: isOwn ? members.filter((member) => member !== self).map((member) => send(member, message)) : [],
-  };
-});
+  step.set({ devices: putRow(devices, { node: worker, device }) });
+  if (!isFirstHand) return;
+  for (const member of agreement.members) if (member !== agreement.self) step.send(member, message);
+}

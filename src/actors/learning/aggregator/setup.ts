@@ -159,6 +159,6 @@ export function aggregatorSetup() {
       computeAgain: ({ context, event }) => retryDelayMs(context.options.retryAfter, 1, event.dice),
       saveAgain: ({ context, event }) => retryDelayMs(context.options.retryAfter, context.failedSaves, event.dice),
     },
-    actions: { ...actionsOf(aggregatorHandlers), takeDeviceReport },
+    actions: actionsOf({ ...aggregatorHandlers, takeDeviceReport }),
   });
 }

@@ -5,7 +5,6 @@
  * If a round closes without the update, the update is lost, as an uncompressed one would be. The worker then returns to
  * the residual that it had before, so that its next update makes up for earlier rounds, but not for the lost one.
  */
-import { act, compute, record } from '../../../authoring/actors/define.ts';
 import { present } from '../../../kernel/assert.ts';
 import { compressionName } from '../../../ml/compression/compression.ts';
 import { compressUpdateTask, type CompressedUpdate } from '../../../ml/tasks/compressed-updates.ts';

@@ -4,7 +4,6 @@
  *
  * Only the announcements to bootstraps (../presence.ts) go past the gate. They say nothing but that the node is there.
  */
-import { send, type IssuedCommand } from '../../../authoring/actors/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { allows } from '../../../ml/data/sites/site-policy.ts';
 import { releasableReport, reportEntry, updateEntry } from '../../../protocols/learning/learner/releases.ts';

@@ -15,7 +15,8 @@
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { CopyingStep } from '../../../kernel/step.ts';
+import { Step } from '../../../kernel/step.ts';
+import { Merger } from '../../../kernel/values/merging.ts';
 import { logRelease } from '../../../protocols/learning/learner/releases.ts';
 import type { PrivateTrainingData } from '../../../protocols/learning/private-training/observations.ts';
 import type { WorkerContext, WorkerEvent } from './context.ts';
@@ -27,8 +28,15 @@ export type EventOf<Type extends WorkerEvent['type']> = Extract<WorkerEvent, { r
 /** The data of each kind of observation. Only the kinds that properties read have a schema. */
 type Observations = PrivateTrainingData & Record<string, ValueMap>;
 
+/** `CopyingStep` has one merger for all roles. With many workers, one that meets only their contexts is faster. */
+const merger = new Merger();
+
 /** One step of a worker. `set` replaces `state` by a copy, so read `step.state` again after it. */
-export class WorkerStep extends CopyingStep<WorkerContext, WorkerMessage, Observations> {
+export class WorkerStep extends Step<WorkerContext, WorkerMessage, Observations> {
+  override set(changes: Partial<WorkerContext>): void {
+    this.state = merger.merge(this.state, changes);
+  }
+
   /** Sends a message. A site sends only what its owner's policy allows, and logs what it has released. */
   override send(to: NodeId, message: WorkerMessage): void {
     const { options } = this.state;

@@ -4,7 +4,6 @@
  *
  * The trial comes only at the start: later, the trainer's process might remember real rows.
  */
-import { act, compute, record, type Effects } from '../../../authoring/actors/define.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { tryTrainerTask } from '../../../protocols/learning/private-training/trial.ts';
 import { hasFullResult } from '../../../protocols/learning/training/site-metrics.ts';
