@@ -2,7 +2,13 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { allHeld, idle, reportOf, restoreLeases, type Leasing } from '../../src/actors/market/leasing/state.ts';
+import {
+  allHeld,
+  firstLeasingState,
+  reportOfLease,
+  restoreLeases,
+  type LeasingState,
+} from '../../src/actors/market/leasing/state.ts';
 import { decode, type ValueMap } from '../../src/kernel/codec.ts';
 import type { Block } from '../../src/protocols/chain/ledger/blocks.ts';
 import { executeBlock } from '../../src/protocols/chain/ledger/execution.ts';
@@ -28,11 +34,11 @@ test('the stored blocks of data leases lead to the states that their headers nam
 
 test("a requester's stored records give its leases", () => {
   const own = {
-    state: idle,
-    set: (changes: Partial<Leasing>): void => void (own.state = { ...own.state, ...changes }),
+    state: firstLeasingState,
+    set: (changes: Partial<LeasingState>): void => void (own.state = { ...own.state, ...changes }),
   };
   restoreLeases(own, decoded('records.cbor') as ValueMap);
-  expect(allHeld(own.state).map(({ kept }) => reportOf(kept))).toMatchObject([
+  expect(allHeld(own.state).map(({ kept }) => reportOfLease(kept))).toMatchObject([
     { status: 'refused', reason: 'unknownModel', modelRound: null },
     { status: 'settled', spent: 200_000, modelRound: 2 },
     { status: 'cancelled', reason: 'byRequester' },

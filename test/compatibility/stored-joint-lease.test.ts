@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 import type { Step } from '../../src/actors/chain/client/step.ts';
 import { reportOfJoint } from '../../src/actors/market/leasing/joint-reports.ts';
 import { allJoints, restoreJoints } from '../../src/actors/market/leasing/joint-state.ts';
-import { idle, restoreLeases, type Leasing } from '../../src/actors/market/leasing/state.ts';
+import { firstLeasingState, restoreLeases, type LeasingState } from '../../src/actors/market/leasing/state.ts';
 import { decode, type ValueMap } from '../../src/kernel/codec.ts';
 import { withHash } from '../../src/protocols/personal-data/documents.ts';
 import { orreryHere } from '../support/orrery-here.ts';
@@ -19,8 +19,8 @@ const stored = join(import.meta.dirname, 'stored', 'joint-lease');
 test("a requester's stored records give its joint lease", () => {
   const records = decode(new Uint8Array(readFileSync(join(stored, 'records.cbor')))) as ValueMap;
   const own = {
-    state: idle,
-    set: (changes: Partial<Leasing>): void => void (own.state = { ...own.state, ...changes }),
+    state: firstLeasingState,
+    set: (changes: Partial<LeasingState>): void => void (own.state = { ...own.state, ...changes }),
   };
   restoreLeases(own, records);
   restoreJoints({ observe: () => undefined } as unknown as Step, own, records);

@@ -6,7 +6,7 @@ import { restoreFolders } from '../../src/actors/market/party/folders.ts';
 import { restorePosts } from '../../src/actors/market/requester/endings.ts';
 import { noPosts, postIn } from '../../src/actors/market/requester/posts.ts';
 import { shardedIds, shardedSummary } from '../../src/actors/market/requester/sharded-posts.ts';
-import type { State } from '../../src/actors/market/requester/state.ts';
+import type { RequesterState } from '../../src/actors/market/requester/state.ts';
 import { decode, type ValueMap } from '../../src/kernel/codec.ts';
 import type { BlobRef } from '../../src/kernel/storage/blobs.ts';
 import { fileOfState, marketMarks } from '../../src/protocols/market/posting/model-file.ts';
@@ -14,10 +14,10 @@ import type { Form } from '../../src/protocols/market/posting/operations.ts';
 
 const stored = (file: string) => new Uint8Array(readFileSync(join(import.meta.dirname, 'stored', 'market', file)));
 
-function restore(records: ValueMap): State {
+function restore(records: ValueMap): RequesterState {
   const own = {
-    state: { ...noPosts, folders: {} } as State,
-    set: (changes: Partial<State>): void => void (own.state = { ...own.state, ...changes }),
+    state: { ...noPosts, folders: {} } as RequesterState,
+    set: (changes: Partial<RequesterState>): void => void (own.state = { ...own.state, ...changes }),
   };
   restoreFolders(own, records);
   restorePosts(own, records);

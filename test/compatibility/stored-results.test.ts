@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Step } from '../../src/actors/chain/client/step.ts';
 import { advanceLease } from '../../src/actors/market/owner/leases.ts';
-import { firstState, restore } from '../../src/actors/market/owner/state.ts';
+import { firstOwnerState, restoreOwner } from '../../src/actors/market/owner/state.ts';
 import { restoreFolders } from '../../src/actors/market/party/folders.ts';
 import { restorePosts } from '../../src/actors/market/requester/endings.ts';
 import { noPosts } from '../../src/actors/market/requester/posts.ts';
-import { piecesOf, shardedIds } from '../../src/actors/market/requester/sharded-posts.ts';
+import { postedPiecesOf, shardedIds } from '../../src/actors/market/requester/sharded-posts.ts';
 import { listShares } from '../../src/actors/market/requester/shares.ts';
-import type { State } from '../../src/actors/market/requester/state.ts';
+import type { RequesterState } from '../../src/actors/market/requester/state.ts';
 import { decode, type ValueMap } from '../../src/kernel/codec.ts';
 import type { DataLease } from '../../src/protocols/market/data-leases/entries.ts';
 import { makeLeaseResult } from '../../src/protocols/market/result/lease-result.ts';
@@ -22,9 +22,9 @@ const holding = <Held extends object>(state: Held) => ({
   set: (changes: Partial<Held>) => void Object.assign(state, changes),
 });
 
-function restoreRequester(when: 'open' | 'ended'): State {
+function restoreRequester(when: 'open' | 'ended'): RequesterState {
   const records = (decode(stored('requester.cbor')) as Record<typeof when, ValueMap>)[when];
-  const own = holding({ ...noPosts, folders: {} } as State);
+  const own = holding({ ...noPosts, folders: {} } as RequesterState);
   restoreFolders(own, records);
   restorePosts(own, records);
   return own.state;
@@ -32,7 +32,7 @@ function restoreRequester(when: 'open' | 'ended'): State {
 
 test("a requester's records give the leases of an open job, and the result of an ended one", () => {
   const open = restoreRequester('open');
-  const shares = piecesOf(open, shardedIds(open)[0]!).flatMap(({ leases = [] }) => leases);
+  const shares = postedPiecesOf(open, shardedIds(open)[0]!).flatMap(({ leases = [] }) => leases);
   expect(shares).toEqual([{ provider: 'provider-01', steps: 4 }]);
   const seen = Object.values(open.folders).flatMap((folder) => listShares(folder, 0));
   expect(seen.map(({ provider }) => provider).sort()).toEqual(['provider-00', 'provider-01']);
@@ -43,8 +43,10 @@ test.each([
   [{}, { type: 'deliver-round' }],
   [{ models: [] }, { type: 'end-lease', reason: 'againstPolicy' }],
 ])('an owner that restarts with a scored round and the policy %j makes the call %j', (policy, call) => {
-  const own = holding(firstState({ models: {}, roundGflopMax: 1, policy: { personsMin: 5, groupMin: 3, ...policy } }));
-  restore(own, decode(stored('owner.cbor')) as ValueMap);
+  const own = holding(
+    firstOwnerState({ models: {}, roundGflopMax: 1, policy: { personsMin: 5, groupMin: 3, ...policy } }),
+  );
+  restoreOwner(own, decode(stored('owner.cbor')) as ValueMap);
   const [id, run] = Object.entries(own.state.runs)[0]!;
   expect(run).toMatchObject({ plan: { heldOut: 56 }, results: [{}, { scores: { persons: 56 } }] });
 

@@ -1,4 +1,8 @@
-/** The role `owner`: it offers its persons' rows as data products, and trains requesters' models on them privately. */
+/**
+ * The role `owner`: it offers its persons' rows as data products, and trains requesters' models on them with
+ * differential privacy. It has no folders, but is a reconciler like the other parties (party/role.ts): after each event
+ * it derives the calls that are due from the newest proofs and its records.
+ */
 import { defineRole } from '../../authoring/actors/define.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
@@ -35,42 +39,49 @@ import { definePart, serving, type Own } from '../chain/client/part.ts';
 import { read } from '../chain/client/reader.ts';
 import type { Step } from '../chain/client/step.ts';
 import { accountOf, mayOrder, pendingOf, placeAction, withdrawLate } from '../chain/client/wallet.ts';
-import { approve } from './owner/approvals.ts';
+import { approveDataLease } from './owner/approvals.ts';
 import { giveShape, takeCommonModel } from './owner/joint.ts';
-import { advanceLease, handleTaskEnd, takeLease } from './owner/leases.ts';
-import { enrol, enrolled, renewSurvey, revoke, revoked, surveyEnded } from './owner/persons.ts';
-import { dueOfProduct, isFollowed, productProved, showOffers, takeOffer } from './owner/products.ts';
+import { advanceLease, handleTaskEnd, takeLeaseEntry } from './owner/leases.ts';
+import {
+  beginEnrolment,
+  beginPersonRevocation,
+  finishEnrolment,
+  finishPersonRevocation,
+  finishSurvey,
+  renewSurvey,
+} from './owner/persons.ts';
+import { dueOfProduct, isFollowed, showOffers, takeProductOffer, takeProductProof } from './owner/products.ts';
 import { takeTraining } from './owner/requests.ts';
 import { giveResult } from './owner/results.ts';
-import { beginTraining } from './owner/rounds.ts';
+import { beginRoundTraining } from './owner/rounds.ts';
 import { dueOfLeaving, noBond, ownBond, pollBond, restoreBond, stakeOperations } from './owner/stake.ts';
 import {
-  firstState,
+  finishOwnerSave,
+  firstOwnerState,
   idsOf,
   isSaved,
   offersKey,
-  restore,
+  restoreOwner,
   runPrefix,
-  saveChanges,
-  saveEnded,
-  type Due,
-  type State,
+  saveChangedRecords,
+  type DueCall,
+  type OwnerState,
 } from './owner/state.ts';
-import { intentSaved, leavingRecord } from './party/leaving.ts';
+import { finishIntentSave, leavingRecord } from './party/leaving.ts';
 import { paymentLabel, payments } from './party/payments.ts';
 import { partyRecovery } from './party/recovery.ts';
 import { without } from './party/state.ts';
 
-/** The pause after a refused call doubles so often. */
+/** How often the pause after a refused call may double. */
 const doublingsMax = 6;
 
-function initial({ config }: StartInput): State | null {
+function initial({ config }: StartInput): OwnerState | null {
   const { market } = genesisPlanOf(config);
   if (market === undefined || !hasDataLeases(market)) return null;
-  return { ...firstState(ownerOptionsOf(config)), ...(hasRules4(market) && { bond: noBond }) };
+  return { ...firstOwnerState(ownerOptionsOf(config)), ...(hasRules4(market) && { bond: noBond }) };
 }
 
-function poll(step: Step, { state }: Own<State>): void {
+function poll(step: Step, { state }: Own<OwnerState>): void {
   pollBond(step, state);
   for (const id of idsOf(state.offers)) if (isFollowed(state, id)) read(step, productKey(id));
   for (const id of idsOf({ ...state.runs, ...state.leases })) {
@@ -78,18 +89,20 @@ function poll(step: Step, { state }: Own<State>): void {
   }
 }
 
-function proved(step: Step, own: Own<State>, key: string, value: Value): void {
+function takeProof(step: Step, own: Own<OwnerState>, key: string, value: Value): void {
   const id = key.slice(key.lastIndexOf('/') + 1);
   if (key === memberKey(id)) ownBond(own).set({ member: value as Member | null, memberAt: step.height });
-  if (key === dataLeaseKey(id)) takeLease(step, own, id, value as DataLease | null);
+  if (key === dataLeaseKey(id)) takeLeaseEntry(step, own, id, value as DataLease | null);
   if (key !== productKey(id)) return;
   const product = value as Product | null;
-  productProved(step, own, id, product);
+  takeProductProof(step, own, id, product);
   for (const lease of product?.leases ?? []) if (!(lease in own.state.leases)) read(step, dataLeaseKey(lease));
 }
 
-/** One call is under way at a time. A proof older than the end of the last one may still show it as due. */
-function order(step: Step, own: Own<State>, dues: readonly (Due | undefined)[]): void {
+/**
+ * Sends the first due call, unless one is under way. A proof older than the last call may show that call as still due.
+ */
+function sendDueCall(step: Step, own: Own<OwnerState>, dues: readonly (DueCall | undefined)[]): void {
   const { leases, refused, endedAt } = own.state;
   const account = accountOf(step, step.profile.self);
   const action = pendingOf(account)[0]?.transaction.action;
@@ -103,7 +116,7 @@ function order(step: Step, own: Own<State>, dues: readonly (Due | undefined)[]):
   placeAction(step, account.name, { number: account.purse.taken, label: null }, { type: 'market', call: due.call });
 }
 
-function orderEnded(step: Step, own: Own<State>, reason: string | null): void {
+function finishCall(step: Step, own: Own<OwnerState>, reason: string | null): void {
   const { ordered, refused, offers, leases, account } = own.state;
   own.set({ ordered: '', endedAt: step.height, refused: without(refused, ordered) });
   if (reason === null || !(ordered in offers || ordered in leases || ordered === account)) return;
@@ -112,9 +125,9 @@ function orderEnded(step: Step, own: Own<State>, reason: string | null): void {
 }
 
 /** Products come first, so that a requester whose lease has ended finds the remaining consents on the chain. */
-function advance(step: Step, own: Own<State>): void {
+function advance(step: Step, own: Own<OwnerState>): void {
   renewSurvey(step, own);
-  saveChanges(step, own);
+  saveChangedRecords(step, own);
   const { state } = own;
   if (state.survey === null) return;
   const isStored = isSaved(state, offersKey) && isSaved(state, personalRowsKey);
@@ -122,35 +135,39 @@ function advance(step: Step, own: Own<State>): void {
   const byDeadline = idsOf(state.leases).sort(
     (a, b) => state.leases[a]!.entry.deadline - state.leases[b]!.entry.deadline,
   );
-  order(step, own, [...ofProducts, ...byDeadline.map((id) => advanceLease(step, own, id)), dueOfLeaving(step, state)]);
+  sendDueCall(step, own, [
+    ...ofProducts,
+    ...byDeadline.map((id) => advanceLease(step, own, id)),
+    dueOfLeaving(step, state),
+  ]);
 }
 
-/** By the first word of what the vault was asked. */
+/** The handlers of the vault's answers, by the first word of the question's ticket. */
 const vaultAnswers = new Map([
-  ['enrol', enrolled],
-  ['revoke', revoked],
-  ['survey', surveyEnded],
-  ['open', beginTraining],
+  ['enrol', finishEnrolment],
+  ['revoke', finishPersonRevocation],
+  ['survey', finishSurvey],
+  ['open', beginRoundTraining],
 ]);
 
-export const owning = definePart<State>({
+export const owning = definePart<OwnerState>({
   name: 'owner',
   acts: [enrolPersons, revokeSubject, surveyPersons, openRound, undoRound],
   initial,
   accounts: (_, self) => ({ own: [self], others: [] }),
   start(step, own, _, records) {
     own.set({ account: accountOf(step, step.profile.self).key });
-    restore(own, records);
+    restoreOwner(own, records);
     restoreBond(own, records);
   },
   poll,
-  proved,
+  proved: takeProof,
   advance,
-  ended: (step, own, _, { label }, reason) => (label === paymentLabel ? undefined : orderEnded(step, own, reason)),
+  ended: (step, own, _, { label }, reason) => (label === paymentLabel ? undefined : finishCall(step, own, reason)),
   computed: handleTaskEnd,
   saved(step, own, event) {
-    if (event.key === leavingRecord) intentSaved(step, ownBond(own), event);
-    else saveEnded(step, own, event);
+    if (event.key === leavingRecord) finishIntentSave(step, ownBond(own), event);
+    else finishOwnerSave(step, own, event);
   },
   answered(step, own, about, result, refusal) {
     const [word = ''] = about.split(' ', 1);
@@ -164,15 +181,15 @@ export const owning = definePart<State>({
   },
   operations: {
     ...stakeOperations,
-    'market.enrol': serving(ownerOperations['market.enrol'], enrol),
-    'market.offer': serving(ownerOperations['market.offer'], takeOffer),
-    'market.approve': serving(ownerOperations['market.approve'], approve),
+    'market.enrol': serving(ownerOperations['market.enrol'], beginEnrolment),
+    'market.offer': serving(ownerOperations['market.offer'], takeProductOffer),
+    'market.approve': serving(ownerOperations['market.approve'], approveDataLease),
     'market.offers': serving(ownerOperations['market.offers'], showOffers),
-    'privacy.revoke': serving(ownerOperations['privacy.revoke'], revoke),
+    'privacy.revoke': serving(ownerOperations['privacy.revoke'], beginPersonRevocation),
   },
 });
 
-/** A backup with persons would undo revocations, deletions and charges. */
+/** The persons in a backup are not restored, since that would undo revocations, deletions and charges of budgets. */
 const recovery: RecoveryRule = {
   ...partyRecovery,
   about: 'has its money, but no persons: it ends its leases, withdraws its products, and opens no privacy budget',

@@ -1,5 +1,7 @@
 /**
- * The role `requester`: a sponsor of the market. It posts jobs on its own data, serves them, and reviews each result.
+ * The role `requester`: a sponsor of the market. It posts training jobs on its own data, gives that data to the
+ * workers, and reviews each result. It is a reconciler, which party/role.ts explains. The folder leasing has its data
+ * leases.
  */
 import { defineRole } from '../../authoring/actors/define.ts';
 import type { Value } from '../../kernel/codec.ts';
@@ -29,25 +31,27 @@ import { bundleLabel } from './party/exchange.ts';
 import { dropFolder, eraOf, putItem, stateLabel } from './party/folders.ts';
 import { folderAt, followJobs, partyRole } from './party/role.ts';
 import { advanceApplications, collectProof, takePreparation } from './requester/applications.ts';
-import { isRevokingAll, neededConsents, prepareRevocations } from './requester/consents.ts';
-import { deletedLabel, newestStateIn, outcomeProved, restorePosts, tendPost } from './requester/endings.ts';
-import { answerCancellations, jobOperations, saveEnded, vaultAnswered } from './requester/operations.ts';
+import { isRevokingAll, neededConsents, prepareRevocations, type ConsentStatus } from './requester/consents.ts';
+import { advancePost, deletedLabel, newestStateIn, restorePosts, takeOutcome } from './requester/endings.ts';
+import { answerCancellations, finishPostSave, finishVaultOperation, jobOperations } from './requester/operations.ts';
 import { dueNumber, prepareFunding, preparePosting, stopRefusedPost } from './requester/posting.ts';
 import { noPosts } from './requester/posts.ts';
-import { conclude, concludeEnded, nextPartIn, partLabel, reviewOf } from './requester/reviews.ts';
+import { concludeEnded, concludeScenarioJob, nextPartIn, partLabel, prepareReview } from './requester/reviews.ts';
 import { advanceShardedJob } from './requester/rounds.ts';
-import { planIn, shardedIds } from './requester/sharded-posts.ts';
-import { isOwners, madeJobOf, numberIn, numberLabel, type State } from './requester/state.ts';
+import { shardedIds, shardedPlanIn } from './requester/sharded-posts.ts';
+import { ensureScenarioJob, isOwnersJob, jobNumberIn, numberLabel, type RequesterState } from './requester/state.ts';
 
-/** The folders of the ledger's jobs. Of a sharded job, the ledger has only the pieces. */
-const ledgerIds = ({ folders }: State): Digest[] =>
-  Object.keys(folders).filter((id) => planIn(folders[id]) === undefined);
+/** The ids of the folders that belong to jobs of the ledger. Of a sharded job, the ledger knows only the pieces. */
+const ledgerIds = ({ folders }: RequesterState): Digest[] =>
+  Object.keys(folders).filter((id) => shardedPlanIn(folders[id]) === undefined);
 
-/** A requester that has lost records finds the numbers of its jobs by their ids. */
-function takeSponsor(step: Step, own: Own<State>, sponsor: Sponsor): void {
+/**
+ * Takes the requester's own entry. If records were lost, it finds each job's number again by deriving ids from numbers.
+ */
+function takeSponsor(step: Step, own: Own<RequesterState>, sponsor: Sponsor): void {
   own.set({ sponsor, sponsorAt: step.height });
   followJobs(step, own, sponsor.jobs);
-  let unknown = ledgerIds(own.state).filter((id) => numberIn(own.state, id) === undefined);
+  let unknown = ledgerIds(own.state).filter((id) => jobNumberIn(own.state, id) === undefined);
   for (let number = sponsor.drafted - 1; number >= 0 && unknown.length > 0; number -= 1) {
     const id = jobIdOf(own.state.account, number);
     if (unknown.includes(id)) putItem(own, id, numberLabel, 0, number);
@@ -55,34 +59,45 @@ function takeSponsor(step: Step, own: Own<State>, sponsor: Sponsor): void {
   }
 }
 
-/** The ledger has no such job: it is not drafted yet, or its entry is deleted. */
-function takeAbsence(step: Step, own: Own<State>, id: Digest): void {
+/** Takes a proof that the ledger lacks a job, which is either not drafted yet or deleted already. */
+function takeAbsence(step: Step, own: Own<RequesterState>, id: Digest): void {
   const { sponsor, folders } = own.state;
-  const number = numberIn(own.state, id);
-  if (sponsor === null || sponsor.jobs.includes(id) || planIn(folders[id]) !== undefined) return;
-  if (isOwners(own.state, id)) return number! < sponsor.drafted ? putItem(own, id, deletedLabel, 0, true) : undefined;
+  const number = jobNumberIn(own.state, id);
+  if (sponsor === null || sponsor.jobs.includes(id) || shardedPlanIn(folders[id]) !== undefined) return;
+  if (isOwnersJob(own.state, id)) {
+    if (number! < sponsor.drafted) putItem(own, id, deletedLabel, 0, true);
+    return;
+  }
   if (number === undefined || (number >= sponsor.drafted && isRevokingAll(step, own.state))) {
     return dropFolder(step, own, id);
   }
   if (number >= sponsor.drafted) return;
   const { job, items } = folders[id]!;
   const ended = job !== null && hasEnded(job.status) ? job : null;
-  // A model that it has is being measured.
+  // If the requester has the final model, `concludeEnded` concludes the job after measuring that model.
   if (ended !== null && stateLabel(ended.artifact) in items) return;
-  conclude(step, own, id, ended, ended === null ? newestStateIn(folders[id]!) : undefined);
+  concludeScenarioJob(step, own, id, ended, ended === null ? newestStateIn(folders[id]!) : undefined);
 }
 
-function proved(step: Step, own: Own<State>, key: string, value: Value): void {
+function standingOfConsent(entry: ConsentEntry | null): ConsentStatus['standing'] {
+  if (entry === null) return 'unknown';
+  return entry.isRevoked ? 'revoked' : 'granted';
+}
+
+function takeProof(step: Step, own: Own<RequesterState>, key: string, value: Value): void {
   const { account, consents, folders } = own.state;
   const id = folderAt(own.state, key);
   collectProof(own, key, value);
-  outcomeProved(own, key, value);
+  takeOutcome(own, key, value);
   if (key === sponsorKey(account)) return takeSponsor(step, own, (value as Sponsor | null) ?? { drafted: 0, jobs: [] });
   if (key === pricesKey) return own.set({ prices: value as Prices, pricesAt: step.height });
-  if (id !== undefined) return value === null ? takeAbsence(step, own, id) : undefined;
+  if (id !== undefined) {
+    if (value === null) takeAbsence(step, own, id);
+    return;
+  }
   const hash = Object.keys(consents).find((one) => consentKey(one) === key);
   if (hash !== undefined) {
-    const standing = value === null ? 'unknown' : (value as ConsentEntry).isRevoked ? 'revoked' : 'granted';
+    const standing = standingOfConsent(value as ConsentEntry | null);
     return own.set({ consents: { ...neededConsents(step, own.state), [hash]: { standing, at: step.height } } });
   }
   for (const { job } of Object.values(folders)) {
@@ -92,21 +107,22 @@ function proved(step: Step, own: Own<State>, key: string, value: Value): void {
   }
 }
 
-function tendJobs(step: Step, own: Own<State>): void {
+/** Does the work of each job that needs no transaction, and observes when the scenario's last job has ended. */
+function advanceJobs(step: Step, own: Own<RequesterState>): void {
   for (const id of shardedIds(own.state)) advanceShardedJob(step, own, id);
   for (const id of ledgerIds(own.state).sort()) {
-    if (isOwners(own.state, id)) {
-      tendPost(step, own, id);
+    if (isOwnersJob(own.state, id)) {
+      advancePost(step, own, id);
       continue;
     }
     const { job, items } = own.state.folders[id]!;
-    const number = numberIn(own.state, id);
+    const number = jobNumberIn(own.state, id);
     if (job === null || number === undefined) continue;
-    if (!(bundleLabel in items)) madeJobOf(step, own, id, number);
+    if (!(bundleLabel in items)) ensureScenarioJob(step, own, id, number);
     if (hasEnded(job.status)) concludeEnded({ step, own, job });
   }
   const { sponsor, arrivals, requesters, isFinished } = own.state;
-  if (isFinished || sponsor === null || ledgerIds(own.state).some((id) => !isOwners(own.state, id))) return;
+  if (isFinished || sponsor === null || ledgerIds(own.state).some((id) => !isOwnersJob(own.state, id))) return;
   if (sponsor.drafted < arrivals.length && !isRevokingAll(step, own.state)) return;
   own.set({ isFinished: true });
   if (jobCountOf(own.state.workload) > 0 && own.state.index >= 0) {
@@ -114,7 +130,7 @@ function tendJobs(step: Step, own: Own<State>): void {
   }
 }
 
-const requesting = partyRole<State>(
+const requesting = partyRole<RequesterState>(
   'Posts and funds training jobs on its own data, and reviews each result before it approves it.',
   {
     side: 'sponsor',
@@ -146,19 +162,19 @@ const requesting = partyRole<State>(
       if (hasDraft || dueNumber(step, state) !== undefined) read(step, pricesKey);
     },
     moves: (_, { status }) => !hasEnded(status),
-    proved,
+    proved: takeProof,
     wishes(step, own) {
-      tendJobs(step, own);
+      advanceJobs(step, own);
       answerCancellations(step, own);
       advanceApplications(step, own);
       return [...prepareRevocations(step, own), preparePosting(step, own)];
     },
     operations: jobOperations,
-    ended: (_, own, wish, reason) => stopRefusedPost(own, wish, reason),
-    saved: saveEnded,
+    ended: (_, own, name, reason) => stopRefusedPost(own, name, reason),
+    saved: finishPostSave,
     computed: takePreparation,
-    answered: vaultAnswered,
-    wishFor: (at, duty) => (duty === 'fund' ? prepareFunding(at) : reviewOf(at)),
+    answered: finishVaultOperation,
+    wishFor: (at, duty) => (duty === 'fund' ? prepareFunding(at) : prepareReview(at)),
     overtakenAt: ({ prices, pricesAt }, call) =>
       call.type === 'fund' && prices !== null && isLess(call.baseFeeMax, prices.baseFee) ? pricesAt : undefined,
   },

@@ -10,9 +10,9 @@ import {
   takeOwnAnnounce,
   transmit,
   type Answer,
-  type ErrandOf,
   type KnownCard,
   type PhoneStep,
+  type VaultRequestOf,
 } from './step.ts';
 import { offeredCards, requestSync } from './sync.ts';
 
@@ -74,7 +74,7 @@ function replaceOwnCard(step: PhoneStep, card: Card): void {
   transmit(step, receivers, card.packet);
 }
 
-export function takeCard(step: PhoneStep, { from, packet, isRetry }: ErrandOf<'card'>, answer: Answer): void {
+export function takeCard(step: PhoneStep, { from, packet, isRetry }: VaultRequestOf<'card'>, answer: Answer): void {
   if (answer.type === 'vaultRefused') {
     step.reject(answer.reason);
     // The retry fails too if it replaces a card on the disk. Sync then brings the card again.

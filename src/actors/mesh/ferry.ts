@@ -27,10 +27,10 @@ import {
   askVault,
   neighbourOf,
   type Answer,
-  type ErrandOf,
   type Ferry,
   type Lane,
   type PhoneStep,
+  type VaultRequestOf,
 } from './step.ts';
 
 export const paceTimer = timerId('phone', 'pace');
@@ -65,7 +65,7 @@ export function sendPiece(step: PhoneStep, id: string, input: ValueMap): void {
   askVault(step, { kind: 'sealed', id, to }, sealPiece.call({ from: self, to, content }));
 }
 
-export function takeSealed(step: PhoneStep, { id, to }: ErrandOf<'sealed'>, answer: Answer): void {
+export function takeSealed(step: PhoneStep, { id, to }: VaultRequestOf<'sealed'>, answer: Answer): void {
   if (answer.type === 'vaultRefused') {
     // The carriage repeats the piece, so a card from further away may come with a regular sync.
     if (answer.reason === 'unknownKey') requestCards(step, 1);
@@ -179,7 +179,7 @@ function open(step: PhoneStep, { sender, payload }: Packet): void {
   askVault(step, { kind: 'opened', from }, openPiece.call({ from, to: self, payload, slot }));
 }
 
-export function takeOpened(step: PhoneStep, { from }: ErrandOf<'opened'>, answer: Answer): void {
+export function takeOpened(step: PhoneStep, { from }: VaultRequestOf<'opened'>, answer: Answer): void {
   if (answer.type === 'vaultRefused') {
     // A sender that has lost its vault has new keys.
     if (step.state.cards !== undefined) requestCards(step, 1);

@@ -9,7 +9,7 @@ import type { Written } from '../../protocols/mesh/acts.ts';
 import { bounds, postsPerSenderMax } from '../../protocols/mesh/bounds.ts';
 import { listInbox, writeOwn, type Listed } from '../../protocols/mesh/inbox.ts';
 import { askEveryUs, askForCards } from './cards.ts';
-import { askVault, ownId, type Answer, type ErrandOf, type PhoneStep, type Reader, type Writer } from './step.ts';
+import { askVault, ownId, type Answer, type PhoneStep, type Reader, type VaultRequestOf, type Writer } from './step.ts';
 
 export const waitTimer = timerId('phone', 'wait');
 
@@ -47,7 +47,7 @@ function write(step: PhoneStep, id: string, to: NodeId | null, text: PrivateRef)
 }
 
 /** Answers the operation. Returns what is to be sent, if anything. */
-export function takeWritten(step: PhoneStep, { id }: ErrandOf<'written'>, answer: Answer): Written | undefined {
+export function takeWritten(step: PhoneStep, { id }: VaultRequestOf<'written'>, answer: Answer): Written | undefined {
   if (answer.type === 'vaultRefused') return void step.decline(id, answer.reason);
   const written = answer.results[0] as Written;
   step.answer(id, { id: written.message });
@@ -64,7 +64,7 @@ export function beginReceive(step: PhoneStep, id: string, input: ValueMap): void
  * A text is in the inbox before its message is saved as shown, and the owner gets it only after that. One whose save
  * was lost has had no receipt, so it is dropped, and comes again.
  */
-export function takeListed(step: PhoneStep, { reader }: ErrandOf<'listed'>, answer: Answer): void {
+export function takeListed(step: PhoneStep, { reader }: VaultRequestOf<'listed'>, answer: Answer): void {
   if (answer.type === 'vaultRefused') return step.decline(reader.id, answer.reason);
   const { shown, showing } = step.state;
   const inbox = answer.results[0] as readonly Listed[];

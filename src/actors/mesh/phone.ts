@@ -23,7 +23,7 @@ import { meshCarrier } from './figures.ts';
 import { sendRelays } from './flooding.ts';
 import { beginReceive, beginSend, reviewWaiting, takeListed, takeWritten, waitTimer } from './owner.ts';
 import { finishShowing, receiveFrame, takeChecked, takeKept } from './receiving.ts';
-import { takeOwnAnnounce, transmit, type Answer, type Errand, type Phone, type PhoneStep } from './step.ts';
+import { takeOwnAnnounce, transmit, type Answer, type Phone, type PhoneStep, type VaultRequest } from './step.ts';
 import { forgetExpired, requestSync } from './sync.ts';
 import { drawPlan, sendWritten, writeNext } from './workload.ts';
 
@@ -38,35 +38,35 @@ function restore(step: PhoneStep, { records, damaged }: EventOf<'restored'>): vo
   else step.vault('begin', begin.call({ self: step.state.self, nowMs: step.wallMs }));
 }
 
-function finishErrand(step: PhoneStep, errand: Errand, answer: Answer): void {
-  switch (errand.kind) {
+function finishVaultRequest(step: PhoneStep, request: VaultRequest, answer: Answer): void {
+  switch (request.kind) {
     case 'begun':
       return takeBegun(step, answer);
     case 'keysSaved':
       return takeKeysSaved(step, answer);
     case 'card':
-      takeCard(step, errand, answer);
+      takeCard(step, request, answer);
       return reviewWaiting(step);
     case 'sealed':
-      return takeSealed(step, errand, answer);
+      return takeSealed(step, request, answer);
     case 'opened':
-      return takeOpened(step, errand, answer);
+      return takeOpened(step, request, answer);
     case 'written': {
-      const written = takeWritten(step, errand, answer);
-      return written && sendWritten(step, errand.to, written);
+      const written = takeWritten(step, request, answer);
+      return written && sendWritten(step, request.to, written);
     }
     case 'kept':
-      return takeKept(step, errand, answer);
+      return takeKept(step, request, answer);
     case 'listed':
-      return takeListed(step, errand, answer);
+      return takeListed(step, request, answer);
     case 'forgotten':
       if (answer.type === 'vaultRefused') step.reject(answer.reason);
   }
 }
 
 function takeAnswer(step: PhoneStep, event: Answer): void {
-  const ticket = event.ticket as Errand | { readonly to: NodeId | null } | 'begin' | 'check';
-  if (typeof ticket === 'object' && 'kind' in ticket) return finishErrand(step, ticket, event);
+  const ticket = event.ticket as VaultRequest | { readonly to: NodeId | null } | 'begin' | 'check';
+  if (typeof ticket === 'object' && 'kind' in ticket) return finishVaultRequest(step, ticket, event);
   const { checking } = step.state;
   step.set({ checking: null });
   if (event.type === 'vaultRefused') return step.reject(event.reason);

@@ -28,8 +28,8 @@ import {
   transmit,
   type Answer,
   type Arrival,
-  type ErrandOf,
   type PhoneStep,
+  type VaultRequestOf,
 } from './step.ts';
 import { answerSync, warnOfClock } from './sync.ts';
 
@@ -162,7 +162,7 @@ function show(step: PhoneStep, opened: Read, arrival: Arrival): void {
 }
 
 /** A message that finds no room in the inbox gets no receipt. */
-export function takeKept(step: PhoneStep, { read: opened, arrival }: ErrandOf<'kept'>, answer: Answer): void {
+export function takeKept(step: PhoneStep, { read: opened, arrival }: VaultRequestOf<'kept'>, answer: Answer): void {
   if (answer.type === 'vaultDone') return saveShown(step, opened, arrival);
   step.reject(answer.reason);
   if (answer.call < 0) forgetArrival(step, arrival);

@@ -176,7 +176,7 @@ export function admits(step: PhoneStep, from: NodeId, bucket: keyof Buckets, cou
 }
 
 /** A command to the vault whose answer goes to the handler of its `kind` in phone.ts. */
-export type Errand =
+export type VaultRequest =
   | { readonly kind: 'begun' }
   | { readonly kind: 'keysSaved' }
   | { readonly kind: 'card'; readonly from: NodeId; readonly packet: Packet; readonly isRetry?: boolean }
@@ -187,10 +187,10 @@ export type Errand =
   | { readonly kind: 'listed'; readonly reader: Reader }
   | { readonly kind: 'forgotten' };
 
-export type ErrandOf<Kind extends Errand['kind']> = Extract<Errand, { readonly kind: Kind }>;
+export type VaultRequestOf<Kind extends VaultRequest['kind']> = Extract<VaultRequest, { readonly kind: Kind }>;
 export type Answer = EventOf<'vaultDone' | 'vaultRefused'>;
 
-export const askVault = (step: PhoneStep, errand: Errand, call: VaultCall): void => step.vault(errand, call);
+export const askVault = (step: PhoneStep, request: VaultRequest, call: VaultCall): void => step.vault(request, call);
 
 export function check(step: PhoneStep, arrival: Arrival, call: VaultCall): void {
   step.set({ checking: arrival });

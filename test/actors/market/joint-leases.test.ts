@@ -3,7 +3,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Own } from '../../../src/actors/chain/client/part.ts';
 import { allJoints, changeJoint } from '../../../src/actors/market/leasing/joint-state.ts';
 import { leasing } from '../../../src/actors/market/leasing/part.ts';
-import type { Leasing } from '../../../src/actors/market/leasing/state.ts';
+import type { LeasingState } from '../../../src/actors/market/leasing/state.ts';
 import { owner } from '../../../src/actors/market/owner.ts';
 import { requester } from '../../../src/actors/market/requester.ts';
 import { defineRole, type RoleDefinition } from '../../../src/authoring/actors/define.ts';
@@ -217,7 +217,7 @@ describe('a planted bug is found:', () => {
 
   test("a requester stores an owner's model of the round before", async () => {
     const spy = vi.spyOn(part, 'computed').mockImplementation((step, untyped, event) => {
-      const own = untyped as unknown as Own<Leasing>;
+      const own = untyped as unknown as Own<LeasingState>;
       for (const { joint, computing } of allJoints(own.state)) {
         const stale = computing?.map(({ place, result }) => ({ place, result: joint.members[place]!.last ?? result }));
         changeJoint(own, joint.id, { computing: stale ?? null });

@@ -6,7 +6,7 @@ import type { Part } from '../../../src/actors/chain/client/part.ts';
 import type { Step } from '../../../src/actors/chain/client/step.ts';
 import { owner, owning } from '../../../src/actors/market/owner.ts';
 import { advanceLease } from '../../../src/actors/market/owner/leases.ts';
-import { firstState, restore, type State } from '../../../src/actors/market/owner/state.ts';
+import { firstOwnerState, restoreOwner, type OwnerState } from '../../../src/actors/market/owner/state.ts';
 import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import type { ActContext } from '../../../src/crypto/acts.ts';
 import { decode, type ValueMap } from '../../../src/kernel/codec.ts';
@@ -213,9 +213,9 @@ describe('consents', () => {
 });
 
 test('stored records of format 1 still give the offer, the terms and the last round', () => {
-  const state = firstState({ models: {}, roundGflopMax: 1 });
-  const own = { state, set: (changes: Partial<State>) => void Object.assign(state, changes) };
-  restore(own, decode(new Uint8Array(readFileSync('test/compatibility/stored/owner/records.cbor'))) as ValueMap);
+  const state = firstOwnerState({ models: {}, roundGflopMax: 1 });
+  const own = { state, set: (changes: Partial<OwnerState>) => void Object.assign(state, changes) };
+  restoreOwner(own, decode(new Uint8Array(readFileSync('test/compatibility/stored/owner/records.cbor'))) as ValueMap);
   expect(Object.values(state.offers).map(({ name, price }) => [name, price])).toEqual([['vitals', 100]]);
   const [id, run] = Object.entries(state.runs)[0]!;
   expect(trainingDigest(run.training)).toBe('4a698da17ea6658492b1cc36ef37f9aaea30060158113cb5cb59d7ae52324f4e');
@@ -239,7 +239,7 @@ describe('planted bugs', () => {
     ...owning,
     proved(step, own, key, value, proof) {
       const entry = value as DataLease | null;
-      const isDelivered = entry?.status === 'delivered' && entry.id in (own.state as State).runs;
+      const isDelivered = entry?.status === 'delivered' && entry.id in (own.state as OwnerState).runs;
       const believed = isDelivered ? { ...entry, status: 'running', done: 1, confirmed: entry.delivered } : value;
       owning.proved!(step, own, key, believed, proof);
     },
@@ -251,7 +251,7 @@ describe('planted bugs', () => {
     proved(step, own, key, value, proof) {
       const entry = value as DataLease | null;
       if (entry?.status !== 'settled') return owning.proved!(step, own, key, value, proof);
-      const { runs } = own.state as State;
+      const { runs } = own.state as OwnerState;
       own.set({ runs: { ...runs, [entry.id]: { ...runs[entry.id], results: [] } } });
       owning.proved!(step, own, key, { ...entry, status: 'expired', done: 1 }, proof);
     },

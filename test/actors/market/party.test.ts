@@ -1,10 +1,10 @@
 /** What a party decides from its folder, in cases that a run reaches only with many jobs or hostile nodes. */
 import { expect, test } from 'vitest';
 import { Step, type ClientContext } from '../../../src/actors/chain/client/step.ts';
-import { moveOf, trainedLabel } from '../../../src/actors/market/party/disputing.ts';
-import { bundleLabel, serve, takeWanted } from '../../../src/actors/market/party/exchange.ts';
-import { changeFolder, putItem, stateLabel } from '../../../src/actors/market/party/folders.ts';
-import type { Case, Party } from '../../../src/actors/market/party/state.ts';
+import { prepareDisputeMove, trainedLabel } from '../../../src/actors/market/party/disputing.ts';
+import { bundleLabel, serveBlobRequests, takeWanted } from '../../../src/actors/market/party/exchange.ts';
+import { changeJobFolder, putItem, stateLabel } from '../../../src/actors/market/party/folders.ts';
+import type { JobScope, PartyState } from '../../../src/actors/market/party/state.ts';
 import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { uploadsMax } from '../../../src/protocols/market/audits/disputes.ts';
 import { partBytes } from '../../../src/protocols/market/calls.ts';
@@ -28,7 +28,7 @@ function caseOf(fields: object, height = 100) {
       uploads: 0,
       uploadsAt: 0,
     },
-    set: (changes: Partial<Party>) => void Object.assign(own, { state: { ...own.state, ...changes } }),
+    set: (changes: Partial<PartyState>) => void Object.assign(own, { state: { ...own.state, ...changes } }),
   };
   const job = {
     id: 'job',
@@ -40,13 +40,13 @@ function caseOf(fields: object, height = 100) {
     deadline: 120,
     ...fields,
   };
-  const at = { step, own, job } as unknown as Case;
-  changeFolder(at.own, 'job', { job: at.job, shownAt: height });
+  const at = { step, own, job } as unknown as JobScope;
+  changeJobFolder(at.own, 'job', { job: at.job, shownAt: height });
   putItem(at.own, 'job', bundleLabel, 0, blob('bundle'));
   return { ...at, rejected, sent, reads: () => step.context.reads.map(({ key }) => key) };
 }
 
-function flood({ step, own }: Case): void {
+function flood({ step, own }: JobScope): void {
   for (let n = 0; n < 256; n += 1) {
     takeWanted(step, own, `provider-1${n % 8}`, { kind: 'StateWanted', job: 'job', state: `${n}` });
   }
@@ -58,7 +58,7 @@ test('strangers that fill the table do not keep a seated auditor out', () => {
   for (const node of ['auditor-00', 'auditor-01']) {
     takeWanted(at.step, at.own, node, { kind: 'BundleWanted', job: 'job' });
   }
-  serve(at.step, at.own, undefined);
+  serveBlobRequests(at.step, at.own, undefined);
   expect([at.sent, at.rejected]).toEqual([['auditor-00'], ['rateLimited']]);
 });
 
@@ -68,12 +68,12 @@ test('a worker that asks before the proof of its offer gets through a full table
   flood(at);
   putItem(at.own, 'other', bundleLabel, 0, blob('bundle'));
   ask();
-  changeFolder(at.own, 'other', { job: caseOf({ id: 'other', offer: { worker: 'wen' } }).job });
-  serve(at.step, at.own, undefined);
+  changeJobFolder(at.own, 'other', { job: caseOf({ id: 'other', offer: { worker: 'wen' } }).job });
+  serveBlobRequests(at.step, at.own, undefined);
   expect([at.rejected, at.reads()]).toEqual([['rateLimited'], [memberKey('wen')]]);
-  changeFolder(at.own, 'other', { offered: { worker: 'wen', node: 'provider-00' } });
+  changeJobFolder(at.own, 'other', { offered: { worker: 'wen', node: 'provider-00' } });
   ask();
-  serve(at.step, at.own, undefined);
+  serveBlobRequests(at.step, at.own, undefined);
   expect(at.sent).toEqual(['provider-00']);
 });
 
@@ -94,7 +94,7 @@ test.each([
       checkpoints: [0, 25, 50, 75, 100].map((step) => blob(`at ${step}`)),
       falseSegment,
     });
-    moveOf(at, turn);
+    prepareDisputeMove(at, turn);
     expect(at.step.commands).toMatchObject([{ input: { span, state: blob(`at ${span.first}`) } }]);
   },
 );
@@ -104,7 +104,7 @@ test('an upload of several parts waits for a place, but not beyond half of its t
     const at = caseOf({ dispute: { subject: 'delivery', range: { after: 'result' } } }, height);
     putItem(at.own, 'job', stateLabel('result'), 0, blob('result', bytes));
     at.own.set({ uploads, uploadsAt });
-    return [moveOf(at, 'witness') !== undefined, ...at.reads()];
+    return [prepareDisputeMove(at, 'witness') !== undefined, ...at.reads()];
   };
   expect(tried(partBytes, 101, uploadsMax, 101)).toEqual([true]);
   expect(tried(partBytes + 1, 101, 0, 99)).toEqual([false, uploadsKey]);

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { bundleLabel } from '../../../src/actors/market/party/exchange.ts';
 import { stateLabel } from '../../../src/actors/market/party/folders.ts';
-import { reviewOf } from '../../../src/actors/market/requester/reviews.ts';
+import { prepareReview } from '../../../src/actors/market/requester/reviews.ts';
 
 const blobOf = (blob: string) => ({ blob, bytes: 8 });
 
@@ -26,5 +26,5 @@ test.each([
   const own = { state, set: (changes: object) => void Object.assign(state, changes) };
   const lease = { number: 1, review: [], artifact: 'first', result, seats: [{ dissents }] };
   const at = { step: { observe: () => undefined }, own, job: { id: 'job', terms: {}, lease } };
-  expect(JSON.stringify(reviewOf(at as never) ?? 'nothing')).toContain(type);
+  expect(JSON.stringify(prepareReview(at as never) ?? 'nothing')).toContain(type);
 });

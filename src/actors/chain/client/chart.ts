@@ -41,7 +41,7 @@ import {
 import { ownOf, type Happened, type Part } from './part.ts';
 import { askForProofs, restartReads, takeProof, tickReader } from './reader.ts';
 import { Step, type ClientContext, type Trusted } from './step.ts';
-import { addAccount, pollWallet, purseChanged, takeRefusal, tickWallet, walletProved } from './wallet.ts';
+import { addAccount, pollWallet, takePurse, takeRefusal, takeWalletProof, tickWallet } from './wallet.ts';
 
 /** `opening` is what the start needs, and null after it. */
 type Context = ClientContext & { readonly opening: { readonly plan: GenesisPlan; readonly records: ValueMap } | null };
@@ -149,7 +149,7 @@ function vaultDone(step: Step, { ticket, results: [result] }: Happened<'vaultDon
     step.follow({ set: result as ValidatorSet });
     return begin(step);
   }
-  if (ticket !== 'head') return purseChanged(step, (ticket as string[])[1]!, result as Purse);
+  if (ticket !== 'head') return takePurse(step, (ticket as string[])[1]!, result as Purse);
   const { held } = step.context;
   const { from } = step.follower.checking!;
   step.context.held = null;
@@ -161,7 +161,7 @@ function vaultRefused(step: Step, { ticket, reason }: Happened<'vaultRefused'>):
   step.context.held = null;
   if (ticket === 'head') return headRefused(step, reason);
   step.reject(reason);
-  if (Array.isArray(ticket)) return purseChanged(step, ticket[1] as string, null);
+  if (Array.isArray(ticket)) return takePurse(step, ticket[1] as string, null);
   // The stored set is damaged. The vault still trusts that of the genesis.
   step.follow({ trusted: { height: 0, digest: step.profile.chain }, stored: null });
   begin(step);
@@ -232,7 +232,7 @@ function conclude(step: Step, parts: readonly Part[], sourceBefore: NodeId | nul
   if (step.isPollDue) pollWallet(step);
   // The list grows while it is read.
   for (const notice of step.notices) {
-    if (notice.type === 'proved') walletProved(step, notice.key, notice.value);
+    if (notice.type === 'proved') takeWalletProof(step, notice.key, notice.value);
     for (const [part, own] of active) {
       if (notice.type === 'proved') part.proved?.(step, own, notice.key, notice.value, notice.answer);
       else part.ended?.(step, own, notice.name, notice.order, notice.reason);

@@ -95,12 +95,12 @@ export function mayOrder(account: Account, inFlight = 1): boolean {
 }
 
 /** Places an order through an act that ends with `placeOrder`. The caller has asked `mayOrder`. */
-export function orderBy(step: Step, name: string, order: Order, callOf: (ordered: Ordered) => VaultCall): void {
+export function placeOrderWith(step: Step, name: string, order: Order, callOf: (ordered: Ordered) => VaultCall): void {
   changePurse(step, name, callOf({ name, order, nonce: accountOf(step, name).entry!.nonce, fee: step.context.fee }));
 }
 
 export function placeAction(step: Step, name: string, order: Order, action: Action): void {
-  orderBy(step, name, order, (ordered) => signOrder.call({ ...ordered, action }));
+  placeOrderWith(step, name, order, (ordered) => signOrder.call({ ...ordered, action }));
 }
 
 /** Gives up the only pending order of an account. */
@@ -144,7 +144,7 @@ function submit(step: Step, name: string, slots: readonly Slot[], to: NodeId | u
 }
 
 /** `purse` is null if the vault could not write it. */
-export function purseChanged(step: Step, name: string, purse: Purse | null): void {
+export function takePurse(step: Step, name: string, purse: Purse | null): void {
   if (purse === null) return change(step, name, { isBusy: false });
   const idOf = ({ transaction }: Slot): string => transactionId(transaction);
   const before = pendingOf(accountOf(step, name)).map(idOf);
@@ -172,7 +172,7 @@ export function tickWallet(step: Step): void {
   }
 }
 
-export function walletProved(step: Step, key: string, value: Value): void {
+export function takeWalletProof(step: Step, key: string, value: Value): void {
   if (key === parametersKey) return takeFee(step, value as Parameters);
   const account = step.context.accounts.find((one) => accountKey(one.key) === key);
   if (account === undefined) return;

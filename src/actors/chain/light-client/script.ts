@@ -16,7 +16,7 @@ import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { definePart, type Own } from '../client/part.ts';
 import { read } from '../client/reader.ts';
 import type { Account, Step } from '../client/step.ts';
-import { isIdle, mayOrder, orderBy } from '../client/wallet.ts';
+import { isIdle, mayOrder, placeOrderWith } from '../client/wallet.ts';
 
 type State = {
   readonly steps: readonly ScriptStep[];
@@ -69,7 +69,7 @@ function advance(step: Step, own: Own<State>): void {
       next,
       ids,
     } = due;
-    orderBy(step, name, { number: purse.taken, label: next.label ?? null }, (ordered) =>
+    placeOrderWith(step, name, { number: purse.taken, label: next.label ?? null }, (ordered) =>
       signStep.call({ ...ordered, words: next.do, ids, councilNonce: council?.nonce ?? 0 }),
     );
   }

@@ -1,4 +1,7 @@
-/** An auditor's finding: by the worker's openings, or by repeating the lease where it gets none that it can read. */
+/**
+ * How an auditor judges a revealed lease. It checks the worker's openings of the sampled segments. If it gets none that
+ * it can read, it trains the whole lease again. trials.ts has the sealed audits of rules 2.
+ */
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import {
   auditResponseOf,
@@ -16,53 +19,58 @@ import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import { segmentOf } from '../../../protocols/market/work-proof/terms.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { repeatedLease } from '../party/disputing.ts';
-import { bundleLabel, fetchedBundle, fetchedOpening, fetchedState, hasAskedInVain } from '../party/exchange.ts';
-import { askedOfVault, decided, itemOf, keeps, made, putState, stateLabel, stateOf } from '../party/folders.ts';
-import type { CaseOf } from '../party/role.ts';
-import { wishOf, type Wish } from '../party/state.ts';
-import type { State } from './state.ts';
+import { ensureLeaseRepeated } from '../party/disputing.ts';
+import { bundleLabel, fetchBundle, fetchOpening, fetchState, hasAskedInVain } from '../party/exchange.ts';
+import {
+  decideOnce,
+  ensureComputed,
+  ensureSaved,
+  ensureVaultResult,
+  heldStateOf,
+  itemOf,
+  putState,
+  stateLabel,
+} from '../party/folders.ts';
+import type { JobScopeOf } from '../party/role.ts';
+import { jobTransaction, type PendingTransaction } from '../party/state.ts';
+import type { AuditorState } from './state.ts';
 
-type At = CaseOf<State>;
+type At = JobScopeOf<AuditorState>;
 
-/** A number is the place of a false segment, and `lease` says that the result is false. */
+/** A number names a false segment by its place among the sampled ones. `lease` says that the final result is false. */
 type Verdict = 'sound' | 'unavailable' | 'lease' | number;
 
-export const bundleOf = (at: At): BlobRef | undefined => fetchedBundle(at, [at.job.lease!.node, at.job.node]);
-export const artifactOf = (at: At): BlobRef | undefined =>
-  fetchedState(at, at.job.artifact, [at.job.lease!.node, at.job.node, at.job.holder]);
+export const fetchLeaseBundle = (at: At): BlobRef | undefined => fetchBundle(at, [at.job.lease!.node, at.job.node]);
+export const fetchStartState = (at: At): BlobRef | undefined =>
+  fetchState(at, at.job.artifact, [at.job.lease!.node, at.job.node, at.job.holder]);
 
-function checked(at: At, bundle: BlobRef | undefined, place: number): Checked | undefined {
-  const {
-    step,
-    job: {
-      lease,
-      terms: { stepGas },
-    },
-    own: {
-      state: { parameters, workload },
-    },
-  } = at;
+/** Fetches the opening of a sampled segment, and checks it with a random seed from the vault. */
+function ensureOpeningChecked(at: At, bundle: BlobRef | undefined, place: number): Checked | undefined {
+  const { step } = at;
+  const { lease, terms } = at.job;
+  const { parameters, workload } = at.own.state;
   const { challenge, ends } = lease!;
-  const opening = fetchedOpening(at, place);
+  const opening = fetchOpening(at, place);
   if (bundle === undefined || opening === undefined) return undefined;
   const drawing = drawCheckSeed.call({ name: step.profile.self, challenge: challenge!.seed, opening: opening.blob });
-  const seed = askedOfVault<BlobRef>(at, `seed ${place}`, drawing);
+  const seed = ensureVaultResult<BlobRef>(at, `seed ${place}`, drawing);
   const span = segmentOf(lease!, parameters.segments, challenge!.segments[place]!);
-  const input = seed && { bundle, stepGas, span, opening, ...ends[place]!, seed, share: workload.checkCost };
-  const result = input && made(at, `checked ${place}`, checkTask, input, 'check');
+  if (seed === undefined) return undefined;
+  const input = { bundle, stepGas: terms.stepGas, span, opening, ...ends[place]!, seed, share: workload.checkCost };
+  const result = ensureComputed(at, `checked ${place}`, checkTask, input, 'check');
   if (result !== undefined && result.state !== null) putState(at, result.state);
   return result;
 }
 
-/** It prefers to dispute a segment, because those that confirmed it are then slashed too. */
-function byRepetition(at: At, bundle: BlobRef | undefined): Verdict | undefined {
+/** Trains the lease again. It blames a segment if it can, since the auditors that confirmed it are then slashed too. */
+function judgeByRepetition(at: At, bundle: BlobRef | undefined): Verdict | undefined {
   const { challenge, ends, result } = at.job.lease!;
-  const state = artifactOf(at);
-  const fit = bundle && state && made(at, 'fit', checkFitTask, { bundle, state, stepGas: at.job.terms.stepGas });
+  const state = fetchStartState(at);
+  const fit =
+    bundle && state && ensureComputed(at, 'fit', checkFitTask, { bundle, state, stepGas: at.job.terms.stepGas });
   // The gas of such a lease does not bound the time that a repetition takes.
   if (fit === 'stepGasTooLow') return 'unavailable';
-  const checkpoints = fit && repeatedLease(at, bundle!, state!);
+  const checkpoints = fit && ensureLeaseRepeated(at, bundle!, state!);
   if (checkpoints === undefined) return undefined;
   const sampled = challenge!.segments.map((index, place) => {
     putState(at, checkpoints[index]!);
@@ -74,50 +82,50 @@ function byRepetition(at: At, bundle: BlobRef | undefined): Verdict | undefined 
   const wrong = sampled.findIndex((segment) => segment.starts && !segment.ends);
   if (wrong >= 0) return wrong;
   if (checkpoints.at(-1)!.blob !== result) return 'lease';
-  // It confirms only what it can defend.
+  // The auditor confirms only what it could defend in a dispute.
   return fit === 'fits' && sampled.every(({ starts }) => starts) ? 'sound' : 'unavailable';
 }
 
 /**
- * Of the blocks for a review, a third is for the openings and a third is kept for the call. The lease's own time is for
- * repeating it.
+ * Checks the lease, and returns undefined while that takes. The openings may take a third of `reviewBlocks`, and the
+ * last third is kept for the transaction. The deadline has further blocks for training the lease again.
  */
-function judged(at: At): Verdict | undefined {
-  const {
-    step,
-    job: { id, deadline, lease, terms },
-    own: {
-      state: { parameters },
-    },
-  } = at;
+function judgeLease(at: At): Verdict | undefined {
+  const { step } = at;
+  const { id, deadline, lease, terms } = at.job;
+  const { parameters } = at.own.state;
   if (terms.batches > bundleBatchesMax) return 'unavailable';
-  const bundle = bundleOf(at);
+  const bundle = fetchLeaseBundle(at);
   const left = deadline - step.height;
   const { reviewBlocks } = parameters;
   // Rules 2 have no openings.
   const findings = hasRules2(parameters)
     ? ['unreadable']
-    : lease!.ends.map((_, place) => checked(at, bundle, place)?.finding);
-  const told = (by: string, verdict: Verdict | undefined): Verdict | undefined => {
-    if (verdict !== undefined) {
-      step.observe('lease-checked', { job: id, lease: lease!.number, by, isSound: verdict === 'sound' });
-    }
+    : lease!.ends.map((_, place) => ensureOpeningChecked(at, bundle, place)?.finding);
+  const observeVerdict = (by: string, verdict: Verdict): Verdict => {
+    step.observe('lease-checked', { job: id, lease: lease!.number, by, isSound: verdict === 'sound' });
     return verdict;
   };
-  if (findings.includes('wrong')) return told('openings', findings.indexOf('wrong'));
-  if (findings.every((finding) => finding === 'sound')) return told('openings', 'sound');
+  if (findings.includes('wrong')) return observeVerdict('openings', findings.indexOf('wrong'));
+  if (findings.every((finding) => finding === 'sound')) return observeVerdict('openings', 'sound');
   const spare = left - repetitionBlocks(lease!, terms.stepGas, parameters);
-  const isMissing = (): boolean => lease!.ends.some((_, place) => !fetchedOpening(at, place));
-  const isLate = !hasRules2(parameters) && 3 * spare <= 2 * reviewBlocks && isMissing();
-  const verdict = isLate || findings.includes('unreadable') ? told('repetition', byRepetition(at, bundle)) : undefined;
-  const lacks = bundle === undefined || stateOf(at, lease!.artifact) === undefined;
-  return verdict ?? (lacks && 3 * left <= reviewBlocks && hasAskedInVain(at) ? 'unavailable' : undefined);
+  const areOpeningsDue = !hasRules2(parameters) && 3 * spare <= 2 * reviewBlocks;
+  const isOpeningLate = areOpeningsDue && lease!.ends.some((_, place) => !fetchOpening(at, place));
+  if (isOpeningLate || findings.includes('unreadable')) {
+    const verdict = judgeByRepetition(at, bundle);
+    if (verdict !== undefined) return observeVerdict('repetition', verdict);
+  }
+
+  const lacksInputs = bundle === undefined || heldStateOf(at, lease!.artifact) === undefined;
+  const isLate = 3 * left <= reviewBlocks;
+  return lacksInputs && isLate && hasAskedInVain(at) ? 'unavailable' : undefined;
 }
 
 /**
- * A colluder knows its friend's tactics, and so which segment is false. Null if the lease is no friend's, or is true.
+ * Who would see the false segment of a colluding provider, whose tactics this auditor knows. Null if the provider does
+ * not collude with this auditor, or has not cheated.
  */
-export function exposureTo({ player, parameters, friends, ringKeys }: State, lease: Lease): Exposure | null {
+export function exposureTo({ player, parameters, friends, ringKeys }: AuditorState, lease: Lease): Exposure | null {
   if (!friends.includes(lease.node) || lease.result === lease.artifact) return null;
   const paid = lease.challenge!.cause === 'probation' ? 0 : parameters.probationLeases;
   const trained = trainedSteps(player, lease.steps, { paid, reputation: 0 }, parameters);
@@ -128,18 +136,16 @@ export function exposureTo({ player, parameters, friends, ringKeys }: State, lea
 }
 
 /**
- * A light client sees no pending calls, so a front-runner copies final findings, and confirms when half of the time has
- * passed.
+ * Reaches a verdict as the auditor's strategy says. An auditor that copies sees no pending calls, since it is a light
+ * client. So it waits for another's confirmation on the ledger, or until half of the time has passed.
  */
-function verdictOf(at: At): Verdict | undefined {
-  const {
-    step,
-    job: { id, deadline, lease },
-    own: { state },
-  } = at;
+function reachVerdict(at: At): Verdict | undefined {
+  const { step } = at;
+  const { id, deadline, lease } = at.job;
+  const { state } = at.own;
   const exposure = exposureTo(state, lease!);
   const response = auditResponseOf(state.player, exposure);
-  if (response === 'check' || (response === 'dispute' && exposure !== null)) return judged(at);
+  if (response === 'check' || (response === 'dispute' && exposure !== null)) return judgeLease(at);
   if (response === 'dispute') return 0;
   const waits =
     !lease!.seats.some(({ finding }) => finding === 'sound') &&
@@ -151,36 +157,36 @@ function verdictOf(at: At): Verdict | undefined {
   return 'sound';
 }
 
-/** What a dispute needs is on the disk before the call. */
-export function findingOf(at: At): Wish | undefined {
+/** Returns `attest` or `dispute`, once the auditor has a verdict and has saved what a dispute would need. */
+export function prepareFinding(at: At): PendingTransaction | undefined {
   const { id: job } = at.job;
   const { number: lease, ends, artifact } = at.job.lease!;
-  const verdict = itemOf<Verdict>(at, 'verdict') ?? verdictOf(at);
+  const verdict = itemOf<Verdict>(at, 'verdict') ?? reachVerdict(at);
   if (verdict === undefined) return undefined;
-  decided(at, 'verdict', () => verdict);
+  decideOnce(at, 'verdict', () => verdict);
   const labels = [bundleLabel, ...[artifact, ...ends.map(({ before }) => before)].map(stateLabel)];
-  if (verdict !== 'unavailable' && !keeps(at, ...labels.filter((label) => itemOf(at, label) !== undefined))) {
-    return undefined;
-  }
+  const held = labels.filter((label) => itemOf(at, label) !== undefined);
+  if (verdict !== 'unavailable' && !ensureSaved(at, ...held)) return undefined;
   if (verdict === 'sound' || verdict === 'unavailable') {
-    return wishOf(at, { type: 'attest', job, lease, finding: verdict });
+    return jobTransaction(at, { type: 'attest', job, lease, finding: verdict });
   }
-  return wishOf(at, { type: 'dispute', job, lease, about: verdict });
+  return jobTransaction(at, { type: 'dispute', job, lease, about: verdict });
 }
 
 /**
- * A party to a dispute that lacks its first state, because it never checked or lost its disk, computes it from the
- * lease's start.
+ * Makes sure that the auditor has the first state of each dispute in which it takes part. If it never checked the
+ * lease, or has lost its disk, it computes that state from the lease's start.
  */
-export function prepareDefences(step: Step, own: Own<State>): void {
+export function ensureDisputeStates(step: Step, own: Own<AuditorState>): void {
   for (const id of Object.keys(own.state.folders).sort()) {
     const { job } = own.state.folders[id]!;
     const { account } = own.state;
     if (job?.dispute?.challenger !== account && job?.dispute?.defenders.includes(account) !== true) continue;
     const at = { step, own, job: job! };
-    const bundle = bundleOf(at);
-    if (stateOf(at, job!.dispute!.whole.before) !== undefined) continue;
-    const state = artifactOf(at);
-    for (const checkpoint of (bundle && state && repeatedLease(at, bundle, state)) ?? []) putState(at, checkpoint);
+    const bundle = fetchLeaseBundle(at);
+    if (heldStateOf(at, job!.dispute!.whole.before) !== undefined) continue;
+    const state = fetchStartState(at);
+    if (bundle === undefined || state === undefined) continue;
+    for (const checkpoint of ensureLeaseRepeated(at, bundle, state) ?? []) putState(at, checkpoint);
   }
 }

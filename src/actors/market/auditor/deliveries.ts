@@ -31,7 +31,7 @@ type Stored = { readonly lease: DataLease; readonly provedAt: number; readonly f
 type Audit = Stored & {
   readonly isSaving: boolean;
   readonly checking: RoundFiles | null;
-  /** Requests to the owner, and its answers that failed the check. */
+  /** How often the auditor has asked the owner, and how many of the owner's answers have failed the check. */
   readonly asks: number;
   readonly faults: number;
   /** Whether the auditor's own device failed in the last check, which is not held against the owner. */
@@ -50,7 +50,9 @@ type State = {
   readonly restsUntil: number;
 };
 
-/** An owner counts as absent after so many requests, and as false after so many faults: an answer may only be late. */
+/**
+ * An owner counts as absent after so many requests, and as wrong after so many faults. One fault may be a late answer.
+ */
 const tries = 3;
 const restDoublingsMax = 5;
 const recordPrefix = 'market/disputed/';
@@ -151,7 +153,9 @@ function finishSave(_: Step, own: Own<State>, { key, ticket }: Happened<'saved' 
   if (audit !== undefined) putAudit(own, { ...audit, isSaving: false });
 }
 
-/** The owner has until the last third of `reviewBlocks`, which is kept for the call. */
+/**
+ * The finding, if there is one yet. The owner has until the last third of `reviewBlocks`, which is kept for the call.
+ */
 function findingOf(
   step: Step,
   { reviewBlocks }: State,
@@ -175,7 +179,10 @@ function attest(step: Step, { state }: Own<State>, audit: Audit): void {
   placeAction(step, account.name, { number: account.purse.taken, label: orderLabel }, { type: 'market', call });
 }
 
-/** A conviction ends the lease and its audit, so any verdict that an audit shows makes the requester pay. */
+/**
+ * Gives the files to the requester after the verdict. A verdict against the owner ends the lease and erases its audit,
+ * so an audit with a verdict means that the requester pays.
+ */
 function relayFiles(step: Step, own: Own<State>, from: NodeId, { lease: id }: ResultWanted): void {
   const { ticks } = step.context;
   const audit = own.state.audits[id];

@@ -1,4 +1,8 @@
-/** An auditor in a trial: it finds the true checkpoints, seals their root, unseals it, and disputes another one. */
+/**
+ * An auditor's calls in a trial, which is the audit of rules 2. The auditor computes the lease's checkpoints, and
+ * commits to their root in a seal so that no other auditor can copy it. It then unseals the root, and disputes a result
+ * that differs.
+ */
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { firstDifference, publishedCheckpoints } from '../../../protocols/market/audits/seals.ts';
@@ -9,129 +13,153 @@ import { checkFitTask } from '../../../protocols/market/exchange/tasks.ts';
 import { sealFinding, signWithSecret } from '../../../protocols/market/exchange/trial-acts.ts';
 import { sitsInTrial } from '../../../protocols/market/jobs/duties.ts';
 import { rootOfCheckpoints } from '../../../protocols/market/work-proof/commitments.ts';
-import { repeatedLease } from '../party/disputing.ts';
+import { ensureLeaseRepeated } from '../party/disputing.ts';
 import { bundleLabel, hasAskedInVain } from '../party/exchange.ts';
-import { askedOfVault, decided, itemOf, keeps, made, putState, stateLabel, stateOf } from '../party/folders.ts';
-import type { CaseOf } from '../party/role.ts';
-import { wishIn, wishOf, type Wish } from '../party/state.ts';
-import { artifactOf, bundleOf, exposureTo, findingOf } from './audits.ts';
-import type { State } from './state.ts';
+import {
+  decideOnce,
+  ensureComputed,
+  ensureSaved,
+  ensureVaultResult,
+  heldStateOf,
+  itemOf,
+  putState,
+  stateLabel,
+} from '../party/folders.ts';
+import type { JobScopeOf } from '../party/role.ts';
+import { jobTransaction, jobTransactionSignedBy, type PendingTransaction } from '../party/state.ts';
+import { exposureTo, fetchLeaseBundle, fetchStartState, prepareFinding } from './audits.ts';
+import type { AuditorState } from './state.ts';
 
-type At = CaseOf<State>;
+type At = JobScopeOf<AuditorState>;
 
-/** The checkpoints that the auditor holds to be true. */
-type Truth = readonly Digest[] | 'unavailable';
+/** The checkpoints that the auditor claims to be correct. */
+type TrialFinding = readonly Digest[] | 'unavailable';
 
-const truthLabel = 'true checkpoints';
+const findingLabel = 'true checkpoints';
 
-const rootOf = (truth: Truth): Digest | null => (truth === 'unavailable' ? null : rootOfCheckpoints(truth));
+const rootOf = (truth: TrialFinding): Digest | null => (truth === 'unavailable' ? null : rootOfCheckpoints(truth));
 const seatOf = ({ job, own }: At): Seat => job.lease!.seats.find(({ account }) => account === own.state.account)!;
 
-function heldDigests(at: At, states: readonly BlobRef[]): Digest[] {
+/** Puts the states into the folder, and returns their digests. */
+function putCheckpoints(at: At, states: readonly BlobRef[]): Digest[] {
   for (const state of states) putState(at, state);
   return states.map(({ blob }) => blob);
 }
 
-/** It names no root that it could not defend. */
-function byRepetition(at: At): Truth | undefined {
-  const bundle = bundleOf(at);
-  const state = artifactOf(at);
-  const fit = bundle && state && made(at, 'fit', checkFitTask, { bundle, state, stepGas: at.job.terms.stepGas });
+/** Trains the lease again. Inputs that do not fit count as unavailable, since the auditor could not defend a root. */
+function recomputeCheckpoints(at: At): TrialFinding | undefined {
+  const bundle = fetchLeaseBundle(at);
+  const state = fetchStartState(at);
+  const fit =
+    bundle && state && ensureComputed(at, 'fit', checkFitTask, { bundle, state, stepGas: at.job.terms.stepGas });
   if (fit === undefined) return undefined;
   if (fit !== 'fits') return 'unavailable';
-  const states = repeatedLease(at, bundle!, state!);
-  return states && heldDigests(at, states);
+  const states = ensureLeaseRepeated(at, bundle!, state!);
+  return states && putCheckpoints(at, states);
 }
 
-/** It keeps a third of the blocks of the review for its call. */
-function checkedTruth(at: At): Truth | undefined {
+/** Checks the lease honestly. It gives up on missing inputs when only a third of `reviewBlocks` is left. */
+function checkLease(at: At): TrialFinding | undefined {
   const { deadline, lease, terms } = at.job;
   if (terms.batches > bundleBatchesMax) return 'unavailable';
-  const truth = byRepetition(at);
+  const truth = recomputeCheckpoints(at);
   if (truth !== undefined) {
     at.step.observe('lease-checked', { job: at.job.id, lease: lease!.number, by: 'repetition', isSound: null });
     return truth;
   }
-  const lacks = bundleOf(at) === undefined || stateOf(at, lease!.artifact) === undefined;
+  const lacks = fetchLeaseBundle(at) === undefined || heldStateOf(at, lease!.artifact) === undefined;
   const isLate = 3 * (deadline - at.step.height) <= at.own.state.parameters.reviewBlocks;
   return lacks && isLate && hasAskedInVain(at) ? 'unavailable' : undefined;
 }
 
-/** A colluder confirms what a cheating friend shows, since no message tells it of a plant. */
-function claimedTruth(at: At): Truth | undefined {
+/**
+ * Chooses the finding by the auditor's strategy. A colluder confirms whatever a cheating friend shows, since no message
+ * tells it of a planted error.
+ */
+function chooseFinding(at: At): TrialFinding | undefined {
   const lease = at.job.lease!;
   const { player, account } = at.own.state;
   const response = trialResponseOf(player);
   if (response === 'dispute') return [lease.artifact];
   if (response !== 'check') return publishedCheckpoints(lease);
   const exposure = exposureTo(at.own.state, lease);
-  if (exposure === null || (exposure === 'mixed' && player.tactics.cautious)) return checkedTruth(at);
+  if (exposure === null || (exposure === 'mixed' && player.tactics.cautious)) return checkLease(at);
   at.step.observe('work-falsified', { account, job: at.job.id, lease: lease.number });
   return publishedCheckpoints(lease);
 }
 
-function sealFor(at: At, root: Digest | null): Digest | undefined {
+function ensureSealComputed(at: At, root: Digest | null): Digest | undefined {
   const finding = { job: at.job.id, lease: at.job.lease!.number, root };
-  return askedOfVault(at, `seal of ${root}`, sealFinding.call({ name: at.step.profile.self, ...finding }));
+  return ensureVaultResult(at, `seal of ${root}`, sealFinding.call({ name: at.step.profile.self, ...finding }));
 }
 
-/** The finding, and what a dispute about it needs, are on the disk before the seal is sent. */
-function ownSeal(at: At): Digest | undefined {
-  const truth = itemOf<Truth>(at, truthLabel) ?? claimedTruth(at);
+/** Returns the seal of the auditor's finding, once the finding and what a dispute would need are on the disk. */
+function ensureOwnSeal(at: At): Digest | undefined {
+  const truth = itemOf<TrialFinding>(at, findingLabel) ?? chooseFinding(at);
   if (truth === undefined) return undefined;
-  decided(at, truthLabel, () => truth);
+  decideOnce(at, findingLabel, () => truth);
   const evidence = truth === 'unavailable' ? [] : [bundleLabel, ...truth.map(stateLabel)];
   const held = evidence.filter((label) => itemOf(at, label) !== undefined);
-  return keeps(at, truthLabel, ...held) ? sealFor(at, rootOf(truth)) : undefined;
+  return ensureSaved(at, findingLabel, ...held) ? ensureSealComputed(at, rootOf(truth)) : undefined;
 }
 
-function sealingOf(at: At): Wish | undefined {
+function prepareSeal(at: At): PendingTransaction | undefined {
   const { seats, number: lease } = at.job.lease!;
   const copies = trialResponseOf(at.own.state.player) === 'copy';
-  const seal = copies ? seats.find((seat) => seat.seal !== undefined)?.seal : ownSeal(at);
-  return seal === undefined ? undefined : wishOf(at, { type: 'seal', job: at.job.id, lease, seal });
+  const seal = copies ? seats.find((seat) => seat.seal !== undefined)?.seal : ensureOwnSeal(at);
+  return seal === undefined ? undefined : jobTransaction(at, { type: 'seal', job: at.job.id, lease, seal });
 }
 
-/** The root behind its seal. After a lost disk it tries the two that need no work, and then repeats the lease. */
-function sealedRoot(at: At): Digest | null | undefined {
-  const kept = itemOf<Truth>(at, truthLabel) ?? 'unavailable';
+/** A `root` of null is the finding that the inputs were unavailable. */
+type RootSearch = { readonly kind: 'found'; readonly root: Digest | null } | { readonly kind: 'pending' };
+
+/**
+ * Finds the root behind the auditor's seal. If the disk has lost the finding, it tries the two roots that need no work,
+ * which are null and the one that the provider showed. Then it trains the lease again.
+ */
+function findSealedRoot(at: At): RootSearch {
+  const kept = itemOf<TrialFinding>(at, findingLabel) ?? 'unavailable';
   for (const root of [rootOf(kept), null, at.job.lease!.trial!.shown]) {
-    const seal = sealFor(at, root);
-    if (seal === undefined) return undefined;
-    if (seal === seatOf(at).seal) return root;
+    const seal = ensureSealComputed(at, root);
+    if (seal === undefined) return { kind: 'pending' };
+    if (seal === seatOf(at).seal) return { kind: 'found', root };
   }
-  const repeated = trialResponseOf(at.own.state.player) === 'check' ? byRepetition(at) : undefined;
-  return repeated && rootOf(repeated);
+  const repeated = trialResponseOf(at.own.state.player) === 'check' ? recomputeCheckpoints(at) : undefined;
+  return repeated === undefined ? { kind: 'pending' } : { kind: 'found', root: rootOf(repeated) };
 }
 
-function unsealingOf(at: At): Wish | undefined {
+function prepareUnseal(at: At): PendingTransaction | undefined {
   const lease = at.job.lease!;
-  const root = unseals(at.own.state.player, lease) ? sealedRoot(at) : undefined;
-  if (root === undefined) return undefined;
-  const call = { type: 'unseal', job: at.job.id, lease: lease.number, root } as const;
-  return wishIn(at, 'unseal', (ordered) => signWithSecret.call({ ...ordered, call }));
+  if (!unseals(at.own.state.player, lease)) return undefined;
+  const search = findSealedRoot(at);
+  if (search.kind === 'pending') return undefined;
+  const call = { type: 'unseal', job: at.job.id, lease: lease.number, root: search.root } as const;
+  return jobTransactionSignedBy(at, 'unseal', (ordered) => signWithSecret.call({ ...ordered, call }));
 }
 
-/** The first segment that differs begins with a true state, so an auditor that has checked wins its dispute. */
-function dissentOf(at: At): Wish | undefined {
+/**
+ * Disputes the revealed result, or concedes. It disputes the first segment that differs from its own checkpoints: that
+ * segment begins with a correct state, so an auditor that has checked wins.
+ */
+function prepareDissent(at: At): PendingTransaction | undefined {
   const lease = at.job.lease!;
   const { player } = at.own.state;
   const of = { job: at.job.id, lease: lease.number };
-  const concession = wishOf(at, { type: 'attest', ...of, finding: 'sound' });
-  if (player.strategy === 'griefing') return wishOf(at, { type: 'dispute', ...of, about: 0 });
+  const concession = jobTransaction(at, { type: 'attest', ...of, finding: 'sound' });
+  if (player.strategy === 'griefing') return jobTransaction(at, { type: 'dispute', ...of, about: 0 });
   if (trialResponseOf(player) !== 'check') return concession;
-  const kept = itemOf<Truth>(at, truthLabel) ?? 'unavailable';
-  const truth = kept === 'unavailable' ? byRepetition(at) : kept;
+  const kept = itemOf<TrialFinding>(at, findingLabel) ?? 'unavailable';
+  const truth = kept === 'unavailable' ? recomputeCheckpoints(at) : kept;
   if (truth === undefined || truth === 'unavailable') return undefined;
   const segment = firstDifference(truth, publishedCheckpoints(lease));
   if (segment === null) return concession;
-  return wishOf(at, { type: 'dispute', ...of, about: lease.challenge!.segments.indexOf(segment) });
+  return jobTransaction(at, { type: 'dispute', ...of, about: lease.challenge!.segments.indexOf(segment) });
 }
 
-/** The call that an open seat owes, under either rules. */
-export function auditOf(at: At): Wish | undefined {
+/** Prepares the transaction that the auditor owes for its seat, with or without a trial. */
+export function prepareAudit(at: At): PendingTransaction | undefined {
   const lease = at.job.lease!;
-  if (!sitsInTrial(lease, at.own.state.account)) return findingOf(at);
-  if (lease.result !== null) return dissentOf(at);
-  return lease.trial!.turn === 'seal' ? sealingOf(at) : unsealingOf(at);
+  if (!sitsInTrial(lease, at.own.state.account)) return prepareFinding(at);
+  if (lease.result !== null) return prepareDissent(at);
+  return lease.trial!.turn === 'seal' ? prepareSeal(at) : prepareUnseal(at);
 }

@@ -9,7 +9,7 @@ import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
-import { change, type Held, type Leasing } from './state.ts';
+import { changeHeldLease, type HeldLease, type LeasingState } from './state.ts';
 
 /** Each dispute that the owner survives may cost a deposit, so the requester ends a lease after so many. */
 const disputesMax = 3;
@@ -27,7 +27,7 @@ const provableFaults: ReadonlySet<DeliveryFault> = new Set([
 const hasVerdict = (lease: DataLease): boolean => lease.dispute !== undefined && !isDisputed(lease);
 
 /** The owner and, after a verdict, the auditors that have the round. A node that gave wrong files is left out. */
-export function sourcesOf({ kept: { lease }, faulty = [] }: Held): NodeId[] {
+export function sourcesOfRound({ kept: { lease }, faulty = [] }: HeldLease): NodeId[] {
   if (lease === null) return [];
 
   const holders = hasVerdict(lease) ? lease.dispute!.seats.filter(({ finding }) => finding === 'sound') : [];
@@ -35,19 +35,23 @@ export function sourcesOf({ kept: { lease }, faulty = [] }: Held): NodeId[] {
 }
 
 /** Notes who gave the files that have failed the check. False if a dispute cannot help against this fault. */
-export function blameSource(own: Own<Leasing>, { kept, source, faulty = [] }: Held, fault: DeliveryFault): boolean {
+export function blameSource(
+  own: Own<LeasingState>,
+  { kept, source, faulty = [] }: HeldLease,
+  fault: DeliveryFault,
+): boolean {
   if (kept.lease === null || source === undefined) return false;
 
   // After a verdict no answer is merely late, and the owner must not keep the requester from checking an auditor's.
   const isStalling = fault === 'unrecordedArtifact' && hasVerdict(kept.lease);
   if (!provableFaults.has(fault) && !isStalling) return false;
 
-  change(own, kept.id, { faulty: [...faulty, source] });
+  changeHeldLease(own, kept.id, { faulty: [...faulty, source] });
   return true;
 }
 
 /** The requester disputes wrong files at once, and missing ones after half of its turn. */
-function wantsDispute(step: Step, { kept: { lease, result }, faulty = [] }: Held): boolean {
+function wantsDispute(step: Step, { kept: { lease, result }, faulty = [] }: HeldLease): boolean {
   if (lease?.recourse === undefined || lease.status !== 'delivered' || lease.dispute !== undefined) return false;
   if (result?.hash === lease.delivered?.artifact) return false;
 
@@ -55,12 +59,12 @@ function wantsDispute(step: Step, { kept: { lease, result }, faulty = [] }: Held
 }
 
 /** Keeps the balance current while a dispute waits for the tokens of its deposit. */
-export function pollBalance(step: Step, held: Held): void {
+export function pollBalance(step: Step, held: HeldLease): void {
   if (wantsDispute(step, held)) read(step, accountKey(accountOf(step, step.profile.self).key));
 }
 
 /** The dispute that is due, if the requester can pay for it: a refusal would hold up its other leases. */
-export function dueDispute(step: Step, held: Held): DataCall | undefined {
+export function dueDispute(step: Step, held: HeldLease): DataCall | undefined {
   if (!wantsDispute(step, held)) return undefined;
 
   const { id, done, recourse } = held.kept.lease!;

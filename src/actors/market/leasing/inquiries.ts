@@ -1,4 +1,8 @@
-/** How a call of `market.lease` becomes a request. What the ledger or the owner would refuse is declined at no cost. */
+/**
+ * How a call of `market.lease` becomes a request on the ledger. Until then the call is an *inquiry*, which collects
+ * proofs of the product and the account. So the requester can decline, at no cost, what the ledger or the owner would
+ * refuse.
+ */
 import type { Value } from '../../../kernel/codec.ts';
 import { toBigInt } from '../../../kernel/numbers/integers.ts';
 import { isDigest, type BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -24,23 +28,23 @@ import type { Step } from '../../chain/client/step.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
 import { reportOfJoint } from './joint-reports.ts';
 import { beginJoint, findRepeatedJoint, makeRoomForJoint } from './joint-requests.ts';
-import { isActive, leaveOut, needsProduct, type Joint, type Member } from './joint-state.ts';
+import { isActive, leaveOutMember, needsProduct, type Joint, type JointMember } from './joint-state.ts';
 import {
+  addLease,
   allHeld,
   endedWithoutCost,
-  hold,
   isOnDisk,
-  reportOf,
+  reportOfLease,
   unansweredRequest,
   type Inquiry,
-  type Kept,
-  type Leasing,
+  type LeaseRecord,
+  type LeasingState,
 } from './state.ts';
 
-/** Less than a caller waits, so that no lease begins after its caller has given up. */
+/** An inquiry lasts less long than its caller waits, so that no lease begins after the caller has given up. */
 const patienceUs = 7_000_000;
 
-export function inquire(step: Step, own: Own<Leasing>, call: string, input: LeaseInput): void {
+export function inquire(step: Step, own: Own<LeasingState>, call: string, input: LeaseInput): void {
   const { inquiries } = own.state;
   if (inquiries.length >= dataLeaseLimits.openOfRequester) return step.decline(call, 'tooManyLeases');
   if (input.requirePrivate === true && input.start !== undefined && isPersonalStart(input.start)) {
@@ -69,7 +73,7 @@ export function inquire(step: Step, own: Own<Leasing>, call: string, input: Leas
 }
 
 /** Begins to request the lease of a member, unless that of another is being requested. */
-export function inquireForMember(step: Step, own: Own<Leasing>, joint: Joint, product: Product): void {
+export function inquireForMember(step: Step, own: Own<LeasingState>, joint: Joint, product: Product): void {
   const { inquiries } = own.state;
   const { id: call, training, start, possession } = joint;
   if (inquiries.some((one) => one.call === call)) return;
@@ -79,38 +83,40 @@ export function inquireForMember(step: Step, own: Own<Leasing>, joint: Joint, pr
   own.set({ inquiries: [...inquiries, inquiry] });
 }
 
-function dropInquiry(own: Own<Leasing>, call: string): void {
+function dropInquiry(own: Own<LeasingState>, call: string): void {
   own.set({ inquiries: own.state.inquiries.filter((one) => one.call !== call) });
 }
 
-/** The inquiry for a member leaves that member out, or is repeated if only proofs were lacking. */
-export function declineInquiry(step: Step, own: Own<Leasing>, call: string, reason: string): void {
+/**
+ * Declines the call. In a joint lease the member is left out instead, or is tried again if only proofs were missing.
+ */
+export function declineInquiry(step: Step, own: Own<LeasingState>, call: string, reason: string): void {
   const inquiry = own.state.inquiries.find((one) => one.call === call);
   if (inquiry === undefined) return;
 
   dropInquiry(own, call);
   const { joint } = inquiry.training;
   if (joint === undefined) step.decline(call, reason);
-  else if (reason !== 'chainUnavailable') leaveOut(own, joint.id, inquiry.product, reason);
+  else if (reason !== 'chainUnavailable') leaveOutMember(own, joint.id, inquiry.product, reason);
 }
 
-export function weightsKept(step: Step, own: Own<Leasing>, call: string, weights: KeptWeights | null): void {
+export function takeStartWeights(step: Step, own: Own<LeasingState>, call: string, weights: KeptWeights | null): void {
   if (weights === null) return declineInquiry(step, own, call, 'invalidWeights');
   own.set({ inquiries: own.state.inquiries.map((one) => (one.call === call ? { ...one, ...weights } : one)) });
 }
 
-/** The number and the balance for a request are known only when the one before it has been executed or refused. */
-function inquiryOnTurn(state: Leasing): Inquiry | undefined {
+/** The inquiry that may be decided now. Its number and balance are known only after the previous request has ended. */
+function inquiryOnTurn(state: LeasingState): Inquiry | undefined {
   if (state.inquiries.length === 0) return undefined;
   return unansweredRequest(state) === undefined ? state.inquiries[0] : undefined;
 }
 
-function changeFirst(own: Own<Leasing>, changes: Partial<Inquiry>): void {
+function changeFirst(own: Own<LeasingState>, changes: Partial<Inquiry>): void {
   const { inquiries } = own.state;
   own.set({ inquiries: inquiries.with(0, { ...inquiries[0]!, ...changes }) });
 }
 
-export function noteEntry(own: Own<Leasing>, key: string, value: Value): void {
+export function noteEntry(own: Own<LeasingState>, key: string, value: Value): void {
   const first = inquiryOnTurn(own.state);
   if (first !== undefined) changeFirst(own, { entries: { ...first.entries, [key]: value } });
 }
@@ -119,7 +125,7 @@ export function noteEntry(own: Own<Leasing>, key: string, value: Value): void {
  * An offer may be on its way, so a missing product is looked for in each status period, until the call's time is up.
  * After half of that time the other calls go first, or theirs would run out too.
  */
-export function lookAgain(step: Step, own: Own<Leasing>): void {
+export function lookAgain(step: Step, own: Own<LeasingState>): void {
   const { ticks } = step.context;
   const [first, ...others] = own.state.inquiries;
   if (first === undefined || (first.missedIn ?? ticks) >= ticks) return;
@@ -130,17 +136,23 @@ export function lookAgain(step: Step, own: Own<Leasing>): void {
   own.set({ inquiries: [...next, renewed, ...others.filter((one) => !next.includes(one))] });
 }
 
-/** Undefined until a proof has shown it. */
-function entryFor<Entry extends Value>(step: Step, { entries }: Inquiry, key: Key<Entry>): Entry | null | undefined {
+/**
+ * Returns a proved entry, which is null if the ledger lacks it. Before that, asks for a proof and returns undefined.
+ */
+function requestEntry<Entry extends Value>(
+  step: Step,
+  { entries }: Inquiry,
+  key: Key<Entry>,
+): Entry | null | undefined {
   if (!(key in entries)) read(step, key);
   return entries[key] as Entry | null | undefined;
 }
 
-/** The offered products that `written` names. */
-function productsFor(step: Step, inquiry: Inquiry, written: string): Product[] | undefined {
+/** Returns the offered products that a name or id means, and asks for proofs of them until all have come. */
+function requestProducts(step: Step, inquiry: Inquiry, written: string): Product[] | undefined {
   const isId = isDigest(written);
-  const ids = isId ? [written] : entryFor(step, inquiry, productsKey);
-  const products = (ids ?? []).map((id) => entryFor(step, inquiry, productKey(id)));
+  const ids = isId ? [written] : requestEntry(step, inquiry, productsKey);
+  const products = (ids ?? []).map((id) => requestEntry(step, inquiry, productKey(id)));
   if (ids === undefined || products.includes(undefined)) return undefined;
 
   const offered = products.flatMap((product) => (product?.isOffered === true ? [product] : []));
@@ -148,7 +160,7 @@ function productsFor(step: Step, inquiry: Inquiry, written: string): Product[] |
   return offered.filter(({ name }) => isId || name === written);
 }
 
-function objectionTo({ training, priceMax }: Inquiry, product: Product, lessee: Lessee): string | undefined {
+function findObjection({ training, priceMax }: Inquiry, product: Product, lessee: Lessee): string | undefined {
   if (priceMax !== null && isLess(priceMax, product.price)) return 'priceTooHigh';
   if (training.rounds < product.roundsMin) return 'tooFewRounds';
   if (training.epsilon > product.epsilonMaxMilli / 1_000) return 'epsilonTooLarge';
@@ -156,7 +168,9 @@ function objectionTo({ training, priceMax }: Inquiry, product: Product, lessee: 
   return lessee.leases.length >= dataLeaseLimits.openOfRequester ? 'tooManyLeases' : undefined;
 }
 
-/** The fees count too: a round that the requester cannot confirm would end the lease. */
+/**
+ * Whether the balance covers all rounds and their fees. A round that the requester cannot confirm would end the lease.
+ */
 function canAfford(step: Step, account: AccountEntry | null, products: readonly Product[], rounds: number): boolean {
   const fees = toBigInt(step.context.fee) * BigInt(rounds + 1);
   const cost = products.reduce((sum, { price }) => sum + toBigInt(price) * BigInt(rounds) + fees, 0n);
@@ -171,13 +185,13 @@ const trainingOf = ({ training }: Inquiry, start: BlobRef | null): LeaseTraining
 type Repeated = { readonly report: LeaseReport; readonly isStored: boolean };
 
 /** The lease that an inquiry repeats. A change of the defaults must not make the same call pay again. */
-function repeatedBy(inquiry: Inquiry, state: Leasing): Repeated | undefined {
+function repeatedBy(inquiry: Inquiry, state: LeasingState): Repeated | undefined {
   const { unscaled } = inquiry;
   return findSameLease(inquiry, state) ?? (unscaled && findSameLease({ ...inquiry, training: unscaled }, state));
 }
 
 /** The lease with the name, products and terms of an inquiry. Its product need not be offered any more. */
-function findSameLease(inquiry: Inquiry, state: Leasing): Repeated | undefined {
+function findSameLease(inquiry: Inquiry, state: LeasingState): Repeated | undefined {
   const { product, start } = inquiry;
   if (start === 'awaited' || inquiry.training.joint !== undefined) return undefined;
   if (inquiry.moreProducts !== undefined) {
@@ -186,21 +200,22 @@ function findSameLease(inquiry: Inquiry, state: Leasing): Repeated | undefined {
   }
 
   const terms = trainingDigest(trainingOf(inquiry, start));
-  const isOfProduct = ({ request, lease }: Kept): boolean =>
+  const isOfProduct = ({ request, lease }: LeaseRecord): boolean =>
     product === (isDigest(product) ? request.product : lease?.name);
-  const isSame = (kept: Kept): boolean =>
+  const isSame = (kept: LeaseRecord): boolean =>
     isOfProduct(kept) && kept.request.terms === terms && (kept.name ?? null) === inquiry.name;
   const held = allHeld(state).findLast(({ kept }) => isSame(kept) && !endedWithoutCost(kept));
-  return held && { report: reportOf(held.kept), isStored: isOnDisk(held) };
+  return held && { report: reportOfLease(held.kept), isStored: isOnDisk(held) };
 }
 
-function decide(step: Step, own: Own<Leasing>, inquiry: Inquiry): void {
+/** Turns an inquiry into a request, or declines it, once its proofs have come. */
+function decide(step: Step, own: Own<LeasingState>, inquiry: Inquiry): void {
   const { call, name, start, possession } = inquiry;
   const { self: node } = step.profile;
   const requester = accountOf(step, node).key;
-  const products = productsFor(step, inquiry, inquiry.product);
-  const account = entryFor(step, inquiry, accountKey(requester));
-  const lessee = entryFor(step, inquiry, lesseeKey(requester));
+  const products = requestProducts(step, inquiry, inquiry.product);
+  const account = requestEntry(step, inquiry, accountKey(requester));
+  const lessee = requestEntry(step, inquiry, lesseeKey(requester));
   if (products === undefined || account === undefined || lessee === undefined || start === 'awaited') return;
 
   const decline = (reason: string): void => declineInquiry(step, own, call, reason);
@@ -208,7 +223,7 @@ function decide(step: Step, own: Own<Leasing>, inquiry: Inquiry): void {
   if (product === undefined && inquiry.training.joint !== undefined) return decline('unknownProduct');
   if (product === undefined) return changeFirst(own, { missedIn: inquiry.missedIn ?? step.context.ticks });
   if (products.length > 1) return decline('ambiguousProduct');
-  const objection = objectionTo(inquiry, product, lessee ?? noLessee);
+  const objection = findObjection(inquiry, product, lessee ?? noLessee);
   if (objection !== undefined) return decline(objection);
   const training = trainingOf(inquiry, start);
   if (!canAfford(step, account, [product], training.rounds)) return decline('insufficientFunds');
@@ -223,17 +238,20 @@ function decide(step: Step, own: Own<Leasing>, inquiry: Inquiry): void {
   own.set({ inquiries: own.state.inquiries.slice(1) });
   const unbegun = { lease: null, absence: null, cancelling: null, result: null };
   const given = { ...(name !== null && { name }), ...(possession !== undefined && { possession }) };
-  hold(step, own, call, { ...unbegun, ...given, id, request, training, start });
+  addLease(step, own, call, { ...unbegun, ...given, id, request, training, start });
 }
 
-/** A product that does not allow the terms is left out. An unknown name may be mistyped, so it declines the call. */
-function decideJoint(step: Step, own: Own<Leasing>, inquiry: Inquiry): void {
+/**
+ * Turns an inquiry into a joint lease. A product that does not allow the terms is left out. An unknown name may be
+ * mistyped, so it makes the whole call fail.
+ */
+function decideJoint(step: Step, own: Own<LeasingState>, inquiry: Inquiry): void {
   const { call, start } = inquiry;
   const requester = accountOf(step, step.profile.self).key;
   const names = [inquiry.product, ...inquiry.moreProducts!];
-  const found = names.map((written) => productsFor(step, inquiry, written));
-  const account = entryFor(step, inquiry, accountKey(requester));
-  const lessee = entryFor(step, inquiry, lesseeKey(requester));
+  const found = names.map((written) => requestProducts(step, inquiry, written));
+  const account = requestEntry(step, inquiry, accountKey(requester));
+  const lessee = requestEntry(step, inquiry, lesseeKey(requester));
   if (!found.every((one) => one !== undefined)) return;
   if (account === undefined || lessee === undefined || start === 'awaited') return;
 
@@ -243,8 +261,8 @@ function decideJoint(step: Step, own: Own<Leasing>, inquiry: Inquiry): void {
   if (new Set(ids).size < ids.length) return decline('repeatedProduct');
   if (ids.length < names.length) return changeFirst(own, { missedIn: inquiry.missedIn ?? step.context.ticks });
 
-  const members = found.flat().map((product): Member => {
-    const objection = objectionTo(inquiry, product, noLessee);
+  const members = found.flat().map((product): JointMember => {
+    const objection = findObjection(inquiry, product, noLessee);
     return { product, leftBecause: objection ?? null, parts: [], last: null };
   });
   const products = members.filter(isActive).map(({ product }) => product);
@@ -256,14 +274,14 @@ function decideJoint(step: Step, own: Own<Leasing>, inquiry: Inquiry): void {
   beginJoint(step, own, inquiry, { members, start, training: trainingOf(inquiry, start) });
 }
 
-function answerRepetition(step: Step, own: Own<Leasing>, inquiry: Inquiry): void {
+function answerRepetition(step: Step, own: Own<LeasingState>, inquiry: Inquiry): void {
   const earlier = repeatedBy(inquiry, own.state);
   if (earlier === undefined || !earlier.isStored) return;
   step.answer(inquiry.call, { ...earlier.report, isNew: false });
   dropInquiry(own, inquiry.call);
 }
 
-export function advanceInquiries(step: Step, own: Own<Leasing>): void {
+export function advanceInquiries(step: Step, own: Own<LeasingState>): void {
   for (const { call, training, product } of own.state.inquiries) {
     if (training.joint && !needsProduct(own.state.joints?.[training.joint.id]?.joint, product)) dropInquiry(own, call);
   }

@@ -5,17 +5,19 @@ import { plus } from '../../../protocols/chain/ledger/amounts.ts';
 import type { LeaseReport } from '../../../protocols/market/data-leases/operations.ts';
 import {
   isActive,
-  isComplete,
+  isJointComplete,
   isTraining,
   leaseOfMember,
   nameOfMember,
   type Joint,
-  type Member,
+  type JointMember,
 } from './joint-state.ts';
-import { hasEnded, reportOf, type Leasing, type Result } from './state.ts';
+import { hasLeaseEnded, reportOfLease, type CheckedRound, type LeasingState } from './state.ts';
 
-/** It ends with the leases of its active members. That of a silent owner may stay open until its deadline. */
-function standingOf(state: Leasing, joint: Joint): Pick<LeaseReport, 'status' | 'reason' | 'hasEnded'> {
+/**
+ * A joint lease ends with the leases of its active members. That of a silent owner may stay open until its deadline.
+ */
+function standingOf(state: LeasingState, joint: Joint): Pick<LeaseReport, 'status' | 'reason' | 'hasEnded'> {
   const leases = joint.members.filter(isActive).map((member) => leaseOfMember(state, joint, member)?.kept);
   const open = { reason: null, hasEnded: false };
   if (isTraining(joint)) {
@@ -25,17 +27,17 @@ function standingOf(state: Leasing, joint: Joint): Pick<LeaseReport, 'status' | 
     return { ...open, status: isAwaited || isRefused ? 'requested' : 'running' };
   }
 
-  if (leases.some((kept) => kept !== undefined && !hasEnded(kept))) return { ...open, status: 'running' };
-  if (isComplete(joint)) return { status: 'settled', reason: 'allRounds', hasEnded: true };
+  if (leases.some((kept) => kept !== undefined && !hasLeaseEnded(kept))) return { ...open, status: 'running' };
+  if (isJointComplete(joint)) return { status: 'settled', reason: 'allRounds', hasEnded: true };
   if (joint.isCancelled) return { status: 'cancelled', reason: 'byRequester', hasEnded: true };
   return { status: 'stopped', reason: 'noProductLeft', hasEnded: true };
 }
 
-export function reportOfJoint(state: Leasing, joint: Joint): LeaseReport {
+export function reportOfJoint(state: LeasingState, joint: Joint): LeaseReport {
   const members = joint.members.map((member) => {
     const kept = leaseOfMember(state, joint, member)?.kept;
     const { leftBecause, parts } = member;
-    return { name: nameOfMember(member), leftBecause, merged: parts.length, lease: kept ? reportOf(kept) : null };
+    return { name: nameOfMember(member), leftBecause, merged: parts.length, lease: kept ? reportOfLease(kept) : null };
   });
   const total = (key: 'price' | 'spent'): Unsigned =>
     members.reduce<Unsigned>((sum, { lease }) => plus(sum, lease?.[key] ?? 0), 0);
@@ -54,12 +56,12 @@ export function reportOfJoint(state: Leasing, joint: Joint): LeaseReport {
 }
 
 /** A member's last merged round, with the newest proof that names it. */
-export function lastResultOf(state: Leasing, joint: Joint, member: Member): Result | null {
+export function lastResultOf(state: LeasingState, joint: Joint, member: JointMember): CheckedRound | null {
   const newest = leaseOfMember(state, joint, member)?.kept.result;
   return newest && newest.hash === member.last?.hash ? newest : member.last;
 }
 
-/** All that the folder of its model holds. */
+/** The files that belong in the folder of a joint lease's model. */
 export const filesOfJoint = ({ common, members }: Joint): (BlobRef | undefined)[] => [
   common?.model,
   ...members.flatMap(({ parts, last }) => [...parts, last?.artifact, last?.manifests]),

@@ -16,18 +16,22 @@ import {
   type HeldJoint,
   type Joint,
 } from './joint-state.ts';
-import { endedWithoutCost, type Inquiry, type Leasing } from './state.ts';
+import { endedWithoutCost, type Inquiry, type LeasingState } from './state.ts';
 
-/** The leases of so many fit among those that a requester keeps. */
+/** The most joint leases that a requester keeps. Their members' leases then fit among the leases that it keeps. */
 const jointsMax = 24;
 
-function jointEndedWithoutCost(state: Leasing, joint: Joint): boolean {
+function jointEndedWithoutCost(state: LeasingState, joint: Joint): boolean {
   const leases = joint.members.flatMap((member) => leaseOfMember(state, joint, member) ?? []);
   return !isTraining(joint) && leases.every(({ kept }) => endedWithoutCost(kept));
 }
 
 /** The joint lease that an inquiry repeats. The order of its products does not count. */
-export function findRepeatedJoint(state: Leasing, inquiry: Inquiry, training: LeaseTraining): HeldJoint | undefined {
+export function findRepeatedJoint(
+  state: LeasingState,
+  inquiry: Inquiry,
+  training: LeaseTraining,
+): HeldJoint | undefined {
   const written = [inquiry.product, ...inquiry.moreProducts!];
   return allJoints(state).findLast(({ joint }) => {
     const { joint: _, ...asked } = joint.training;
@@ -42,7 +46,7 @@ export function findRepeatedJoint(state: Leasing, inquiry: Inquiry, training: Le
 }
 
 /** Erases an ended joint lease if the list is full, if possible one that cost nothing. False if all are open. */
-export function makeRoomForJoint(step: Step, own: Own<Leasing>): boolean {
+export function makeRoomForJoint(step: Step, own: Own<LeasingState>): boolean {
   const all = allJoints(own.state);
   if (all.length < jointsMax) return true;
 
@@ -55,7 +59,12 @@ export function makeRoomForJoint(step: Step, own: Own<Leasing>): boolean {
 
 type Agreed = Pick<Joint, 'training' | 'start' | 'members'>;
 
-export function beginJoint(step: Step, own: Own<Leasing>, { call, name, possession }: Inquiry, agreed: Agreed): void {
+export function beginJoint(
+  step: Step,
+  own: Own<LeasingState>,
+  { call, name, possession }: Inquiry,
+  agreed: Agreed,
+): void {
   const number = (allJoints(own.state).at(-1)?.joint.number ?? -1) + 1;
   // The time keeps ids apart where a number returns, as after the loss of a disk.
   const id = digestOf('joint-lease', [accountOf(step, step.profile.self).key, number, step.at]);

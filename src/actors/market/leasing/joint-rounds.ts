@@ -24,15 +24,23 @@ import {
   isActive,
   isJointOnDisk,
   isTraining,
-  keepJoint,
   leaseOfMember,
-  leaveOut,
+  leaveOutMember,
   needsProduct,
+  updateJointRecord,
   type HeldJoint,
   type Joint,
 } from './joint-state.ts';
 import { lackingRound } from './rounds.ts';
-import { hasEnded, isOnDisk, keep, reportOf, type Held, type Kept, type Leasing } from './state.ts';
+import {
+  hasLeaseEnded,
+  isOnDisk,
+  reportOfLease,
+  updateLeaseRecord,
+  type HeldLease,
+  type LeaseRecord,
+  type LeasingState,
+} from './state.ts';
 
 export const jointTasks = [chooseEncodingTask, mergeRoundTask];
 
@@ -43,13 +51,13 @@ const isHalfOver = (step: Step, { deadline, turnBlocks }: DataLease): boolean =>
   2 * (deadline - step.height) <= turnBlocks;
 
 /** The stored joint lease that a lease still serves. */
-function jointServedBy(state: Leasing, { training, request }: Kept): Joint | undefined {
+function jointServedBy(state: LeasingState, { training, request }: LeaseRecord): Joint | undefined {
   const joint = training.joint && state.joints?.[training.joint.id]?.saved;
   return joint && needsProduct(joint, request.product) ? joint : undefined;
 }
 
 /** Whether a delivered round, whose files are stored, may be confirmed now. */
-export function mayConfirm(step: Step, state: Leasing, kept: Kept, lease: DataLease): boolean {
+export function mayConfirm(step: Step, state: LeasingState, kept: LeaseRecord, lease: DataLease): boolean {
   if (kept.training.joint === undefined) return true;
   const joint = jointServedBy(state, kept);
   if (joint === undefined || lease.done > joint.round) return false;
@@ -60,17 +68,19 @@ export function mayConfirm(step: Step, state: Leasing, kept: Kept, lease: DataLe
  * Cancels a lease that its joint lease no longer needs. A member that was left out is not cancelled while it owes a
  * round or its files, because that would pay it for its silence.
  */
-export function cancelIfUnneeded(own: Own<Leasing>, held: Held): void {
+export function cancelIfUnneeded(own: Own<LeasingState>, held: HeldLease): void {
   const { kept } = held;
   const { joint: terms } = kept.training;
-  if (terms === undefined || hasEnded(kept) || kept.cancelling !== null || jointServedBy(own.state, kept)) return;
+  if (terms === undefined || hasLeaseEnded(kept) || kept.cancelling !== null || jointServedBy(own.state, kept)) return;
 
   const member = own.state.joints?.[terms.id]?.saved?.members.find((one) => one.product.id === kept.request.product);
   const isOwing = kept.lease?.status === 'running' || lackingRound(held) !== undefined;
-  if (!isOwing || (member !== undefined && isActive(member))) keep(own, kept.id, { cancelling: 'byRequester' });
+  if (!isOwing || (member !== undefined && isActive(member))) {
+    updateLeaseRecord(own, kept.id, { cancelling: 'byRequester' });
+  }
 }
 
-export function giveCommonModel(step: Step, own: Own<Leasing>, from: NodeId, wanted: CommonModelWanted): void {
+export function giveCommonModel(step: Step, own: Own<LeasingState>, from: NodeId, wanted: CommonModelWanted): void {
   const { lease, round } = wanted;
   const kept = own.state.held[lease]?.kept;
   if (kept?.lease?.ownerNode !== from) return step.reject('unknownLease', { from });
@@ -82,13 +92,13 @@ export function giveCommonModel(step: Step, own: Own<Leasing>, from: NodeId, wan
 }
 
 /** Why a member that lacks its part is no longer awaited. `isUrgent`: another owner can wait no longer. */
-function whyNotAwaited(held: Held | undefined, round: number, isUrgent: boolean): string | null {
+function whyNotAwaited(held: HeldLease | undefined, round: number, isUrgent: boolean): string | null {
   if (held === undefined) return isUrgent ? 'tooLate' : null;
   const { kept, proved, asks } = held;
   // An owner that is ahead cannot have begun from the common model.
   if ((kept.result?.round ?? 0) > round) return 'unfitPart';
 
-  const ending = hasEnded(kept) ? reportOf(kept).reason : kept.cancelling;
+  const ending = hasLeaseEnded(kept) ? reportOfLease(kept).reason : kept.cancelling;
   const isFetching = lackingRound(held) !== undefined && ending !== 'withheld';
   if (ending !== null && !isFetching) return ending;
 
@@ -96,7 +106,7 @@ function whyNotAwaited(held: Held | undefined, round: number, isUrgent: boolean)
   return isUrgent && hasHadChance ? (ending ?? 'tooLate') : null;
 }
 
-function advanceRound(step: Step, own: Own<Leasing>, joint: Joint): void {
+function advanceRound(step: Step, own: Own<LeasingState>, joint: Joint): void {
   const active = joint.members.flatMap((member, place) =>
     isActive(member) ? [{ member, place, held: leaseOfMember(own.state, joint, member) }] : [],
   );
@@ -108,7 +118,7 @@ function advanceRound(step: Step, own: Own<Leasing>, joint: Joint): void {
 
   for (const { member, held } of awaited) {
     const reason = whyNotAwaited(held, joint.round + 1, isUrgent);
-    if (reason !== null) leaveOut(own, joint.id, member.product.id, reason);
+    if (reason !== null) leaveOutMember(own, joint.id, member.product.id, reason);
     else if (held === undefined) inquireForMember(step, own, joint, member.product);
   }
   if (awaited.length > 0 || !active.every(({ held }) => isOnDisk(held!))) return;
@@ -125,7 +135,7 @@ function advanceRound(step: Step, own: Own<Leasing>, joint: Joint): void {
   } satisfies Merging);
 }
 
-function adoptMerge(own: Own<Leasing>, { joint, computing }: HeldJoint, { common, rows }: Merged): void {
+function adoptMerge(own: Own<LeasingState>, { joint, computing }: HeldJoint, { common, rows }: Merged): void {
   assert(computing?.length === rows.length, 'a merge weighs each part that it was given');
   const members = [...joint.members];
   for (const [index, { place, result }] of computing.entries()) {
@@ -134,11 +144,18 @@ function adoptMerge(own: Own<Leasing>, { joint, computing }: HeldJoint, { common
     if (rows[index] === 0) members[place] = { ...member, leftBecause: 'unfitPart' };
     else members[place] = { ...member, parts: [...member.parts, result.model], last: result };
   }
-  keepJoint(own, joint.id, { members, ...(common !== null && { common, round: joint.round + 1, start: null }) });
+  updateJointRecord(own, joint.id, {
+    members,
+    ...(common !== null && { common, round: joint.round + 1, start: null }),
+  });
 }
 
 /** A task that failed is repeated in the next status period. */
-export function jointTaskEnded(step: Step, own: Own<Leasing>, event: Happened<'computed' | 'computeFailed'>): void {
+export function finishJointTask(
+  step: Step,
+  own: Own<LeasingState>,
+  event: Happened<'computed' | 'computeFailed'>,
+): void {
   const held = own.state.joints?.[event.key];
   if (held === undefined || !jointTasks.some(({ name }) => name === event.task)) return;
 
@@ -149,7 +166,7 @@ export function jointTaskEnded(step: Step, own: Own<Leasing>, event: Happened<'c
 }
 
 /** Each step of a joint lease begins from a record that is on the disk. */
-export function advanceJoints(step: Step, own: Own<Leasing>): void {
+export function advanceJoints(step: Step, own: Own<LeasingState>): void {
   for (const held of allJoints(own.state).filter(isJointOnDisk)) {
     const { joint, calls, computing, triedIn } = held;
     for (const { call, isRequest } of calls) {

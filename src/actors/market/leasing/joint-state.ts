@@ -12,17 +12,17 @@ import type { CommonModel } from '../../../protocols/market/joint-leases/merge.t
 import type { Happened, Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { without } from '../party/state.ts';
-import { allHeld, type Held, type Leasing, type Result } from './state.ts';
+import { allHeld, type CheckedRound, type HeldLease, type LeasingState } from './state.ts';
 
 /** One of the products that the user named. */
-export type Member = {
-  /** As it was offered. */
+export type JointMember = {
+  /** The product's entry when the joint lease began. */
   readonly product: Product;
   /** Why the others go on without it. */
   readonly leftBecause: string | null;
   /** Its merged models, from the first round on, and the files and proof of the last. */
   readonly parts: readonly BlobRef[];
-  readonly last: Result | null;
+  readonly last: CheckedRound | null;
 };
 
 /** The record of a joint lease. */
@@ -30,15 +30,15 @@ export type Joint = {
   readonly id: Digest;
   /** Orders the requester's joint leases. */
   readonly number: number;
-  /** Counts its changes. Of two records, the higher one holds. */
+  /** Counts the record's changes. Of its two slots on the disk, the one with the higher serial is valid. */
   readonly serial: number;
   readonly name: string | null;
-  /** It has `joint` once the encoding is chosen. */
+  /** The terms. They get the field `joint` once the encoding is chosen. */
   readonly training: LeaseTraining;
   readonly encoding: BlobRef | null;
   readonly start: BlobRef | null;
   readonly possession?: Digest;
-  readonly members: readonly Member[];
+  readonly members: readonly JointMember[];
   /** The last round that was merged, and its model. */
   readonly round: number;
   readonly common: CommonModel | null;
@@ -46,7 +46,7 @@ export type Joint = {
 };
 
 /** A joint lease in one incarnation. */
-export type HeldJoint = Pick<Held, 'turn' | 'calls'> & {
+export type HeldJoint = Pick<HeldLease, 'turn' | 'calls'> & {
   readonly joint: Joint;
   /** The record that is on the disk, and the one that is being written. */
   readonly saved: Joint | null;
@@ -57,7 +57,7 @@ export type HeldJoint = Pick<Held, 'turn' | 'calls'> & {
   /** The status period in which it last asked for shapes, or a task failed. */
   readonly triedIn: number;
   /** While a task runs: the results that it merges, by the places of their members. */
-  readonly computing: readonly { readonly place: number; readonly result: Result }[] | null;
+  readonly computing: readonly { readonly place: number; readonly result: CheckedRound }[] | null;
 };
 
 const recordPrefix = 'market/joint-lease/';
@@ -65,60 +65,62 @@ const recordOf = (id: Digest, turn: number): string => `${recordPrefix}${id}/${t
 const untouched = { saving: null, calls: [], shapes: {}, firstAsked: null, triedIn: -1, computing: null } as const;
 
 /** Oldest first. */
-export const allJoints = ({ joints = {} }: Leasing): HeldJoint[] =>
+export const allJoints = ({ joints = {} }: LeasingState): HeldJoint[] =>
   Object.values(joints).sort((a, b) => a.joint.number - b.joint.number);
 
 export const isJointOnDisk = ({ joint, saved }: HeldJoint): boolean => saved?.serial === joint.serial;
-export const isActive = ({ leftBecause }: Member): boolean => leftBecause === null;
-export const isComplete = ({ round, training }: Joint): boolean => round === training.rounds;
+export const isActive = ({ leftBecause }: JointMember): boolean => leftBecause === null;
+export const isJointComplete = ({ round, training }: Joint): boolean => round === training.rounds;
 
 /** Whether a further round will be merged. */
 export const isTraining = (joint: Joint): boolean =>
-  !isComplete(joint) && !joint.isCancelled && joint.members.some(isActive);
+  !isJointComplete(joint) && !joint.isCancelled && joint.members.some(isActive);
 
 export const needsProduct = (joint: Joint | undefined, product: Digest): boolean =>
   joint?.isCancelled === false && joint.members.some((member) => member.product.id === product && isActive(member));
 
 /** Owners may give their products the same name. */
-export const nameOfMember = ({ product }: Member): string => `${product.name}@${product.node}`;
+export const nameOfMember = ({ product }: JointMember): string => `${product.name}@${product.node}`;
 
 /** The member's own lease, once it is requested. */
-export const leaseOfMember = (state: Leasing, { id }: Joint, { product }: Member): Held | undefined =>
+export const leaseOfMember = (state: LeasingState, { id }: Joint, { product }: JointMember): HeldLease | undefined =>
   allHeld(state).find(({ kept }) => kept.training.joint?.id === id && kept.request.product === product.id);
 
-function put(own: Own<Leasing>, held: HeldJoint): void {
+function put(own: Own<LeasingState>, held: HeldJoint): void {
   own.set({ joints: { ...own.state.joints, [held.joint.id]: held } });
 }
 
 /** `call` is answered once the new joint lease is on the disk. */
-export function addJoint(own: Own<Leasing>, call: string, joint: Joint): void {
+export function addJoint(own: Own<LeasingState>, call: string, joint: Joint): void {
   put(own, { ...untouched, joint, saved: null, turn: 0, calls: [{ call, isRequest: true }] });
 }
 
-export function eraseJoint(step: Step, own: Own<Leasing>, id: Digest): void {
+export function eraseJoint(step: Step, own: Own<LeasingState>, id: Digest): void {
   // The older record goes first, so that a crash cannot leave it as the newest.
   const { turn } = own.state.joints![id]!;
   for (const one of [turn, 1 - turn]) step.save(recordOf(id, one), null);
   own.set({ joints: without(own.state.joints!, id) });
 }
 
-export function changeJoint(own: Own<Leasing>, id: Digest, changes: Partial<HeldJoint>): void {
+export function changeJoint(own: Own<LeasingState>, id: Digest, changes: Partial<HeldJoint>): void {
   put(own, { ...own.state.joints![id]!, ...changes });
 }
 
-/** A change that `saveJoint` takes to the disk. */
-export function keepJoint(own: Own<Leasing>, id: Digest, changes: Partial<Joint>): void {
+/** Changes the record of a joint lease, which `saveJoint` then writes to the disk. */
+export function updateJointRecord(own: Own<LeasingState>, id: Digest, changes: Partial<Joint>): void {
   const { joint } = own.state.joints![id]!;
   changeJoint(own, id, { joint: { ...joint, ...changes, serial: joint.serial + 1 } });
 }
 
-export function leaveOut(own: Own<Leasing>, id: Digest, product: Digest, reason: string): void {
+export function leaveOutMember(own: Own<LeasingState>, id: Digest, product: Digest, reason: string): void {
   const { members } = own.state.joints![id]!.joint;
   const place = members.findIndex((member) => member.product.id === product && isActive(member));
-  if (place >= 0) keepJoint(own, id, { members: members.with(place, { ...members[place]!, leftBecause: reason }) });
+  if (place >= 0) {
+    updateJointRecord(own, id, { members: members.with(place, { ...members[place]!, leftBecause: reason }) });
+  }
 }
 
-export function saveJoint(step: Step, own: Own<Leasing>, held: HeldJoint): void {
+export function saveJoint(step: Step, own: Own<LeasingState>, held: HeldJoint): void {
   const { joint, saving, turn } = held;
   if (isJointOnDisk(held) || saving !== null || own.state.failedIn === step.context.ticks) return;
   changeJoint(own, joint.id, { saving: joint });
@@ -141,11 +143,13 @@ function observeChanges(step: Step, before: Joint | null, after: Joint): void {
   }
 
   const wasTraining = before === null || isTraining(before);
-  if (wasTraining && !isTraining(after)) step.observe('joint-training-ended', { joint, isComplete: isComplete(after) });
+  if (wasTraining && !isTraining(after)) {
+    step.observe('joint-training-ended', { joint, isComplete: isJointComplete(after) });
+  }
 }
 
 /** A request that did not reach the disk is given up. Every other change is written again. */
-export function jointSaveEnded(step: Step, own: Own<Leasing>, event: Happened<'saved' | 'saveFailed'>): void {
+export function finishJointSave(step: Step, own: Own<LeasingState>, event: Happened<'saved' | 'saveFailed'>): void {
   const held = event.key.startsWith(recordPrefix) ? own.state.joints?.[event.ticket] : undefined;
   if (held === undefined || held.saving === null) return;
   const { saved, saving, turn, calls } = held;
@@ -160,7 +164,7 @@ export function jointSaveEnded(step: Step, own: Own<Leasing>, event: Happened<'s
   for (const { call } of calls) step.decline(call, 'saveFailed');
 }
 
-export function restoreJoints(step: Step, own: Own<Leasing>, records: ValueMap): void {
+export function restoreJoints(step: Step, own: Own<LeasingState>, records: ValueMap): void {
   for (const key of Object.keys(records).sort()) {
     if (!key.startsWith(recordPrefix) || records[key] === null) continue;
     const joint = records[key] as Joint;

@@ -6,61 +6,81 @@ import { serving, type Own, type ServedOperations } from '../../chain/client/par
 import type { Step } from '../../chain/client/step.ts';
 import { inquire } from './inquiries.ts';
 import { filesOfJoint, lastResultOf, reportOfJoint } from './joint-reports.ts';
-import { allJoints, changeJoint, keepJoint, type HeldJoint } from './joint-state.ts';
-import { allHeld, change, hasEnded, keep, reportOf, type Held, type Kept, type Leasing, type Result } from './state.ts';
+import { allJoints, changeJoint, updateJointRecord, type HeldJoint } from './joint-state.ts';
+import {
+  allHeld,
+  changeHeldLease,
+  hasLeaseEnded,
+  reportOfLease,
+  updateLeaseRecord,
+  type CheckedRound,
+  type HeldLease,
+  type LeaseRecord,
+  type LeasingState,
+} from './state.ts';
 
 type Named = { readonly lease: string | number };
 
-const heldAs = (state: Leasing, lease: Named['lease']): Held | undefined =>
+const heldAs = (state: LeasingState, lease: Named['lease']): HeldLease | undefined =>
   allHeld(state).find(({ kept }) => kept.id === lease || kept.request.number === lease);
 
 /** The joint lease with this id, or of which this lease is a member. */
-const jointAs = (state: Leasing, lease: Named['lease']): HeldJoint | undefined =>
+const jointAs = (state: LeasingState, lease: Named['lease']): HeldJoint | undefined =>
   state.joints?.[heldAs(state, lease)?.kept.training.joint?.id ?? lease];
 
 const fileOf = ({ blob, bytes }: BlobRef) => ({ sha256: blob, size: bytes });
 
-function filesOf({ proved, model, artifact, manifests }: Result) {
+function filesOf({ proved, model, artifact, manifests }: CheckedRound) {
   return { proved, model: fileOf(model), artifact: fileOf(artifact), manifests: fileOf(manifests) };
 }
 
 /** A lease without a name of its own goes by that of its product. */
-const nameOf = ({ name, lease, training }: Kept): string | undefined =>
+const nameOf = ({ name, lease, training }: LeaseRecord): string | undefined =>
   training.joint ? undefined : (name ?? lease?.name);
 
-function listLeases(step: Step, { state }: Own<Leasing>, call: string, { name }: { readonly name?: string }): void {
+function listLeases(
+  step: Step,
+  { state }: Own<LeasingState>,
+  call: string,
+  { name }: { readonly name?: string },
+): void {
   const held = allHeld(state).filter(({ kept }) => name === undefined || nameOf(kept) === name);
   const joints = allJoints(state).flatMap(({ saved }) => saved ?? []);
   const joint = joints.filter((one) => name === undefined || one.name === name).map((one) => reportOfJoint(state, one));
-  step.answer(call, { leases: held.map(({ kept }) => reportOf(kept)), ...(joint.length > 0 && { joint }) });
+  step.answer(call, { leases: held.map(({ kept }) => reportOfLease(kept)), ...(joint.length > 0 && { joint }) });
 }
 
-function cancelJoint(step: Step, own: Own<Leasing>, call: string, { joint, calls }: HeldJoint): void {
+function cancelJoint(step: Step, own: Own<LeasingState>, call: string, { joint, calls }: HeldJoint): void {
   if (reportOfJoint(own.state, joint).hasEnded) return step.decline(call, 'leaseEnded');
-  keepJoint(own, joint.id, { isCancelled: true });
+  updateJointRecord(own, joint.id, { isCancelled: true });
   changeJoint(own, joint.id, { calls: [...calls, { call, isRequest: false }] });
 }
 
-function cancelLease(step: Step, own: Own<Leasing>, call: string, input: Named & { readonly joint?: boolean }): void {
+function cancelLease(
+  step: Step,
+  own: Own<LeasingState>,
+  call: string,
+  input: Named & { readonly joint?: boolean },
+): void {
   const held = heldAs(own.state, input.lease);
   const joint = held === undefined || input.joint === true ? jointAs(own.state, input.lease) : undefined;
   if (joint !== undefined) return cancelJoint(step, own, call, joint);
   if (held === undefined || input.joint === true) return step.decline(call, 'unknownLease');
 
   const { kept, calls } = held;
-  if (hasEnded(kept)) return step.decline(call, 'leaseEnded');
-  keep(own, kept.id, { cancelling: kept.cancelling ?? 'byRequester' });
-  change(own, kept.id, { calls: [...calls, { call, isRequest: false }] });
+  if (hasLeaseEnded(kept)) return step.decline(call, 'leaseEnded');
+  updateLeaseRecord(own, kept.id, { cancelling: kept.cancelling ?? 'byRequester' });
+  changeHeldLease(own, kept.id, { calls: [...calls, { call, isRequest: false }] });
 }
 
-function showResult(step: Step, { state }: Own<Leasing>, call: string, { lease }: Named): void {
+function showResult(step: Step, { state }: Own<LeasingState>, call: string, { lease }: Named): void {
   const kept = heldAs(state, lease)?.kept;
   if (kept === undefined) return step.decline(call, 'unknownLease');
   if (kept.result === null) return step.decline(call, 'noModel');
   step.answer(call, { ...filesOf(kept.result), chain: step.profile.chain, terms: kept.training });
 }
 
-function showJointResult(step: Step, { state }: Own<Leasing>, call: string, { lease }: Named): void {
+function showJointResult(step: Step, { state }: Own<LeasingState>, call: string, { lease }: Named): void {
   const joint = jointAs(state, lease)?.saved;
   if (!joint) return step.decline(call, 'unknownLease');
   if (joint.common === null) return step.decline(call, 'noModel');
@@ -72,7 +92,7 @@ function showJointResult(step: Step, { state }: Own<Leasing>, call: string, { le
   step.answer(call, { chain: step.profile.chain, terms: joint.training, model: fileOf(joint.common.model), members });
 }
 
-export const operations: ServedOperations<Leasing> = {
+export const leasingOperations: ServedOperations<LeasingState> = {
   'market.lease': serving(leaseOperations['market.lease'], inquire),
   'market.leases': serving(leaseOperations['market.leases'], listLeases),
   'market.leasesNamed': serving(leaseOperations['market.leasesNamed'], listLeases),

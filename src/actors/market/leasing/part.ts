@@ -1,6 +1,6 @@
 /**
- * The part of a requester that leases data products. Its calls follow from the newest proofs and its records, so a
- * restart needs no code of its own. It pays for a round only when the files and their proof are on its disk.
+ * The part of a requester that leases data products from owners. It pays for a round only when the round's files and
+ * their proof are on its disk. Like the rest of the role, it is a reconciler (party/role.ts), but has its own records.
  */
 import { backOff } from '../../../kernel/time.ts';
 import { genesisPlanOf } from '../../../protocols/chain/ledger/genesis.ts';
@@ -23,59 +23,60 @@ import { definePart, type Happened, type Own } from '../../chain/client/part.ts'
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { accountOf, mayOrder, outcomeUnknown, placeAction } from '../../chain/client/wallet.ts';
-import { dueDispute, pollBalance, sourcesOf } from './disputes.ts';
-import { advanceInquiries, declineInquiry, lookAgain, noteEntry, weightsKept } from './inquiries.ts';
+import { dueDispute, pollBalance, sourcesOfRound } from './disputes.ts';
+import { advanceInquiries, declineInquiry, lookAgain, noteEntry, takeStartWeights } from './inquiries.ts';
 import {
   advanceJoints,
   cancelIfUnneeded,
+  finishJointTask,
   giveCommonModel,
-  jointTaskEnded,
   jointTasks,
   mayConfirm,
 } from './joint-rounds.ts';
 import { takeShape } from './joint-shapes.ts';
-import { allJoints, jointSaveEnded, restoreJoints, saveJoint } from './joint-state.ts';
-import { operations } from './operations.ts';
-import { askForRound, giveTraining, lackingRound, roundChecked, takeLease, takeRound } from './rounds.ts';
+import { allJoints, finishJointSave, restoreJoints, saveJoint } from './joint-state.ts';
+import { leasingOperations } from './operations.ts';
+import { askForRound, finishRoundCheck, giveTraining, lackingRound, takeLeaseProof, takeRoundFiles } from './rounds.ts';
 import {
   allHeld,
-  change,
-  hasEnded,
-  idle,
+  changeHeldLease,
+  finishLeaseSave,
+  firstLeasingState,
+  hasLeaseEnded,
   isOnDisk,
   restoreLeases,
-  saveChanges,
-  saveEnded,
+  saveLease,
   unansweredRequest,
-  type Held,
-  type Leasing,
+  type HeldLease,
+  type LeasingState,
 } from './state.ts';
 
-/** An eighth of what a validator gives one client in a status period. */
+/** This part asks for an eighth of the proofs that a validator gives one client in a status period. */
 const proofsPerPeriod = 64;
 const restDoublingsMax = 5;
 const leasePrefix = dataLeaseKey('');
 const labelWord = 'leasing';
 
-function poll(step: Step, own: Own<Leasing>): void {
+function poll(step: Step, own: Own<LeasingState>): void {
   lookAgain(step, own);
   if (step.now < own.state.pollAt) return;
-  const followed = allHeld(own.state).filter((held) => !hasEnded(held.kept) || lackingRound(held) !== undefined);
+  const followed = allHeld(own.state).filter((held) => !hasLeaseEnded(held.kept) || lackingRound(held) !== undefined);
   if (followed.length === 0) return;
   for (const { kept } of followed) read(step, dataLeaseKey(kept.id));
   for (const held of followed) pollBalance(step, held);
   own.set({ pollAt: step.now + Math.ceil((followed.length * step.profile.statusEvery) / proofsPerPeriod) });
 }
 
-/** A request that is cancelled early is still sent, because a validator may have it already. */
-function dueCall(step: Step, held: Held, endedAt: number): DataCall | undefined {
+/** The call that is due in a lease. A request that was cancelled early is still sent, since a validator may have it. */
+function dueCall(step: Step, held: HeldLease, endedAt: number): DataCall | undefined {
   const { kept, proved, refusal } = held;
   const { id, lease, result, request, cancelling } = kept;
-  if (hasEnded(kept) || proved === null || proved.header.height < endedAt) return undefined;
+  if (hasLeaseEnded(kept) || proved === null || proved.header.height < endedAt) return undefined;
   if (lease === null) return isOnDisk(held) && refusal === null ? request : undefined;
   if (cancelling !== null && !isDisputed(lease)) {
     // The end of a lease makes its auditors erase the files.
-    const awaitsFiles = lackingRound(held) !== undefined && sourcesOf(held).some((node) => node !== lease.ownerNode);
+    const awaitsFiles =
+      lackingRound(held) !== undefined && sourcesOfRound(held).some((node) => node !== lease.ownerNode);
     const mayEnd = lease.dispute === undefined || (isOnDisk(held) && !awaitsFiles);
     return mayEnd ? { type: 'cancel-lease', lease: id } : undefined;
   }
@@ -85,54 +86,56 @@ function dueCall(step: Step, held: Held, endedAt: number): DataCall | undefined 
   return { type: 'confirm-round', lease: id, artifact: result.hash };
 }
 
-/** The lease with the nearest deadline goes first. */
-function order(step: Step, { state }: Own<Leasing>): void {
+/** Sends the due call of the lease with the nearest deadline. */
+function sendDueCall(step: Step, { state }: Own<LeasingState>): void {
   const account = accountOf(step, step.profile.self);
   if (!mayOrder(account) || step.context.ticks < state.restsUntil) return;
-  const deadlineOf = ({ kept }: Held): number => kept.lease?.deadline ?? 0;
+  const deadlineOf = ({ kept }: HeldLease): number => kept.lease?.deadline ?? 0;
   for (const held of allHeld(state).sort((a, b) => deadlineOf(a) - deadlineOf(b))) {
     const call = dueCall(step, held, state.endedAt);
     if (call === undefined) continue;
     // A confirmation that withdraws a dispute is never held back.
     const mayWait = call.type === 'confirm-round' && !isDisputed(held.kept.lease!);
     if (mayWait && !mayConfirm(step, state, held.kept, held.kept.lease!)) continue;
-    // The purse remembers every label, so none names a lease.
+    // The wallet remembers every label for ever, so a label must not contain the id of a lease.
     const label = `${labelWord} ${call.type}`;
     return placeAction(step, account.name, { number: account.purse.taken, label }, { type: 'market', call });
   }
 }
 
-/** Each repetition of a refused call raises its fee, so the pauses between them double. */
-function ended(step: Step, own: Own<Leasing>, { label }: Order, reason: string | null): void {
+/** Notes the end of a call. Each repetition of a refused one raises its fee, so the pauses between them double. */
+function finishCall(step: Step, own: Own<LeasingState>, { label }: Order, reason: string | null): void {
   const [word, type] = label?.split(' ') ?? [];
   if (word !== labelWord) return;
   own.set({ endedAt: step.height });
   if (reason === null || reason === outcomeUnknown) return own.set({ refusals: 0 });
   const sent = type === 'lease-data' ? unansweredRequest(own.state) : undefined;
-  if (sent !== undefined) return change(own, sent.kept.id, { refusal: reason });
+  if (sent !== undefined) return changeHeldLease(own, sent.kept.id, { refusal: reason });
   const { refusals } = own.state;
   own.set({ refusals: refusals + 1, restsUntil: step.context.ticks + backOff(1, refusals, restDoublingsMax) });
 }
 
-function computed(step: Step, own: Own<Leasing>, event: Happened<'computed' | 'computeFailed'>): void {
+function finishTask(step: Step, own: Own<LeasingState>, event: Happened<'computed' | 'computeFailed'>): void {
   const { task, key } = event;
-  jointTaskEnded(step, own, event);
+  finishJointTask(step, own, event);
   if (event.type === 'computed') {
-    if (task === checkDeliveryTask.name) roundChecked(step, own, key, event.result as Checked);
-    if (task === keepWeightsTask.name) weightsKept(step, own, key, event.result as KeptWeights | null);
+    if (task === checkDeliveryTask.name) finishRoundCheck(step, own, key, event.result as Checked);
+    if (task === keepWeightsTask.name) takeStartWeights(step, own, key, event.result as KeptWeights | null);
     if (task === readPieceTask.name) step.answer(key, { bytes: event.result });
     return;
   }
-  if (task === checkDeliveryTask.name) roundChecked(step, own, key, null);
+  if (task === checkDeliveryTask.name) finishRoundCheck(step, own, key, null);
   if (task === keepWeightsTask.name) declineInquiry(step, own, key, event.reason);
   if (task === readPieceTask.name) step.decline(key, event.reason);
 }
 
-const part = definePart<Leasing>({
+const part = definePart<LeasingState>({
   name: 'leasing',
   initial({ config }) {
     if (!hasDataLeases(genesisPlanOf(config).market)) return null;
-    return requesterOptionsOf(config).tuning === 'scaled' ? { ...idle, scalesEpochs: true } : idle;
+    return requesterOptionsOf(config).tuning === 'scaled'
+      ? { ...firstLeasingState, scalesEpochs: true }
+      : firstLeasingState;
   },
   start(step, own, _, records) {
     restoreLeases(own, records);
@@ -142,7 +145,7 @@ const part = definePart<Leasing>({
   proved(_, own, key, value, { header, certificate, proof }) {
     noteEntry(own, key, value);
     const held = key.startsWith(leasePrefix) ? own.state.held[key.slice(leasePrefix.length)] : undefined;
-    if (held !== undefined) takeLease(own, held, { header, certificate, key, value, proof });
+    if (held !== undefined) takeLeaseProof(own, held, { header, certificate, key, value, proof });
   },
   advance(step, own) {
     advanceJoints(step, own);
@@ -150,21 +153,21 @@ const part = definePart<Leasing>({
     for (const held of allJoints(own.state)) saveJoint(step, own, held);
     for (const held of allHeld(own.state)) cancelIfUnneeded(own, held);
     for (const held of allHeld(own.state)) {
-      saveChanges(step, own, held);
+      saveLease(step, own, held);
       askForRound(step, own, held);
     }
-    order(step, own);
+    sendDueCall(step, own);
   },
-  ended: (step, own, _, one, reason) => ended(step, own, one, reason),
-  computed,
+  ended: (step, own, _, one, reason) => finishCall(step, own, one, reason),
+  computed: finishTask,
   saved(step, own, event) {
-    saveEnded(step, own, event);
-    jointSaveEnded(step, own, event);
+    finishLeaseSave(step, own, event);
+    finishJointSave(step, own, event);
   },
-  operations,
+  operations: leasingOperations,
   on: {
     TrainingWanted: giveTraining,
-    ResultGiven: takeRound,
+    ResultGiven: takeRoundFiles,
     ShapeGiven: takeShape,
     CommonModelWanted: giveCommonModel,
   },

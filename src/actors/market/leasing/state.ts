@@ -1,4 +1,7 @@
-/** What a requester knows of its data leases, and how it keeps that on its disk. */
+/**
+ * A requester's records of its data leases, and how it saves and restores them. A lease alternates between two slots on
+ * the disk, because a crash can tear the one that is being written.
+ */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Unsigned } from '../../../kernel/numbers/integers.ts';
@@ -16,18 +19,18 @@ import type { Step } from '../../chain/client/step.ts';
 import { without } from '../party/state.ts';
 import type { HeldJoint } from './joint-state.ts';
 
-export type Proved = Omit<ProofGiven, 'kind'>;
+export type LeaseProof = Omit<ProofGiven, 'kind'>;
 
-/** A round that has passed the check. The entry that `proved` shows names `hash`, which is that of its artifact. */
-export type Result = RoundFiles & { readonly round: number; readonly hash: Digest; readonly proved: Proved };
+/** A round whose files have passed the check. `hash` is that of its artifact, which the entry in `proved` names. */
+export type CheckedRound = RoundFiles & { readonly round: number; readonly hash: Digest; readonly proved: LeaseProof };
 
 /** The record of a lease. */
-export type Kept = {
+export type LeaseRecord = {
   readonly id: Digest;
-  /** Counts its changes. Of two records of one lease, the higher one holds. */
+  /** Counts the record's changes. Of the two slots of a lease, the one with the higher serial is valid. */
   readonly serial: number;
   readonly request: DataCalls['lease-data'];
-  /** Tells it from other leases of the same product on the same terms. */
+  /** Tells this lease from others of the same product on the same terms. */
   readonly name?: string;
   readonly training: LeaseTraining;
   readonly start: BlobRef | null;
@@ -39,26 +42,27 @@ export type Kept = {
   readonly absence: { readonly status: 'declined' | 'unknown'; readonly reason: string } | null;
   /** Why the requester wants the lease to end. */
   readonly cancelling: 'byRequester' | 'tooManyDisputes' | DeliveryFault | null;
-  readonly result: Result | null;
+  readonly result: CheckedRound | null;
 };
 
-export type Held = {
-  readonly kept: Kept;
+/** A lease in memory: its record, and what a restart may forget. */
+export type HeldLease = {
+  readonly kept: LeaseRecord;
   /** The serial that is on the disk, and the one that is being written. */
   readonly saved: number;
   readonly saving: number | null;
-  /** Which of its two records the next save takes, because a crash can tear the one that is being written. */
+  /** The slot, 0 or 1, that the next save writes. */
   readonly turn: number;
   /** Calls of operations that are answered once `kept` is on the disk. */
   readonly calls: readonly { readonly call: string; readonly isRequest: boolean }[];
   /** The newest proof of this incarnation. */
-  readonly proved: Proved | null;
-  /** Why validators refused the request. It counts once a later proof shows no lease. */
+  readonly proved: LeaseProof | null;
+  /** Why validators refused the request. The refusal is final only once a later proof shows no lease. */
   readonly refusal: string | null;
   /** The requests for the files of the current round, and the earliest time of the next. */
   readonly asks: number;
   readonly askAt: Micros;
-  readonly checking: (RoundFiles & { readonly proved: Proved }) | null;
+  readonly checking: (RoundFiles & { readonly proved: LeaseProof }) | null;
   /** Under rules 4: the node that gave `checking`, and those that have given wrong files in this turn. */
   readonly source?: NodeId;
   readonly faulty?: readonly NodeId[];
@@ -66,7 +70,7 @@ export type Held = {
 
 /**
  * A call of `market.lease` that waits for proofs, which `entries` collects by key. If its terms have `joint`, it
- * requests the lease of a member, and no caller waits.
+ * requests the lease of one member of a joint lease, and no caller waits for it.
  */
 export type Inquiry = {
   readonly call: string;
@@ -74,7 +78,7 @@ export type Inquiry = {
   readonly product: string;
   readonly moreProducts?: readonly string[];
   readonly name: string | null;
-  /** The status period in which it found no such product. */
+  /** The status period in which the proofs last showed no such product. */
   readonly missedIn: number | null;
   readonly priceMax: Unsigned | null;
   readonly training: LeaseTraining;
@@ -85,23 +89,24 @@ export type Inquiry = {
   readonly entries: { readonly [key: string]: Value };
 };
 
-export type Leasing = {
-  readonly held: { readonly [lease: Digest]: Held };
+export type LeasingState = {
+  readonly held: { readonly [lease: Digest]: HeldLease };
   readonly joints?: { readonly [id: Digest]: HeldJoint };
   /** Set under `requesters.tuning: scaled`. */
   readonly scalesEpochs?: true;
   readonly inquiries: readonly Inquiry[];
   /** The height at which an order last ended. An older proof may show a move that was made since. */
   readonly endedAt: number;
-  /** Orders that were refused in a row, and the status period before which it signs no other. */
+  /** How many calls were refused in a row. */
   readonly refusals: number;
+  /** The status period before which no further call is signed. */
   readonly restsUntil: number;
   /** The status period in which a save last failed. */
   readonly failedIn: number;
   readonly pollAt: Micros;
 };
 
-export const idle: Leasing = {
+export const firstLeasingState: LeasingState = {
   held: {},
   inquiries: [],
   endedAt: 0,
@@ -111,55 +116,56 @@ export const idle: Leasing = {
   pollAt: 0,
 };
 
-/** A further lease erases the oldest that has ended. */
+/** The most leases that a requester keeps. A further one erases the oldest that has ended. */
 const heldMax = 256;
 const recordPrefix = 'market/lease/';
 const recordOf = (id: Digest, turn: number): string => `${recordPrefix}${id}/${turn}`;
 
 const untouched = { saving: null, calls: [], proved: null, refusal: null, asks: 0, askAt: 0, checking: null } as const;
 
-export const hasEnded = ({ lease, absence }: Kept): boolean =>
+export const hasLeaseEnded = ({ lease, absence }: LeaseRecord): boolean =>
   absence !== null || (lease !== null && !isOpen(lease.status));
 
-/** A lease that the ledger deleted unseen may have cost anything. */
-export const endedWithoutCost = (kept: Kept): boolean =>
-  hasEnded(kept) && kept.absence?.status !== 'unknown' && (kept.lease?.spent ?? 0) === 0;
+/** Whether a lease is known to have cost nothing. One that the ledger deleted unseen may have cost anything. */
+export const endedWithoutCost = (kept: LeaseRecord): boolean =>
+  hasLeaseEnded(kept) && kept.absence?.status !== 'unknown' && (kept.lease?.spent ?? 0) === 0;
 
-export const isOnDisk = ({ kept, saved }: Held): boolean => saved === kept.serial;
+export const isOnDisk = ({ kept, saved }: HeldLease): boolean => saved === kept.serial;
 
 /** Oldest first. */
-export const allHeld = ({ held }: Leasing): Held[] =>
+export const allHeld = ({ held }: LeasingState): HeldLease[] =>
   Object.values(held).sort((a, b) => a.kept.request.number - b.kept.request.number);
 
 /** The one request that the ledger has neither executed nor declined. */
-export const unansweredRequest = (state: Leasing): Held | undefined =>
-  allHeld(state).find(({ kept }) => kept.lease === null && !hasEnded(kept));
+export const unansweredRequest = (state: LeasingState): HeldLease | undefined =>
+  allHeld(state).find(({ kept }) => kept.lease === null && !hasLeaseEnded(kept));
 
-function put(own: Own<Leasing>, held: Held): void {
+function put(own: Own<LeasingState>, held: HeldLease): void {
   own.set({ held: { ...own.state.held, [held.kept.id]: held } });
 }
 
-export function change(own: Own<Leasing>, id: Digest, changes: Partial<Held>): void {
+/** Changes fields of a lease in memory, without a save. */
+export function changeHeldLease(own: Own<LeasingState>, id: Digest, changes: Partial<HeldLease>): void {
   put(own, { ...own.state.held[id]!, ...changes });
 }
 
-/** A change that `saveChanges` takes to the disk. */
-export function keep(own: Own<Leasing>, id: Digest, changes: Partial<Kept>): void {
+/** Changes the record of a lease, which `saveLease` then writes to the disk. */
+export function updateLeaseRecord(own: Own<LeasingState>, id: Digest, changes: Partial<LeaseRecord>): void {
   const { kept } = own.state.held[id]!;
-  change(own, id, { kept: { ...kept, ...changes, serial: kept.serial + 1 } });
+  changeHeldLease(own, id, { kept: { ...kept, ...changes, serial: kept.serial + 1 } });
 }
 
-function makeRoom(step: Step, own: Own<Leasing>): void {
+function makeRoom(step: Step, own: Own<LeasingState>): void {
   const all = allHeld(own.state);
   const single = all.filter(({ kept }) => own.state.joints?.[kept.training.joint?.id ?? ''] === undefined);
-  const oldest = single.find((held) => hasEnded(held.kept) && isOnDisk(held) && held.checking === null);
+  const oldest = single.find((held) => hasLeaseEnded(held.kept) && isOnDisk(held) && held.checking === null);
   if (all.length < heldMax || oldest === undefined) return;
   for (const turn of [0, 1]) step.save(recordOf(oldest.kept.id, turn), null);
   own.set({ held: without(own.state.held, oldest.kept.id) });
 }
 
-/** A request that the ledger declined leaves its id to the next one, which takes over its records. */
-export function hold(step: Step, own: Own<Leasing>, call: string, fresh: Omit<Kept, 'serial'>): void {
+/** Adds a new lease. A request that the ledger declined leaves its id to the next one, which takes over its slots. */
+export function addLease(step: Step, own: Own<LeasingState>, call: string, fresh: Omit<LeaseRecord, 'serial'>): void {
   const before = own.state.held[fresh.id];
   if (before === undefined) makeRoom(step, own);
   const { saved = 0, saving = null, turn = 0, calls = [] } = before ?? {};
@@ -168,7 +174,7 @@ export function hold(step: Step, own: Own<Leasing>, call: string, fresh: Omit<Ke
   put(own, { ...untouched, kept, saved, saving, turn, calls: waiting });
 }
 
-export function reportOf(kept: Kept): LeaseReport {
+export function reportOfLease(kept: LeaseRecord): LeaseReport {
   const { id, request, lease, absence, cancelling, result } = kept;
   const ownReason = lease?.status === 'cancelled' ? cancelling : null;
   return {
@@ -176,7 +182,7 @@ export function reportOf(kept: Kept): LeaseReport {
     product: request.product,
     status: absence?.status ?? lease?.status ?? 'sending',
     reason: absence?.reason ?? ownReason ?? lease?.reason ?? null,
-    hasEnded: hasEnded(kept),
+    hasEnded: hasLeaseEnded(kept),
     rounds: request.rounds,
     done: lease?.done ?? 0,
     price: request.price,
@@ -185,38 +191,40 @@ export function reportOf(kept: Kept): LeaseReport {
   };
 }
 
-export function saveChanges(step: Step, own: Own<Leasing>, held: Held): void {
+export function saveLease(step: Step, own: Own<LeasingState>, held: HeldLease): void {
   const { kept, saving, turn } = held;
   if (isOnDisk(held) || saving !== null || own.state.failedIn === step.context.ticks) return;
-  change(own, kept.id, { saving: kept.serial });
+  changeHeldLease(own, kept.id, { saving: kept.serial });
   step.save(recordOf(kept.id, turn), kept, kept.id);
 }
 
 /** A request that did not reach the disk is given up. Every other change is written again. */
-function saveFailed(step: Step, own: Own<Leasing>, { kept, calls }: Held): void {
+function handleSaveFailure(step: Step, own: Own<LeasingState>, { kept, calls }: HeldLease): void {
   own.set({ failedIn: step.context.ticks });
-  change(own, kept.id, { saving: null });
+  changeHeldLease(own, kept.id, { saving: null });
   if (calls.length === 0 || kept.lease !== null || kept.cancelling !== null) return;
-  keep(own, kept.id, { absence: { status: 'declined', reason: 'saveFailed' }, start: null });
-  change(own, kept.id, { calls: [] });
+  updateLeaseRecord(own, kept.id, { absence: { status: 'declined', reason: 'saveFailed' }, start: null });
+  changeHeldLease(own, kept.id, { calls: [] });
   for (const { call } of calls) step.decline(call, 'saveFailed');
 }
 
-export function saveEnded(step: Step, own: Own<Leasing>, event: Happened<'saved' | 'saveFailed'>): void {
+export function finishLeaseSave(step: Step, own: Own<LeasingState>, event: Happened<'saved' | 'saveFailed'>): void {
   const held = event.key.startsWith(recordPrefix) ? own.state.held[event.ticket] : undefined;
   if (held === undefined || held.saving === null) return;
-  if (event.type === 'saveFailed') return saveFailed(step, own, held);
+  if (event.type === 'saveFailed') return handleSaveFailure(step, own, held);
   const { kept, saving, turn, calls } = held;
-  change(own, kept.id, { saved: saving, saving: null, turn: 1 - turn });
+  changeHeldLease(own, kept.id, { saved: saving, saving: null, turn: 1 - turn });
   if (saving !== kept.serial) return;
-  change(own, kept.id, { calls: [] });
-  for (const { call, isRequest } of calls) step.answer(call, { ...reportOf(kept), ...(isRequest && { isNew: true }) });
+  changeHeldLease(own, kept.id, { calls: [] });
+  for (const { call, isRequest } of calls) {
+    step.answer(call, { ...reportOfLease(kept), ...(isRequest && { isNew: true }) });
+  }
 }
 
-export function restoreLeases(own: Own<Leasing>, records: ValueMap): void {
+export function restoreLeases(own: Own<LeasingState>, records: ValueMap): void {
   for (const key of Object.keys(records).sort()) {
     if (!key.startsWith(recordPrefix) || records[key] === null) continue;
-    const kept = records[key] as Kept;
+    const kept = records[key] as LeaseRecord;
     if (kept.serial <= (own.state.held[kept.id]?.saved ?? 0)) continue;
     put(own, { ...untouched, kept, saved: kept.serial, turn: key === recordOf(kept.id, 0) ? 1 : 0 });
   }

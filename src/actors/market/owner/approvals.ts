@@ -3,25 +3,25 @@ import { isOpen, type DataLease } from '../../../protocols/market/data-leases/en
 import type { InputOf } from '../../../protocols/market/home/operations.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { giveUp, isTurnEnding, provedLease, storeRun } from './runs.ts';
-import { answerWhenSaved, idsOf, mayBegin, runPrefix, type State } from './state.ts';
+import { giveUpLease, isTurnEnding, provedLease, storeRun } from './runs.ts';
+import { answerWhenSaved, idsOf, runPrefix, tryBeginWork, type OwnerState } from './state.ts';
 
 const idDigitsMin = 8;
 /** A requester cannot find a second lease with so many equal digits. */
 const idDigitsShown = 32;
 
 /** Whether the policy keeps a planned lease from going on. */
-export const lacksApproval = ({ options, runs }: State, { id }: DataLease): boolean =>
+export const lacksApproval = ({ options, runs }: OwnerState, { id }: DataLease): boolean =>
   options.policy?.approval === 'required' && runs[id]?.isApproved !== true;
 
 /** The leases of a product that the owner would train. */
-export const listPlanned = (state: State, product: string): DataLease[] =>
+export const listPlanned = (state: OwnerState, product: string): DataLease[] =>
   idsOf(state.leases)
     .map((id) => provedLease(state, id).entry)
     .filter(({ id, name, status }) => name === product && isOpen(status) && state.runs[id]?.plan && !state.stops[id]);
 
 /** Who wants to train what, and how to approve it. */
-export function describeRequest({ runs }: State, { id, name, node, requester, deadline }: DataLease): string {
+export function describeRequest({ runs }: OwnerState, { id, name, node, requester, deadline }: DataLease): string {
   const { model, rounds, epsilon, delta, start, joint } = runs[id]!.training;
   const weights = (start ?? joint) === undefined ? '' : ', from weights that it gives';
   const terms = `model ${JSON.stringify(model)}, rounds ${rounds}, ε = ${epsilon}, δ = ${delta}${weights}`;
@@ -30,14 +30,19 @@ export function describeRequest({ runs }: State, { id, name, node, requester, de
 }
 
 /** Tells the user once in each incarnation, and refuses the lease in time. */
-export function awaitApproval(step: Step, own: Own<State>, lease: DataLease): void {
-  if (isTurnEnding(step, lease)) return giveUp(step, own, lease.id, 'notApproved');
-  if (!mayBegin(step, own, `approve ${lease.id}`)) return;
+export function awaitApproval(step: Step, own: Own<OwnerState>, lease: DataLease): void {
+  if (isTurnEnding(step, lease)) return giveUpLease(step, own, lease.id, 'notApproved');
+  if (!tryBeginWork(step, own, `approve ${lease.id}`)) return;
   step.observe('lease-awaits-approval', { lease: lease.id, warning: describeRequest(own.state, lease) });
 }
 
 /** Serves `market.approve`. A call by id can be repeated. */
-export function approve(step: Step, own: Own<State>, call: string, input: InputOf<'market.approve'>): void {
+export function approveDataLease(
+  step: Step,
+  own: Own<OwnerState>,
+  call: string,
+  input: InputOf<'market.approve'>,
+): void {
   const hasId = ({ id }: DataLease): boolean => input.lease.length >= idDigitsMin && id.startsWith(input.lease);
   const [lease, ...others] = listPlanned(own.state, input.product).filter(
     (one) => hasId(one) || (one.node === input.lease && lacksApproval(own.state, one)),

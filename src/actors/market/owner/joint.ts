@@ -1,4 +1,7 @@
-/** What a joint lease adds at an owner: it tells its shape first, and begins each round from the common model. */
+/**
+ * What an owner does in addition for a joint lease, in which several owners train one model. It first tells the
+ * requester the shape of its data, and it begins each round from the common model.
+ */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { hasModel, trainerModel } from '../../../protocols/learning/learner/installed-models.ts';
@@ -10,10 +13,10 @@ import type { OwnerReason } from '../../../protocols/market/home/reasons.ts';
 import type { RoundInput } from '../../../protocols/market/home/round.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { askingForTerms, giveUp, isTurnEnding, storeRun } from './runs.ts';
-import { finish, mayBegin, postpone, stockOf, type Run, type State } from './state.ts';
+import { askingForTerms, giveUpLease, isTurnEnding, storeRun } from './runs.ts';
+import { finishWork, postponeWork, stockOf, tryBeginWork, type LeaseRun, type OwnerState } from './state.ts';
 
-function refusalOf(state: State, { product, training }: ShapeWanted): OwnerReason | null {
+function refusalOf(state: OwnerState, { product, training }: ShapeWanted): OwnerReason | null {
   const offer = state.offers[product];
   const stock = offer && stockOf(state, offer.name);
   if (!stock || offer.isWithdrawn || state.bond?.isLeaving === true) return 'notOffered';
@@ -24,7 +27,7 @@ function refusalOf(state: State, { product, training }: ShapeWanted): OwnerReaso
 }
 
 /** Answers any requester, because the shape of an offered product is public. */
-export function giveShape(step: Step, { state }: Own<State>, from: NodeId, wanted: ShapeWanted): void {
+export function giveShape(step: Step, { state }: Own<OwnerState>, from: NodeId, wanted: ShapeWanted): void {
   if (state.survey === null) return;
   const { joint, product } = wanted;
   const refusal = refusalOf(state, wanted);
@@ -33,40 +36,40 @@ export function giveShape(step: Step, { state }: Own<State>, from: NodeId, wante
 }
 
 /** Whether the round under way must wait for the requester. */
-export const lacksCommonModel = ({ training, common }: Run, { done }: DataLease): boolean =>
+export const lacksCommonModel = ({ training, common }: LeaseRun, { done }: DataLease): boolean =>
   training.joint !== undefined && done > (common?.round ?? 0);
 
 /** Asks the requester for the common model once in each status period, until the turn is nearly over. */
-export function askForCommonModel(step: Step, own: Own<State>, lease: DataLease): void {
+export function askForCommonModel(step: Step, own: Own<OwnerState>, lease: DataLease): void {
   const { id, node, done } = lease;
-  if (isTurnEnding(step, lease)) return giveUp(step, own, id, 'noCommonModel');
-  if (!mayBegin(step, own, askingForTerms(id))) return;
+  if (isTurnEnding(step, lease)) return giveUpLease(step, own, id, 'noCommonModel');
+  if (!tryBeginWork(step, own, askingForTerms(id))) return;
 
-  postpone(step, own, askingForTerms(id));
+  postponeWork(step, own, askingForTerms(id));
   step.send(node, { kind: 'CommonModelWanted', lease: id, round: done });
 }
 
 /** Has a common model checked, before any budget is charged for it. */
-export function takeCommonModel(step: Step, own: Own<State>, from: NodeId, given: CommonModelGiven): void {
+export function takeCommonModel(step: Step, own: Own<OwnerState>, from: NodeId, given: CommonModelGiven): void {
   const { lease: id, round, model, possession } = given;
   const lease = own.state.leases[id]?.entry;
   const run = own.state.runs[id];
   if (lease?.node !== from || !run?.plan) return step.reject('notAsked', { from });
-  if (round !== lease.done || !lacksCommonModel(run, lease) || !mayBegin(step, own, id)) return;
+  if (round !== lease.done || !lacksCommonModel(run, lease) || !tryBeginWork(step, own, id)) return;
 
   const claim = { requester: lease.requester, possession };
   step.compute(checkCommonModelTask.name, id, { common: { round, model }, claim, model: run.plan.model });
 }
 
 /** Stores a common model that has passed the check. */
-export function storeCommonModel(own: Own<State>, id: string, run: Run, common: CommonStart): void {
-  finish(own, id);
-  finish(own, askingForTerms(id));
+export function storeCommonModel(own: Own<OwnerState>, id: string, run: LeaseRun, common: CommonStart): void {
+  finishWork(own, id);
+  finishWork(own, askingForTerms(id));
   storeRun(own, id, { ...run, common });
 }
 
-/** Observes that a round begins, and gives what its input has in a joint lease alone. */
-export function beginJointRound(step: Step, run: Run, lease: DataLease, first: BlobRef): Partial<RoundInput> {
+/** Observes that a joint round begins, and returns the fields that a joint lease adds to the round's input. */
+export function beginJointRound(step: Step, run: LeaseRun, lease: DataLease, first: BlobRef): Partial<RoundInput> {
   const { training, common, results } = run;
   if (training.joint === undefined) return {};
 

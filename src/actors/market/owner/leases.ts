@@ -15,16 +15,16 @@ import type { Happened, Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { without } from '../party/state.ts';
 import { storeCommonModel } from './joint.ts';
-import { answerRequest } from './requests.ts';
+import { answerLeaseRequest } from './requests.ts';
 import { finishCheck, hasLostDelivery } from './results.ts';
 import { runRound, storeResult, refundInterruptedRound } from './rounds.ts';
-import { forgetLease, giveUp, provedLease, storeRun } from './runs.ts';
-import { idsOf, postpone, type Due, type State } from './state.ts';
+import { forgetLease, giveUpLease, provedLease, storeRun } from './runs.ts';
+import { idsOf, postponeWork, type DueCall, type OwnerState } from './state.ts';
 
 /** Ended leases whose last models a requester can still fetch. */
 const endedLeasesMax = 4;
 
-function forgetOldLeases(own: Own<State>): void {
+function forgetOldLeases(own: Own<OwnerState>): void {
   // The deadline of an ended lease is the height of its end.
   const newestFirst = idsOf(own.state.leases)
     .map((id) => provedLease(own.state, id).entry)
@@ -34,7 +34,7 @@ function forgetOldLeases(own: Own<State>): void {
   for (const { id } of newestFirst.slice(endedLeasesMax)) forgetLease(own, id);
 }
 
-function cleanUpLease(step: Step, own: Own<State>, lease: DataLease): void {
+function cleanUpLease(step: Step, own: Own<OwnerState>, lease: DataLease): void {
   refundInterruptedRound(step, own, lease);
 
   // The lease's charges may have used up a budget, so the vault is surveyed again.
@@ -46,7 +46,7 @@ function cleanUpLease(step: Step, own: Own<State>, lease: DataLease): void {
 }
 
 /** Takes the proof of a lease's entry, which is null once the ledger has deleted it. */
-export function takeLease(step: Step, own: Own<State>, id: Digest, entry: DataLease | null): void {
+export function takeLeaseEntry(step: Step, own: Own<OwnerState>, id: Digest, entry: DataLease | null): void {
   // After a restart, a validator that lags may prove a state that the lease has long left.
   if (step.height < (own.state.runs[id]?.height ?? 0)) return;
   if (entry === null) return forgetLease(own, id);
@@ -55,13 +55,16 @@ export function takeLease(step: Step, own: Own<State>, id: Digest, entry: DataLe
   if (!isOpen(entry.status)) cleanUpLease(step, own, entry);
 }
 
-/** Begins the work that a lease needs, and gives the call that is due. A delivered round is first paid or lapses. */
-export function advanceLease(step: Step, own: Own<State>, id: Digest): Due | undefined {
+/**
+ * Begins the work that a lease needs, and returns the call that is due. After a delivery nothing is due, until the
+ * round is paid or lapses.
+ */
+export function advanceLease(step: Step, own: Own<OwnerState>, id: Digest): DueCall | undefined {
   const { entry, at } = provedLease(own.state, id);
-  if (hasLostDelivery(own.state, entry)) giveUp(step, own, id, 'dataLost');
+  if (hasLostDelivery(own.state, entry)) giveUpLease(step, own, id, 'dataLost');
   else if (entry.status !== 'requested' && entry.status !== 'running') return undefined;
 
-  const work = entry.status === 'requested' ? answerRequest : runRound;
+  const work = entry.status === 'requested' ? answerLeaseRequest : runRound;
   const call = id in own.state.stops ? undefined : work(step, own, entry);
 
   // The work itself may have given the lease up.
@@ -70,21 +73,25 @@ export function advanceLease(step: Step, own: Own<State>, id: Digest): Due | und
   return call ? { id, at, call } : undefined;
 }
 
-function handleTaskFailure(step: Step, own: Own<State>, { key: id, reason, task }: Happened<'computeFailed'>): void {
+function handleTaskFailure(
+  step: Step,
+  own: Own<OwnerState>,
+  { key: id, reason, task }: Happened<'computeFailed'>,
+): void {
   const isPlanning = task === planLeaseTask.name;
 
   if (reason !== deviceFailed) {
     const { code, details } = parseTaskFailure(reason, isPlanning ? 'unfitModel' : 'trainingFailed');
-    return giveUp(step, own, id, code, details);
+    return giveUpLease(step, own, id, code, details);
   }
 
   // The device may recover. Without a run, the owner asks for the terms and plans again.
   if (isPlanning) own.set({ runs: without(own.state.runs, id) });
-  else postpone(step, own, id);
+  else postponeWork(step, own, id);
 }
 
 /** Takes a plan, a trained round or its check, unless its lease has ended or was given up meanwhile. */
-export function handleTaskEnd(step: Step, own: Own<State>, event: Happened<'computed' | 'computeFailed'>): void {
+export function handleTaskEnd(step: Step, own: Own<OwnerState>, event: Happened<'computed' | 'computeFailed'>): void {
   const { key: id } = event;
   const run = own.state.runs[id];
   if (run === undefined || id in own.state.stops) return;

@@ -1,4 +1,7 @@
-/** Enrolments and revocations at a running owner, and the survey by which its products and leases follow them. */
+/**
+ * Enrols persons and revokes their consents at a running owner. After each change the owner has the vault *survey* the
+ * rows, which tells what each product holds now, and which leases can no longer go on.
+ */
 import type { Value } from '../../../kernel/codec.ts';
 import { isOpen } from '../../../protocols/market/data-leases/entries.ts';
 import { surveyPersons, type Survey } from '../../../protocols/market/home/acts.ts';
@@ -8,20 +11,20 @@ import { revocationCall, type Revoked } from '../../../protocols/personal-data/r
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import { askVault, type Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { giveUp } from './runs.ts';
-import { answerWhenSaved, finish, homeOf, idsOf, mayBegin, postpone, type State } from './state.ts';
+import { giveUpLease } from './runs.ts';
+import { answerWhenSaved, finishWork, homeOf, idsOf, postponeWork, tryBeginWork, type OwnerState } from './state.ts';
 
 const surveying = 'survey';
 
-export function enrol(step: Step, own: Own<State>, call: string, input: InputOf<'market.enrol'>): void {
+export function beginEnrolment(step: Step, own: Own<OwnerState>, call: string, input: InputOf<'market.enrol'>): void {
   step.observe('enrolment-begun', { product: input.product });
   askVault(step, `enrol ${call}`, enrolPersons.call({ ...input, ...homeOf(step, own.state) }));
   // Until the new rows are known, a survey or a round would read the old ones.
   own.set({ survey: null, begun: { ...own.state.begun, [surveying]: null } });
 }
 
-export function enrolled(step: Step, own: Own<State>, call: string, result: Value, refusal?: string): void {
-  finish(own, surveying);
+export function finishEnrolment(step: Step, own: Own<OwnerState>, call: string, result: Value, refusal?: string): void {
+  finishWork(own, surveying);
   if (refusal !== undefined) {
     step.decline(call, refusal);
     return renewSurvey(step, own);
@@ -32,12 +35,23 @@ export function enrolled(step: Step, own: Own<State>, call: string, result: Valu
   answerWhenSaved(own, call, personalRowsKey, { persons, otherBudgets });
 }
 
-export function revoke(step: Step, own: Own<State>, call: string, input: InputOf<'privacy.revoke'>): void {
+export function beginPersonRevocation(
+  step: Step,
+  own: Own<OwnerState>,
+  call: string,
+  input: InputOf<'privacy.revoke'>,
+): void {
   askVault(step, `revoke ${call}`, revocationCall(input, own.state.held, step.at));
   own.set({ survey: null });
 }
 
-export function revoked(step: Step, _: Own<State>, call: string, result: Value, refusal?: string): void {
+export function finishPersonRevocation(
+  step: Step,
+  _: Own<OwnerState>,
+  call: string,
+  result: Value,
+  refusal?: string,
+): void {
   if (refusal !== undefined) return step.decline(call, refusal);
   const { revocations, places, isErased } = result as Revoked;
   step.observe('persons-revoked', { persons: places, ...(isErased && { isErased }) });
@@ -45,22 +59,22 @@ export function revoked(step: Step, _: Own<State>, call: string, result: Value, 
 }
 
 /** A survey decrypts all rows, so it is repeated only when something has changed. */
-export function renewSurvey(step: Step, own: Own<State>): void {
+export function renewSurvey(step: Step, own: Own<OwnerState>): void {
   const { survey, offers, runs, leases } = own.state;
   const home = homeOf(step, own.state);
   if (survey !== null && (survey.changesAt === null || home.at < survey.changesAt)) return;
   own.set({ survey: null });
-  if (!mayBegin(step, own, surveying)) return;
+  if (!tryBeginWork(step, own, surveying)) return;
   const open = idsOf(runs).filter((id) => isOpen(leases[id]?.entry.status ?? 'running'));
   const cohorts = Object.fromEntries(open.map((id) => [id, runs[id]!.cohort]));
   const purposes = idsOf(offers).map((id) => [offers[id]!.name, offers[id]!.purpose] as const);
   askVault(step, surveying, surveyPersons.call({ ...home, purposes, cohorts }));
 }
 
-export function surveyEnded(step: Step, own: Own<State>, _: string, result: Value, refusal?: string): void {
-  if (refusal !== undefined) return postpone(step, own, surveying);
+export function finishSurvey(step: Step, own: Own<OwnerState>, _: string, result: Value, refusal?: string): void {
+  if (refusal !== undefined) return postponeWork(step, own, surveying);
   const survey = result as Survey;
-  finish(own, surveying);
+  finishWork(own, surveying);
   own.set({ survey });
-  for (const lease of idsOf(survey.faults)) giveUp(step, own, lease, survey.faults[lease]!);
+  for (const lease of idsOf(survey.faults)) giveUpLease(step, own, lease, survey.faults[lease]!);
 }

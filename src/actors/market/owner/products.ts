@@ -18,17 +18,20 @@ import type { Step } from '../../chain/client/step.ts';
 import { without } from '../party/state.ts';
 import { describeRequest, lacksApproval, listPlanned } from './approvals.ts';
 import { mayTrade, stakingCall } from './stake.ts';
-import { answerWhenSaved, idsOf, offersKey, stockOf, surveyed, type Due, type State } from './state.ts';
+import { answerWhenSaved, idsOf, offersKey, stockOf, surveyOfProduct, type DueCall, type OwnerState } from './state.ts';
 
-/** Owners that displace each other from a full list of products would otherwise pay a fee in every block. */
+/**
+ * The status periods after which an owner offers a displaced product again. Without this pause, owners that displace
+ * each other from a full list of products would pay a fee in every block.
+ */
 const displacedTicks = 600;
 
-/** The most ε of one lease of an offered product. */
-export const epsilonMaxOf = ({ offers, options }: State, id: Digest): number =>
+/** The largest ε that one lease of an offered product may spend. */
+export const epsilonMaxOf = ({ offers, options }: OwnerState, id: Digest): number =>
   Math.min(offers[id]!.epsilonMax, limitOfPolicy(options.policy)?.epsilon ?? Infinity);
 
-/** Undefined if the product is not to be offered. */
-export function listingOf(step: Step, state: State, id: Digest): Listing | undefined {
+/** What the chain should list for a product, or undefined if the product is not to be offered. */
+export function productListingOf(step: Step, state: OwnerState, id: Digest): Listing | undefined {
   const offer = state.offers[id];
   const stock = offer && stockOf(state, offer.name);
   if (!stock || offer.isWithdrawn || state.bond?.isLeaving === true) return undefined;
@@ -50,10 +53,11 @@ export function listingOf(step: Step, state: State, id: Digest): Listing | undef
   };
 }
 
-export function dueOfProduct(step: Step, state: State, id: Digest): Due | undefined {
+/** The call that brings a product's entry in line with its listing. Missing stake is added first. */
+export function dueOfProduct(step: Step, state: OwnerState, id: Digest): DueCall | undefined {
   if (!(id in state.products)) return undefined;
   const { entry, at } = state.products[id]!;
-  const listing = listingOf(step, state, id);
+  const listing = productListingOf(step, state, id);
   const isOffered = entry?.isOffered === true;
   if (listing === undefined) return isOffered ? { id, at, call: { type: 'withdraw-product', product: id } } : undefined;
 
@@ -66,7 +70,8 @@ export function dueOfProduct(step: Step, state: State, id: Digest): Due | undefi
   return { id, at, call: { type: 'offer-product', ...listing } };
 }
 
-export function productProved(step: Step, own: Own<State>, id: Digest, entry: Product | null): void {
+/** Takes the proof of a product. One that has vanished without a call of the owner was displaced by another's. */
+export function takeProductProof(step: Step, own: Own<OwnerState>, id: Digest, entry: Product | null): void {
   const { products, refused, ordered } = own.state;
   own.set({ products: { ...products, [id]: { entry, at: step.height } } });
   const hasVanished = entry === null && products[id]?.entry?.isOffered === true;
@@ -77,18 +82,20 @@ export function productProved(step: Step, own: Own<State>, id: Digest, entry: Pr
   });
 }
 
-/** A withdrawn product that has left the chain needs no more proofs. */
-export const isFollowed = ({ offers, products, ordered, endedAt }: State, id: Digest): boolean =>
+/** Whether the owner needs proofs of a product. A withdrawn one that has left the chain needs no more. */
+export const isFollowed = ({ offers, products, ordered, endedAt }: OwnerState, id: Digest): boolean =>
   !offers[id]!.isWithdrawn || products[id]?.entry !== null || ordered === id || products[id].at < endedAt;
 
-export function takeOffer(step: Step, own: Own<State>, call: string, input: InputOf<'market.offer'>): void {
+export function takeProductOffer(step: Step, own: Own<OwnerState>, call: string, input: InputOf<'market.offer'>): void {
   const { product: name, withdraw: isWithdrawn = false, ...changes } = input;
   const { account, offers, survey, refused } = own.state;
   if (survey === null) return step.decline(call, 'starting');
   const id = productIdOf(account, name);
   const price = changes.price ?? offers[id]?.price;
-  if ((isWithdrawn ? offers[id] : surveyed(own.state, name)) === undefined) return step.decline(call, 'unknownProduct');
-  const isForbidden = surveyed(own.state, name)?.excluded['forbiddenColumns'] !== undefined;
+  if ((isWithdrawn ? offers[id] : surveyOfProduct(own.state, name)) === undefined) {
+    return step.decline(call, 'unknownProduct');
+  }
+  const isForbidden = surveyOfProduct(own.state, name)?.excluded['forbiddenColumns'] !== undefined;
   if (isForbidden && !isWithdrawn) return step.decline(call, 'forbiddenColumns');
   if (forbidsLeases(own.state.options.policy) && !isWithdrawn) return step.decline(call, 'masksRequired');
   if (price === undefined) return step.decline(call, 'noPrice');
@@ -99,11 +106,11 @@ export function takeOffer(step: Step, own: Own<State>, call: string, input: Inpu
   answerWhenSaved(own, call, offersKey, { product: id });
 }
 
-function viewOf(step: Step, state: State, id: Digest): ProductView {
+function viewOf(step: Step, state: OwnerState, id: Digest): ProductView {
   const { purpose: _, isWithdrawn: __, ...offer } = state.offers[id]!;
   const proved = state.products[id];
   const isCurrent = proved !== undefined && proved.at >= state.endedAt && state.ordered !== id;
-  const awaitsStake = !mayTrade(state) && listingOf(step, state, id) !== undefined;
+  const awaitsStake = !mayTrade(state) && productListingOf(step, state, id) !== undefined;
   const isUnbonding = awaitsStake && state.bond?.member?.standing === 'left' && state.bond.member.stake !== 0;
   const shown = proved?.entry?.isOffered === true ? 'offered' : 'withdrawn';
   const waiting = listPlanned(state, offer.name).filter((lease) => lacksApproval(state, lease));
@@ -116,11 +123,11 @@ function viewOf(step: Step, state: State, id: Digest): ProductView {
     status: isCurrent && !awaitsStake && dueOfProduct(step, state, id) === undefined ? shown : 'pending',
     refusal: isUnbonding ? 'stillBonded' : (state.refused[id]?.reason ?? null),
     persons: stockOf(state, offer.name)?.shape.persons ?? 0,
-    excluded: surveyed(state, offer.name)?.excluded ?? {},
+    excluded: surveyOfProduct(state, offer.name)?.excluded ?? {},
   };
 }
 
-export function showOffers(step: Step, { state }: Own<State>, call: string): void {
+export function showOffers(step: Step, { state }: Own<OwnerState>, call: string): void {
   if (state.survey === null) return step.decline(call, 'starting');
   const { account, offers, bond } = state;
   const products = idsOf(offers).map((id) => viewOf(step, state, id));

@@ -1,4 +1,7 @@
-/** How an owner answers a request for a lease: it checks the lease, fetches and checks the terms, plans, and accepts. */
+/**
+ * How an owner answers a request for a lease. It checks the lease, fetches and checks the terms, plans the training,
+ * and accepts.
+ */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { isLess } from '../../../protocols/chain/ledger/amounts.ts';
 import { findCode, trainerModel } from '../../../protocols/learning/learner/installed-models.ts';
@@ -12,14 +15,14 @@ import { trainingDigest, type LeaseTraining } from '../../../protocols/market/ho
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { awaitApproval, lacksApproval } from './approvals.ts';
-import { epsilonMaxOf, listingOf } from './products.ts';
-import { askingForTerms, giveUp, storeRun } from './runs.ts';
+import { epsilonMaxOf, productListingOf } from './products.ts';
+import { askingForTerms, giveUpLease, storeRun } from './runs.ts';
 import { mayTrade } from './stake.ts';
-import { isSaved, mayBegin, postpone, runPrefix, stockOf, type State } from './state.ts';
+import { isSaved, postponeWork, runPrefix, stockOf, tryBeginWork, type OwnerState } from './state.ts';
 
 /** Compares a lease with the owner's present offer, which may be newer than the one that the ledger checked. */
-function checkLease(step: Step, state: State, lease: DataLease): OwnerReason | undefined {
-  const listing = listingOf(step, state, lease.product);
+function checkLease(step: Step, state: OwnerState, lease: DataLease): OwnerReason | undefined {
+  const listing = productListingOf(step, state, lease.product);
   if (listing === undefined) return 'notOffered';
   if (lease.manifests !== listing.manifests) return 'manifestsChanged';
 
@@ -28,19 +31,19 @@ function checkLease(step: Step, state: State, lease: DataLease): OwnerReason | u
   return paysLess || givesLessTime || lease.purpose !== listing.purpose ? 'offerChanged' : undefined;
 }
 
-const isFromTrainer = ({ runs }: State, file: string): boolean =>
+const isFromTrainer = ({ runs }: OwnerState, file: string): boolean =>
   Object.values(runs).some(
     ({ training, results }) => training.model === trainerModel && results.some(({ model }) => model.blob === file),
   );
 
 /** A trainer may fail on a single row, and crafted weights could make that failure answer a question about the rows. */
-function refusesWeights(state: State, { model, start, joint }: LeaseTraining): boolean {
+function refusesWeights(state: OwnerState, { model, start, joint }: LeaseTraining): boolean {
   if (model !== trainerModel || state.options.foreignWeights === true) return false;
   return joint !== undefined || (start !== null && !isFromTrainer(state, start));
 }
 
 /** Compares the terms with the limits of the offer. The lease has passed `checkLease`. */
-function checkTerms(state: State, lease: DataLease, training: LeaseTraining): OwnerReason | undefined {
+function checkTerms(state: OwnerState, lease: DataLease, training: LeaseTraining): OwnerReason | undefined {
   if (training.rounds !== lease.rounds) return 'badTerms';
   if (whyLeaseIsDeclined(state.options, training) !== undefined) return 'againstPolicy';
   if (refusesWeights(state, training)) return 'weightsForTrainer';
@@ -48,7 +51,7 @@ function checkTerms(state: State, lease: DataLease, training: LeaseTraining): Ow
   return training.delta > stockOf(state, lease.name)!.delta ? 'deltaTooHigh' : undefined;
 }
 
-function beginPlanning(step: Step, own: Own<State>, lease: DataLease, message: TrainingGiven): void {
+function beginPlanning(step: Step, own: Own<OwnerState>, lease: DataLease, message: TrainingGiven): void {
   const { state } = own;
   const { training, start, possession, encoding } = message;
   const stock = stockOf(state, lease.name)!;
@@ -68,7 +71,7 @@ function beginPlanning(step: Step, own: Own<State>, lease: DataLease, message: T
 }
 
 /** Takes the terms of a requested lease from its requester. */
-export function takeTraining(step: Step, own: Own<State>, from: NodeId, message: TrainingGiven): void {
+export function takeTraining(step: Step, own: Own<OwnerState>, from: NodeId, message: TrainingGiven): void {
   const { state } = own;
   const { lease: id, training, start, encoding } = message;
   const lease = state.leases[id]?.entry;
@@ -82,22 +85,22 @@ export function takeTraining(step: Step, own: Own<State>, from: NodeId, message:
 
   const fault = checkLease(step, state, lease) ?? checkTerms(state, lease, training);
   if (fault === undefined) beginPlanning(step, own, lease, message);
-  else giveUp(step, own, id, fault);
+  else giveUpLease(step, own, id, fault);
 }
 
 /** Asks for the terms. Returns the acceptance once their plan is on the disk. */
-export function answerRequest(step: Step, own: Own<State>, lease: DataLease): DataCall | void {
+export function answerLeaseRequest(step: Step, own: Own<OwnerState>, lease: DataLease): DataCall | void {
   const { id } = lease;
   const fault = checkLease(step, own.state, lease);
-  if (fault !== undefined) return giveUp(step, own, id, fault);
+  if (fault !== undefined) return giveUpLease(step, own, id, fault);
 
   const run = own.state.runs[id];
   if (run?.plan && lacksApproval(own.state, lease)) return awaitApproval(step, own, lease);
   if (run?.plan && mayTrade(own.state) && isSaved(own.state, runPrefix + id)) {
     return { type: 'accept-lease', lease: id };
   }
-  if (run !== undefined || !mayBegin(step, own, askingForTerms(id))) return;
+  if (run !== undefined || !tryBeginWork(step, own, askingForTerms(id))) return;
 
-  postpone(step, own, askingForTerms(id));
+  postponeWork(step, own, askingForTerms(id));
   step.send(lease.node, { kind: 'TrainingWanted', lease: id });
 }

@@ -8,15 +8,15 @@ import { modelFileBytesMax, type ResultWanted } from '../../../protocols/market/
 import type { RoundResult } from '../../../protocols/market/home/round.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { findResult, giveUp, givingResult, givingToAuditor } from './runs.ts';
-import { finish, mayBegin, postpone, type Run, type State } from './state.ts';
+import { findResult, giveUpLease, givingResult, givingToAuditor } from './runs.ts';
+import { finishWork, postponeWork, tryBeginWork, type LeaseRun, type OwnerState } from './state.ts';
 
 /** The place of the node among the auditors that owe a finding; −1 if it has none. */
 const openSeatOf = (lease: DataLease, from: NodeId): number =>
   isDisputed(lease) ? lease.dispute.seats.findIndex(({ node, finding }) => node === from && finding === null) : -1;
 
 /** Gives only the model that the ledger names, and only to the lease's requester and the auditors of its dispute. */
-export function giveResult(step: Step, own: Own<State>, from: NodeId, { lease: id }: ResultWanted): void {
+export function giveResult(step: Step, own: Own<OwnerState>, from: NodeId, { lease: id }: ResultWanted): void {
   const lease = own.state.leases[id]?.entry;
   const run = own.state.runs[id];
   if (lease === undefined || run === undefined) return step.reject('notServed', { from });
@@ -28,8 +28,8 @@ export function giveResult(step: Step, own: Own<State>, from: NodeId, { lease: i
   // Each asker has a limit of its own, or a requester could use up the answers that the auditors need.
   const work = isAuditor ? givingToAuditor(id, seat) : givingResult(id);
   const result = findResult(run, (lease.delivered ?? lease.confirmed)?.artifact);
-  if (result === undefined || lease.status === 'running' || !mayBegin(step, own, work)) return;
-  postpone(step, own, work);
+  if (result === undefined || lease.status === 'running' || !tryBeginWork(step, own, work)) return;
+  postponeWork(step, own, work);
 
   const { round, model, scores } = result;
   const entry = { what: 'model', lease: id, round, sha256: model.blob, bytes: model.bytes, noise: 'dp-sgd' };
@@ -43,9 +43,15 @@ export function giveResult(step: Step, own: Own<State>, from: NodeId, { lease: i
 }
 
 /** Runs the auditors' check before a delivery, so that no terms can make an honest round cost stake. */
-export function beginCheck(step: Step, own: Own<State>, lease: DataLease, run: Run, result: RoundResult): void {
-  if (result.model.bytes > modelFileBytesMax) return giveUp(step, own, lease.id, 'tooMuchWork');
-  if (!mayBegin(step, own, lease.id)) return;
+export function beginCheck(
+  step: Step,
+  own: Own<OwnerState>,
+  lease: DataLease,
+  run: LeaseRun,
+  result: RoundResult,
+): void {
+  if (result.model.bytes > modelFileBytesMax) return giveUpLease(step, own, lease.id, 'tooMuchWork');
+  if (!tryBeginWork(step, own, lease.id)) return;
 
   const { model, artifact, hash } = result;
   const asDelivered = { ...lease, delivered: { artifact: hash, model: model.blob } };
@@ -54,14 +60,18 @@ export function beginCheck(step: Step, own: Own<State>, lease: DataLease, run: R
 }
 
 /** Notes a passed check without a save: after a restart, the check runs again. */
-export function finishCheck(step: Step, own: Own<State>, id: Digest, run: Run, checked: Checked): void {
-  finish(own, id);
-  if ('fault' in checked) giveUp(step, own, id, 'trainingFailed', `its own files fail the check: ${checked.fault}`);
-  else own.set({ runs: { ...own.state.runs, [id]: { ...run, checked: checked.hash } } });
+export function finishCheck(step: Step, own: Own<OwnerState>, id: Digest, run: LeaseRun, checked: Checked): void {
+  finishWork(own, id);
+  if ('fault' in checked) {
+    giveUpLease(step, own, id, 'trainingFailed', `its own files fail the check: ${checked.fault}`);
+  } else own.set({ runs: { ...own.state.runs, [id]: { ...run, checked: checked.hash } } });
 }
 
 /** Whether the owner could not answer a dispute of the delivered round, and may still give up its pay instead. */
-export function hasLostDelivery({ runs }: State, { id, status, recourse, dispute, delivered }: DataLease): boolean {
+export function hasLostDelivery(
+  { runs }: OwnerState,
+  { id, status, recourse, dispute, delivered }: DataLease,
+): boolean {
   if (status !== 'delivered' || recourse === undefined || dispute !== undefined) return false;
 
   const run = runs[id];

@@ -17,19 +17,28 @@ import type { Step } from '../../chain/client/step.ts';
 import { awaitApproval, lacksApproval } from './approvals.ts';
 import { askForCommonModel, beginJointRound, lacksCommonModel } from './joint.ts';
 import { beginCheck } from './results.ts';
-import { findResult, giveUp, givingResult, provedLease, storeRun } from './runs.ts';
-import { finish, homeOf, isSaved, mayBegin, postpone, runPrefix, type Run, type State } from './state.ts';
+import { findResult, giveUpLease, givingResult, provedLease, storeRun } from './runs.ts';
+import {
+  finishWork,
+  homeOf,
+  isSaved,
+  postponeWork,
+  runPrefix,
+  tryBeginWork,
+  type LeaseRun,
+  type OwnerState,
+} from './state.ts';
 
 /** Begins the next round of a running lease. Returns its delivery once the result is on the disk. */
-export function runRound(step: Step, own: Own<State>, lease: DataLease): DataCall | void {
+export function runRound(step: Step, own: Own<OwnerState>, lease: DataLease): DataCall | void {
   const { id, done, confirmed } = lease;
   const run = own.state.runs[id];
-  if (!run?.plan) return giveUp(step, own, id, 'dataLost');
-  if (done > 0 && findResult(run, confirmed?.artifact) === undefined) return giveUp(step, own, id, 'dataLost');
+  if (!run?.plan) return giveUpLease(step, own, id, 'dataLost');
+  if (done > 0 && findResult(run, confirmed?.artifact) === undefined) return giveUpLease(step, own, id, 'dataLost');
 
   // The owner may have changed its policy since it accepted the lease.
   const declined = whyLeaseIsDeclined(own.state.options, run.training);
-  if (declined !== undefined) return giveUp(step, own, id, 'againstPolicy', declined);
+  if (declined !== undefined) return giveUpLease(step, own, id, 'againstPolicy', declined);
   if (lacksApproval(own.state, lease)) return awaitApproval(step, own, lease);
 
   const newest = run.results.at(-1);
@@ -40,10 +49,10 @@ export function runRound(step: Step, own: Own<State>, lease: DataLease): DataCal
   }
 
   if (run.code !== findCode(own.state.options, run.training.model)) {
-    return giveUp(step, own, id, 'unknownModel', "the model's code has changed");
+    return giveUpLease(step, own, id, 'unknownModel', "the model's code has changed");
   }
   if (lacksCommonModel(run, lease)) return askForCommonModel(step, own, lease);
-  if (!mayBegin(step, own, id)) return;
+  if (!tryBeginWork(step, own, id)) return;
 
   const opening = { lease: id, round: done + 1, cohort: run.cohort, charge: chargeOf(run.plan.terms.privacy) };
   const split = run.plan.heldOut !== undefined && { heldOut: run.plan.heldOut };
@@ -51,9 +60,15 @@ export function runRound(step: Step, own: Own<State>, lease: DataLease): DataCal
 }
 
 /** Takes the vault's answer to `openRound`, and trains. After a refusal by the disk, the round is opened again. */
-export function beginTraining(step: Step, own: Own<State>, lease: Digest, result: Value, refusal?: string): void {
+export function beginRoundTraining(
+  step: Step,
+  own: Own<OwnerState>,
+  lease: Digest,
+  result: Value,
+  refusal?: string,
+): void {
   if (refusal !== undefined) {
-    return isOwnerReason(refusal) ? giveUp(step, own, lease, refusal) : postpone(step, own, lease);
+    return isOwnerReason(refusal) ? giveUpLease(step, own, lease, refusal) : postponeWork(step, own, lease);
   }
 
   const run = own.state.runs[lease];
@@ -76,9 +91,9 @@ export function beginTraining(step: Step, own: Own<State>, lease: Digest, result
 }
 
 /** Saves a trained round beside the one before it. */
-export function storeResult(step: Step, own: Own<State>, lease: Digest, run: Run, result: RoundResult): void {
-  finish(own, lease);
-  finish(own, givingResult(lease));
+export function storeResult(step: Step, own: Own<OwnerState>, lease: Digest, run: LeaseRun, result: RoundResult): void {
+  finishWork(own, lease);
+  finishWork(own, givingResult(lease));
 
   // A consent may have ended during the training. The round is opened again once the vault has been surveyed.
   if (own.state.survey === null) return;
@@ -88,7 +103,7 @@ export function storeResult(step: Step, own: Own<State>, lease: Digest, run: Run
 }
 
 /** Takes back the budgets' charge for the round that the end of a lease interrupted, if nothing of it can have left. */
-export function refundInterruptedRound(step: Step, { state }: Own<State>, lease: DataLease): void {
+export function refundInterruptedRound(step: Step, { state }: Own<OwnerState>, lease: DataLease): void {
   const { id, done, rounds, status, reason } = lease;
   const run = state.runs[id];
   if (!run?.plan || done === rounds || status === 'refused') return;

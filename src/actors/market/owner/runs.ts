@@ -7,22 +7,31 @@ import type { RoundResult } from '../../../protocols/market/home/round.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { without } from '../party/state.ts';
-import { finish, markChanged, runPrefix, type Proved, type Run, type State } from './state.ts';
+import { finishWork, markChanged, runPrefix, type LeaseRun, type OwnerState, type ProvedAt } from './state.ts';
 
-/** Names in `State.begun`, which limit these messages to one in a status period. A round is named by its lease's id. */
+/**
+ * Names of work in `OwnerState.begun`, which limit each of these messages to one in a status period. The work on a
+ * round is named by the id of its lease.
+ */
 export const askingForTerms = (lease: Digest): string => `ask ${lease}`;
 export const givingResult = (lease: Digest): string => `give ${lease}`;
 export const givingToAuditor = (lease: Digest, seat: number): string => `give seat ${seat} ${lease}`;
 
 /** The newest proof of a lease on which the owner works. */
-export function provedLease({ leases }: State, id: Digest): Proved<DataLease> {
+export function provedLease({ leases }: OwnerState, id: Digest): ProvedAt<DataLease> {
   const proved = leases[id];
   assert(proved !== undefined, 'an owner works only on a lease that a proof has shown');
   return proved;
 }
 
 /** Decides to end a lease. The first reason goes to the ledger, and `details` stay on the node. */
-export function giveUp(step: Step, own: Own<State>, lease: Digest, reason: OwnerReason, details: string = ''): void {
+export function giveUpLease(
+  step: Step,
+  own: Own<OwnerState>,
+  lease: Digest,
+  reason: OwnerReason,
+  details: string = '',
+): void {
   if (lease in own.state.stops) return;
 
   own.set({ stops: { ...own.state.stops, [lease]: reason } });
@@ -34,14 +43,14 @@ export const isTurnEnding = ({ height }: Step, { deadline, turnBlocks }: DataLea
   deadline - height <= turnBlocks / 8;
 
 /** Replaces the run of a lease. A run that has a plan also goes to the disk. */
-export function storeRun(own: Own<State>, id: Digest, run: Omit<Run, 'height'>): void {
+export function storeRun(own: Own<OwnerState>, id: Digest, run: Omit<LeaseRun, 'height'>): void {
   const height = provedLease(own.state, id).at;
   own.set({ runs: { ...own.state.runs, [id]: { ...run, height } } });
   if (run.plan !== null) markChanged(own, runPrefix + id);
 }
 
 /** Removes a lease from the memory and the disk. */
-export function forgetLease(own: Own<State>, id: Digest): void {
+export function forgetLease(own: Own<OwnerState>, id: Digest): void {
   const { runs, leases, stops, refused } = own.state;
   if (id in runs) markChanged(own, runPrefix + id);
 
@@ -54,9 +63,9 @@ export function forgetLease(own: Own<State>, id: Digest): void {
 
   // The save that erases the lease's record must wait for one that is under way.
   const works = Object.keys(own.state.begun).filter((work) => work.endsWith(id) && work !== runPrefix + id);
-  for (const work of works) finish(own, work);
+  for (const work of works) finishWork(own, work);
 }
 
 /** The trained round whose artifact has this hash. */
-export const findResult = ({ results }: Run, artifact: Digest | undefined): RoundResult | undefined =>
+export const findResult = ({ results }: LeaseRun, artifact: Digest | undefined): RoundResult | undefined =>
   results.find(({ hash }) => hash === artifact);

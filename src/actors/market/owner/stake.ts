@@ -11,8 +11,8 @@ import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
 import { bondOperations, leavingRecord } from '../party/leaving.ts';
-import { isOnRoster, mayJoin, mayWithdraw, type Bond } from '../party/membership.ts';
-import type { Due, State } from './state.ts';
+import { isOnRoster, mayJoin, mayWithdrawStake, type Bond } from '../party/membership.ts';
+import type { DueCall, OwnerState } from './state.ts';
 
 export const noBond: Bond = { account: '', member: null, memberAt: 0 };
 
@@ -20,28 +20,28 @@ export const noBond: Bond = { account: '', member: null, memberAt: 0 };
 const settings = { slots: 0, priceMin: 0, commitment: null } as const;
 
 /** The part of an owner's state on which the code of all members works. */
-export const ownBond = (own: Own<State>): Own<Bond> => ({
+export const ownBond = (own: Own<OwnerState>): Own<Bond> => ({
   get state() {
     return own.state.bond!;
   },
   set: (changes) => own.set({ bond: { ...own.state.bond!, ...changes } }),
 });
 
-export function restoreBond(own: Own<State>, records: ValueMap): void {
+export function restoreBond(own: Own<OwnerState>, records: ValueMap): void {
   const { bond, account } = own.state;
   if (bond !== undefined) ownBond(own).set({ account, isLeaving: records[leavingRecord] === true });
 }
 
 /** Whether the ledger lets the owner offer products and accept leases. */
-export const mayTrade = ({ bond }: State): boolean => bond === undefined || bond.member?.standing === 'active';
+export const mayTrade = ({ bond }: OwnerState): boolean => bond === undefined || bond.member?.standing === 'active';
 
 /** The price of a round for each lease that the offered products can have at once. */
-function fullStakeOf({ offers }: State): Unsigned {
+function fullStakeOf({ offers }: OwnerState): Unsigned {
   const prices = Object.values(offers).map(({ price, isWithdrawn }) => (isWithdrawn ? 0 : price));
   return shareOf(sumOf(prices), dataLeaseLimits.openOfProduct, 1);
 }
 
-export function pollBond(step: Step, state: State): void {
+export function pollBond(step: Step, state: OwnerState): void {
   if (state.bond === undefined) return;
 
   read(step, memberKey(state.account));
@@ -49,7 +49,7 @@ export function pollBond(step: Step, state: State): void {
 }
 
 /** The call that joins, ends a pause or adds stake. The owner keeps half of its tokens for fees. */
-export function stakingCall(step: Step, state: State, bond: Bond): Call | undefined {
+export function stakingCall(step: Step, state: OwnerState, bond: Bond): Call | undefined {
   const staked = bond.member?.stake ?? 0;
   const balance = accountOf(step, step.profile.self).entry?.balance ?? 0;
   const full = fullStakeOf(state);
@@ -67,15 +67,15 @@ export function stakingCall(step: Step, state: State, bond: Bond): Call | undefi
 }
 
 /** The call that leaves the market, or takes the stake back. */
-export function dueOfLeaving(step: Step, { bond, account: id }: State): Due | undefined {
+export function dueOfLeaving(step: Step, { bond, account: id }: OwnerState): DueCall | undefined {
   if (bond?.member?.role !== 'owner') return undefined;
 
   const at = bond.memberAt;
   if (bond.isLeaving === true && isOnRoster(bond)) return { id, at, call: { type: 'leave' } };
-  return mayWithdraw(step, bond) ? { id, at, call: { type: 'withdraw' } } : undefined;
+  return mayWithdrawStake(step, bond) ? { id, at, call: { type: 'withdraw' } } : undefined;
 }
 
-const servedByOwner = ({ definition, serve }: ServedOperation<Bond>): ServedOperation<State> => ({
+const servedByOwner = ({ definition, serve }: ServedOperation<Bond>): ServedOperation<OwnerState> => ({
   definition,
   serve(step, own, call, input) {
     if (own.state.bond === undefined) step.decline(call, 'notOnThisChain');
@@ -84,6 +84,6 @@ const servedByOwner = ({ definition, serve }: ServedOperation<Bond>): ServedOper
 });
 
 /** `market.standing`, `market.leave` and `market.join`. */
-export const stakeOperations: ServedOperations<State> = Object.fromEntries(
+export const stakeOperations: ServedOperations<OwnerState> = Object.fromEntries(
   Object.entries(bondOperations).map(([name, operation]) => [name, servedByOwner(operation)]),
 );

@@ -1,7 +1,4 @@
-/**
- * The state of an owner, and its records. Like the other parties, it derives what is due from the newest proofs and
- * from what it has stored, so a restart needs no code of its own.
- */
+/** The state of an owner, how it is saved and restored, and how the owner keeps track of work that is under way. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
@@ -29,27 +26,27 @@ export const runPrefix = 'lease/';
 type ById<Item> = { readonly [id: Digest]: Item };
 
 /** An entry, and the height of its proof. */
-export type Proved<Entry> = { readonly entry: Entry; readonly at: number };
+export type ProvedAt<Entry> = { readonly entry: Entry; readonly at: number };
 
 /** The training of a lease. It is stored once it has a plan. */
-export type Run = {
+export type LeaseRun = {
   readonly training: LeaseTraining;
   readonly cohort: Cohort;
-  /** The code that was installed when it began. */
+  /** The model's code that was installed when the training began. */
   readonly code: string | null;
-  /** That of the lease's proof when this last changed. */
+  /** The height of the lease's proof when this record last changed. */
   readonly height: number;
   readonly plan: Plan | null;
   readonly isApproved?: true;
   /** In a joint lease, the newest model that the requester gave. */
   readonly common?: CommonStart;
-  /** Of the last two rounds. */
+  /** The results of the last two rounds. */
   readonly results: readonly RoundResult[];
   /** Under rules 4: the artifact of the newest round that has passed the auditors' check. */
   readonly checked?: Digest;
 };
 
-export type State = {
+export type OwnerState = {
   readonly options: OwnerOptions;
   readonly account: string;
   /** Absent before rules 4. */
@@ -57,12 +54,15 @@ export type State = {
   /** The sealed rows. */
   readonly held: BlobRef | null;
   readonly offers: ById<Offer & { readonly name: string }>;
-  readonly runs: ById<Run>;
-  /** Null while the vault must be asked again. Nothing is offered, opened or delivered until it has answered. */
+  readonly runs: ById<LeaseRun>;
+  /**
+   * What the vault last reported about the usable rows; null while it must be asked again. Nothing is offered, opened
+   * or delivered until it has answered.
+   */
   readonly survey: Survey | null;
-  readonly products: ById<Proved<Product | null>>;
-  readonly leases: ById<Proved<DataLease>>;
-  /** The leases that it will end. */
+  readonly products: ById<ProvedAt<Product | null>>;
+  readonly leases: ById<ProvedAt<DataLease>>;
+  /** The leases that the owner has decided to end, with its reasons. */
   readonly stops: ById<OwnerReason>;
   /** By the name of some work: the status period before which it is not begun again, or null while it is under way. */
   readonly begun: { readonly [work: string]: number | null };
@@ -73,14 +73,14 @@ export type State = {
   /** The lease or product of the last order, and the height at which an order last ended. */
   readonly ordered: Digest;
   readonly endedAt: number;
-  /** By lease or product. `until` is a status period. */
+  /** The refused calls, by lease or product. `until` is the status period of the next try. */
   readonly refused: ById<{ readonly reason: string; readonly times: number; readonly until: number }>;
 };
 
 /** A call that is due for a lease, a product or the account, by a proof of the height `at`. */
-export type Due = { readonly id: Digest; readonly at: number; readonly call: DataCall | Call };
+export type DueCall = { readonly id: Digest; readonly at: number; readonly call: DataCall | Call };
 
-export const firstState = (options: OwnerOptions): State => ({
+export const firstOwnerState = (options: OwnerOptions): OwnerState => ({
   options,
   account: '',
   held: null,
@@ -100,7 +100,7 @@ export const firstState = (options: OwnerOptions): State => ({
 
 export const idsOf = (items: ById<Value>): Digest[] => Object.keys(items).sort();
 
-export const homeOf = (step: Step, { held, options: { policy, counts } }: State): Home => ({
+export const homeOf = (step: Step, { held, options: { policy, counts } }: OwnerState): Home => ({
   node: step.profile.self,
   held,
   at: timeOfUse(step.at),
@@ -108,68 +108,76 @@ export const homeOf = (step: Step, { held, options: { policy, counts } }: State)
   ...(counts && { counts }),
 });
 
-export const surveyed = ({ survey }: State, name: string): Survey['products'][number] | undefined =>
+export const surveyOfProduct = ({ survey }: OwnerState, name: string): Survey['products'][number] | undefined =>
   survey?.products.find((product) => product.name === name);
 
-export const stockOf = (state: State, name: string): Stock | null => surveyed(state, name)?.stock ?? null;
+export const stockOf = (state: OwnerState, name: string): Stock | null => surveyOfProduct(state, name)?.stock ?? null;
 
-/** Marks the work as under way, unless it is already or must wait. */
-export function mayBegin(step: Step, own: Own<State>, work: string): boolean {
+/** Marks some work as under way and returns true, unless that work is under way already or has been postponed. */
+export function tryBeginWork(step: Step, own: Own<OwnerState>, work: string): boolean {
   const from = own.state.begun[work];
   if (from === null || (from ?? 0) > step.context.ticks) return false;
   own.set({ begun: { ...own.state.begun, [work]: null } });
   return true;
 }
 
-export const finish = (own: Own<State>, work: string): void => own.set({ begun: without(own.state.begun, work) });
+export const finishWork = (own: Own<OwnerState>, work: string): void =>
+  own.set({ begun: without(own.state.begun, work) });
 
-/** Work that failed waits for the next status period. */
-export function postpone(step: Step, own: Own<State>, work: string): void {
+/** Keeps some work from beginning again before the next status period. */
+export function postponeWork(step: Step, own: Own<OwnerState>, work: string): void {
   own.set({ begun: { ...own.state.begun, [work]: step.context.ticks + 1 } });
 }
 
-export function restore(own: Own<State>, records: ValueMap): void {
+export function restoreOwner(own: Own<OwnerState>, records: ValueMap): void {
   const runs = Object.entries(records)
     .filter(([key]) => key.startsWith(runPrefix))
-    .map(([key, run]) => [key.slice(runPrefix.length), run as Run] as const);
+    .map(([key, run]) => [key.slice(runPrefix.length), run as LeaseRun] as const);
   own.set({
-    held: (records[personalRowsKey] ?? null) as State['held'],
-    offers: (records[offersKey] ?? {}) as State['offers'],
+    held: (records[personalRowsKey] ?? null) as OwnerState['held'],
+    offers: (records[offersKey] ?? {}) as OwnerState['offers'],
     runs: Object.fromEntries(runs),
   });
 }
 
-export function markChanged(own: Own<State>, key: string): void {
+export function markChanged(own: Own<OwnerState>, key: string): void {
   if (!own.state.changed.includes(key)) own.set({ changed: [...own.state.changed, key] });
 }
 
-export const isSaved = ({ changed, begun }: State, key: string): boolean => !changed.includes(key) && !(key in begun);
+export const isSaved = ({ changed, begun }: OwnerState, key: string): boolean =>
+  !changed.includes(key) && !(key in begun);
 
-export function answerWhenSaved(own: Own<State>, call: string, key: string, result: Value): void {
+export function answerWhenSaved(own: Own<OwnerState>, call: string, key: string, result: Value): void {
   markChanged(own, key);
   own.set({ answers: [...own.state.answers, { call, key, result }] });
 }
 
-function recordOf({ held, offers, runs }: State, key: string): Value {
+function recordOf({ held, offers, runs }: OwnerState, key: string): Value {
   if (key === personalRowsKey) return held;
   return key === offersKey ? offers : (runs[key.slice(runPrefix.length)] ?? null);
 }
 
-export function saveChanges(step: Step, own: Own<State>): void {
+/** Begins to save each changed record, unless an earlier save of it is under way or has just failed. */
+export function saveChangedRecords(step: Step, own: Own<OwnerState>): void {
   for (const key of own.state.changed) {
-    if (!mayBegin(step, own, key)) continue;
+    if (!tryBeginWork(step, own, key)) continue;
     own.set({ changed: own.state.changed.filter((other) => other !== key) });
     step.save(key, recordOf(own.state, key));
   }
 }
 
-export function saveEnded(step: Step, own: Own<State>, { type, key }: Happened<'saved' | 'saveFailed'>): void {
+/** Answers the operations that waited for a record. A failed save is repeated in the next status period. */
+export function finishOwnerSave(
+  step: Step,
+  own: Own<OwnerState>,
+  { type, key }: Happened<'saved' | 'saveFailed'>,
+): void {
   if (!(key in own.state.begun)) return;
   if (type === 'saveFailed') {
     markChanged(own, key);
-    return postpone(step, own, key);
+    return postponeWork(step, own, key);
   }
-  finish(own, key);
+  finishWork(own, key);
   if (!isSaved(own.state, key)) return;
   const { answers } = own.state;
   for (const answer of answers) if (answer.key === key) step.answer(answer.call, answer.result);

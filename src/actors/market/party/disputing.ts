@@ -1,4 +1,7 @@
-/** The moves of a dispute. Each side computes from the nearest true state that it holds. */
+/**
+ * Prepares a party's moves in a dispute, which bisects a lease down to one step that the ledger can check. Each side
+ * computes the states that it needs from the nearest correct state that it holds.
+ */
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { uploadsMax } from '../../../protocols/market/audits/disputes.ts';
 import { partBytes } from '../../../protocols/market/calls.ts';
@@ -9,37 +12,32 @@ import { firstHalfOf } from '../../../protocols/market/jobs/duties.ts';
 import { segmentCount, segmentOf } from '../../../protocols/market/work-proof/terms.ts';
 import { read } from '../../chain/client/reader.ts';
 import { bundleLabel } from './exchange.ts';
-import { itemOf, made, putState, stateOf } from './folders.ts';
-import { folderOf, wishIn, wishOf, type Case, type Wish } from './state.ts';
+import { ensureComputed, heldStateOf, itemOf, putState } from './folders.ts';
+import {
+  jobFolderOf,
+  jobTransaction,
+  jobTransactionSignedBy,
+  type JobScope,
+  type PendingTransaction,
+} from './state.ts';
 
 export const trainedLabel = 'trained';
 const repeatedLabel = 'repetition';
 
-/** The true checkpoints of the lease. */
-export function repeatedLease(at: Case, bundle: BlobRef, state: BlobRef): readonly BlobRef[] | undefined {
-  const {
-    job: {
-      terms: { stepGas },
-      lease,
-    },
-    own: {
-      state: {
-        parameters: { segments },
-      },
-    },
-  } = at;
+/** Trains the lease again, and returns its correct checkpoints once that task has ended. */
+export function ensureLeaseRepeated(at: JobScope, bundle: BlobRef, state: BlobRef): readonly BlobRef[] | undefined {
+  const { terms, lease } = at.job;
+  const { segments } = at.own.state.parameters;
   const { first, steps } = lease!;
-  const input = { bundle, stepGas, state, span: { first, steps }, segments, trained: steps };
-  return made(at, repeatedLabel, trainTask, input, 'check')?.checkpoints;
+  const input = { bundle, stepGas: terms.stepGas, state, span: { first, steps }, segments, trained: steps };
+  return ensureComputed(at, repeatedLabel, trainTask, input, 'check')?.checkpoints;
 }
 
 /** The state before a step. */
 type Known = { readonly step: number; readonly state: BlobRef | undefined };
 
-/**
- * The checkpoints of its own training or repetition, as far as they truly follow from the first state of the dispute.
- */
-function heldCheckpoints(at: Case): Known[] {
+/** The checkpoints that the party has computed, as far as they follow correctly from the dispute's first state. */
+function heldCheckpoints(at: JobScope): Known[] {
   const lease = at.job.lease!;
   const { whole } = at.job.dispute!;
   const { segments } = at.own.state.parameters;
@@ -52,11 +50,12 @@ function heldCheckpoints(at: Case): Known[] {
 }
 
 /**
- * It keeps each middle, so a later move can start there. With its checkpoints, a party computes less than one segment.
+ * Computes the state before the step `target`, and keeps it so that a later move can start there. A party that holds
+ * the lease's checkpoints computes less than one segment.
  */
-function stateBefore(at: Case, bundle: BlobRef, target: number): BlobRef | undefined {
+function ensureStateBefore(at: JobScope, bundle: BlobRef, target: number): BlobRef | undefined {
   const { whole, range } = at.job.dispute!;
-  const agreed = [range, whole].map(({ first, before }) => ({ step: first, state: stateOf(at, before) }));
+  const agreed = [range, whole].map(({ first, before }) => ({ step: first, state: heldStateOf(at, before) }));
   const [nearest] = [...agreed, ...heldCheckpoints(at)]
     .filter(({ step, state }) => state !== undefined && step <= target)
     .toSorted((a, b) => b.step - a.step);
@@ -64,58 +63,48 @@ function stateBefore(at: Case, bundle: BlobRef, target: number): BlobRef | undef
   const state = nearest.state;
   const span = { first: nearest.step, steps: target - nearest.step };
   const input = { bundle, stepGas: at.job.terms.stepGas, state, span, segments: 1, trained: span.steps };
-  const reached = made(
-    at,
-    `steps ${span.first} ${span.steps} from ${state.blob}`,
-    trainTask,
-    input,
-    'dispute',
-  )?.checkpoints.at(-1);
+  const label = `steps ${span.first} ${span.steps} from ${state.blob}`;
+  const reached = ensureComputed(at, label, trainTask, input, 'dispute')?.checkpoints.at(-1);
   if (reached !== undefined) putState(at, reached);
   return reached;
 }
 
 /**
- * While all places for uploads are taken, a first part only buys a new turn for its fee. So it waits for half of the
- * turn.
+ * Whether the party may upload now; asks for the list of uploads if it needs that. The ledger has few places for
+ * uploads of several parts. While all are taken, a first part costs a fee and only restarts the turn, so the party
+ * waits for a place during the first half of its turn.
  */
-function waitsForPlace(at: Case, witness: BlobRef): boolean {
-  const {
-    step,
-    job: { parts, deadline },
-    own: {
-      state: {
-        uploads,
-        uploadsAt,
-        parameters: { moveBlocks },
-      },
-    },
-  } = at;
-  if (parts > 0 || witness.bytes <= partBytes || 2 * (deadline - step.height) <= moveBlocks) return false;
-  if (uploadsAt < folderOf(at).shownAt) read(step, uploadsKey);
-  return uploadsAt < deadline - moveBlocks || uploads >= uploadsMax;
+function checkUploadPlace(at: JobScope, witness: BlobRef): boolean {
+  const { step, job } = at;
+  const { uploads, uploadsAt, parameters } = at.own.state;
+  const needsPlace = job.parts === 0 && witness.bytes > partBytes;
+  const isHalfOver = 2 * (job.deadline - step.height) <= parameters.moveBlocks;
+  if (!needsPlace || isHalfOver) return true;
+  if (uploadsAt < jobFolderOf(at).shownAt) read(step, uploadsKey);
+  const isListCurrent = uploadsAt >= job.deadline - parameters.moveBlocks;
+  return isListCurrent && uploads < uploadsMax;
 }
 
-function upload(at: Case, witness: BlobRef | undefined): Wish | undefined {
-  if (witness === undefined || waitsForPlace(at, witness)) return undefined;
-  return wishIn(at, 'witness', (ordered) => signPart.call({ ...ordered, job: at.job, witness }));
+function prepareUpload(at: JobScope, witness: BlobRef | undefined): PendingTransaction | undefined {
+  if (witness === undefined || !checkUploadPlace(at, witness)) return undefined;
+  return jobTransactionSignedBy(at, 'witness', (ordered) => signPart.call({ ...ordered, job: at.job, witness }));
 }
 
 /**
- * A cheater makes the same moves: true middles keep it in the game as long as any, and only a true witness is ever
- * accepted.
+ * Prepares the party's next move. A cheater makes the same moves as an honest party: correct midpoints keep it in the
+ * dispute as long as any others would, and the ledger accepts only a correct witness.
  */
-export function moveOf(at: Case, turn: 'split' | 'choose' | 'witness'): Wish | undefined {
+export function prepareDisputeMove(at: JobScope, turn: 'split' | 'choose' | 'witness'): PendingTransaction | undefined {
   const { id: job, move, dispute } = at.job;
   const { subject, range, middle } = dispute!;
-  if (subject === 'delivery') return upload(at, stateOf(at, range.after));
+  if (subject === 'delivery') return prepareUpload(at, heldStateOf(at, range.after));
   const bundle = itemOf<BlobRef>(at, bundleLabel);
   const step = range.first + (turn === 'witness' ? 0 : firstHalfOf(range).steps);
-  const state = bundle && stateBefore(at, bundle, step);
+  const state = bundle && ensureStateBefore(at, bundle, step);
   if (bundle === undefined || state === undefined) return undefined;
   if (turn === 'witness') {
-    return upload(at, made(at, `witness ${step} ${state.blob}`, witnessTask, { bundle, state, step }));
+    return prepareUpload(at, ensureComputed(at, `witness ${step} ${state.blob}`, witnessTask, { bundle, state, step }));
   }
-  if (turn === 'split') return wishOf(at, { type: turn, job, move, middle: state.blob });
-  return wishOf(at, { type: turn, job, move, half: state.blob === middle ? 'second' : 'first' });
+  if (turn === 'split') return jobTransaction(at, { type: turn, job, move, middle: state.blob });
+  return jobTransaction(at, { type: turn, job, move, half: state.blob === middle ? 'second' : 'first' });
 }

@@ -1,4 +1,4 @@
-/** Asks other parties for a job's blobs, and serves those that the ledger entitles. */
+/** Fetches a job's blobs from other parties, and serves them to the nodes that the ledger entitles to them. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
@@ -11,8 +11,8 @@ import { witnessBytesMax } from '../../../protocols/market/work-proof/referee.ts
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { changeFolder, eraOf, itemOf, made, putItem, stateLabel, stateOf } from './folders.ts';
-import { folderOf, type Case, type Folder, type Party } from './state.ts';
+import { changeJobFolder, ensureComputed, eraOf, heldStateOf, itemOf, putItem, stateLabel } from './folders.ts';
+import { jobFolderOf, type Folder, type JobScope, type PartyState } from './state.ts';
 
 /** Status periods after which a party asks again, and for which it remembers a request. */
 const askTicks = 2;
@@ -27,60 +27,60 @@ function labelOf(wanted: Wanted): string {
   return wanted.kind === 'StateWanted' ? stateLabel(wanted.state) : `opening ${wanted.lease} ${wanted.place}`;
 }
 
-/** A bundle is large, so at first only one node is asked for it. */
-function ask(at: Case, wanted: Wanted, sources: readonly NodeId[]): void {
+/** Sends a request to its sources, and repeats it after a pause. A bundle is large, so at first only one is asked. */
+function ask(at: JobScope, wanted: Wanted, sources: readonly NodeId[]): void {
   const { step, own, job } = at;
-  const { asking } = folderOf(at);
+  const { asking } = jobFolderOf(at);
   const label = labelOf(wanted);
   const { ticks } = step.context;
   const before = asking[label];
-  if (before !== undefined && ticks - before.at < (before.at === before.since ? 1 : askTicks)) return;
+  if (before !== undefined) {
+    const pause = before.at === before.since ? 1 : askTicks;
+    if (ticks - before.at < pause) return;
+  }
   const nodes = [...new Set(sources)].filter((node) => node !== step.profile.self);
-  changeFolder(own, job.id, { asking: { ...asking, [label]: { nodes, since: before?.since ?? ticks, at: ticks } } });
-  for (const node of before === undefined && label === bundleLabel ? nodes.slice(0, 1) : nodes) step.send(node, wanted);
+  changeJobFolder(own, job.id, { asking: { ...asking, [label]: { nodes, since: before?.since ?? ticks, at: ticks } } });
+  const receivers = before === undefined && label === bundleLabel ? nodes.slice(0, 1) : nodes;
+  for (const node of receivers) step.send(node, wanted);
 }
 
-/** Whether all sources of something that the party lacks have had a whole status period. */
-export const hasAskedInVain = (at: Case): boolean =>
-  Object.entries(folderOf(at).asking).some(
+/** Whether a blob is still missing, although all its sources have had a whole status period to answer. */
+export const hasAskedInVain = (at: JobScope): boolean =>
+  Object.entries(jobFolderOf(at).asking).some(
     ([label, { since }]) => itemOf(at, label) === undefined && at.step.context.ticks > since + 1,
   );
 
-export function fetchedBundle(at: Case, sources: readonly NodeId[]): BlobRef | undefined {
-  const {
-    own,
-    job: { id, terms },
-  } = at;
+/** Returns the job's data once a source has given a bundle that matches the job's terms, and asks for it until then. */
+export function fetchBundle(at: JobScope, sources: readonly NodeId[]): BlobRef | undefined {
+  const { id, terms } = at.job;
   const held = itemOf<BlobRef>(at, bundleLabel);
   if (held !== undefined) return held;
   for (const node of sources) {
     const bundle = itemOf<BlobRef>(at, offeredLabel(node));
     if (bundle === undefined) continue;
-    const isSound = made(at, `terms of ${bundle.blob}`, checkBundleTask, { bundle, terms });
+    const isSound = ensureComputed(at, `terms of ${bundle.blob}`, checkBundleTask, { bundle, terms });
     if (isSound === undefined) return undefined;
     if (!isSound) continue;
-    putItem(own, id, bundleLabel, 0, bundle);
+    putItem(at.own, id, bundleLabel, 0, bundle);
     return bundle;
   }
-  ask(
-    at,
-    { kind: 'BundleWanted', job: id },
-    sources.filter((node) => itemOf(at, offeredLabel(node)) === undefined),
-  );
+  const untried = sources.filter((node) => itemOf(at, offeredLabel(node)) === undefined);
+  ask(at, { kind: 'BundleWanted', job: id }, untried);
   return undefined;
 }
 
-function fetched(at: Case, wanted: Wanted, sources: readonly NodeId[]): BlobRef | undefined {
+/** Returns a blob from the folder, and asks the sources for it while it is missing. */
+function fetchBlob(at: JobScope, wanted: Wanted, sources: readonly NodeId[]): BlobRef | undefined {
   const held = itemOf<BlobRef>(at, labelOf(wanted));
   if (held === undefined) ask(at, wanted, sources);
   return held;
 }
 
-export const fetchedState = (at: Case, state: Digest, sources: readonly NodeId[]): BlobRef | undefined =>
-  fetched(at, { kind: 'StateWanted', job: at.job.id, state }, sources);
+export const fetchState = (at: JobScope, state: Digest, sources: readonly NodeId[]): BlobRef | undefined =>
+  fetchBlob(at, { kind: 'StateWanted', job: at.job.id, state }, sources);
 
-export const fetchedOpening = (at: Case, place: number): BlobRef | undefined =>
-  fetched(at, { kind: 'OpeningWanted', job: at.job.id, lease: at.job.lease!.number, place }, [at.job.lease!.node]);
+export const fetchOpening = (at: JobScope, place: number): BlobRef | undefined =>
+  fetchBlob(at, { kind: 'OpeningWanted', job: at.job.id, lease: at.job.lease!.number, place }, [at.job.lease!.node]);
 
 function requestFor(given: Given): [Wanted, BlobRef, bytesMax: number] {
   const { job } = given;
@@ -92,8 +92,8 @@ function requestFor(given: Given): [Wanted, BlobRef, bytesMax: number] {
   return [{ kind: 'OpeningWanted', job, lease: given.lease, place: given.place }, given.opening, openingBytesMax];
 }
 
-/** A node has one try for each item of a lease, so it cannot keep the party checking. */
-export function takeGiven(step: Step, own: Own<Party>, from: NodeId, given: Given): void {
+/** Takes a blob that the party asked for. Only a node's first answer counts, so it cannot keep the party checking. */
+export function takeGiven(step: Step, own: Own<PartyState>, from: NodeId, given: Given): void {
   const folder = own.state.folders[given.job];
   const [wanted, blob, bytesMax] = requestFor(given);
   const label = labelOf(wanted);
@@ -114,10 +114,10 @@ function readOffered(step: Step, folder: Folder): void {
 }
 
 /**
- * The limits are for requests without a right. The ledger bounds the others: it names few nodes, and each may have few
- * blobs.
+ * Queues a request for a blob. The limits apply only to nodes that are not entitled to it. The ledger bounds the other
+ * requests, since it names few nodes and each may have few blobs.
  */
-export function takeWanted(step: Step, own: Own<Party>, from: NodeId, wanted: Wanted): void {
+export function takeWanted(step: Step, own: Own<PartyState>, from: NodeId, wanted: Wanted): void {
   const { folders, requests } = own.state;
   if (!(wanted.job in folders)) return step.reject('unknownJob', { from });
   const others = requests.filter((one) => one.from === from);
@@ -125,32 +125,31 @@ export function takeWanted(step: Step, own: Own<Party>, from: NodeId, wanted: Wa
   const isFull =
     requests.length >= requestsMax || others.filter(({ isServed }) => !isServed).length >= requestsOfNodeMax;
   if (isFull && !isRightful(folders[wanted.job]!, from, wanted)) {
-    changeFolder(own, wanted.job, { isCrowded: true });
+    changeJobFolder(own, wanted.job, { isCrowded: true });
     return step.reject('rateLimited', { from });
   }
   own.set({ requests: [...requests, { from, wanted, at: step.context.ticks, isServed: false }] });
 }
 
-/** What a role gives for a request of an opening; undefined while it has none. */
-export type Opener = (at: Case, place: number) => BlobRef | undefined;
+/** Returns a role's opening of a sampled segment, or undefined while the role has none. */
+export type Opener = (at: JobScope, place: number) => BlobRef | undefined;
 
-function answerTo(at: Case, wanted: Wanted, opener: Opener | undefined): Given | undefined {
+function prepareAnswer(at: JobScope, wanted: Wanted, opener: Opener | undefined): Given | undefined {
   const { job } = wanted;
   if (wanted.kind === 'OpeningWanted') {
     const opening = opener?.(at, wanted.place);
     return opening && { kind: 'OpeningGiven', job, lease: wanted.lease, place: wanted.place, opening };
   }
-  const blob = wanted.kind === 'BundleWanted' ? itemOf<BlobRef>(at, bundleLabel) : stateOf(at, wanted.state);
-  return (
-    blob &&
-    (wanted.kind === 'BundleWanted'
-      ? { kind: 'BundleGiven', job, bundle: blob }
-      : { kind: 'StateGiven', job, state: blob })
-  );
+  if (wanted.kind === 'BundleWanted') {
+    const bundle = itemOf<BlobRef>(at, bundleLabel);
+    return bundle && { kind: 'BundleGiven', job, bundle };
+  }
+  const state = heldStateOf(at, wanted.state);
+  return state && { kind: 'StateGiven', job, state };
 }
 
-/** A request may come before the proof that allows it, so it waits. */
-export function serve(step: Step, own: Own<Party>, opener: Opener | undefined): void {
+/** Answers the queued requests, and drops old ones. A request may arrive before the proof that entitles its sender. */
+export function serveBlobRequests(step: Step, own: Own<PartyState>, opener: Opener | undefined): void {
   const { folders } = own.state;
   for (const id of Object.keys(folders).sort()) if (folders[id]!.isCrowded) readOffered(step, folders[id]!);
   if (own.state.requests.length === 0) return;
@@ -167,7 +166,7 @@ export function serve(step: Step, own: Own<Party>, opener: Opener | undefined): 
       readOffered(step, folder);
       return request;
     }
-    const given = answerTo({ step, own, job }, wanted, opener);
+    const given = prepareAnswer({ step, own, job }, wanted, opener);
     if (given === undefined) return request;
     step.send(from, given);
     return { ...request, isServed: true };

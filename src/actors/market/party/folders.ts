@@ -1,4 +1,4 @@
-/** The items of a job's folder: how they are made, saved, restored and dropped. */
+/** Computes, saves, restores and drops the items of a job's folder. role.ts explains the `ensure…` functions. */
 import { prefixing } from '../../../authoring/protocols/remembered.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
@@ -11,64 +11,76 @@ import type { MarketJob } from '../../../protocols/market/entries.ts';
 import type { MarketTask } from '../../../protocols/market/exchange/tasks.ts';
 import { askVault, type Happened, type Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { folderOf, spend, without, type Case, type Folder, type Item, type Making, type Party } from './state.ts';
+import {
+  jobFolderOf,
+  observeEffort,
+  without,
+  type Folder,
+  type FolderItem,
+  type JobScope,
+  type PartyState,
+  type PendingItem,
+} from './state.ts';
 
-/** Tasks that a party has under way at most; the others wait. */
-const makingMax = 64;
+/** The most tasks and questions to the vault that a party has under way. Further ones wait. */
+const pendingItemsMax = 64;
 const recordPrefix = 'market/item/';
 
 type Stored = { readonly job: Digest; readonly label: string; readonly era: number; readonly value: Value };
 
 const emptyFolder: Folder = { job: null, shownAt: 0, items: {}, asking: {}, offered: null, isCrowded: false };
 
+/** The number of a job's current lease, or of its next one if it has none. */
 export const eraOf = ({ lease, leases }: MarketJob): number => lease?.number ?? leases + 1;
 export const stateLabel: (digest: Digest) => string = prefixing('state ');
 
-/** Opens the folder if there is none. */
-export function changeFolder(own: Own<Party>, id: Digest, changes: Partial<Folder>): void {
+/** Changes fields of a job's folder, and opens the folder if there is none. */
+export function changeJobFolder(own: Own<PartyState>, id: Digest, changes: Partial<Folder>): void {
   const { folders } = own.state;
   own.set({ folders: { ...folders, [id]: { ...(folders[id] ?? emptyFolder), ...changes } } });
 }
 
-function setItem(own: Own<Party>, id: Digest, label: string, item: Item): void {
-  changeFolder(own, id, { items: { ...own.state.folders[id]?.items, [label]: item } });
+function setItem(own: Own<PartyState>, id: Digest, label: string, item: FolderItem): void {
+  changeJobFolder(own, id, { items: { ...own.state.folders[id]?.items, [label]: item } });
 }
 
-export const itemOf = <Held extends Value>(at: Case, label: string): Held | undefined =>
-  folderOf(at).items[label]?.value as Held | undefined;
+export const itemOf = <Held extends Value>(at: JobScope, label: string): Held | undefined =>
+  jobFolderOf(at).items[label]?.value as Held | undefined;
 
-/** An item is never replaced. */
-export function putItem(own: Own<Party>, id: Digest, label: string, era: number, value: Value): void {
+/** Adds an item in memory, unless the label has one already: an item is never replaced. */
+export function putItem(own: Own<PartyState>, id: Digest, label: string, era: number, value: Value): void {
   if (own.state.folders[id]?.items[label] === undefined) {
     setItem(own, id, label, { value, era, record: null, isSaved: false });
   }
 }
 
-export const putState = ({ own, job }: Case, state: BlobRef): void =>
+export const putState = ({ own, job }: JobScope, state: BlobRef): void =>
   putItem(own, job.id, stateLabel(state.blob), eraOf(job), state);
-export const stateOf = (at: Case, digest: Digest): BlobRef | undefined => itemOf(at, stateLabel(digest));
+export const heldStateOf = (at: JobScope, digest: Digest): BlobRef | undefined => itemOf(at, stateLabel(digest));
 
-/** A draw that holds for the lease. */
-export function decided<Held extends Value>(at: Case, label: string, decide: () => Held): Held {
+/** Calls `decide` only the first time in a lease, and keeps its result as an item. So `decide` may draw or observe. */
+export function decideOnce<Held extends Value>(at: JobScope, label: string, decide: () => Held): Held {
   if (itemOf(at, label) === undefined) putItem(at.own, at.job.id, label, eraOf(at.job), decide());
   return itemOf<Held>(at, label)!;
 }
 
-/** The key of a new making, or undefined if it is under way or has to wait. */
-function beginMaking(own: Own<Party>, making: Making): string | undefined {
+/** Marks an item as pending and returns its key. Returns undefined if it is pending already, or if too many are. */
+function beginItem(own: Own<PartyState>, making: PendingItem): string | undefined {
   const key = `${making.job.slice(0, 16)} ${making.era} ${making.label}`;
-  if (key in own.state.making || Object.keys(own.state.making).length >= makingMax) return undefined;
+  if (key in own.state.making || Object.keys(own.state.making).length >= pendingItemsMax) return undefined;
   own.set({ making: { ...own.state.making, [key]: making } });
   return key;
 }
 
 /**
- * The result of a task, once it has ended. The label has to determine the input within the era. `on` books its cost.
+ * Returns the result of a task, and starts the task if there is no such item yet. The result is undefined while the
+ * task runs, and also if it has failed. Within an era, one label must always mean the same input. `on` is the kind of
+ * effort as which the task's cost is booked.
  */
-export function madeIn<Input extends ValueMap, Result extends Value>(
+export function ensureComputedIn<Input extends ValueMap, Result extends Value>(
   step: Step,
-  own: Own<Party>,
-  where: Omit<Making, 'spends'>,
+  own: Own<PartyState>,
+  where: Omit<PendingItem, 'spends'>,
   task: MarketTask<Input, Result>,
   input: Input,
   on?: Effort,
@@ -76,46 +88,56 @@ export function madeIn<Input extends ValueMap, Result extends Value>(
   const item = own.state.folders[where.job]?.items[where.label];
   if (item !== undefined) return (item.value ?? undefined) as Result | undefined;
   if (own.state.failedIn === step.context.ticks) return undefined;
-  const key = beginMaking(own, { ...where, spends: on === undefined ? null : { on, gas: task.work(input) } });
+  const key = beginItem(own, { ...where, spends: on === undefined ? null : { on, gas: task.work(input) } });
   if (key !== undefined) step.compute(task.name, key, input);
   return undefined;
 }
 
-export const made = <Input extends ValueMap, Result extends Value>(
-  { step, own, job }: Case,
+/** `ensureComputedIn` for an item of the job's current lease. */
+export const ensureComputed = <Input extends ValueMap, Result extends Value>(
+  { step, own, job }: JobScope,
   label: string,
   task: MarketTask<Input, Result>,
   input: Input,
   on?: Effort,
-): Result | undefined => madeIn(step, own, { job: job.id, label, era: eraOf(job) }, task, input, on);
+): Result | undefined => ensureComputedIn(step, own, { job: job.id, label, era: eraOf(job) }, task, input, on);
 
-export function askedOfVault<Result extends Value>(at: Case, label: string, call: VaultCall): Result | undefined {
+/** Returns the vault's result for a call, and asks the vault if there is no such item yet. */
+export function ensureVaultResult<Result extends Value>(
+  at: JobScope,
+  label: string,
+  call: VaultCall,
+): Result | undefined {
   const item = itemOf<Result>(at, label);
-  const key =
-    item === undefined ? beginMaking(at.own, { job: at.job.id, label, era: eraOf(at.job), spends: null }) : undefined;
+  if (item !== undefined) return item ?? undefined;
+  const key = beginItem(at.own, { job: at.job.id, label, era: eraOf(at.job), spends: null });
   if (key !== undefined) askVault(at.step, key, call);
-  return item ?? undefined;
+  return undefined;
 }
 
-/** With an undefined `value` it is made again when it is next needed; with null it is not. */
-export function endMaking(own: Own<Party>, key: string, value: Value | undefined): void {
+/**
+ * Stores the value of a pending item, unless its lease is over. An undefined value stores nothing, so the work is
+ * repeated when the item is next needed. Null is stored, and marks work that has failed for good.
+ */
+export function finishItem(own: Own<PartyState>, key: string, value: Value | undefined): void {
   const { job: id, label, era } = own.state.making[key]!;
   own.set({ making: without(own.state.making, key) });
   const job = own.state.folders[id]?.job;
-  if (value !== undefined && job !== undefined && (era === 0 || (job !== null && eraOf(job) === era))) {
-    putItem(own, id, label, era, value);
-  }
+  if (value === undefined || job === undefined) return;
+  const isStillNeeded = era === 0 || (job !== null && eraOf(job) === era);
+  if (isStillNeeded) putItem(own, id, label, era, value);
 }
 
-export function taskEnded(step: Step, own: Own<Party>, event: Happened<'computed' | 'computeFailed'>): void {
+/** Takes the end of an item's task. Only a task whose device has failed is run again. */
+export function finishItemTask(step: Step, own: Own<PartyState>, event: Happened<'computed' | 'computeFailed'>): void {
   const { spends } = own.state.making[event.key]!;
-  if (spends !== null) spend(step, own.state, spends);
-  if (event.type === 'computed') return endMaking(own, event.key, event.result);
+  if (spends !== null) observeEffort(step, own.state, spends);
+  if (event.type === 'computed') return finishItem(own, event.key, event.result);
   step.reject('taskFailed', { task: event.task, reason: event.reason });
-  endMaking(own, event.key, event.reason === deviceFailed ? undefined : null);
+  finishItem(own, event.key, event.reason === deviceFailed ? undefined : null);
 }
 
-function freeRecord({ folders }: Party): number {
+function freeRecord({ folders }: PartyState): number {
   const used = new Set(Object.values(folders).flatMap(({ items }) => Object.values(items).map(({ record }) => record)));
   let record = 0;
   while (used.has(record)) record += 1;
@@ -124,8 +146,8 @@ function freeRecord({ folders }: Party): number {
 
 const ticketOf = (id: Digest, label: string): string => `${id}/${label}`;
 
-/** Begins to save those of these items that have no record. Each gets its own, so a torn write loses no other. */
-export function saveItems(step: Step, own: Own<Party>, id: Digest, ...labels: readonly string[]): void {
+/** Begins to save the items that have no record. Each gets its own record, so a torn write loses no other item. */
+export function saveItems(step: Step, own: Own<PartyState>, id: Digest, ...labels: readonly string[]): void {
   for (const label of labels) {
     const item = own.state.folders[id]!.items[label]!;
     if (item.record !== null) continue;
@@ -136,16 +158,20 @@ export function saveItems(step: Step, own: Own<Party>, id: Digest, ...labels: re
 }
 
 /** Begins to save those of these items that have no record, and says whether all their saves have ended. */
-export function ensureSaved(step: Step, own: Own<Party>, id: Digest, ...labels: readonly string[]): boolean {
+export function ensureSavedIn(step: Step, own: Own<PartyState>, id: Digest, ...labels: readonly string[]): boolean {
   saveItems(step, own, id, ...labels);
   return labels.every((label) => own.state.folders[id]!.items[label]!.isSaved);
 }
 
-export const keeps = ({ step, own, job }: Case, ...labels: readonly string[]): boolean =>
-  ensureSaved(step, own, job.id, ...labels);
+/** `ensureSavedIn` for the job of a `JobScope`. */
+export const ensureSaved = ({ step, own, job }: JobScope, ...labels: readonly string[]): boolean =>
+  ensureSavedIn(step, own, job.id, ...labels);
 
-/** A failed save counts too: a party with a full disk goes on from memory, since waiting would miss the deadline. */
-export function itemSaved(step: Step, own: Own<Party>, event: Happened<'saved' | 'saveFailed'>): void {
+/**
+ * Marks an item as saved. A failed save counts too: a party with a full disk goes on from memory, since waiting would
+ * miss the deadline.
+ */
+export function finishItemSave(step: Step, own: Own<PartyState>, event: Happened<'saved' | 'saveFailed'>): void {
   const [id = '', label = ''] = event.ticket.split('/');
   const item = own.state.folders[id]?.items[label];
   if (event.type === 'saveFailed') step.reject('saveFailed', { key: event.key, reason: event.reason });
@@ -154,7 +180,7 @@ export function itemSaved(step: Step, own: Own<Party>, event: Happened<'saved' |
   }
 }
 
-export function restoreFolders(own: Own<Party>, records: ValueMap): void {
+export function restoreFolders(own: Own<PartyState>, records: ValueMap): void {
   for (const key of Object.keys(records).sort()) {
     if (!key.startsWith(recordPrefix) || records[key] === null) continue;
     const { job, label, era, value } = records[key] as Stored;
@@ -165,9 +191,9 @@ export function restoreFolders(own: Own<Party>, records: ValueMap): void {
 /** Erases items from the disk too, so that a party keeps a sponsor's data no longer than it needs them. */
 export function dropItems(
   step: Step,
-  own: Own<Party>,
+  own: Own<PartyState>,
   id: Digest,
-  isDropped: (label: string, item: Item) => boolean,
+  isDropped: (label: string, item: FolderItem) => boolean,
 ): void {
   const { items } = own.state.folders[id]!;
   const dropped = Object.keys(items)
@@ -177,21 +203,21 @@ export function dropItems(
   for (const label of dropped) {
     if (items[label]!.record !== null) step.save(`${recordPrefix}${items[label]!.record}`, null);
   }
-  changeFolder(own, id, { items: dropped.reduce(without, items) });
+  changeJobFolder(own, id, { items: dropped.reduce(without, items) });
 }
 
-export function dropFolder(step: Step, own: Own<Party>, id: Digest): void {
+export function dropFolder(step: Step, own: Own<PartyState>, id: Digest): void {
   dropItems(step, own, id, () => true);
   own.set({ folders: without(own.state.folders, id) });
 }
 
-/** Of an earlier lease only the models stay from which the job may continue. */
-export function takeJob(step: Step, own: Own<Party>, job: MarketJob): void {
+/** Takes the proved entry of a job. Of earlier leases, it keeps only the models from which the job may continue. */
+export function takeJob(step: Step, own: Own<PartyState>, job: MarketJob): void {
   const before = own.state.folders[job.id]!.job;
   const era = eraOf(job);
-  changeFolder(own, job.id, { job, shownAt: step.height });
+  changeJobFolder(own, job.id, { job, shownAt: step.height });
   if (before !== null && eraOf(before) === era && before.offers === job.offers) return;
-  changeFolder(own, job.id, { asking: {} });
+  changeJobFolder(own, job.id, { asking: {} });
   const needed = new Set(neededStatesOf(job).map((state) => stateLabel(state)));
   dropItems(step, own, job.id, (label, item) => item.era !== 0 && item.era < era && !needed.has(label));
 }

@@ -1,4 +1,4 @@
-/** Gives a member the operations by which its user watches it and makes it leave. */
+/** Serves `market.standing`, `market.leave` and `market.join`, and adds them to the role of a staked member. */
 import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import { accountKey } from '../../../protocols/chain/ledger/entries.ts';
 import { memberOperations } from '../../../protocols/market/exchange/party-operations.ts';
@@ -6,13 +6,13 @@ import { serving, type Happened, type Own, type ServedOperations } from '../../c
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
-import { isOnRoster, memberWish, type Bond, type Membership } from './membership.ts';
-import { partyRole, type Conduct } from './role.ts';
-import { signing, type Wish } from './state.ts';
+import { isOnRoster, memberTransaction, type Bond, type MemberState } from './membership.ts';
+import { partyRole, type PartyBehaviour } from './role.ts';
+import { signerFor, type PendingTransaction } from './state.ts';
 
 export const leavingRecord = 'member/leaving';
 
-/** Each call asks for a new proof of the balance, which the next call shows. */
+/** Answers with the last proved balance, and asks for a new proof, which the next call will show. */
 function showStanding(step: Step, { state }: Own<Bond>, call: string): void {
   const { account, member, memberAt, isLeaving = false } = state;
   const { entry } = accountOf(step, step.profile.self);
@@ -22,7 +22,8 @@ function showStanding(step: Step, { state }: Own<Bond>, call: string): void {
   step.answer(call, { account, balance: entry.balance, standing, stake, paidLeases, freeAt, isLeaving });
 }
 
-const intending =
+/** The handler of `market.leave` or `market.join`. It saves the user's intent before the member acts on it. */
+const intentHandler =
   (isLeaving: boolean) =>
   (step: Step, own: Own<Bond>, call: string): void => {
     if (own.state.savingIntent) return step.decline(call, 'busy');
@@ -32,7 +33,7 @@ const intending =
   };
 
 /** Answers `market.leave` or `market.join` once `leavingRecord` is written. */
-export function intentSaved(step: Step, own: Own<Bond>, { type }: Happened<'saved' | 'saveFailed'>): void {
+export function finishIntentSave(step: Step, own: Own<Bond>, { type }: Happened<'saved' | 'saveFailed'>): void {
   const { call, isLeaving } = own.state.savingIntent!;
   own.set({ savingIntent: null });
   if (type === 'saveFailed') return step.decline(call, 'saveFailed');
@@ -42,31 +43,32 @@ export function intentSaved(step: Step, own: Own<Bond>, { type }: Happened<'save
 
 export const bondOperations: ServedOperations<Bond> = {
   'market.standing': serving(memberOperations['market.standing'], showStanding),
-  'market.leave': serving(memberOperations['market.leave'], intending(true)),
-  'market.join': serving(memberOperations['market.join'], intending(false)),
+  'market.leave': serving(memberOperations['market.leave'], intentHandler(true)),
+  'market.join': serving(memberOperations['market.join'], intentHandler(false)),
 };
 
-const departureOf = (state: Membership): Wish | undefined =>
-  isOnRoster(state) ? memberWish(state, 'leave', signing({ type: 'leave' })) : undefined;
+const departureOf = (state: MemberState): PendingTransaction | undefined =>
+  isOnRoster(state) ? memberTransaction(state, 'leave', signerFor({ type: 'leave' })) : undefined;
 
-export function memberRole<State extends Membership>(about: string, conduct: Conduct<State>): RoleDefinition {
+/** A `partyRole` that leaves the market, and stays out, when its user says so. */
+export function memberRole<State extends MemberState>(about: string, behaviour: PartyBehaviour<State>): RoleDefinition {
   return partyRole<State>(about, {
-    ...conduct,
+    ...behaviour,
     start(own, keys, records) {
       if (records[leavingRecord] === true) (own as Own<Bond>).set({ isLeaving: true });
-      conduct.start?.(own, keys, records);
+      behaviour.start?.(own, keys, records);
     },
     wishes(step, own) {
-      const wishes = conduct.wishes(step, own);
-      if (own.state.isLeaving !== true) return wishes;
-      return [departureOf(own.state), ...wishes.filter((wish) => wish?.name !== 'update')];
+      const due = behaviour.wishes(step, own);
+      if (own.state.isLeaving !== true) return due;
+      return [departureOf(own.state), ...due.filter((transaction) => transaction?.name !== 'update')];
     },
     saved(step, own, event) {
-      if (event.key === leavingRecord) intentSaved(step, own, event);
-      else conduct.saved?.(step, own, event);
+      if (event.key === leavingRecord) finishIntentSave(step, own, event);
+      else behaviour.saved?.(step, own, event);
     },
     operations: {
-      ...conduct.operations,
+      ...behaviour.operations,
       ...bondOperations,
     },
   });

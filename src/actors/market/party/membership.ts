@@ -1,5 +1,6 @@
 /**
- * What providers and auditors share as members: their entry, their return from a pause, and the end of their folders.
+ * What providers and auditors share as staked members of the market: when they may join or withdraw, how much stake
+ * they add after a pause, and when they close the folder of a job.
  */
 import type { Value } from '../../../kernel/codec.ts';
 import type { Unsigned } from '../../../kernel/numbers/integers.ts';
@@ -12,33 +13,35 @@ import type { Step } from '../../chain/client/step.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
 import { dropFolder } from './folders.ts';
 import { folderAt, followJobs } from './role.ts';
-import { signing, type Party, type Wish } from './state.ts';
+import { signerFor, type PartyState, type PendingTransaction } from './state.ts';
 
 /** What every member knows of itself. `memberAt` is the height of the proof of `member`, and 0 before the first. */
 export type Bond = {
   readonly account: string;
   readonly member: Member | null;
   readonly memberAt: number;
-  /** Whether its owner wants it out of the market, and the call that waits for the save of another wish. */
+  /** Whether the node's user has told it to leave the market. */
   readonly isLeaving?: boolean;
+  /** The call of `market.leave` or `market.join` that waits for the save of a new `isLeaving`. */
   readonly savingIntent?: { readonly call: string; readonly isLeaving: boolean } | null;
 };
 
-/** A provider or an auditor. `stake` is what it wants to have staked. */
-export type Membership = Party & Bond & { readonly stake: number };
+/** The state of a provider or an auditor. `stake` is the amount that it wants to have staked. */
+export type MemberState = PartyState & Bond & { readonly stake: number };
 
-export const takesPart = ({ account }: Party, { offer, lease }: MarketJob): boolean =>
+/** Whether a job is offered to the party, or the party is the worker or an auditor of its lease. */
+export const takesPartInJob = ({ account }: PartyState, { offer, lease }: MarketJob): boolean =>
   offer?.worker === account ||
   lease?.worker === account ||
   lease?.seats.some((seat) => seat.account === account) === true;
 
 /**
- * A folder ends when neither its job nor the member's entry shows a part in it, unless the role `holds` something for
- * others.
+ * Takes a proof of the member's entry or of a job. It drops a job's folder once neither entry shows the member in that
+ * job, unless the member `holds` something of the job that others need.
  */
-export function memberProved(
+export function takeMemberProof(
   step: Step,
-  own: Own<Membership>,
+  own: Own<MemberState>,
   key: string,
   value: Value,
   holds: (job: MarketJob) => boolean,
@@ -50,29 +53,34 @@ export function memberProved(
     followJobs(step, own, member?.jobs ?? []);
     for (const listed of member?.jobs ?? []) {
       const { job } = own.state.folders[listed]!;
-      if (job !== null && !takesPart(own.state, job)) read(step, marketJobKey(listed));
+      if (job !== null && !takesPartInJob(own.state, job)) read(step, marketJobKey(listed));
     }
   } else if (id !== undefined) {
     const job = value as MarketJob | null;
-    // After a restart the client may trust a block from before its part began.
-    const isOver = job === null || !(takesPart(own.state, job) || holds(job));
+    // After a restart the client may trust a block from before the member came into the job.
+    const isOver = job === null || !(takesPartInJob(own.state, job) || holds(job));
     if (isOver && own.state.memberAt > 0 && own.state.member?.jobs.includes(id) !== true) dropFolder(step, own, id);
   }
 }
 
-/** A member that the roster has displaced joins again once it has its stake back. */
+/** Whether the party should join now. A member that was displaced from the roster first waits for its stake. */
 export const mayJoin = ({ member, memberAt, isLeaving }: Bond): boolean =>
   isLeaving !== true &&
   memberAt > 0 &&
   (member === null || (member.standing === 'left' && member.stake === 0 && member.jobs.length === 0));
 
-/** What a paused member adds to make up for a slash. It keeps half of its balance for fees and deposits. */
-export function missingStake(step: Step, { member, stake }: Membership): Unsigned {
+/** The stake that a paused member adds after a slash. It keeps half of its balance for fees and deposits. */
+export function missingStake(step: Step, { member, stake }: MemberState): Unsigned {
   const balance = accountOf(step, step.profile.self).entry?.balance ?? 0;
   return isLess(member!.stake, stake) ? least(minus(stake, member!.stake), shareOf(balance, 1, 2)) : 0;
 }
 
-export const memberWish = ({ memberAt }: Membership, name: Call['type'], sign: Wish['sign']): Wish => ({
+/** A transaction about the membership. It has no deadline, so duties in jobs go first. */
+export const memberTransaction = (
+  { memberAt }: MemberState,
+  name: Call['type'],
+  sign: PendingTransaction['sign'],
+): PendingTransaction => ({
   name,
   deadline: Infinity,
   shownAt: memberAt,
@@ -80,12 +88,12 @@ export const memberWish = ({ memberAt }: Membership, name: Call['type'], sign: W
 });
 
 /** Whether a former member's stake has become free. */
-export function mayWithdraw(step: Step, { member }: Bond): boolean {
+export function mayWithdrawStake(step: Step, { member }: Bond): boolean {
   const { freeAt = null, stake = 0, jobs = [] } = member ?? {};
   return freeAt !== null && step.height >= freeAt && stake !== 0 && jobs.length === 0;
 }
 
 export const isOnRoster = ({ member }: Bond): boolean => member?.standing === 'active' || member?.standing === 'paused';
 
-export const withdrawalOf = (step: Step, state: Membership): Wish | undefined =>
-  mayWithdraw(step, state) ? memberWish(state, 'withdraw', signing({ type: 'withdraw' })) : undefined;
+export const withdrawalOf = (step: Step, state: MemberState): PendingTransaction | undefined =>
+  mayWithdrawStake(step, state) ? memberTransaction(state, 'withdraw', signerFor({ type: 'withdraw' })) : undefined;

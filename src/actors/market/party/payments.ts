@@ -1,4 +1,4 @@
-/** The operation `wallet.transfer`, for a role of the market whose other part has opened the node's account. */
+/** Serves the operation `wallet.transfer`. Another part of the role must have opened the node's account. */
 import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import { accountKey } from '../../../protocols/chain/ledger/entries.ts';
 import { ledgerOptionsOf } from '../../../protocols/chain/ledger/options.ts';
@@ -7,13 +7,13 @@ import { walletOperations } from '../../../protocols/market/exchange/party-opera
 import { definePart, serving, type Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { accountOf, mayOrder, orderBy, shareAccount } from '../../chain/client/wallet.ts';
+import { accountOf, mayOrder, placeOrderWith, shareAccount } from '../../chain/client/wallet.ts';
 
 type Payment = { readonly to: string; readonly amount: Unsigned };
 
 type State = {
   readonly waiting: readonly (Payment & { readonly call: string })[];
-  /** The number of the order for the first of them. */
+  /** The number of the wallet's order for the first waiting payment. */
   readonly order: number | null;
 };
 
@@ -30,7 +30,10 @@ function takePayment(step: Step, own: Own<State>, call: string, { to, amount }: 
   own.set({ waiting: [...waiting, { call, to, amount }] });
 }
 
-/** The owner's wallet may have used nonces, so a payment waits for a proof under the newest head. */
+/**
+ * Signs the first waiting payment. The user's own wallet may have used nonces, so this needs a proof at the newest
+ * head.
+ */
 function advance(step: Step, own: Own<State>): void {
   const [next] = own.state.waiting;
   if (next === undefined) return;
@@ -40,7 +43,7 @@ function advance(step: Step, own: Own<State>): void {
   const order = { number: account.purse.taken, label: paymentLabel };
   const payment = { to: next.to, amount: next.amount, keys: step.profile.keys };
   own.set({ order: order.number });
-  orderBy(step, account.name, order, (ordered) => signTransfer.call({ ...ordered, ...payment }));
+  placeOrderWith(step, account.name, order, (ordered) => signTransfer.call({ ...ordered, ...payment }));
 }
 
 export const payments = definePart<State>({

@@ -1,4 +1,4 @@
-/** A restored party derives its calls from proofs, so it drops the old orders of its wallet, and repeats none. */
+/** How a party resumes from a backup. It derives its transactions from proofs, so it drops its wallet's old orders. */
 import { withoutPrefixes, type RecoveryRule } from '../../../kernel/storage/recovery.ts';
 import { firstOrderHandle, pursePrefix } from '../../../protocols/chain/light-client/wallet-acts.ts';
 import { chainFolderFiles } from '../../../protocols/chain/recovery.ts';

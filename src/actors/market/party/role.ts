@@ -1,4 +1,20 @@
-/** Makes a role from its conduct: it polls its jobs, serves requests, and sends the most urgent of its wishes. */
+/**
+ * Builds the role of a party of the market (a requester, provider or auditor) as a *reconciler*.
+ *
+ * A party keeps no history of its transactions, and does not store which step of a job comes next. Like a controller in
+ * Kubernetes, it derives its work from the present state, again and again:
+ *
+ * 1. `poll` asks the chain for proofs of the ledger's entries, and each job's entry goes into the job's folder.
+ * 2. After every event, `reconcile` derives all transactions that are due from those entries and folders.
+ * 3. The most urgent transaction is signed and sent. The others are discarded, and derived anew after the next event.
+ *
+ * So a restart needs no code of its own, but the functions of step 2 must be safe to repeat. An `ensure…` or `fetch…`
+ * function returns a value from the folder; if the value is missing, it starts the task, save or request once, and
+ * returns undefined or false until that has ended. A `prepare…` function calls those, and returns its transaction when
+ * nothing is missing. Whatever a restart could not derive again must be saved before a transaction depends on it.
+ *
+ * Timeouts count *status periods* (`step.context.ticks`), which are the beats of the light client's timer.
+ */
 import { defineRole, type RoleDefinition } from '../../../authoring/actors/define.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
@@ -26,57 +42,73 @@ import { nodesOf } from '../../chain/client/job.ts';
 import { definePart, type Happened, type Own, type Part, type ServedOperations } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { accountOf, mayOrder, orderBy, outcomeUnknown, pendingOf, withdrawLate } from '../../chain/client/wallet.ts';
-import { moveOf } from './disputing.ts';
-import { serve, takeGiven, takeWanted, type Opener } from './exchange.ts';
-import { changeFolder, endMaking, itemSaved, restoreFolders, takeJob, taskEnded } from './folders.ts';
+import {
+  accountOf,
+  mayOrder,
+  outcomeUnknown,
+  pendingOf,
+  placeOrderWith,
+  withdrawLate,
+} from '../../chain/client/wallet.ts';
+import { prepareDisputeMove } from './disputing.ts';
+import { serveBlobRequests, takeGiven, takeWanted, type Opener } from './exchange.ts';
+import { changeJobFolder, finishItem, finishItemSave, finishItemTask, restoreFolders, takeJob } from './folders.ts';
 import { payments } from './payments.ts';
 import { partyRecovery } from './recovery.ts';
-import { folderOf, wishOf, without, type Case, type Party, type Wish } from './state.ts';
+import {
+  jobFolderOf,
+  jobTransaction,
+  without,
+  type JobScope,
+  type PartyState,
+  type PendingTransaction,
+} from './state.ts';
 
-/** Half of what a validator gives one client in a status period. The wallet needs proofs too. */
+/** A party asks for half of the proofs that a validator gives it in a status period, since its wallet needs some. */
 const proofsPerPeriod = 256;
 const jobPrefix = marketJobKey('');
+/** The reason with which a party withdraws a transaction that the ledger no longer awaits. */
 const overtaken = 'overtaken';
 
-/** A case with the whole state of the role. */
-export type CaseOf<State> = Case & { readonly own: Own<State> };
+/** A `JobScope` with the whole state of one role. */
+export type JobScopeOf<State> = JobScope & { readonly own: Own<State> };
 
-export interface Conduct<State extends Party> {
+/** What one role adds to the reconciler that all parties share. */
+export interface PartyBehaviour<State extends PartyState> {
   readonly side: Side;
-  readonly initial: (start: StartInput, party: Party) => State;
-  /** The names whose account keys `start` gets. */
+  readonly initial: (start: StartInput, party: PartyState) => State;
+  /** The names of further accounts, whose keys `start` receives. */
   readonly others?: (state: State) => readonly string[];
   readonly start?: (own: Own<State>, keys: readonly string[], records: ValueMap) => void;
   /** The participant to which the account belongs; by default the node. */
   readonly owner?: (state: State) => NodeId;
-  /**
-   * Reads its own entries. The jobs of its folders are read for it: with each head if they `move`, and else in each
-   * status period.
-   */
+  /** Asks for proofs of the role's own entries. The reconciler asks for those of the jobs. */
   readonly poll: (step: Step, own: Own<State>) => void;
+  /** Whether a job is read with each new block. Other jobs are read once in a status period. */
   readonly moves: (state: State, job: MarketJob) => boolean;
-  /** It also gets the proofs of its jobs, after their folders. */
+  /** Takes every proved entry. The entry of a job is in its folder by then. */
   readonly proved: (step: Step, own: Own<State>, key: string, value: Value) => void;
-  /** What is due beside its duties in jobs. */
-  readonly wishes: (step: Step, own: Own<State>) => readonly (Wish | undefined)[];
-  /** All duties but the moves of a dispute. */
-  readonly wishFor: (at: CaseOf<State>, duty: Duty) => Wish | undefined;
-  /** The height of a proof, other than its job's, which shows that the call has become pointless. */
+  /** Prepares the transactions that are due apart from the role's duties in jobs. */
+  readonly wishes: (step: Step, own: Own<State>) => readonly (PendingTransaction | undefined)[];
+  /** Prepares the transaction for a duty in a job. The reconciler handles disputes and claims itself. */
+  readonly wishFor: (at: JobScopeOf<State>, duty: Duty) => PendingTransaction | undefined;
+  /**
+   * The height of a proof which shows that a call has become pointless. The reconciler checks the job's entry itself.
+   */
   readonly overtakenAt: (state: State, call: Call) => number | undefined;
   /** A node has given a blob, whether or not the party still wants it. */
   readonly heardFrom?: (own: Own<State>, from: NodeId) => void;
   readonly opener?: Opener;
-  /** Further parts that sign for its account. Their orders come before its wishes. */
+  /** Further parts that sign for the party's account. Their transactions go first. */
   readonly beside?: Pick<ClientParts, 'parts' | 'protocols' | 'tasks'>;
   readonly operations?: ServedOperations<State>;
-  /** The wish of this name was executed, or refused for a reason. After a restart the name may be empty. */
-  readonly ended?: (step: Step, own: Own<State>, wish: string, reason: string | null) => void;
-  /** It gets the end of every save, also of an item's. */
+  /** The transaction of this name was executed (`reason` is null) or refused. After a restart the name may be empty. */
+  readonly ended?: (step: Step, own: Own<State>, name: string, reason: string | null) => void;
+  /** Takes the end of every save, also that of an item. */
   readonly saved?: (step: Step, own: Own<State>, event: Happened<'saved' | 'saveFailed'>) => void;
-  /** For a question to the vault that makes no item. */
+  /** Takes an answer of the vault that does not become an item. */
   readonly answered?: Part<State>['answered'];
-  /** For a task that makes no item. */
+  /** Takes the end of a task whose result does not become an item. */
   readonly computed?: (step: Step, own: Own<State>, event: Happened<'computed' | 'computeFailed'>) => void;
 }
 
@@ -88,7 +120,10 @@ export function playersOf(config: ValueMap, side: Side, strategy: Strategy): Nod
 }
 
 /** Without a market the node is a light client with nothing to do. */
-function firstState<State extends Party>({ side, initial }: Conduct<State>, start: StartInput): State | null {
+function firstState<State extends PartyState>(
+  { side, initial }: PartyBehaviour<State>,
+  start: StartInput,
+): State | null {
   const { market: parameters } = genesisPlanOf(start.config);
   const workload = workloadOf(start.config);
   if (parameters === undefined) return null;
@@ -116,114 +151,128 @@ function firstState<State extends Party>({ side, initial }: Conduct<State>, star
   });
 }
 
-/** A leaky bucket of half a period, so that fast blocks do not make it ask for more proofs than validators give. */
-function poll<State extends Party>(conduct: Conduct<State>, step: Step, own: Own<State>): void {
+/**
+ * Asks for new proofs. A leaky bucket limits the rate, so that fast blocks do not make the party ask for more proofs
+ * than validators give. The bucket holds half a status period.
+ */
+function poll<State extends PartyState>(behaviour: PartyBehaviour<State>, step: Step, own: Own<State>): void {
   const { folders, requests, pollAt, polledIn } = own.state;
   const { ticks, reads } = step.context;
   if (step.now < pollAt) return;
-  conduct.poll(step, own);
+  behaviour.poll(step, own);
   for (const id of Object.keys(folders).sort()) {
     const { job, isCrowded } = folders[id]!;
     const isAsked = isCrowded || requests.some(({ wanted, isServed }) => wanted.job === id && !isServed);
-    if (polledIn !== ticks || isAsked || (job !== null && conduct.moves(own.state, job))) read(step, marketJobKey(id));
+    const isMoving = job !== null && behaviour.moves(own.state, job);
+    if (polledIn !== ticks || isAsked || isMoving) read(step, marketJobKey(id));
   }
   const pause = Math.ceil(((step.context.reads.length - reads.length) * step.profile.statusEvery) / proofsPerPeriod);
-  (own as Own<Party>).set({
+  (own as Own<PartyState>).set({
     pollAt: Math.max(pollAt, step.now - Math.ceil(step.profile.statusEvery / 2)) + pause,
     polledIn: ticks,
   });
 }
 
-function proved(step: Step, own: Own<Party>, key: string, value: Value): void {
+/** Takes the proved entries that every party follows: its jobs, their offered workers, and the list of uploads. */
+function takeProof(step: Step, own: Own<PartyState>, key: string, value: Value): void {
   const { folders } = own.state;
   if (key === uploadsKey) return own.set({ uploads: Array.isArray(value) ? value.length : 0, uploadsAt: step.height });
   if (value === null) return;
   if (key.startsWith(jobPrefix)) {
-    return key.slice(jobPrefix.length) in folders ? takeJob(step, own, value as MarketJob) : undefined;
+    if (key.slice(jobPrefix.length) in folders) takeJob(step, own, value as MarketJob);
+    return;
   }
   for (const id of Object.keys(folders)) {
     const worker = folders[id]!.job?.offer?.worker;
     if (worker !== undefined && key === memberKey(worker)) {
-      changeFolder(own, id, { offered: { worker, node: (value as Member).node } });
+      changeJobFolder(own, id, { offered: { worker, node: (value as Member).node } });
     }
   }
 }
 
-/** Opens a folder for each job that has none. */
-export function followJobs(step: Step, own: Own<Party>, ids: readonly Digest[]): void {
+/** Opens a folder for each job that has none, and asks for the entries that no proof has shown yet. */
+export function followJobs(step: Step, own: Own<PartyState>, ids: readonly Digest[]): void {
   for (const id of ids) {
-    if (!(id in own.state.folders)) changeFolder(own, id, {});
+    if (!(id in own.state.folders)) changeJobFolder(own, id, {});
     if (own.state.folders[id]!.job === null) read(step, marketJobKey(id));
   }
 }
 
 /** The id of the job whose entry has this key, if the party has its folder. */
-export function folderAt({ folders }: Party, key: string): Digest | undefined {
+export function folderAt({ folders }: PartyState, key: string): Digest | undefined {
   const id = key.slice(jobPrefix.length);
   return key.startsWith(jobPrefix) && id in folders ? id : undefined;
 }
 
-/** A party does not claim its own lapse. */
-function wishInJob<State extends Party>(conduct: Conduct<State>, at: CaseOf<State>): Wish | undefined {
-  const {
-    job,
-    own: {
-      state: { account, player },
-    },
-  } = at;
-  const duty = dutyOf(job, account, folderOf(at).shownAt + 1);
+/** Prepares the transaction that the party owes in a job, or its claim that another party has missed a deadline. */
+function prepareDuty<State extends PartyState>(
+  behaviour: PartyBehaviour<State>,
+  at: JobScopeOf<State>,
+): PendingTransaction | undefined {
+  const { job } = at;
+  const { account, player } = at.own.state;
+  const duty = dutyOf(job, account, jobFolderOf(at).shownAt + 1);
   if (duty === undefined) return undefined;
-  if (duty === 'split' || duty === 'choose' || duty === 'witness') return moveOf(at, duty);
-  if (duty !== 'claim') return conduct.wishFor(at, duty);
-  if (player.strategy === 'silent' || dutyOf(job, account, job.deadline) !== undefined) return undefined;
-  return { ...wishOf(at, { type: 'claim', job: job.id }), deadline: Infinity };
+  if (duty === 'split' || duty === 'choose' || duty === 'witness') return prepareDisputeMove(at, duty);
+  if (duty !== 'claim') return behaviour.wishFor(at, duty);
+  const hasMissedItself = dutyOf(job, account, job.deadline) !== undefined;
+  if (player.strategy === 'silent' || hasMissedItself) return undefined;
+  return { ...jobTransaction(at, { type: 'claim', job: job.id }), deadline: Infinity };
 }
 
-function overtakenAt<State extends Party>(
-  conduct: Conduct<State>,
+/** The height of a proof which shows that the ledger no longer awaits a call, if there is such a proof. */
+function overtakenAt<State extends PartyState>(
+  behaviour: PartyBehaviour<State>,
   step: Step,
   state: State,
   call: Call | DataCall,
 ): number | undefined {
   if (isDataCall(call)) return undefined;
-  const height = conduct.overtakenAt(state, call);
+  const height = behaviour.overtakenAt(state, call);
   if (height !== undefined || !('job' in call)) return height;
   const folder = state.folders[call.job];
   if (folder === undefined) return step.height;
-  return folder.job === null || isAwaited(folder.job, state.account, call, folder.shownAt + 1)
-    ? undefined
-    : folder.shownAt;
+  if (folder.job === null || isAwaited(folder.job, state.account, call, folder.shownAt + 1)) return undefined;
+  return folder.shownAt;
 }
 
-/** One call is under way at a time. A proof older than the end of the last one may still show that call's duty. */
-function advance<State extends Party>(conduct: Conduct<State>, step: Step, own: Own<State>): void {
-  const party: Own<Party> = own;
-  const wishes = [...conduct.wishes(step, own)];
+/** Derives the transactions that are due, and sends the most urgent one unless another is under way. */
+function reconcile<State extends PartyState>(behaviour: PartyBehaviour<State>, step: Step, own: Own<State>): void {
+  const party: Own<PartyState> = own;
+  const due = [...behaviour.wishes(step, own)];
   for (const id of Object.keys(own.state.folders).sort()) {
     const { job } = own.state.folders[id]!;
-    if (job !== null) wishes.push(wishInJob(conduct, { step, own, job }));
+    if (job !== null) due.push(prepareDuty(behaviour, { step, own, job }));
   }
-  serve(step, own, conduct.opener);
+  serveBlobRequests(step, own, behaviour.opener);
   const account = accountOf(step, step.profile.self);
   const { endedAt, refused, ordered } = own.state;
+
   const action = pendingOf(account)[0]?.transaction.action;
-  const lateAt = action?.type === 'market' ? overtakenAt(conduct, step, own.state, action.call) : undefined;
+  const lateAt = action?.type === 'market' ? overtakenAt(behaviour, step, own.state, action.call) : undefined;
   if (lateAt !== undefined) withdrawLate(step, account, lateAt, overtaken);
   if (!mayOrder(account)) return;
-  let first: Wish | undefined;
-  for (const wish of wishes) {
-    if (wish === undefined || wish.shownAt < endedAt || (refused[wish.name]?.until ?? 0) > step.context.ticks) continue;
+
+  let first: PendingTransaction | undefined;
+  for (const transaction of due) {
+    if (transaction === undefined) continue;
+    // A proof from before the end of the last transaction may show a duty which that transaction has fulfilled.
+    if (transaction.shownAt < endedAt) continue;
+    const isBackingOff = (refused[transaction.name]?.until ?? 0) > step.context.ticks;
+    if (isBackingOff) continue;
     // Each try raises the fee, so a call that was given up is not signed again in the same block.
-    if (wish.name === ordered && account.purse.slots.length > 0 && step.height === endedAt) continue;
-    if (first === undefined || wish.deadline < first.deadline) first = wish;
+    if (transaction.name === ordered && account.purse.slots.length > 0 && step.height === endedAt) continue;
+    if (first === undefined || transaction.deadline < first.deadline) first = transaction;
   }
   if (first === undefined) return;
   party.set({ ordered: first.name });
-  orderBy(step, account.name, { number: account.purse.taken, label: null }, first.sign);
+  placeOrderWith(step, account.name, { number: account.purse.taken, label: null }, first.sign);
 }
 
-/** Each repetition of a refused call raises its fee, so the pauses between them double. */
-function ended(step: Step, own: Own<Party>, reason: string | null): void {
+/**
+ * Notes the end of a transaction. Each repetition of a refused one raises its fee, so the pauses between them double.
+ */
+function finishTransaction(step: Step, own: Own<PartyState>, reason: string | null): void {
   const { ordered, refused } = own.state;
   const { ticks } = step.context;
   const recent = Object.entries(without(refused, ordered)).filter(
@@ -236,57 +285,57 @@ function ended(step: Step, own: Own<Party>, reason: string | null): void {
   own.set({ endedAt: step.height, refused: Object.fromEntries(recent) });
 }
 
-function partOf<State extends Party>(conduct: Conduct<State>): Part {
+function partOf<State extends PartyState>(behaviour: PartyBehaviour<State>): Part {
   const wanted = (step: Step, own: Own<State>, from: NodeId, message: Wanted): void =>
     takeWanted(step, own, from, message);
   const given = (step: Step, own: Own<State>, from: NodeId, message: Given): void => {
-    conduct.heardFrom?.(own, from);
+    behaviour.heardFrom?.(own, from);
     takeGiven(step, own, from, message);
   };
   return definePart<State>({
     name: 'party',
     acts: [signCommitting, signPart, drawCheckSeed, ...trialActs],
-    initial: (start) => firstState(conduct, start),
-    accounts: (state, self) => ({ own: [self], others: conduct.others?.(state) ?? [] }),
+    initial: (start) => firstState(behaviour, start),
+    accounts: (state, self) => ({ own: [self], others: behaviour.others?.(state) ?? [] }),
     start(step, own, keys, records) {
       const {
         player: { strategy },
         workload: { worth, interestPpm },
       } = own.state;
       const account = accountOf(step, step.profile.self).key;
-      const name = conduct.owner?.(own.state) ?? step.profile.self;
-      (own as Own<Party>).set({ account });
+      const name = behaviour.owner?.(own.state) ?? step.profile.self;
+      (own as Own<PartyState>).set({ account });
       restoreFolders(own, records);
-      conduct.start?.(own, keys, records);
-      step.observe('participant-declared', { name, account, side: conduct.side, strategy, worth, interestPpm });
+      behaviour.start?.(own, keys, records);
+      step.observe('participant-declared', { name, account, side: behaviour.side, strategy, worth, interestPpm });
     },
-    poll: (step, own) => poll(conduct, step, own),
+    poll: (step, own) => poll(behaviour, step, own),
     proved(step, own, key, value) {
-      proved(step, own, key, value);
-      conduct.proved(step, own, key, value);
+      takeProof(step, own, key, value);
+      behaviour.proved(step, own, key, value);
     },
-    advance: (step, own) => advance(conduct, step, own),
-    operations: { ...conduct.operations },
+    advance: (step, own) => reconcile(behaviour, step, own),
+    operations: { ...behaviour.operations },
     ended(step, own, _, { label }, reason) {
       // Only other parts label their orders.
       if (label !== null) return;
-      // The next proofs show whether the wish is still due.
-      if (reason === outcomeUnknown) return ended(step, own, overtaken);
-      ended(step, own, reason);
-      conduct.ended?.(step, own, own.state.ordered, reason);
+      // The next proofs show whether the transaction is still due.
+      if (reason === outcomeUnknown) return finishTransaction(step, own, overtaken);
+      finishTransaction(step, own, reason);
+      behaviour.ended?.(step, own, own.state.ordered, reason);
     },
     computed(step, own, event) {
-      if (event.type === 'computeFailed') (own as Own<Party>).set({ failedIn: step.context.ticks });
-      if (event.key in own.state.making) taskEnded(step, own, event);
-      else conduct.computed?.(step, own, event);
+      if (event.type === 'computeFailed') (own as Own<PartyState>).set({ failedIn: step.context.ticks });
+      if (event.key in own.state.making) finishItemTask(step, own, event);
+      else behaviour.computed?.(step, own, event);
     },
     answered(step, own, key, result) {
-      if (key in own.state.making) endMaking(own, key, result);
-      else conduct.answered?.(step, own, key, result);
+      if (key in own.state.making) finishItem(own, key, result);
+      else behaviour.answered?.(step, own, key, result);
     },
     saved(step, own, event) {
-      itemSaved(step, own, event);
-      conduct.saved?.(step, own, event);
+      finishItemSave(step, own, event);
+      behaviour.saved?.(step, own, event);
     },
     on: {
       BundleWanted: wanted,
@@ -299,15 +348,19 @@ function partOf<State extends Party>(conduct: Conduct<State>): Part {
   });
 }
 
-export const partyRole = <State extends Party>(about: string, conduct: Conduct<State>): RoleDefinition => {
-  const { parts = [], protocols = [], tasks = [] } = conduct.beside ?? {};
+/** Makes a light client of the chain that runs the reconciler with this behaviour. */
+export const partyRole = <State extends PartyState>(
+  about: string,
+  behaviour: PartyBehaviour<State>,
+): RoleDefinition => {
+  const { parts = [], protocols = [], tasks = [] } = behaviour.beside ?? {};
   const role = clientRole({
-    name: roleOfSide[conduct.side],
+    name: roleOfSide[behaviour.side],
     about,
     protocols: [marketProtocol, economyProtocol, exchangeProtocol, ...protocols],
     knows: marketRoles,
     tasks: [...exchangeTasks, ...tasks],
-    parts: [...parts, partOf(conduct), payments],
+    parts: [...parts, partOf(behaviour), payments],
   });
   return defineRole({ ...role, recovery: partyRecovery });
 };

@@ -1,8 +1,6 @@
 /**
- * What requesters, providers and auditors have in common: a folder for each job in which they take part.
- *
- * A role does not remember what it has done. After each step it derives its *wishes* from the newest proofs and its
- * folders, and asks for the items that they lack. So a restart needs no code of its own.
+ * The state that requesters, providers and auditors share: a *folder* for each job in which they take part. A folder
+ * holds the job's newest proved entry, and labelled *items*. role.ts explains how a party works with them.
  */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -21,109 +19,123 @@ import type { MarketParameters } from '../../../protocols/market/parameters.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 
-/**
- * A blob, a task's result or a decision. It lasts while `era` is the number of the job's current or next lease; with 0,
- * as long as its folder. `record` numbers its place on the disk.
- */
-export type Item = {
+/** A blob, a task's result or a decision in a job's folder. */
+export type FolderItem = {
   readonly value: Value;
+  /** The number of the lease for which the item is kept. With 0, it lasts as long as its folder. */
   readonly era: number;
+  /** The number of its record on the disk; null until a save has begun. */
   readonly record: number | null;
   readonly isSaved: boolean;
 };
 
 /** The nodes that were asked for an item, and the status periods of the first and the last request. */
-export type Asking = { readonly nodes: readonly NodeId[]; readonly since: number; readonly at: number };
+export type BlobFetch = { readonly nodes: readonly NodeId[]; readonly since: number; readonly at: number };
 
 export type Folder = {
-  /** Null until a proof shows it, at the height `shownAt`. */
+  /** The job's entry, as the proof at the height `shownAt` showed it; null before the first proof. */
   readonly job: MarketJob | null;
   readonly shownAt: number;
-  readonly items: { readonly [label: string]: Item };
-  readonly asking: { readonly [label: string]: Asking };
-  /** The worker that has the offer, and its node. It is read only when an unknown node asks. */
+  readonly items: { readonly [label: string]: FolderItem };
+  readonly asking: { readonly [label: string]: BlobFetch };
+  /** The worker to which the job is offered, and its node. Read only when an unknown node asks for a blob. */
   readonly offered: { readonly worker: string; readonly node: NodeId } | null;
   /**
-   * Whether a request for it has found no room. The party then keeps its proofs fresh, so that it knows a rightful
-   * repetition.
+   * Whether a request for this job was rejected because too many were waiting. The party then keeps the job's proofs
+   * fresh, so that it can recognize an entitled node that asks again.
    */
   readonly isCrowded: boolean;
 };
 
 /**
- * It stays for some status periods from `at` on: until a proof allows it, and then so that a repetition gets nothing.
+ * Another node's request for a blob, made in the status period `at`. The party remembers it for a few periods: first to
+ * wait for a proof that entitles the node, and then to ignore repetitions.
  */
-export type Request = {
+export type BlobRequest = {
   readonly from: NodeId;
   readonly wanted: Wanted;
   readonly at: number;
   readonly isServed: boolean;
 };
 
-export type Spending = { readonly on: Effort; readonly gas: number };
+/** The gas that a piece of work takes, and the kind of effort as which it is booked. */
+export type SpentEffort = { readonly on: Effort; readonly gas: number };
 
 /** A task, or a question to the vault, whose result becomes an item. */
-export type Making = {
+export type PendingItem = {
   readonly job: Digest;
   readonly label: string;
   readonly era: number;
-  readonly spends: Spending | null;
+  readonly spends: SpentEffort | null;
 };
 
-export type Party = {
+export type PartyState = {
   readonly parameters: MarketParameters;
   readonly workload: Workload;
   readonly player: Player;
   readonly account: string;
   readonly folders: { readonly [job: Digest]: Folder };
-  readonly making: { readonly [key: string]: Making };
-  /** The status period in which its device last failed. It begins no task until the next one. */
+  readonly making: { readonly [key: string]: PendingItem };
+  /** The status period in which the party's device last failed. No task begins until the next period. */
   readonly failedIn: number;
-  readonly requests: readonly Request[];
-  /** The name of the last wish that it ordered, and the height at which an order last ended. */
+  readonly requests: readonly BlobRequest[];
+  /** The name of the last transaction that the party sent, and the height at which one last ended. */
   readonly ordered: string;
   readonly endedAt: number;
-  /** By name, the wishes that validators refused: how often, and the status period until which they rest. */
+  /** By name, the transactions that validators refused: how often, and the status period of the next try. */
   readonly refused: { readonly [name: string]: { readonly times: number; readonly until: number } };
   /** The earliest time of the next poll, and the status period of the last one. */
   readonly pollAt: Micros;
   readonly polledIn: number;
-  /**
-   * How many jobs were uploading a witness at the height `uploadsAt`. It is read only before an upload of several
-   * parts.
-   */
+  /** How many jobs were uploading a witness at the height `uploadsAt`. Read only before an upload of several parts. */
   readonly uploads: number;
   readonly uploadsAt: number;
 };
 
 /** One job, as a role sees it during a step. */
-export type Case = { readonly step: Step; readonly own: Own<Party>; readonly job: MarketJob };
+export type JobScope = { readonly step: Step; readonly own: Own<PartyState>; readonly job: MarketJob };
 
-/** A call that is due. `shownAt` is the height of the oldest proof on which it rests. */
-export type Wish = {
+/** A transaction that is due and not yet signed. It lives for one step, and is never stored. */
+export type PendingTransaction = {
+  /** The type of the call, and its job if it has one. The party's state counts refusals under this name. */
   readonly name: string;
+  /** The transaction with the lowest deadline is sent first. */
   readonly deadline: number;
+  /** The height of the oldest proof from which the transaction was derived. */
   readonly shownAt: number;
   readonly sign: (ordered: Ordered) => VaultCall;
 };
 
-export const signing =
-  (call: Call | DataCall): Wish['sign'] =>
+/** The `sign` of a transaction whose call needs no secret from the vault. */
+export const signerFor =
+  (call: Call | DataCall): PendingTransaction['sign'] =>
   (ordered) =>
     signOrder.call({ ...ordered, action: { type: 'market', call } });
 
-export const folderOf = ({ own, job }: Case): Folder => own.state.folders[job.id]!;
+export const jobFolderOf = ({ own, job }: JobScope): Folder => own.state.folders[job.id]!;
 
-export const wishIn = (at: Case, type: Call['type'], sign: Wish['sign']): Wish => ({
+/** A transaction in a job whose call is completed by `sign`, as when the vault adds a secret. */
+export const jobTransactionSignedBy = (
+  at: JobScope,
+  type: Call['type'],
+  sign: PendingTransaction['sign'],
+): PendingTransaction => ({
   name: `${type} ${at.job.id}`,
   deadline: at.job.deadline,
-  shownAt: folderOf(at).shownAt,
+  shownAt: jobFolderOf(at).shownAt,
   sign,
 });
 
-export const wishOf = (at: Case, call: Call): Wish => wishIn(at, call.type, signing(call));
+/** A transaction in a job, with the job's deadline. */
+export const jobTransaction = (at: JobScope, call: Call): PendingTransaction =>
+  jobTransactionSignedBy(at, call.type, signerFor(call));
 
-export function spend(step: Step, { account, workload, parameters }: Party, { on, gas }: Spending): void {
+/** Observes what a piece of work has cost the party. */
+export function observeEffort(
+  step: Step,
+  { account, workload, parameters }: PartyState,
+  { on, gas }: SpentEffort,
+): void {
   if (gas > 0) step.observe('effort-spent', { account, on, gas, cost: costOf(workload, gas, parameters) });
 }
 

@@ -1,17 +1,17 @@
 /**
  * Remembers the sponsors that do not give the data of their jobs.
  *
- * An offer holds a provider's slot while the provider waits for the data. So it stops waiting for a sponsor that has
- * failed it repeatedly: it still asks for the data, but declines at once. The first answer ends that.
+ * An offer holds a provider's slot while the provider waits for the data. So the provider stops waiting for a sponsor
+ * that has failed repeatedly: it still asks for the data, but declines at once, until that sponsor answers again.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { toBigInt } from '../../../kernel/numbers/integers.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
 import { itemOf } from '../party/folders.ts';
-import type { CaseOf } from '../party/role.ts';
-import { folderOf } from '../party/state.ts';
-import type { Absence, State } from './state.ts';
+import type { JobScopeOf } from '../party/role.ts';
+import { jobFolderOf } from '../party/state.ts';
+import type { Absence, ProviderState } from './state.ts';
 
 /** One missed offer may be a restart. */
 const missesMin = 2;
@@ -21,22 +21,22 @@ const doublingsMax = 2;
 const reservedFees = 500n;
 
 /** The blocks for which a provider does not wait. They outlast a sweep, after which declined jobs are offered again. */
-function skippedBlocks({ parameters }: State, misses: number): number {
+function skippedBlocks({ parameters }: ProviderState, misses: number): number {
   if (misses < missesMin) return 0;
   return (2 * (parameters.sweepBlocks + parameters.offerBlocks)) << Math.min(misses - missesMin, doublingsMax);
 }
 
-const awaitsData = (at: CaseOf<State>): boolean =>
-  Object.keys(folderOf(at).asking).some((label) => itemOf(at, label) === undefined);
+const awaitsData = (at: JobScopeOf<ProviderState>): boolean =>
+  Object.keys(jobFolderOf(at).asking).some((label) => itemOf(at, label) === undefined);
 
-function keepAbsences(own: Own<State>, isKept: (absence: Absence) => boolean): void {
+function keepAbsences(own: Own<ProviderState>, isKept: (absence: Absence) => boolean): void {
   const { absences } = own.state;
   if (absences === undefined) return;
   own.set({ absences: Object.fromEntries(Object.entries(absences).filter(([, absence]) => isKept(absence))) });
 }
 
 /** Whether the provider has asked for the data of the offered job, and should not wait for them. */
-export function isSponsorAbsent(at: CaseOf<State>): boolean {
+export function isSponsorAbsent(at: JobScopeOf<ProviderState>): boolean {
   const { step, own, job } = at;
   const absence = own.state.absences?.[job.sponsor];
   if (absence === undefined || step.height >= absence.height + skippedBlocks(own.state, absence.misses)) return false;
@@ -46,7 +46,7 @@ export function isSponsorAbsent(at: CaseOf<State>): boolean {
 }
 
 /** Notes that the time for an offer has run out. It counts against the sponsor if data are still missing. */
-export function noteMissedOffer(at: CaseOf<State>): void {
+export function noteMissedOffer(at: JobScopeOf<ProviderState>): void {
   const { step, own, job } = at;
   if (!awaitsData(at)) return;
 
@@ -59,6 +59,6 @@ export function noteMissedOffer(at: CaseOf<State>): void {
 }
 
 /** Forgets the misses of the sponsor at a node that has given data, even too late. */
-export function noteAnswer(own: Own<State>, from: NodeId): void {
+export function noteSponsorAnswer(own: Own<ProviderState>, from: NodeId): void {
   keepAbsences(own, ({ node }) => node !== from);
 }

@@ -1,4 +1,4 @@
-/** How a provider becomes a member, and returns from a pause. */
+/** How a provider joins the market with a ticket, which is a proof of work, and how it resumes after a pause. */
 import type { CallOf } from '../../../protocols/market/calls.ts';
 import { slotsOf } from '../../../protocols/market/economy/strategies.ts';
 import { ticketTask, type Solved } from '../../../protocols/market/exchange/tasks.ts';
@@ -6,31 +6,38 @@ import { ticketChallenge, ticketTarget } from '../../../protocols/market/members
 import { meetsTarget, ticketGas, workOfTarget } from '../../../protocols/market/work-proof/difficulty.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { mayJoin, memberWish, missingStake } from '../party/membership.ts';
-import { signing, spend, type Wish } from '../party/state.ts';
-import type { State } from './state.ts';
+import { mayJoin, memberTransaction, missingStake } from '../party/membership.ts';
+import { observeEffort, signerFor, type PendingTransaction } from '../party/state.ts';
+import type { ProviderState } from './state.ts';
 
-/** A task is charged for all its tries, so it has an eighth of the expected ones, and at most these. */
+/**
+ * The most nonces that one task tries. A task is charged for all of them, so it gets an eighth of the expected work.
+ */
 const triesMax = 4_096n;
 
-const settingsOf = ({ player, workload }: State) => ({
+const settingsOf = ({ player, workload }: ProviderState) => ({
   slots: slotsOf(player, workload.slots),
   priceMin: Math.ceil(workload.cost),
   commitment: null,
 });
 
-const targetOf = ({ admission, admissionAt, parameters }: State): bigint =>
+const targetOf = ({ admission, admissionAt, parameters }: ProviderState): bigint =>
   ticketTarget(admission!, parameters, admissionAt + 1);
 
-/** Whether the ticket that it found is too weak by now, because others have joined first. */
-export const isWeak = (state: State, { seed, nonce }: NonNullable<CallOf<'join'>['ticket']>): boolean =>
+/** Whether the provider has given up the ticket that it sent, because others joined first and raised the difficulty. */
+export const isTicketOutdated = (
+  state: ProviderState,
+  { seed, nonce }: NonNullable<CallOf<'join'>['ticket']>,
+): boolean =>
   state.admission !== null &&
   state.search !== null &&
   (state.search.seed !== seed || state.search.found?.nonce !== nonce);
 
-export function joiningOf(step: Step, own: Own<State>): Wish | undefined {
+/** Searches for a ticket, one task at a time, and returns `join` once a ticket meets the present target. */
+export function prepareJoin(step: Step, own: Own<ProviderState>): PendingTransaction | undefined {
   const { admission, search: before, account, stake } = own.state;
-  if (!mayJoin(own.state) || admission === null || (before !== null && before.tries > 0)) return undefined;
+  const isSearching = before !== null && before.tries > 0;
+  if (!mayJoin(own.state) || admission === null || isSearching) return undefined;
   const search =
     before !== null && admission.seeds.includes(before.seed)
       ? before
@@ -47,7 +54,7 @@ export function joiningOf(step: Step, own: Own<State>): Wish | undefined {
       ...settingsOf(own.state),
       ticket,
     } as const;
-    return memberWish(own.state, 'join', signing(call));
+    return memberTransaction(own.state, 'join', signerFor(call));
   }
   if (own.state.failedIn === step.context.ticks) return undefined;
   const wanted = 1n + workOfTarget(target) / 8n;
@@ -58,22 +65,31 @@ export function joiningOf(step: Step, own: Own<State>): Wish | undefined {
   return undefined;
 }
 
-export function ticketEnded(step: Step, own: Own<State>, event: Happened<'computed' | 'computeFailed'>): void {
+export function finishTicketTask(
+  step: Step,
+  own: Own<ProviderState>,
+  event: Happened<'computed' | 'computeFailed'>,
+): void {
   const { seed, next, tries } = own.state.search!;
   const found = event.type === 'computed' ? (event.result as Solved | null) : null;
   const after = found === null ? next + tries : found.nonce + 1;
-  spend(step, own.state, { on: 'ticket', gas: (after - next) * ticketGas });
+  observeEffort(step, own.state, { on: 'ticket', gas: (after - next) * ticketGas });
   own.set({ search: { seed, next: after, tries: 0, found } });
 }
 
-export const returnOf = (step: Step, state: State): Wish | undefined =>
+/** The `update` by which a paused provider restores its stake and becomes active again. */
+export const resumptionOf = (step: Step, state: ProviderState): PendingTransaction | undefined =>
   state.member?.standing === 'paused'
-    ? memberWish(state, 'update', signing({ type: 'update', stake: missingStake(step, state), ...settingsOf(state) }))
+    ? memberTransaction(
+        state,
+        'update',
+        signerFor({ type: 'update', stake: missingStake(step, state), ...settingsOf(state) }),
+      )
     : undefined;
 
-/** A validator that the provider's wallet has named stays. */
-export function creditingOf(state: State): Wish | undefined {
+/** Names the validator that the provider's work credits, unless its entry names one already. */
+export function creditingOf(state: ProviderState): PendingTransaction | undefined {
   const { member, creditedKey: validator } = state;
   if (validator === null || member === null || member.credits !== undefined) return undefined;
-  return memberWish(state, 'credit', signing({ type: 'credit', validator }));
+  return memberTransaction(state, 'credit', signerFor({ type: 'credit', validator }));
 }

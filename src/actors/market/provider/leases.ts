@@ -1,4 +1,7 @@
-/** A provider's lease: it trains, commits, reveals, and opens the sampled segments. */
+/**
+ * A provider's work on a lease: it trains, commits to its checkpoints, reveals the result, and opens the segments that
+ * the auditors sample.
+ */
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { decayed } from '../../../protocols/chain/ledger/reputation.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
@@ -11,34 +14,30 @@ import { segmentOf } from '../../../protocols/market/work-proof/terms.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { trainedLabel } from '../party/disputing.ts';
-import { bundleLabel, fetchedBundle, fetchedState } from '../party/exchange.ts';
-import { decided, itemOf, keeps, made, putState, stateLabel } from '../party/folders.ts';
-import type { CaseOf } from '../party/role.ts';
-import { signing, wishIn, type Case, type Wish } from '../party/state.ts';
-import type { State } from './state.ts';
-import { hiddenCommitOf, showOrReveal } from './trials.ts';
+import { bundleLabel, fetchBundle, fetchState } from '../party/exchange.ts';
+import { decideOnce, ensureComputed, ensureSaved, itemOf, putState, stateLabel } from '../party/folders.ts';
+import type { JobScopeOf } from '../party/role.ts';
+import { jobTransactionSignedBy, signerFor, type JobScope, type PendingTransaction } from '../party/state.ts';
+import type { ProviderState } from './state.ts';
+import { hiddenCommitOf, prepareShowOrReveal } from './trials.ts';
 
 const digestsOf = ({ checkpoints }: Trained): Digest[] => checkpoints.map(({ blob }) => blob);
 
 /**
- * Training is deterministic, so a provider that has lost its disk fetches the inputs and reaches its commitment again.
+ * Fetches the lease's inputs and starts its training, or puts the checkpoints into the folder once it has ended.
+ * Training is deterministic, so a provider that has lost its disk reaches the checkpoints of its commitment again.
  */
-function train(at: CaseOf<State>): void {
-  const {
-    step,
-    job,
-    own: {
-      state: { member, reputation, ledger, player, parameters, making, workload },
-    },
-  } = at;
+function ensureTrained(at: JobScopeOf<ProviderState>): void {
+  const { step, job } = at;
+  const { member, reputation, ledger, player, parameters, making, workload } = at.own.state;
   const { artifact, first, steps } = job.lease!;
-  const bundle = fetchedBundle(at, [job.node]);
-  const state = fetchedState(at, artifact, [job.holder, job.node]);
+  const bundle = fetchBundle(at, [job.node]);
+  const state = fetchState(at, artifact, [job.holder, job.node]);
   const trained = itemOf<Trained>(at, trainedLabel);
   if (trained !== undefined) return trained.checkpoints.forEach((checkpoint) => putState(at, checkpoint));
   const busy = Object.values(making).filter(({ label }) => label === trainedLabel).length;
   if (bundle === undefined || state === undefined || member === null || busy >= workload.slots) return;
-  decided(at, 'begun', () => {
+  decideOnce(at, 'begun', () => {
     step.observe('training-begun', {
       provider: step.profile.self,
       job: job.id,
@@ -53,79 +52,69 @@ function train(at: CaseOf<State>): void {
     reputation: reputation === null ? 0 : decayed(reputation, step.height, ledger).score,
   };
   const input = { bundle, stepGas: job.terms.stepGas, state, span: { first, steps }, segments: parameters.segments };
-  made(at, trainedLabel, trainTask, { ...input, trained: trainedSteps(player, steps, record, parameters) }, 'training');
+  ensureComputed(
+    at,
+    trainedLabel,
+    trainTask,
+    { ...input, trained: trainedSteps(player, steps, record, parameters) },
+    'training',
+  );
 }
 
-/** A worker needs its checkpoints in every state of its lease. */
-export function prepareLeases(step: Step, own: Own<State>): void {
+/** Trains each lease of the provider, whatever its status, since the checkpoints are needed until the lease ends. */
+export function trainLeases(step: Step, own: Own<ProviderState>): void {
   if (dropsLease(own.state.player)) return;
   for (const id of Object.keys(own.state.folders).sort()) {
     const { job } = own.state.folders[id]!;
-    if (job?.lease?.worker === own.state.account) train({ step, own, job });
+    if (job?.lease?.worker === own.state.account) ensureTrained({ step, own, job });
   }
 }
 
-export function commitOf(at: CaseOf<State>): Wish | undefined {
-  const {
-    step,
-    job: { id: job, lease },
-    own: {
-      state: { account },
-    },
-  } = at;
+/** Returns `commit` once the training has ended and its result is on the disk. */
+export function prepareCommit(at: JobScopeOf<ProviderState>): PendingTransaction | undefined {
+  const { step } = at;
+  const { id: job, lease } = at.job;
+  const { account } = at.own.state;
   const trained = itemOf<Trained>(at, trainedLabel);
-  if (trained === undefined || !keeps(at, trainedLabel, stateLabel(trained.checkpoints.at(-1)!.blob))) return undefined;
-  const root = decided(at, 'root', () => {
+  if (trained === undefined) return undefined;
+  if (!ensureSaved(at, trainedLabel, stateLabel(trained.checkpoints.at(-1)!.blob))) return undefined;
+  const root = decideOnce(at, 'root', () => {
     if (trained.falseSegment !== null) step.observe('work-falsified', { account, job, lease: lease!.number });
     return rootOfCheckpoints(digestsOf(trained));
   });
   if (hasRules2(at.own.state.parameters)) return hiddenCommitOf(at, root);
-  return wishIn(at, 'commit', signing({ type: 'commit', job, lease: lease!.number, root }));
+  return jobTransactionSignedBy(at, 'commit', signerFor({ type: 'commit', job, lease: lease!.number, root }));
 }
 
-/** It begins the openings now, so that they are ready when the auditors ask. */
-export function revealFor(at: CaseOf<State>): Wish | undefined {
-  const {
-    job: { id, lease },
-    own: {
-      state: { player, parameters, friendKeys },
-    },
-  } = at;
+/** Returns `reveal`, unless a cheater would rather not. It starts the openings too, so that auditors need not wait. */
+export function prepareReveal(at: JobScopeOf<ProviderState>): PendingTransaction | undefined {
+  const { id, lease } = at.job;
+  const { player, parameters, friendKeys } = at.own.state;
   const trained = itemOf<Trained>(at, trainedLabel);
   const challenge = lease!.challenge!;
   if (trained === undefined) return undefined;
   const exposure = exposureOf(challenge, trained.falseSegment, (auditor) => friendKeys.includes(auditor), parameters);
   if (!reveals(player, exposure)) return undefined;
-  if (hasRules2(parameters)) return showOrReveal(at, trained);
-  for (const place of challenge.segments.keys()) openingOf(at, place);
-  return wishIn(at, 'reveal', (ordered) => signing(revealOf(id, lease!, digestsOf(trained)))(ordered));
+  if (hasRules2(parameters)) return prepareShowOrReveal(at, trained);
+  for (const place of challenge.segments.keys()) ensureOpening(at, place);
+  return jobTransactionSignedBy(at, 'reveal', (ordered) =>
+    signerFor(revealOf(id, lease!, digestsOf(trained)))(ordered),
+  );
 }
 
 /**
- * From its false segment on, a cheater gives the state without products. That costs it nothing, and an auditor accepts
- * it. Rules 2 have no openings.
+ * Computes the opening of a sampled segment, which exists only before rules 2. From its false segment on, a cheater
+ * opens no steps and gives the bare state, without matrix products. That costs nothing, and an auditor accepts it.
  */
-export function openingOf(at: Case, place: number): BlobRef | undefined {
-  const {
-    job: {
-      lease,
-      terms: { stepGas },
-    },
-    own: {
-      state: { parameters },
-    },
-  } = at;
+export function ensureOpening(at: JobScope, place: number): BlobRef | undefined {
+  const { lease, terms } = at.job;
+  const { parameters } = at.own.state;
   const trained = itemOf<Trained>(at, trainedLabel);
   const bundle = itemOf<BlobRef>(at, bundleLabel);
   if (trained === undefined || bundle === undefined || hasRules2(parameters)) return undefined;
   const index = lease!.challenge!.segments[place]!;
   const { first, steps } = segmentOf(lease!, parameters.segments, index);
   const span = { first, steps: index >= (trained.falseSegment ?? Infinity) ? 0 : steps };
-  return made(
-    at,
-    `opened ${place}`,
-    openTask,
-    { bundle, stepGas, state: trained.checkpoints[index]!, span },
-    'opening',
-  );
+  const input = { bundle, stepGas: terms.stepGas, state: trained.checkpoints[index]!, span };
+  return ensureComputed(at, `opened ${place}`, openTask, input, 'opening');
 }

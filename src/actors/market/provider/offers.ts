@@ -1,6 +1,6 @@
 /**
- * A provider's answer to an offer. It risks nothing before it accepts, so it has all that the lease needs on its disk
- * by then.
+ * How a provider answers the offer of a lease. Its stake is at risk once it accepts, so it first checks the price and
+ * the consent, and saves the data and the model that the lease needs.
  */
 import { tokensOf } from '../../../protocols/market/economy/profits.ts';
 import { acceptsOffer } from '../../../protocols/market/economy/strategies.ts';
@@ -11,18 +11,18 @@ import { checkFitTask } from '../../../protocols/market/exchange/tasks.ts';
 import { timeOfUse } from '../../../protocols/market/jobs/consent-times.ts';
 import { faultOfConsent } from '../../../protocols/personal-data/consent.ts';
 import { read } from '../../chain/client/reader.ts';
-import { bundleLabel, fetchedBundle, fetchedState } from '../party/exchange.ts';
-import { decided, itemOf, keeps, made, stateLabel } from '../party/folders.ts';
-import type { CaseOf } from '../party/role.ts';
-import { wishOf, type Wish } from '../party/state.ts';
+import { bundleLabel, fetchBundle, fetchState } from '../party/exchange.ts';
+import { decideOnce, ensureComputed, ensureSaved, itemOf, stateLabel } from '../party/folders.ts';
+import type { JobScopeOf } from '../party/role.ts';
+import { jobTransaction, type PendingTransaction } from '../party/state.ts';
 import { isSponsorAbsent, noteMissedOffer } from './absent-sponsors.ts';
-import type { State } from './state.ts';
+import type { ProviderState } from './state.ts';
 
-/** The item is false if the ledger has no such consent. Each offer reads it again. */
+/** The item with the job's consent, or with false if the ledger has none. Each new offer reads the consent again. */
 export const consentLabel = ({ offers }: MarketJob): string => `consent ${offers}`;
 
-/** The ledger has no clock, so only the worker checks the retention. */
-function consentFault({ step, job }: CaseOf<State>, entry: ConsentEntry | false): string | undefined {
+/** Why the consent does not allow this job. The ledger has no clock, so only the worker checks the retention period. */
+function consentFault({ step, job }: JobScopeOf<ProviderState>, entry: ConsentEntry | false): string | undefined {
   if (entry === false) return 'invalidConsent';
   const { manifest, isRevoked, until, sponsor, data } = entry;
   if (isRevoked) return 'revoked';
@@ -35,38 +35,42 @@ function consentFault({ step, job }: CaseOf<State>, entry: ConsentEntry | false)
   });
 }
 
-/**
- * A reason to decline, null to accept, or undefined while something is missing. It asks for no data without a consent.
- */
-function objectionTo(at: CaseOf<State>): string | null | undefined {
-  const {
-    step,
-    job,
-    own: {
-      state: { workload, parameters, player, folders, account },
-    },
-  } = at;
+/** `pending` means that the provider still waits for a proof, a blob, a task or a save. */
+type OfferVerdict = { readonly kind: 'accept' | 'pending' } | { readonly kind: 'decline'; readonly reason: string };
+
+const decline = (reason: string): OfferVerdict => ({ kind: 'decline', reason });
+
+/** Judges the offer, and requests what is missing for that. It asks for no data before it has seen a valid consent. */
+function evaluateOffer(at: JobScopeOf<ProviderState>): OfferVerdict {
+  const { step, job } = at;
+  const { workload, parameters, player, folders, account } = at.own.state;
   const { pay, steps } = job.offer!;
   const training = Object.values(folders).filter(
     ({ job: other }) => other?.lease?.worker === account && other.status === 'assigned',
   );
   // The pay of a span is rounded down.
-  if (tokensOf(pay) + 1 < costOf(workload, steps * job.terms.stepGas, parameters)) return 'priceTooLow';
-  if (!acceptsOffer(player, training.length < workload.slots)) return 'busy';
-  if (job.terms.batches > bundleBatchesMax) return 'tooManyBatches';
+  if (tokensOf(pay) + 1 < costOf(workload, steps * job.terms.stepGas, parameters)) return decline('priceTooLow');
+  if (!acceptsOffer(player, training.length < workload.slots)) return decline('busy');
+  if (job.terms.batches > bundleBatchesMax) return decline('tooManyBatches');
+
   const consent = itemOf<ConsentEntry | false>(at, consentLabel(job));
-  if (consent === undefined) return void read(step, consentKey(job.consent));
+  if (consent === undefined) {
+    read(step, consentKey(job.consent));
+    return { kind: 'pending' };
+  }
   const fault = consentFault(at, consent);
-  if (fault !== undefined) return fault;
-  const bundle = fetchedBundle(at, [job.node]);
-  const state = fetchedState(at, job.artifact, [job.holder, job.node]);
-  const fit = bundle && state && made(at, 'fit', checkFitTask, { bundle, state, stepGas: job.terms.stepGas });
-  if (fit !== 'fits') return fit;
-  return keeps(at, bundleLabel, stateLabel(job.artifact)) ? null : undefined;
+  if (fault !== undefined) return decline(fault);
+
+  const bundle = fetchBundle(at, [job.node]);
+  const state = fetchState(at, job.artifact, [job.holder, job.node]);
+  const fit = bundle && state && ensureComputed(at, 'fit', checkFitTask, { bundle, state, stepGas: job.terms.stepGas });
+  if (fit === undefined) return { kind: 'pending' };
+  if (fit !== 'fits') return decline(fit);
+  return { kind: ensureSaved(at, bundleLabel, stateLabel(job.artifact)) ? 'accept' : 'pending' };
 }
 
 /** Advice for the operator, if the provider's clock is why it declines: then it may decline every job. */
-function describeClockFault(at: CaseOf<State>, reason: string): string | undefined {
+function describeClockFault(at: JobScopeOf<ProviderState>, reason: string): string | undefined {
   if (reason !== 'notYetValid' && reason !== 'expired') return undefined;
   const consent = itemOf<ConsentEntry | false>(at, consentLabel(at.job));
   if (!consent || at.step.height >= consent.until) return undefined;
@@ -79,26 +83,27 @@ function describeClockFault(at: CaseOf<State>, reason: string): string | undefin
   );
 }
 
-/** An offer without an answer pauses the worker, so it declines with a third of the time left. */
-export function answerOf(at: CaseOf<State>): Wish | undefined {
-  const {
-    step,
-    job: { id: job, offers: offer, deadline },
-    own,
-  } = at;
+/**
+ * Returns `accept` or `decline`. The ledger pauses a worker that leaves an offer unanswered, so a provider that still
+ * waits declines when only a third of the time is left.
+ */
+export function prepareOfferAnswer(at: JobScopeOf<ProviderState>): PendingTransaction | undefined {
+  const { step, own } = at;
+  const { id: job, offers: offer, deadline } = at.job;
   const label = `declined ${offer}`;
-  const objection = itemOf<string>(at, label) ?? objectionTo(at);
-  if (objection === null) return wishOf(at, { type: 'accept', job, offer });
+  const earlierReason = itemOf<string>(at, label);
+  const verdict = earlierReason === undefined ? evaluateOffer(at) : decline(earlierReason);
+  if (verdict.kind === 'accept') return jobTransaction(at, { type: 'accept', job, offer });
 
   const isLate = 3 * (deadline - step.height) <= own.state.parameters.offerBlocks;
-  if (objection === undefined && !isLate && !isSponsorAbsent(at)) return undefined;
+  if (verdict.kind === 'pending' && !isLate && !isSponsorAbsent(at)) return undefined;
 
-  decided(at, label, () => {
-    if (objection === undefined && isLate) noteMissedOffer(at);
-    const reason = objection ?? 'unavailable';
+  decideOnce(at, label, () => {
+    if (verdict.kind === 'pending' && isLate) noteMissedOffer(at);
+    const reason = verdict.kind === 'decline' ? verdict.reason : 'unavailable';
     const warning = describeClockFault(at, reason);
     step.observe('offer-declined', { job, offer, reason, ...(warning !== undefined && { warning }) });
     return reason;
   });
-  return wishOf(at, { type: 'decline', job, offer });
+  return jobTransaction(at, { type: 'decline', job, offer });
 }

@@ -5,10 +5,10 @@ import type { Parameters } from '../../../protocols/chain/ledger/parameters.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { Admission } from '../../../protocols/market/entries.ts';
 import type { Solved } from '../../../protocols/market/exchange/tasks.ts';
-import type { Membership } from '../party/membership.ts';
+import type { MemberState } from '../party/membership.ts';
 
-/** The search for a ticket under one seed. `tries` are those of the task under way, from the nonce `next` on. */
-export type Search = {
+/** The search for a ticket under one seed. The running task tries `tries` nonces, from `next` on. */
+export type TicketSearch = {
   readonly seed: Digest;
   readonly next: number;
   readonly tries: number;
@@ -18,9 +18,9 @@ export type Search = {
 /** The offers in a row for which a sponsor's `node` gave no data, and the height at which the last ran out. */
 export type Absence = { readonly node: NodeId; readonly misses: number; readonly height: number };
 
-export type State = Membership & {
+export type ProviderState = MemberState & {
   readonly owner: NodeId;
-  /** Of the genesis. They give the least fee, and the decay of a hoarder's reputation. */
+  /** The ledger's parameters at genesis. They give the minimum fee, and the rate at which reputation decays. */
   readonly ledger: Parameters;
   readonly reputation: ReputationEntry | null;
   /** The auditors with which it colludes, and their accounts. */
@@ -31,7 +31,7 @@ export type State = Membership & {
   readonly creditedKey: string | null;
   readonly admission: Admission | null;
   readonly admissionAt: number;
-  readonly search: Search | null;
-  /** By the sponsor's account. */
+  readonly search: TicketSearch | null;
+  /** The sponsors that have not given their data, by account. */
   readonly absences?: { readonly [sponsor: string]: Absence };
 };

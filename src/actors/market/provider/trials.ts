@@ -1,4 +1,7 @@
-/** A provider under rules 2: it hides its commitment, and shows its auditors checkpoints that may hold a plant. */
+/**
+ * A provider's calls under rules 2, where an audit is a trial. The provider hides its commitment, and first shows its
+ * auditors checkpoints in which it may have planted an error. An auditor that confirms such an error has not checked.
+ */
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { withPlantedError } from '../../../protocols/market/audits/seals.ts';
 import { plantsErrors } from '../../../protocols/market/economy/strategies.ts';
@@ -6,32 +9,35 @@ import type { Trained } from '../../../protocols/market/exchange/tasks.ts';
 import { drawPlant, signWithSecret, type Plant } from '../../../protocols/market/exchange/trial-acts.ts';
 import { revealOf } from '../../../protocols/market/jobs/duties.ts';
 import { rootOfCheckpoints } from '../../../protocols/market/work-proof/commitments.ts';
-import { askedOfVault } from '../party/folders.ts';
-import { wishIn, wishOf, type Case, type Wish } from '../party/state.ts';
+import { ensureVaultResult } from '../party/folders.ts';
+import { jobTransaction, jobTransactionSignedBy, type JobScope, type PendingTransaction } from '../party/state.ts';
 
-export function hiddenCommitOf(at: Case, root: Digest): Wish {
+/** The `commit` whose root the vault hides with a secret. */
+export function hiddenCommitOf(at: JobScope, root: Digest): PendingTransaction {
   const call = { type: 'commit', job: at.job.id, lease: at.job.lease!.number, root } as const;
-  return wishIn(at, 'commit', (ordered) => signWithSecret.call({ ...ordered, call }));
+  return jobTransactionSignedBy(at, 'commit', (ordered) => signWithSecret.call({ ...ordered, call }));
 }
 
-function plantIn(at: Case): Plant | undefined {
+/** Has the vault draw the segment, if any, in which the provider plants an error. */
+function ensurePlantDrawn(at: JobScope): Plant | undefined {
   const { number: lease, challenge } = at.job.lease!;
   const { plantRateBps = 0 } = at.own.state.parameters;
   const input = { name: at.step.profile.self, job: at.job.id, lease, challenge: challenge!, plantRateBps };
-  return plantsErrors(at.own.state.player) ? askedOfVault(at, 'plant', drawPlant.call(input)) : { segment: null };
+  return plantsErrors(at.own.state.player) ? ensureVaultResult(at, 'plant', drawPlant.call(input)) : { segment: null };
 }
 
-export function showOrReveal(at: Case, trained: Trained): Wish | undefined {
+/** Returns `show` while the trial awaits the checkpoints, and after that the `reveal` of the committed ones. */
+export function prepareShowOrReveal(at: JobScope, trained: Trained): PendingTransaction | undefined {
   const job = at.job.id;
   const lease = at.job.lease!;
   const digests = trained.checkpoints.map(({ blob }) => blob);
   if (lease.trial?.turn === 'show') {
-    const plant = plantIn(at);
+    const plant = ensurePlantDrawn(at);
     if (plant === undefined) return undefined;
     const checkpoints = withPlantedError(digests, plant.segment);
-    return wishOf(at, { type: 'show', job, lease: lease.number, checkpoints });
+    return jobTransaction(at, { type: 'show', job, lease: lease.number, checkpoints });
   }
-  return wishIn(at, 'reveal', (ordered) => {
+  return jobTransactionSignedBy(at, 'reveal', (ordered) => {
     const call = { ...revealOf(job, lease, digests), root: rootOfCheckpoints(digests) };
     return signWithSecret.call({ ...ordered, call });
   });

@@ -22,38 +22,50 @@ import type { Step } from '../../chain/client/step.ts';
 import { dropItems, putItem, saveItems } from '../party/folders.ts';
 import { isRevokingAll, createManifest } from './consents.ts';
 import { findLostJob, forgetUndrafted, isPosting, savePost } from './new-posts.ts';
-import { openSummary, postIn, postLabel, type Application } from './posts.ts';
-import { planIn, planLabel, reservedTokens, shardedIdOf, shardedSummary, type Plan } from './sharded-posts.ts';
-import type { State } from './state.ts';
+import { openSummary, postIn, postLabel, type PostApplication } from './posts.ts';
+import {
+  planLabel,
+  reservedTokens,
+  shardedIdOf,
+  shardedPlanIn,
+  shardedSummary,
+  type ShardedPlan,
+} from './sharded-posts.ts';
+import type { RequesterState } from './state.ts';
 
 /** A post that has not been asked for in this time is given up, so that it cannot surprise its owner later. */
 const patienceUs = 120_000_000;
 
-const currentOf = ({ applications }: State): Application => present(applications[0], 'the current application');
+const currentOf = ({ applications }: RequesterState): PostApplication =>
+  present(applications[0], 'the current application');
 
-function updateCurrent(own: Own<State>, changes: Partial<Application>): void {
+function updateCurrent(own: Own<RequesterState>, changes: Partial<PostApplication>): void {
   own.set({ applications: own.state.applications.with(0, { ...currentOf(own.state), ...changes }) });
 }
 
 /** Returns the calls that wait for the removed application. */
-function removeCurrent(own: Own<State>): readonly string[] {
+function removeCurrent(own: Own<RequesterState>): readonly string[] {
   const { calls } = currentOf(own.state);
   own.set({ applications: own.state.applications.slice(1) });
   return calls;
 }
 
-function declineCurrent(step: Step, own: Own<State>, { code, message }: Refusal): void {
+function declineCurrent(step: Step, own: Own<RequesterState>, { code, message }: Refusal): void {
   for (const call of removeCurrent(own)) step.decline(call, `${code}: ${message}`);
 }
 
 /** Frees an upload that has become a job, or whose wrong pieces would keep the right ones out. */
-function dropCurrentUpload(own: Own<State>): void {
+function dropCurrentUpload(own: Own<RequesterState>): void {
   const { input } = currentOf(own.state);
   own.set({ materials: own.state.materials.filter(({ upload }) => upload !== input.upload) });
 }
 
 /** Takes the result of the task that makes the job of the current application. */
-export function takePreparation(step: Step, own: Own<State>, event: Happened<'computed' | 'computeFailed'>): void {
+export function takePreparation(
+  step: Step,
+  own: Own<RequesterState>,
+  event: Happened<'computed' | 'computeFailed'>,
+): void {
   if (event.task !== prepareTask.name) return;
   if (event.type === 'computed') return updateCurrent(own, { prepared: event.result as Prepared, pieces: [] });
   if (event.reason === deviceFailed) return updateCurrent(own, { prepared: null });
@@ -64,13 +76,13 @@ export function takePreparation(step: Step, own: Own<State>, event: Happened<'co
 }
 
 /** Keeps a proved entry of the ledger, if the current application is being judged. */
-export function collectProof(own: Own<State>, key: string, value: Value): void {
+export function collectProof(own: Own<RequesterState>, key: string, value: Value): void {
   const entries = own.state.applications[0]?.entries ?? null;
   if (entries !== null) updateCurrent(own, { entries: { ...entries, [key]: value } });
 }
 
 /** The market as the collected proofs show it. While some are missing, it asks for them and returns undefined. */
-function readMarket(step: Step, state: State): MarketView | undefined {
+function readMarket(step: Step, state: RequesterState): MarketView | undefined {
   const { account } = state;
   const entries = present(currentOf(state).entries, 'the collection of proofs');
   let isComplete = true;
@@ -96,7 +108,7 @@ function readMarket(step: Step, state: State): MarketView | undefined {
 }
 
 /** Why the requester cannot post this job at any price. */
-function findObstacle(step: Step, state: State, { sharding }: Prepared): Refusal | undefined {
+function findObstacle(step: Step, state: RequesterState, { sharding }: Prepared): Refusal | undefined {
   const { drafted } = state.sponsor!;
   const scheduled = state.arrivals.length;
   if (isRevokingAll(step, state)) {
@@ -114,7 +126,7 @@ function findObstacle(step: Step, state: State, { sharding }: Prepared): Refusal
 }
 
 /** What the job offers and costs, if the market can do it and the requester can pay. */
-function priceJob(state: State, prepared: Prepared, view: MarketView): Plan['order'] | Refusal {
+function priceJob(state: RequesterState, prepared: Prepared, view: MarketView): ShardedPlan['order'] | Refusal {
   const { workload, parameters } = state;
   const { input } = currentOf(state);
   const { steps, dense, sharding } = prepared;
@@ -133,31 +145,31 @@ function priceJob(state: State, prepared: Prepared, view: MarketView): Plan['ord
 }
 
 /** A priced job, with the number of the requester's next ledger job. */
-type Priced = Omit<Plan, 'sharding' | 'manifests'>;
+type Priced = Omit<ShardedPlan, 'sharding' | 'manifests'>;
 
-function saveWholeJob(step: Step, own: Own<State>, job: Priced): Digest {
+function saveWholeJob(step: Step, own: Own<RequesterState>, job: Priced): Digest {
   // Each job has a consent of its own, because a cancellation revokes it.
   const manifest = createManifest(step, own.state, digestOf('market-post-data', [job.number, job.terms.data]));
   return savePost(step, own, { ...job, consent: manifest.hash, order: { ...job.order, manifest } });
 }
 
-function saveShardedJob(step: Step, own: Own<State>, job: Priced, sharding: Sharding): Digest {
+function saveShardedJob(step: Step, own: Own<RequesterState>, job: Priced, sharding: Sharding): Digest {
   const id = shardedIdOf(own.state.account, job.name, job.asked);
   const manifests = Array.from({ length: sharding.shards }, (_, shard) =>
     createManifest(step, own.state, digestOf('market-post-data', [job.number, id, shard])),
   );
-  putItem(own, id, planLabel, 0, { ...job, sharding, manifests } satisfies Plan);
+  putItem(own, id, planLabel, 0, { ...job, sharding, manifests } satisfies ShardedPlan);
   saveItems(step, own, id, planLabel);
   forgetUndrafted(own, id);
   return id;
 }
 
-function markSaving(own: Own<State>, job: Digest): void {
+function markSaving(own: Own<RequesterState>, job: Digest): void {
   updateCurrent(own, { job, entries: null });
   dropCurrentUpload(own);
 }
 
-function saveOrDecline(step: Step, own: Own<State>, prepared: Prepared, view: MarketView): void {
+function saveOrDecline(step: Step, own: Own<RequesterState>, prepared: Prepared, view: MarketView): void {
   // `asked` is the digest of the application's input.
   const { name, asked } = currentOf(own.state);
   const { sharding } = prepared;
@@ -175,7 +187,7 @@ function saveOrDecline(step: Step, own: Own<State>, prepared: Prepared, view: Ma
   markSaving(own, sharding === undefined ? saveWholeJob(step, own, job) : saveShardedJob(step, own, job, sharding));
 }
 
-function judgeCurrent(step: Step, own: Own<State>, prepared: Prepared): void {
+function judgeCurrent(step: Step, own: Own<RequesterState>, prepared: Prepared): void {
   if (step.follower.expired) {
     const message = 'the requester was away for an unbonding period, and needs a new checkpoint';
     return declineCurrent(step, own, { code: 'expired', message });
@@ -190,7 +202,7 @@ function judgeCurrent(step: Step, own: Own<State>, prepared: Prepared): void {
 }
 
 /** Answers the current application, once the write of its job `id` has ended. */
-export function answerCurrent(step: Step, own: Own<State>, id: Digest, isSaved: boolean): void {
+export function answerCurrent(step: Step, own: Own<RequesterState>, id: Digest, isSaved: boolean): void {
   if (!isSaved) {
     dropItems(step, own, id, (label) => label === postLabel || label === planLabel);
     const message = 'the requester cannot write the job to its disk: make room there';
@@ -198,7 +210,7 @@ export function answerCurrent(step: Step, own: Own<State>, id: Digest, isSaved: 
   }
 
   const folder = own.state.folders[id]!;
-  const plan = planIn(folder);
+  const plan = shardedPlanIn(folder);
   const { name, number, order } = present(plan ?? postIn(folder), 'the saved post');
   const summary = plan === undefined ? openSummary(id, number, folder) : shardedSummary(own.state, id);
   const result = { ...summary, isNew: order !== null, quote: order?.quote ?? null };
@@ -207,7 +219,7 @@ export function answerCurrent(step: Step, own: Own<State>, id: Digest, isSaved: 
 }
 
 /** Prepares, judges or gives up the current application, unless it waits for a task or the disk. */
-export function advanceApplications(step: Step, own: Own<State>): void {
+export function advanceApplications(step: Step, own: Own<RequesterState>): void {
   if (own.state.applications.length === 0) return;
   const { job, prepared, pieces, input, calledAt } = currentOf(own.state);
   if (job !== null || prepared === 'underWay') return;

@@ -1,6 +1,6 @@
 /**
  * A requester's consents to the use of its data: their manifests, their status on the ledger, and their revocation.
- * posting.ts grants them, and explains the terms.
+ * posting.ts grants them.
  */
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { consentKey, hasEnded } from '../../../protocols/market/entries.ts';
@@ -10,24 +10,24 @@ import { timestampOf } from '../../../protocols/personal-data/documents.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { signing, wishOf, type Folder, type Wish } from '../party/state.ts';
+import { jobTransaction, signerFor, type Folder, type PendingTransaction } from '../party/state.ts';
 import { postIn, stopIn, stopLabel } from './posts.ts';
-import type { State } from './state.ts';
+import type { RequesterState } from './state.ts';
 
 /** What a proof at the height `at` showed of a consent. `unknown` means that the ledger does not have it. */
-export type ConsentStatus = State['consents'][Digest];
+export type ConsentStatus = RequesterState['consents'][Digest];
 
 /** Marks a consent whose first proof is awaited. requester.ts takes only the proofs of consents that it has listed. */
 const unproved: ConsentStatus = { standing: 'unknown', at: 0 };
 
 /** Makes the manifest of a consent that begins now. Its hash depends on the time, so the caller must keep it. */
-export function createManifest(step: Step, { account, options }: State, dataProduct: Digest): Consent {
+export function createManifest(step: Step, { account, options }: RequesterState, dataProduct: Digest): Consent {
   const retention = { from: consentStartOf(step.at), until: timestampOf(step.at + options.retention) };
   return grantConsent({ subject: account, dataProduct, purpose: options.purpose, retention });
 }
 
 /** Returns a consent's status if its proof is current. Otherwise asks for a proof, and returns undefined. */
-export function requestConsentStatus(step: Step, own: Own<State>, hash: Digest): ConsentStatus | undefined {
+export function requestConsentStatus(step: Step, own: Own<RequesterState>, hash: Digest): ConsentStatus | undefined {
   const { consents, endedAt: lastCallEndedAt } = own.state;
   const status = consents[hash];
   if (status === undefined) {
@@ -41,15 +41,15 @@ export function requestConsentStatus(step: Step, own: Own<State>, hash: Digest):
 }
 
 /** Whether the chain has reached the option `revokeAt`, from which the requester withdraws all its consents. */
-export const isRevokingAll = (step: Step, { options: { revokeAt } }: State): boolean =>
+export const isRevokingAll = (step: Step, { options: { revokeAt } }: RequesterState): boolean =>
   revokeAt !== null && step.height >= revokeAt;
 
 /** Whether a job is to end early: by `revokeAt`, or for a reason in its folder, such as its owner's cancellation. */
-export const isStopping = (step: Step, state: State, folder: Folder): boolean =>
+export const isStopping = (step: Step, state: RequesterState, folder: Folder): boolean =>
   isRevokingAll(step, state) || stopIn(folder) !== undefined;
 
 /** The statuses to keep when a proof adds another: those of the owner's posts, and of jobs that are stopping. */
-export function neededConsents(step: Step, state: State): State['consents'] {
+export function neededConsents(step: Step, state: RequesterState): RequesterState['consents'] {
   if (isRevokingAll(step, state)) return state.consents;
   const consentOf = (folder: Folder) => (stopIn(folder) === undefined ? postIn(folder)?.consent : folder.job?.consent);
   const needed = new Set(Object.values(state.folders).map(consentOf));
@@ -57,7 +57,7 @@ export function neededConsents(step: Step, state: State): State['consents'] {
 }
 
 /** Returns the next call for each job that is stopping, and asks for the proofs that such calls wait for. */
-export function prepareRevocations(step: Step, own: Own<State>): Wish[] {
+export function prepareRevocations(step: Step, own: Own<RequesterState>): PendingTransaction[] {
   const { folders } = own.state;
   const stopping = Object.keys(folders).filter((id) => isStopping(step, own.state, folders[id]!));
   return stopping.sort().flatMap((id) => prepareRevocation(step, own, folders[id]!) ?? []);
@@ -67,16 +67,20 @@ export function prepareRevocations(step: Step, own: Own<State>): Wish[] {
  * A lease that has begun is finished and paid, so a `cancel` alone could lose the race against each next lease.
  * Once the consent is revoked, the ledger ends the job instead of offering it again.
  */
-function prepareRevocation(step: Step, own: Own<State>, { job, items }: Folder): Wish | undefined {
+function prepareRevocation(
+  step: Step,
+  own: Own<RequesterState>,
+  { job, items }: Folder,
+): PendingTransaction | undefined {
   if (job === null || hasEnded(job.status)) return undefined;
   const mayCancel = stopLabel in items && job.lease === null && step.height < job.deadline;
-  if (mayCancel) return wishOf({ step, own, job }, { type: 'cancel', job: job.id });
+  if (mayCancel) return jobTransaction({ step, own, job }, { type: 'cancel', job: job.id });
   const consent = requestConsentStatus(step, own, job.consent);
   if (consent?.standing !== 'granted') return undefined;
   return {
     name: `revoke-consent ${job.id}`,
     deadline: 0, // Before all other calls.
     shownAt: consent.at,
-    sign: signing({ type: 'revoke-consent', consent: job.consent }),
+    sign: signerFor({ type: 'revoke-consent', consent: job.consent }),
   };
 }

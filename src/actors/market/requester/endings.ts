@@ -1,4 +1,7 @@
-/** Follows the jobs of a requester's owner to their ends, and keeps each one's model. */
+/**
+ * Follows each post to its end. The requester then obtains the final model, measures it, saves one record of the ended
+ * job, and drops the job's folder.
+ */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
@@ -12,8 +15,8 @@ import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { accountOf, isIdle } from '../../chain/client/wallet.ts';
-import { bundleLabel, fetchedState } from '../party/exchange.ts';
-import { dropFolder, dropItems, madeIn, putItem, saveItems, stateLabel } from '../party/folders.ts';
+import { bundleLabel, fetchState } from '../party/exchange.ts';
+import { dropFolder, dropItems, ensureComputedIn, putItem, saveItems, stateLabel } from '../party/folders.ts';
 import type { Folder } from '../party/state.ts';
 import {
   blankSummary,
@@ -23,63 +26,69 @@ import {
   postLabel,
   stopIn,
   stopLabel,
-  type Ended,
+  type EndedJob,
   type Post,
 } from './posts.ts';
-import { isFiledPiece, isLostPiece, pieceLabel, planIn, type Piece } from './sharded-posts.ts';
+import { isFiledPiece, isLostPiece, pieceLabel, shardedPlanIn, type PostedPiece } from './sharded-posts.ts';
 import { listShares, noteLease } from './shares.ts';
-import { numberIn, numberLabel, type State } from './state.ts';
+import { jobNumberIn, numberLabel, type RequesterState } from './state.ts';
 
 /** Ended jobs stay on the disk with their models, under this prefix and their numbers modulo `endedKept`. */
 export const endedPrefix = 'market/ended/';
 const endedKept = 1_024;
-/** The same for the jobs of the scenario. */
+/** The prefix and the number of such records for the scenario's jobs. */
 export const modelPrefix = 'market/model/';
 export const modelsKept = 256;
 
-/** Says that the ledger has deleted the job. */
+/** The item which says that the ledger has deleted the job. */
 export const deletedLabel = 'deleted';
-/** The item is false if the ledger has no outcome. */
+/** The item with the ledger's outcome of the job, or with false if the ledger has none. */
 const outcomeLabel = 'outcome';
 const accuracyLabel = 'accuracy';
 const metricsLabel = 'metrics';
-/** Status periods for which it asks for a model before it computes that itself. */
+/** The status periods for which the requester asks for a model before it trains that model itself. */
 const askingTicks = 10;
 
 /** The record of a job of the scenario. */
 export type Concluded = Pick<JobSummary, 'job' | 'number' | 'status' | 'done'> & { readonly state: BlobRef };
 
-/** Forgets the job whose record the new one replaces. */
-function remember(own: Own<State>, latest: Ended, kept: number): void {
+/** A model that is `pending` may still come, and one that is `unavailable` never will. */
+export type ModelProgress =
+  | { readonly kind: 'ready'; readonly state: BlobRef }
+  | { readonly kind: 'pending' }
+  | { readonly kind: 'unavailable' };
+
+/** Adds an ended job to the list, and forgets the one whose record on the disk it replaces. */
+function rememberEnded(own: Own<RequesterState>, latest: EndedJob, kept: number): void {
   const others = own.state.ended.filter(({ summary }) => ![0, kept].includes(latest.summary.number - summary.number));
   own.set({ ended: [...others, latest] });
 }
 
-export function rememberConcluded(own: Own<State>, { state, ...outcome }: Concluded): void {
+export function rememberConcluded(own: Own<RequesterState>, { state, ...outcome }: Concluded): void {
   const summary = {
     ...blankSummary(outcome.job, outcome.number),
     ...outcome,
     steps: own.state.workload.steps,
     model: state.blob,
   };
-  remember(own, { summary, asked: null, model: { state, form: 'builtIn' } }, modelsKept);
+  rememberEnded(own, { summary, asked: null, model: { state, form: 'builtIn' } }, modelsKept);
 }
 
-export function restorePosts(own: Own<State>, records: ValueMap): void {
+export function restorePosts(own: Own<RequesterState>, records: ValueMap): void {
   const under = (prefix: string): Value[] =>
     Object.keys(records)
       .filter((key) => key.startsWith(prefix) && records[key] !== null)
       .sort()
       .map((key) => records[key]!);
   for (const record of under(modelPrefix)) rememberConcluded(own, record as Concluded);
-  own.set({ ended: [...own.state.ended, ...(under(endedPrefix) as Ended[])] });
+  own.set({ ended: [...own.state.ended, ...(under(endedPrefix) as EndedJob[])] });
   for (const [id, folder] of Object.entries(own.state.folders)) {
     const post = postIn(folder);
     if (post !== undefined) putItem(own, id, numberLabel, 0, post.number);
   }
 }
 
-export function outcomeProved(own: Own<State>, key: string, value: Value): void {
+export function takeOutcome(own: Own<RequesterState>, key: string, value: Value): void {
   const prefix = outcomeKey('');
   const id = key.slice(prefix.length);
   if (key.startsWith(prefix) && id in own.state.folders) putItem(own, id, outcomeLabel, 0, value ?? false);
@@ -92,35 +101,40 @@ export function newestStateIn({ items }: Folder): BlobRef | undefined {
   return saved.map((label) => items[label]!).sort((a, b) => b.era - a.era)[0]?.value as BlobRef | undefined;
 }
 
-/** Steps have one result, so a requester that gets no model can train it. Null if that gives another. */
-function recomputed(
+/**
+ * Trains a model that no worker has given. Training is deterministic, so the result should have the ledger's digest.
+ */
+function recomputeModel(
   step: Step,
-  own: Own<State>,
+  own: Own<RequesterState>,
   id: Digest,
   digest: Digest,
   steps: number,
-): BlobRef | null | undefined {
+): ModelProgress {
   const post = postIn(own.state.folders[id]!);
-  if (post === undefined) return null;
+  if (post === undefined) return { kind: 'unavailable' };
   const { bundle, state, terms } = post;
   const input = { bundle, state, stepGas: terms.stepGas, span: { first: 0, steps }, segments: 1, trained: steps };
   const where = { job: id, label: `recomputed ${steps}`, era: 0 };
-  const result = madeIn(step, own, where, trainTask, input, 'check')?.checkpoints.at(-1);
-  if (result === undefined) return where.label in own.state.folders[id]!.items ? null : undefined;
-  if (result.blob !== digest) return null;
+  const result = ensureComputedIn(step, own, where, trainTask, input, 'check')?.checkpoints.at(-1);
+  if (result === undefined) return { kind: where.label in own.state.folders[id]!.items ? 'unavailable' : 'pending' };
+  if (result.blob !== digest) return { kind: 'unavailable' };
   putItem(own, id, stateLabel(digest), 0, result);
-  return result;
+  return { kind: 'ready', state: result };
 }
 
-/** The model after `done` steps. Undefined while it may still come, and null once it cannot. */
-function obtained(step: Step, own: Own<State>, id: Digest, digest: Digest, done: number): BlobRef | null | undefined {
+/** Gets the model after `done` steps from the worker that holds it, or else by training it again. */
+function obtainModel(step: Step, own: Own<RequesterState>, id: Digest, digest: Digest, done: number): ModelProgress {
   const { job, items, asking } = own.state.folders[id]!;
   const label = stateLabel(digest);
-  if (label in items) return items[label]!.value as BlobRef;
-  if (job === null || deletedLabel in items) return recomputed(step, own, id, digest, done);
-  fetchedState({ step, own, job }, digest, [job.holder]);
+  if (label in items) return { kind: 'ready', state: items[label]!.value as BlobRef };
+  if (job === null || deletedLabel in items) return recomputeModel(step, own, id, digest, done);
+  fetchState({ step, own, job }, digest, [job.holder]);
   const isLate = step.context.ticks > (asking[label]?.since ?? Infinity) + askingTicks;
-  return isLate ? (recomputed(step, own, id, digest, done) ?? undefined) : undefined;
+  if (!isLate) return { kind: 'pending' };
+  // While the ledger has the job, its holder may still answer.
+  const model = recomputeModel(step, own, id, digest, done);
+  return model.kind === 'ready' ? model : { kind: 'pending' };
 }
 
 function endedSummary(id: Digest, number: number, folder: Folder, outcome: Outcome | false): JobSummary {
@@ -137,78 +151,82 @@ function endedSummary(id: Digest, number: number, folder: Folder, outcome: Outco
   return { ...closed, ...why, done, steps, reward, spent, model, endedAt };
 }
 
-/** Undefined until the outcome, the model and its accuracy are known. */
-function endOf(step: Step, own: Own<State>, id: Digest, number: number): Ended | undefined {
+/** Gathers the outcome, the model and its accuracy. Returns the record of the ended job once all are known. */
+function gatherEnd(step: Step, own: Own<RequesterState>, id: Digest, number: number): EndedJob | undefined {
   const folder = own.state.folders[id]!;
   const outcome = folder.items[outcomeLabel]?.value as Outcome | false | undefined;
-  if (outcome === undefined) return void read(step, outcomeKey(id));
+  if (outcome === undefined) {
+    read(step, outcomeKey(id));
+    return undefined;
+  }
   const summary = endedSummary(id, number, folder, outcome);
-  const state =
-    summary.model === null ? (newestStateIn(folder) ?? null) : obtained(step, own, id, summary.model, summary.done!);
-  return state === undefined ? undefined : evaluateEnd(step, own, postIn(folder), summary, state);
+  if (summary.model === null) return evaluateEnd(step, own, postIn(folder), summary, newestStateIn(folder) ?? null);
+  const model = obtainModel(step, own, id, summary.model, summary.done!);
+  if (model.kind === 'pending') return undefined;
+  return evaluateEnd(step, own, postIn(folder), summary, model.kind === 'ready' ? model.state : null);
 }
 
-/** The record of a job that has ended with this state. Undefined while its accuracy is measured. */
+/** Measures the accuracy of a job's final state, and returns the record of the ended job once that is done. */
 export function evaluateEnd(
   step: Step,
-  own: Own<State>,
+  own: Own<RequesterState>,
   post: Pick<Post, 'asked' | 'dense'> | undefined,
   summary: JobSummary,
   state: BlobRef | null,
-): Ended | undefined {
+): EndedJob | undefined {
   const id = summary.job;
   const folder = own.state.folders[id]!;
   const { asked = null, dense = null } = post ?? {};
   if (state === null || dense === null) return { summary, asked, model: state && { state, form: null } };
   const { form, test } = dense;
   const accuracy =
-    madeIn(step, own, { job: id, label: accuracyLabel, era: 0 }, evaluateTask, { state, form, test }) ?? null;
-  return accuracyLabel in folder.items
-    ? { summary: { ...summary, accuracy }, asked, model: { state, form } }
-    : undefined;
+    ensureComputedIn(step, own, { job: id, label: accuracyLabel, era: 0 }, evaluateTask, { state, form, test }) ?? null;
+  if (!(accuracyLabel in folder.items)) return undefined;
+  return { summary: { ...summary, accuracy }, asked, model: { state, form } };
 }
 
 /** Under `requesters.result: full`, adds its result to the record of a job. Undefined while that is made. */
 export function addResult(
   step: Step,
-  own: Own<State>,
+  own: Own<RequesterState>,
   post: Pick<Post, 'state' | 'dense'> | undefined,
-  end: Ended,
+  end: EndedJob,
   leases: readonly LeaseShare[],
-): Ended | undefined {
+): EndedJob | undefined {
   const { model, summary } = end;
   const { job, status, done } = summary;
   if (own.state.options.result !== 'full' || post === undefined || model === null || done === null) return end;
 
   const facts = { status, done, leases, hasMoved: model.state.blob !== post.state.blob };
   const input = { facts, state: model.state, dense: post.dense };
-  const result = madeIn(step, own, { job, label: metricsLabel, era: 0 }, resultTask, input);
+  const result = ensureComputedIn(step, own, { job, label: metricsLabel, era: 0 }, resultTask, input);
   if (result !== undefined) return { ...end, model: { ...model, result } };
   return metricsLabel in own.state.folders[job]!.items ? end : undefined;
 }
 
 /** Whether no end of a job is being written, and no write has just failed. */
-export const mayFile = (step: Step, { filing, filingFailedIn }: State): boolean =>
+export const maySaveEnd = (step: Step, { filing, filingFailedIn }: RequesterState): boolean =>
   filing === null && filingFailedIn !== step.context.ticks;
 
-/** Begins to write the record of an ended job. The caller has asked `mayFile`. */
-export function saveEnd(step: Step, own: Own<State>, filing: Ended): void {
+/** Begins to write the record of an ended job. The caller has asked `maySaveEnd`. */
+export function saveEnd(step: Step, own: Own<RequesterState>, filing: EndedJob): void {
   own.set({ filing });
   step.save(`${endedPrefix}${filing.summary.number % endedKept}`, filing);
 }
 
-/** The end of a piece goes into the folder of its sharded job. */
-function file(step: Step, own: Own<State>, id: Digest, number: number): void {
-  if (!mayFile(step, own.state) || isLostPiece(own.state, own.state.folders[id]!)) return;
-  const end = endOf(step, own, id, number);
+/** Saves the record of an ended job once it is complete. That of a piece goes into the folder of its sharded job. */
+function recordEnd(step: Step, own: Own<RequesterState>, id: Digest, number: number): void {
+  if (!maySaveEnd(step, own.state) || isLostPiece(own.state, own.state.folders[id]!)) return;
+  const end = gatherEnd(step, own, id, number);
   if (end === undefined) return;
 
   const folder = own.state.folders[id]!;
   const { piece, order } = postIn(folder) ?? {};
   const leases = listShares(folder, end.summary.done ?? 0);
-  if (piece === undefined || planIn(own.state.folders[piece.of]) === undefined) {
+  if (piece === undefined || shardedPlanIn(own.state.folders[piece.of]) === undefined) {
     const whole = addResult(step, own, postIn(folder), end, leases);
-    return whole && saveEnd(step, own, whole);
+    if (whole !== undefined) saveEnd(step, own, whole);
+    return;
   }
 
   const { summary, model } = end;
@@ -223,19 +241,21 @@ function file(step: Step, own: Own<State>, id: Digest, number: number): void {
     summary,
     state,
     ...(leases.length > 0 && { leases }),
-  } satisfies Piece);
+  } satisfies PostedPiece);
   saveItems(step, own, piece.of, pieceLabel(id));
 }
 
-/** The folder stays until the sponsor's entry lacks the piece, since that would open it again. */
-function concludePiece(step: Step, own: Own<State>, piece: Digest): void {
+/**
+ * Drops a piece's folder, but only once the sponsor's entry lacks the piece: that entry would open the folder again.
+ */
+function concludePiece(step: Step, own: Own<RequesterState>, piece: Digest): void {
   if (own.state.sponsor!.jobs.includes(piece)) return;
   step.observe('piece-concluded', { piece });
   dropFolder(step, own, piece);
 }
 
-/** After a crash it may conclude a job again. */
-export function conclude(step: Step, own: Own<State>, { summary, model }: Ended): void {
+/** Observes the end of a job whose record is saved, and drops its folder. After a crash this may happen again. */
+export function concludePost(step: Step, own: Own<RequesterState>, { summary, model }: EndedJob): void {
   const { job, number, name, status, done, accuracy } = summary;
   const state = model?.state.blob ?? null;
   if (status === 'settled' && accuracy !== null) step.observe('job-evaluated', { job, state, accuracy });
@@ -243,22 +263,22 @@ export function conclude(step: Step, own: Own<State>, { summary, model }: Ended)
   dropFolder(step, own, job);
 }
 
-export function endSaved(step: Step, own: Own<State>, isSaved: boolean): void {
-  if (isSaved) remember(own, own.state.filing!, endedKept);
+export function finishEndSave(step: Step, own: Own<RequesterState>, isSaved: boolean): void {
+  if (isSaved) rememberEnded(own, own.state.filing!, endedKept);
   own.set({ filing: null, ...(!isSaved && { filingFailedIn: step.context.ticks }) });
 }
 
 /** Ends a stopped job that never reached the ledger. It leaves no record, and its name is free again. */
-export function concludeUndrafted(step: Step, own: Own<State>, open: JobSummary): void {
+export function concludeUndrafted(step: Step, own: Own<RequesterState>, open: JobSummary): void {
   const status = open.reason === bySponsor ? 'cancelled' : 'refused';
   const summary = { ...open, status, isOpen: false, isCancelling: false, done: 0, spent: 0 };
   const end = { summary, asked: null, model: null };
   own.set({ ended: [...own.state.ended, end] });
-  conclude(step, own, end);
+  concludePost(step, own, end);
 }
 
 /** A stopped post ends without the ledger, once a proof shows that no draft of it was executed. */
-function tendUndrafted(step: Step, own: Own<State>, id: Digest, number: number): void {
+function advanceUndrafted(step: Step, own: Own<RequesterState>, id: Digest, number: number): void {
   const { folders, sponsorAt, endedAt } = own.state;
   const folder = folders[id]!;
   if (postIn(folder) === undefined) return dropFolder(step, own, id);
@@ -269,7 +289,7 @@ function tendUndrafted(step: Step, own: Own<State>, id: Digest, number: number):
 }
 
 /** Offers the post's data to the job's workers. A draft without its post is never funded. */
-function unpack(step: Step, own: Own<State>, id: Digest): void {
+function unpack(step: Step, own: Own<RequesterState>, id: Digest): void {
   const folder = own.state.folders[id]!;
   const post = postIn(folder);
   const { job } = folder;
@@ -279,27 +299,33 @@ function unpack(step: Step, own: Own<State>, id: Digest): void {
     return unpack(step, own, id);
   }
   if (post === undefined) {
-    return job?.status === 'draft' ? putItem(own, id, stopLabel, 0, 'postLost') : undefined;
+    if (job?.status === 'draft') putItem(own, id, stopLabel, 0, 'postLost');
+    return;
   }
   putItem(own, id, bundleLabel, 0, post.bundle);
   putItem(own, id, stateLabel(post.state.blob), 0, post.state);
 }
 
-export function tendPost(step: Step, own: Own<State>, id: Digest): void {
+/** Does the work of a post that needs no transaction: it offers the data, saves paid models, and records the end. */
+export function advancePost(step: Step, own: Own<RequesterState>, id: Digest): void {
   const { sponsor, ended, folders, applications } = own.state;
   if (sponsor === null || applications[0]?.job === id) return;
   if (isFiledPiece(own.state, id)) return concludePiece(step, own, id);
   const filed = ended.find(({ summary }) => summary.job === id);
-  if (filed !== undefined && !sponsor.jobs.includes(id)) return conclude(step, own, filed);
-  if (filed?.summary.endedAt === null) own.set({ ended: ended.filter((one) => one !== filed) });
-  else if (filed !== undefined) return;
-  const number = numberIn(own.state, id)!;
+  if (filed !== undefined && !sponsor.jobs.includes(id)) return concludePost(step, own, filed);
+  if (filed !== undefined) {
+    if (filed.summary.endedAt !== null) return;
+    // The ledger has a job that was ended here without it, so that job is followed again.
+    own.set({ ended: ended.filter((one) => one !== filed) });
+  }
+  const number = jobNumberIn(own.state, id)!;
   const { job, items } = folders[id]!;
-  if (job === null && number >= sponsor.drafted) return tendUndrafted(step, own, id, number);
+  if (job === null && number >= sponsor.drafted) return advanceUndrafted(step, own, id, number);
   unpack(step, own, id);
   noteLease(step, own, id);
-  if (deletedLabel in items || (job !== null && hasEnded(job.status))) return file(step, own, id, number);
+  if (deletedLabel in items || (job !== null && hasEnded(job.status))) return recordEnd(step, own, id, number);
   if (job === null || job.done === 0) return;
   // A lease may have been paid while the requester was away.
-  if (obtained(step, own, id, job.artifact, job.done)) saveItems(step, own, id, stateLabel(job.artifact));
+  const model = obtainModel(step, own, id, job.artifact, job.done);
+  if (model.kind === 'ready') saveItems(step, own, id, stateLabel(job.artifact));
 }

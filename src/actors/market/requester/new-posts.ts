@@ -7,15 +7,15 @@ import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { putItem, saveItems } from '../party/folders.ts';
 import { postIn, postLabel, stopIn, type Post } from './posts.ts';
-import { isFiledPiece, planIn } from './sharded-posts.ts';
-import { isOwners, numberIn, numberLabel, type State } from './state.ts';
+import { isFiledPiece, shardedPlanIn } from './sharded-posts.ts';
+import { isOwnersJob, jobNumberIn, numberLabel, type RequesterState } from './state.ts';
 
 /** Whether an earlier post may still take tokens or a number. */
-export function isPosting(state: State): boolean {
+export function isPosting(state: RequesterState): boolean {
   return Object.entries(state.folders).some(([id, folder]) => {
-    if (planIn(folder) !== undefined) return false;
-    if (numberIn(state, id) === undefined) return true;
-    return isOwners(state, id) && (folder.job === null || folder.job.status === 'draft');
+    if (shardedPlanIn(folder) !== undefined) return false;
+    if (jobNumberIn(state, id) === undefined) return true;
+    return isOwnersJob(state, id) && (folder.job === null || folder.job.status === 'draft');
   });
 }
 
@@ -23,7 +23,7 @@ export function isPosting(state: State): boolean {
 type Placement = Pick<Post, 'number' | 'consent' | 'order'>;
 
 /** The job of these terms whose post the requester has lost, as after the restoration of a backup. */
-export function findLostJob(state: State, prepared: Prepared): Placement | undefined {
+export function findLostJob(state: RequesterState, prepared: Prepared): Placement | undefined {
   const isSame = (job: MarketJob): boolean =>
     job.terms.contract === prepared.terms.contract &&
     job.terms.data === prepared.terms.data &&
@@ -33,18 +33,19 @@ export function findLostJob(state: State, prepared: Prepared): Placement | undef
   // A lost piece keeps its folder after its end.
   const ids = 'piece' in prepared ? Object.keys(state.folders).sort() : state.sponsor!.jobs;
   const lost = ids
-    .flatMap((id) => (isOwners(state, id) && !isFiledPiece(state, id) ? state.folders[id]! : []))
+    .flatMap((id) => (isOwnersJob(state, id) && !isFiledPiece(state, id) ? state.folders[id]! : []))
     .filter((folder) => postIn(folder) === undefined && stopIn(folder) === undefined)
     .flatMap(({ job }) => job ?? [])
     .find(isSame);
-  return lost && { number: numberIn(state, lost.id)!, consent: lost.consent, order: null };
+  return lost && { number: jobNumberIn(state, lost.id)!, consent: lost.consent, order: null };
 }
 
 /**
- * The oldest ledger job from the number `first` on of which the requester has no record: it ended between a backup and
- * its restoration. A piece takes its place on trial, and gives that up if the job's consent or result is another.
+ * The oldest ledger job, from the number `first` on, of which the requester has no record, because the job ended
+ * between a backup and its restoration. A piece provisionally takes that job's number, and gives it up if the job turns
+ * out to have another consent or result.
  */
-export function findUnrecordedJob(state: State, first: number, consent: Digest): Placement | undefined {
+export function findUnrecordedJob(state: RequesterState, first: number, consent: Digest): Placement | undefined {
   const { drafted } = state.sponsor!;
   for (let number = Math.max(first, drafted - outcomesPerSponsorMax); number < drafted; number += 1) {
     const id = jobIdOf(state.account, number);
@@ -55,12 +56,12 @@ export function findUnrecordedJob(state: State, first: number, consent: Digest):
 }
 
 /** Forgets an earlier job of this id. It never reached the ledger, and so has left its id free. */
-export function forgetUndrafted(own: Own<State>, id: Digest): void {
+export function forgetUndrafted(own: Own<RequesterState>, id: Digest): void {
   own.set({ ended: own.state.ended.filter(({ summary }) => summary.job !== id) });
 }
 
 /** Begins to write a post to the disk, and returns the id of its job. The job is drafted once that has succeeded. */
-export function savePost(step: Step, own: Own<State>, post: Post): Digest {
+export function savePost(step: Step, own: Own<RequesterState>, post: Post): Digest {
   const id = jobIdOf(own.state.account, post.number);
   putItem(own, id, postLabel, 0, post);
   putItem(own, id, numberLabel, 0, post.number);

@@ -1,4 +1,7 @@
-/** The operations of a requester's owner; protocols/market/posting/operations describes them. */
+/**
+ * Serves the operations by which a requester's owner uploads data, and posts, lists and cancels jobs, and gets their
+ * models. protocols/market/posting/operations.ts describes them.
+ */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { PrivateRef } from '../../../kernel/vault.ts';
@@ -14,27 +17,27 @@ import {
 import { showModel, storePiece } from '../../../protocols/market/posting/tasks.ts';
 import { askVault, serving, type Happened, type Own, type ServedOperations } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { ensureSaved, dropItems, putItem } from '../party/folders.ts';
+import { dropItems, ensureSavedIn, putItem } from '../party/folders.ts';
 import { answerCurrent } from './applications.ts';
-import { endedPrefix, endSaved } from './endings.ts';
+import { endedPrefix, finishEndSave } from './endings.ts';
 import { bySponsor, openSummary, postIn, postLabel, stopLabel } from './posts.ts';
-import { isFiledPiece, pieceLabel, planIn, planLabel, shardedSummary } from './sharded-posts.ts';
-import { numberIn, type State } from './state.ts';
+import { isFiledPiece, pieceLabel, planLabel, shardedPlanIn, shardedSummary } from './sharded-posts.ts';
+import { jobNumberIn, type RequesterState } from './state.ts';
 
 const materialsMax = 16;
 const piecesMax = 4_096;
 const applicationsMax = 16;
 
 type OfJob = { readonly job: string };
-type Piece = { readonly upload: Digest; readonly offset: number; readonly piece: PrivateRef };
+type UploadedPiece = { readonly upload: Digest; readonly offset: number; readonly piece: PrivateRef };
 
-function summariesOf(state: State): JobSummary[] {
+function summariesOf(state: RequesterState): JobSummary[] {
   const ended = state.ended.map(({ summary }) => summary);
   const open = Object.entries(state.folders).flatMap(([id, folder]) => {
     if (ended.some(({ job }) => job === id)) return [];
-    if (planIn(folder) !== undefined) return [shardedSummary(state, id)];
+    if (shardedPlanIn(folder) !== undefined) return [shardedSummary(state, id)];
 
-    const number = numberIn(state, id);
+    const number = jobNumberIn(state, id);
     const isPiece = postIn(folder)?.piece !== undefined || isFiledPiece(state, id);
     return number === undefined || isPiece ? [] : [openSummary(id, number, folder)];
   });
@@ -42,17 +45,22 @@ function summariesOf(state: State): JobSummary[] {
 }
 
 const bytesOf = (pieces: readonly BlobRef[]): number => pieces.reduce((sum, { bytes }) => sum + bytes, 0);
-const piecesOf = ({ materials }: State, digest: Digest): readonly BlobRef[] =>
+const piecesOf = ({ materials }: RequesterState, digest: Digest): readonly BlobRef[] =>
   materials.find(({ upload }) => upload === digest)?.pieces ?? [];
 
-/** A piece at any other offset changes nothing. The answer says where to go on. */
-function takePiece(step: Step, { state }: Own<State>, call: string, { upload, offset, piece }: Piece): void {
+/** Has the vault store the next piece of an upload. Any other offset is answered with the one at which to go on. */
+function takePiece(
+  step: Step,
+  { state }: Own<RequesterState>,
+  call: string,
+  { upload, offset, piece }: UploadedPiece,
+): void {
   const bytes = bytesOf(piecesOf(state, upload));
   if (offset !== bytes) return step.answer(call, { bytes });
   askVault(step, `piece ${upload} ${call}`, storePiece.call({ piece }));
 }
 
-function pieceStored(step: Step, own: Own<State>, call: string, upload: Digest, piece: BlobRef): void {
+function addUploadedPiece(step: Step, own: Own<RequesterState>, call: string, upload: Digest, piece: BlobRef): void {
   const pieces = [...piecesOf(own.state, upload), piece];
   const materials = [...own.state.materials.filter((one) => one.upload !== upload), { upload, pieces }].slice(
     -materialsMax,
@@ -65,7 +73,8 @@ function pieceStored(step: Step, own: Own<State>, call: string, upload: Digest, 
   step.answer(call, { bytes: bytesOf(pieces) });
 }
 
-function materialOf(state: State, { table, upload }: PostInput): readonly BlobRef[] | string {
+/** The blobs of the table or upload that a post names, or the reason for declining the post. */
+function materialOf(state: RequesterState, { table, upload }: PostInput): readonly BlobRef[] | string {
   const { tables = {} } = state.options;
   if (upload !== undefined && table === undefined) {
     const pieces = piecesOf(state, upload);
@@ -76,12 +85,13 @@ function materialOf(state: State, { table, upload }: PostInput): readonly BlobRe
   return `unknownTable: requesters.tables has ${Object.keys(tables).sort().join(', ') || 'no table'}`;
 }
 
-function post(step: Step, own: Own<State>, call: string, input: PostInput): void {
+/** Queues a post as an application. A repeated post gets the answer of the first. */
+function post(step: Step, own: Own<RequesterState>, call: string, input: PostInput): void {
   const { name, asked } = identifyPost(input);
   const { applications, folders, ended } = own.state;
   const waiting = applications.find((one) => one.name === name);
   const open = Object.values(folders)
-    .map((folder) => planIn(folder) ?? postIn(folder))
+    .map((folder) => shardedPlanIn(folder) ?? postIn(folder))
     .find((one) => one?.name === name);
   const earlier = waiting ?? open ?? ended.find((one) => one.summary.name === name && one.asked !== null);
   if (earlier !== undefined && earlier.asked !== asked) {
@@ -102,8 +112,8 @@ function post(step: Step, own: Own<State>, call: string, input: PostInput): void
   own.set({ applications: [...applications, { ...application, prepared: null, entries: null, job: null }] });
 }
 
-/** Declines the call unless the text means one job. */
-function jobOf(step: Step, state: State, call: string, text: string): JobSummary | undefined {
+/** Finds the one job that a name or id means. If there is none or several, it declines the call. */
+function findJobOrDecline(step: Step, state: RequesterState, call: string, text: string): JobSummary | undefined {
   const found = jobsCalled(text, summariesOf(state));
   if (found.length === 1) return found[0];
   step.decline(
@@ -113,30 +123,30 @@ function jobOf(step: Step, state: State, call: string, text: string): JobSummary
   return undefined;
 }
 
-function cancel(step: Step, own: Own<State>, call: string, { job: text }: OfJob): void {
-  const summary = jobOf(step, own.state, call, text);
+function cancel(step: Step, own: Own<RequesterState>, call: string, { job: text }: OfJob): void {
+  const summary = findJobOrDecline(step, own.state, call, text);
   if (summary === undefined) return;
   if (summary.isOpen) putItem(own, summary.job, stopLabel, 0, bySponsor);
   own.set({ cancellations: [...own.state.cancellations, { call, job: summary.job }] });
 }
 
 /** A cancellation is answered once it would outlast a restart. */
-export function answerCancellations(step: Step, own: Own<State>): void {
+export function answerCancellations(step: Step, own: Own<RequesterState>): void {
   for (const { call, job } of own.state.cancellations) {
-    if (own.state.folders[job]?.items[stopLabel] !== undefined && !ensureSaved(step, own, job, stopLabel)) continue;
+    if (own.state.folders[job]?.items[stopLabel] !== undefined && !ensureSavedIn(step, own, job, stopLabel)) continue;
     own.set({ cancellations: own.state.cancellations.filter((one) => one.call !== call) });
-    const summary = jobOf(step, own.state, call, job);
+    const summary = findJobOrDecline(step, own.state, call, job);
     if (summary !== undefined) step.answer(call, summary);
   }
 }
 
 function giveModel(
   step: Step,
-  { state }: Own<State>,
+  { state }: Own<RequesterState>,
   call: string,
   { job: text, piece }: OfJob & { readonly piece?: Digest },
 ): void {
-  const found = jobOf(step, state, call, text);
+  const found = findJobOrDecline(step, state, call, text);
   if (found === undefined) return;
   const { job, status, isOpen } = found;
   if (isOpen) return step.decline(call, `notEnded: the job is ${status}: wait for its end`);
@@ -149,17 +159,21 @@ function giveModel(
   askVault(step, `model ${job} ${call}`, showModel.call({ ...kept, call }));
 }
 
-export function vaultAnswered(step: Step, own: Own<State>, about: string, result: Value): void {
+export function finishVaultOperation(step: Step, own: Own<RequesterState>, about: string, result: Value): void {
   const [, kind, digest = '', call = ''] = /^(piece|model) (\w{64}) (.*)$/su.exec(about) ?? [];
   if (kind === undefined) return;
   if (result === null) return step.decline(call, "vaultRefused: see the requester's log");
-  if (kind === 'piece') return pieceStored(step, own, call, digest, result as BlobRef);
+  if (kind === 'piece') return addUploadedPiece(step, own, call, digest, result as BlobRef);
   step.answer(call, { ...summariesOf(own.state).find(({ job }) => job === digest), ...(result as ValueMap) });
 }
 
-export function saveEnded(step: Step, own: Own<State>, { type, key, ticket }: Happened<'saved' | 'saveFailed'>): void {
+export function finishPostSave(
+  step: Step,
+  own: Own<RequesterState>,
+  { type, key, ticket }: Happened<'saved' | 'saveFailed'>,
+): void {
   const [id = '', label = ''] = ticket.split('/');
-  if (key.startsWith(endedPrefix)) endSaved(step, own, type === 'saved');
+  if (key.startsWith(endedPrefix)) finishEndSave(step, own, type === 'saved');
   const isPost = label === postLabel || label === planLabel;
   if (isPost && own.state.applications[0]?.job === id) return answerCurrent(step, own, id, type === 'saved');
 
@@ -171,7 +185,7 @@ export function saveEnded(step: Step, own: Own<State>, { type, key, ticket }: Ha
   }
 }
 
-export const jobOperations: ServedOperations<State> = {
+export const jobOperations: ServedOperations<RequesterState> = {
   'market.upload': { definition: requesterOperations['market.upload'], serve: takePiece },
   'market.post': serving(requesterOperations['market.post'], post),
   'market.jobs': serving(requesterOperations['market.jobs'], (step, { state }, call) =>

@@ -4,12 +4,7 @@
  * A job comes from the scenario's workload, or from the node's owner by `market.post`. Both kinds are numbered in one
  * sequence, and `sponsor.drafted` on the ledger is the next number.
  *
- * The requester does not record which calls it has made. After each step, the `prepare…` functions derive the call
- * that is due (a `Wish`) from the newest proofs and the job's folder, and party/role.ts sends one call at a time. So:
- *
- * - They run again and again. Each begins the saves, tasks and reads that it lacks, and returns undefined meanwhile.
- * - What a restart could not derive again must be saved before a call depends on it.
- * - Labels of items and names of wishes (`CALL JOB`) are stored, and pinned traces have the order of commands.
+ * Labels of items and names of transactions (`CALL JOB`) are stored, and pinned traces have the order of commands.
  */
 import { isLess } from '../../../protocols/chain/ledger/amounts.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
@@ -19,12 +14,12 @@ import { jobIdOf } from '../../../protocols/market/entries.ts';
 import type { Consent } from '../../../protocols/personal-data/consent.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { ensureSaved, putItem } from '../party/folders.ts';
-import type { CaseOf } from '../party/role.ts';
-import { signing, wishOf, type Wish } from '../party/state.ts';
+import { ensureSavedIn, putItem } from '../party/folders.ts';
+import type { JobScopeOf } from '../party/role.ts';
+import { jobTransaction, signerFor, type PendingTransaction } from '../party/state.ts';
 import { createManifest, isRevokingAll, isStopping, requestConsentStatus, type ConsentStatus } from './consents.ts';
 import { postIn, postLabel, stopIn, stopLabel } from './posts.ts';
-import { isOwners, madeJobOf, numberLabel, type State } from './state.ts';
+import { ensureScenarioJob, isOwnersJob, numberLabel, type RequesterState } from './state.ts';
 
 const manifestLabel = 'manifest';
 /** Marks a job for which `funding-deferred` was observed. */
@@ -39,7 +34,7 @@ type Draft = Pick<Calls['draft'], 'number' | 'terms' | 'artifact' | 'steps' | 'r
 };
 
 /** The number of the scenario's job that is to be posted now, if there is one. */
-export function dueNumber(step: Step, state: State): number | undefined {
+export function dueNumber(step: Step, state: RequesterState): number | undefined {
   const { sponsor, arrivals, options } = state;
   if (sponsor === null || isRevokingAll(step, state)) return undefined;
   if (sponsor.jobs.length >= options.inFlight) return undefined;
@@ -48,13 +43,13 @@ export function dueNumber(step: Step, state: State): number | undefined {
 }
 
 /** Prepares the next job, and returns its `grant-consent` or `draft` once that can be sent. */
-export function preparePosting(step: Step, own: Own<State>): Wish | undefined {
+export function preparePosting(step: Step, own: Own<RequesterState>): PendingTransaction | undefined {
   const number = dueNumber(step, own.state);
   return number === undefined ? prepareOwnersJob(step, own) : prepareScenarioJob(step, own, number);
 }
 
 /** The folder of an owner's job has the whole post already, with its manifest (applications.ts). */
-function prepareOwnersJob(step: Step, own: Own<State>): Wish | undefined {
+function prepareOwnersJob(step: Step, own: Own<RequesterState>): PendingTransaction | undefined {
   const { folders, sponsor } = own.state;
   if (sponsor === null) return undefined;
   const folder = Object.values(folders).find((one) => one.job === null && postIn(one)?.number === sponsor.drafted);
@@ -71,18 +66,18 @@ function prepareOwnersJob(step: Step, own: Own<State>): Wish | undefined {
 }
 
 /** A scenario's job follows from its number, so only the number and the manifest are saved. */
-function prepareScenarioJob(step: Step, own: Own<State>, number: number): Wish | undefined {
+function prepareScenarioJob(step: Step, own: Own<RequesterState>, number: number): PendingTransaction | undefined {
   const { account, workload, parameters } = own.state;
   const id = jobIdOf(account, number);
   putItem(own, id, numberLabel, wholeJob, number);
-  const made = madeJobOf(step, own, id, number);
+  const made = ensureScenarioJob(step, own, id, number);
   if (made === undefined) return undefined; // Its task has not ended.
   const { terms, state: firstModel } = made;
 
   // The proof and the saves are under way at the same time.
   const manifest = ensureManifest(step, own, id, terms.data);
   const consent = requestConsentStatus(step, own, manifest.hash);
-  const isSaved = ensureSaved(step, own, id, numberLabel, manifestLabel);
+  const isSaved = ensureSavedIn(step, own, id, numberLabel, manifestLabel);
   if (consent === undefined || !isSaved) return undefined;
 
   // A draft expires unless it is funded, so it waits for the base fee too.
@@ -96,7 +91,7 @@ function prepareScenarioJob(step: Step, own: Own<State>, number: number): Wish |
 }
 
 /** Returns the manifest in a job's folder, which the first call puts there. */
-function ensureManifest(step: Step, own: Own<State>, id: Digest, data: Digest): Consent {
+function ensureManifest(step: Step, own: Own<RequesterState>, id: Digest, data: Digest): Consent {
   const item = own.state.folders[id]!.items[manifestLabel];
   if (item !== undefined) return item.value as Consent;
   const manifest = createManifest(step, own.state, data);
@@ -105,20 +100,26 @@ function ensureManifest(step: Step, own: Own<State>, id: Digest, data: Digest): 
 }
 
 /** A job's `grant-consent` while the ledger lacks the consent, and after that its `draft`. Changes nothing. */
-function grantOrDraft(step: Step, state: State, draft: Draft, consent: ConsentStatus): Wish {
+function grantOrDraft(step: Step, state: RequesterState, draft: Draft, consent: ConsentStatus): PendingTransaction {
   const { manifest, lifeBlocks, ...job } = draft;
   const { account: sponsor, sponsorAt, workload } = state;
-  const wishFor = (call: Call): Wish => ({
+  const transactionFor = (call: Call): PendingTransaction => ({
     name: `${call.type} ${jobIdOf(sponsor, job.number)}`,
     deadline: Infinity, // After the calls of jobs that are running.
     shownAt: Math.min(sponsorAt, consent.at),
-    sign: signing(call),
+    sign: signerFor(call),
   });
   if (consent.standing === 'unknown') {
     // The grant needs no last height, because both the manifest and the job expire.
-    return wishFor({ type: 'grant-consent', manifest, data: job.terms.data, sponsor, until: Number.MAX_SAFE_INTEGER });
+    return transactionFor({
+      type: 'grant-consent',
+      manifest,
+      data: job.terms.data,
+      sponsor,
+      until: Number.MAX_SAFE_INTEGER,
+    });
   }
-  return wishFor({
+  return transactionFor({
     type: 'draft',
     ...job,
     node: step.profile.self,
@@ -130,22 +131,22 @@ function grantOrDraft(step: Step, state: State, draft: Draft, consent: ConsentSt
 }
 
 /** Returns a drafted job's `fund` once the base fee allows it, or its `cancel` if the job is stopping. */
-export function prepareFunding(drafted: CaseOf<State>): Wish | undefined {
+export function prepareFunding(drafted: JobScopeOf<RequesterState>): PendingTransaction | undefined {
   const { step, own, job } = drafted;
   const folder = own.state.folders[job.id]!;
-  if (isStopping(step, own.state, folder)) return wishOf(drafted, { type: 'cancel', job: job.id });
+  if (isStopping(step, own.state, folder)) return jobTransaction(drafted, { type: 'cancel', job: job.id });
   // Until its sponsor's entry is proved, the requester cannot tell whether the draft is that of this post.
   if (own.state.sponsor === null && postIn(folder) !== undefined) return undefined;
   if (!checkBaseFee(step, own, job.id)) return undefined;
-  return wishOf(drafted, { type: 'fund', job: job.id, baseFeeMax: baseFeeMaxOf(own.state, job.id) });
+  return jobTransaction(drafted, { type: 'fund', job: job.id, baseFeeMax: baseFeeMaxOf(own.state, job.id) });
 }
 
 /** The highest base fee at which a job is funded: that of its owner's order, or else the scenario's. */
-const baseFeeMaxOf = ({ folders, workload }: State, id: Digest): number =>
+const baseFeeMaxOf = ({ folders, workload }: RequesterState, id: Digest): number =>
   (postIn(folders[id]!)?.order ?? workload).baseFeeMax;
 
 /** Whether the base fee is known and within a job's limit. Observes `funding-deferred` when it first is too high. */
-function checkBaseFee(step: Step, own: Own<State>, id: Digest): boolean {
+function checkBaseFee(step: Step, own: Own<RequesterState>, id: Digest): boolean {
   const { prices, folders } = own.state;
   if (prices === null) return false;
   const baseFeeMax = baseFeeMaxOf(own.state, id);
@@ -165,8 +166,8 @@ const finalRefusals = new Set(['insufficientFunds', 'stateFull', 'marketFull', '
  * Stops an owner's job whose posting the ledger has refused for good, so that it takes no tokens that arrive later.
  * Called at the end of every call; `refusal` is null if the call succeeded.
  */
-export function stopRefusedPost(own: Own<State>, wishName: string, refusal: string | null): void {
+export function stopRefusedPost(own: Own<RequesterState>, transactionName: string, refusal: string | null): void {
   if (refusal === null || !finalRefusals.has(refusal)) return;
-  const [call = '', id = ''] = wishName.split(' ');
-  if (postingCalls.has(call) && isOwners(own.state, id)) putItem(own, id, stopLabel, wholeJob, refusal);
+  const [call = '', id = ''] = transactionName.split(' ');
+  if (postingCalls.has(call) && isOwnersJob(own.state, id)) putItem(own, id, stopLabel, wholeJob, refusal);
 }

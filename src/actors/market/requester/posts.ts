@@ -1,8 +1,9 @@
 /**
- * The jobs of a requester's owner. Their numbers follow those of the scenario's jobs.
+ * The types and summaries of *posts*: the jobs that a requester's owner has asked for with `market.post`. Their numbers
+ * follow those of the scenario's jobs.
  *
- * An open one is an item of its folder, and an ended one is a record of its own. Each is written once, so a torn write
- * loses nothing that was confirmed.
+ * An open post is an item of its job's folder, and an ended one is a record of its own. Each is written once, so a torn
+ * write loses nothing that was confirmed.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -16,12 +17,12 @@ import type { Consent } from '../../../protocols/personal-data/consent.ts';
 import type { Folder } from '../party/state.ts';
 
 export const postLabel = 'post';
-/** Its value is the reason for which the job is to end. */
+/** The item that makes a job end early. Its value is the reason. */
 export const stopLabel = 'stop';
 export const bySponsor = 'bySponsor';
 
 /** What a job is drafted and funded with. */
-export type Order = {
+export type JobOrder = {
   readonly manifest: Consent;
   readonly reward: number;
   readonly baseFeeMax: number;
@@ -29,19 +30,20 @@ export type Order = {
   readonly quote: Quote;
 };
 
-/** `order` is null for a job that the ledger had already. */
+/** The record of an open post. `order` is null if the ledger had the job already, and only its post was lost. */
 export type Post = Prepared & {
   readonly name: string;
   /** The digest of the input that asked for it. */
   readonly asked: Digest;
   readonly number: number;
   readonly consent: Digest;
-  readonly order: Order | null;
+  readonly order: JobOrder | null;
   /** Set for a piece of the sharded job `of`. Its name and quote are then that job's. */
   readonly piece?: { readonly of: Digest; readonly place: Place };
 };
 
-export type Ended = {
+/** The record of a job that has ended. */
+export type EndedJob = {
   readonly summary: JobSummary;
   readonly asked: Digest | null;
   readonly model: KeptModel | null;
@@ -50,29 +52,29 @@ export type Ended = {
 };
 
 /** A post that is not on the disk yet. `calls` wait for it, and the last of them came at `calledAt`. */
-export type Application = Pick<Post, 'name' | 'asked'> & {
+export type PostApplication = Pick<Post, 'name' | 'asked'> & {
   readonly input: PostInput;
   readonly pieces: readonly BlobRef[];
   readonly calls: readonly string[];
   readonly calledAt: Micros;
   readonly prepared: Prepared | 'underWay' | null;
-  /** By key, the entries by which it is judged; null before its turn. */
+  /** The proved entries of the ledger by which the post is judged, by key; null before its turn. */
   readonly entries: ValueMap | null;
-  /** Set once it is being saved. */
+  /** The id of its job, once the post is being saved. */
   readonly job: Digest | null;
 };
 
 export type Posts = {
   /** What `market.upload` has brought, oldest first. */
   readonly materials: readonly { readonly upload: Digest; readonly pieces: readonly BlobRef[] }[];
-  /** Only the first is worked on. */
-  readonly applications: readonly Application[];
-  /** Calls that wait for the disk. */
+  /** Oldest first. The requester works only on the first. */
+  readonly applications: readonly PostApplication[];
+  /** Calls of `market.cancel` that wait for a save. */
   readonly cancellations: readonly { readonly call: string; readonly job: Digest }[];
   /** The ended job whose record is being written, and the status period in which such a write last failed. */
-  readonly filing: Ended | null;
+  readonly filing: EndedJob | null;
   readonly filingFailedIn: number;
-  readonly ended: readonly Ended[];
+  readonly ended: readonly EndedJob[];
 };
 
 export const noPosts: Posts = {

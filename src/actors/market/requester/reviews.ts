@@ -1,4 +1,7 @@
-/** What a requester does with a revealed result, and with a job that has ended. */
+/**
+ * How a requester reviews a revealed result: it approves the result, disputes it, or demands its delivery through the
+ * ledger. The end of the file concludes the scenario's jobs; endings.ts concludes posts.
+ */
 import { uniform } from '../../../kernel/draws.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
@@ -8,15 +11,24 @@ import { accuracyTask, appendTask } from '../../../protocols/market/exchange/tas
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { repeatedLease } from '../party/disputing.ts';
-import { bundleLabel, fetchedState } from '../party/exchange.ts';
-import { decided, dropFolder, itemOf, keeps, made, putState, stateLabel, stateOf } from '../party/folders.ts';
-import type { CaseOf } from '../party/role.ts';
-import { wishOf, type Wish } from '../party/state.ts';
+import { ensureLeaseRepeated } from '../party/disputing.ts';
+import { bundleLabel, fetchState } from '../party/exchange.ts';
+import {
+  decideOnce,
+  dropFolder,
+  ensureComputed,
+  ensureSaved,
+  heldStateOf,
+  itemOf,
+  putState,
+  stateLabel,
+} from '../party/folders.ts';
+import type { JobScopeOf } from '../party/role.ts';
+import { jobTransaction, type PendingTransaction } from '../party/state.ts';
 import { modelPrefix, modelsKept, rememberConcluded } from './endings.ts';
-import { numberLabel, type State } from './state.ts';
+import { numberLabel, type RequesterState } from './state.ts';
 
-type At = CaseOf<State>;
+type At = JobScopeOf<RequesterState>;
 
 export const partLabel = (part: number): string => `part ${part}`;
 
@@ -27,96 +39,89 @@ export function nextPartIn(at: At): number | undefined {
   return Array.from({ length: parts }, (_, part) => part).find((part) => itemOf(at, partLabel(part)) === undefined);
 }
 
-/** A later dispute erases the parts, so it reads each as soon as it has the one before. */
+/**
+ * Reads a result that the worker has uploaded to the ledger, and joins its parts. A later dispute erases the parts, so
+ * each is read as soon as the one before has come.
+ */
 function readDelivery(at: At): void {
   const next = nextPartIn(at);
   if (next !== undefined) return read(at.step, witnessKey(at.job.id, next));
-  let head: BlobRef | null | undefined = null;
-  for (let part = 0; head !== undefined && itemOf(at, partLabel(part)) !== undefined; part += 1) {
-    head = made(at, `joined ${part}`, appendTask, {
-      head,
-      chunks: itemOf<readonly Uint8Array[]>(at, partLabel(part))!,
-    });
+  let head: BlobRef | null = null;
+  for (let part = 0; itemOf(at, partLabel(part)) !== undefined; part += 1) {
+    const chunks = itemOf<readonly Uint8Array[]>(at, partLabel(part))!;
+    const joined: BlobRef | undefined = ensureComputed(at, `joined ${part}`, appendTask, { head, chunks });
+    if (joined === undefined) return;
+    head = joined;
   }
   if (head?.blob === at.job.lease!.result) putState(at, head);
 }
 
-/** Undefined until it has trained the lease itself. */
-function isTrueResult(at: At): boolean | undefined {
-  const {
-    step,
-    job: { id, holder, lease },
-  } = at;
+/** Trains the lease again, and compares the outcome with the revealed result. */
+function verifyResult(at: At): 'sound' | 'wrong' | 'pending' {
+  const { id, holder, lease } = at.job;
   const bundle = itemOf<BlobRef>(at, bundleLabel);
-  const state = fetchedState(at, lease!.artifact, [lease!.node, holder]);
-  const result = bundle && state && repeatedLease(at, bundle, state)?.at(-1);
-  if (result === undefined) return undefined;
+  const state = fetchState(at, lease!.artifact, [lease!.node, holder]);
+  const result = bundle && state && ensureLeaseRepeated(at, bundle, state)?.at(-1);
+  if (result === undefined) return 'pending';
   putState(at, result);
-  return decided(at, 'repeated', () => {
+  const isConfirmed = decideOnce(at, 'repeated', () => {
     const isSound = result.blob === lease!.result;
-    step.observe('lease-checked', { job: id, lease: lease!.number, by: 'repetition', isSound });
+    at.step.observe('lease-checked', { job: id, lease: lease!.number, by: 'repetition', isSound });
     return isSound;
   });
+  return isConfirmed ? 'sound' : 'wrong';
 }
 
-/** It demands the result when half of the time for a review is left. */
-function demandOf(at: At): Wish | undefined {
-  const {
-    step,
-    job: { id: job, deadline, lease },
-    own: {
-      state: { parameters },
-    },
-  } = at;
-  if (lease!.review.includes('demanded')) return void readDelivery(at);
+/** Demands a result that the worker has not given, once half of the time for the review has passed. */
+function prepareDemand(at: At): PendingTransaction | undefined {
+  const { step } = at;
+  const { id: job, deadline, lease } = at.job;
+  const { parameters } = at.own.state;
+  if (lease!.review.includes('demanded')) {
+    readDelivery(at);
+    return undefined;
+  }
   if (2 * (deadline - step.height) > parameters.reviewBlocks) return undefined;
-  decided(at, 'demanded', () => {
+  decideOnce(at, 'demanded', () => {
     step.observe('result-demanded', { job, lease: lease!.number });
     return true;
   });
-  return wishOf(at, { type: 'dispute', job, lease: lease!.number, about: 'delivery' });
+  return jobTransaction(at, { type: 'dispute', job, lease: lease!.number, about: 'delivery' });
 }
 
-/**
- * It approves only a result that is on its disk. A step keeps the size of the state, so a result of another size is
- * false.
- */
-export function reviewOf(at: At): Wish | undefined {
-  const {
-    step,
-    job: { id: job, lease },
-    own: {
-      state: { player, workload, parameters },
-    },
-  } = at;
+/** Returns the approval, dispute or demand of a revealed result. Only a result that is on the disk is approved. */
+export function prepareReview(at: At): PendingTransaction | undefined {
+  const { step } = at;
+  const { id: job, lease } = at.job;
+  const { player, workload, parameters } = at.own.state;
   const { number, review, result: digest, artifact, node } = lease!;
-  const rechecks = decided(at, 'rechecks', () => uniform(step.dice, `recheck ${job}`) < workload.recheck);
+  const rechecks = decideOnce(at, 'rechecks', () => uniform(step.dice, `recheck ${job}`) < workload.recheck);
   const response = sponsorResponseOf(player, lease!, rechecks, parameters);
   if (response === 'ignore') return undefined;
-  const result = fetchedState(at, digest!, [node]);
-  const before = stateOf(at, artifact);
-  const isOdd = result !== undefined && before !== undefined && result.bytes !== before.bytes;
-  if (!review.includes('disputed') && (response !== 'confirm' || isOdd)) {
-    const isSound = response === 'dispute' && before !== undefined ? false : isTrueResult(at);
-    if (isSound === undefined) return undefined;
-    if (!isSound) {
-      return keeps(at, stateLabel(artifact))
-        ? wishOf(at, { type: 'dispute', job, lease: number, about: 'lease' })
-        : undefined;
+  const result = fetchState(at, digest!, [node]);
+  const before = heldStateOf(at, artifact);
+  // Training keeps the size of the state, so a result of another size is always checked.
+  const hasOtherSize = result !== undefined && before !== undefined && result.bytes !== before.bytes;
+  if (!review.includes('disputed') && (response !== 'confirm' || hasOtherSize)) {
+    const verdict = response === 'dispute' && before !== undefined ? 'wrong' : verifyResult(at);
+    if (verdict === 'pending') return undefined;
+    if (verdict === 'wrong') {
+      if (!ensureSaved(at, stateLabel(artifact))) return undefined;
+      return jobTransaction(at, { type: 'dispute', job, lease: number, about: 'lease' });
     }
   }
   if (!approves(player)) return undefined;
-  if (stateOf(at, digest!) === undefined) return demandOf(at);
-  return keeps(at, stateLabel(digest!)) ? wishOf(at, { type: 'approve', job, lease: number }) : undefined;
+  if (heldStateOf(at, digest!) === undefined) return prepareDemand(at);
+  return ensureSaved(at, stateLabel(digest!)) ? jobTransaction(at, { type: 'approve', job, lease: number }) : undefined;
 }
 
 /**
- * `job` is null if the ledger deleted the entry before the requester saw its end. After a crash it may conclude a job
- * again.
+ * Saves the model of a scenario's job, and drops its folder. After a crash this may happen again. `job` is null if the
+ * ledger deleted the entry before the requester saw the job's end.
  */
-export function conclude(
+export function concludeScenarioJob(
   step: Step,
-  own: Own<State>,
+  own: Own<RequesterState>,
   id: Digest,
   job: MarketJob | null,
   state: BlobRef | undefined,
@@ -131,16 +136,16 @@ export function conclude(
   dropFolder(step, own, id);
 }
 
-/** It waits for the last model as long as the ledger has the job. */
+/** Fetches and measures the final model, and then concludes the job. It waits as long as the ledger has the job. */
 export function concludeEnded(at: At): void {
   const { step, own, job } = at;
-  const state = fetchedState(at, job.artifact, [job.holder]);
+  const state = fetchState(at, job.artifact, [job.holder]);
   const { test } = own.state.options;
   if (state === undefined) return;
   if (job.status === 'settled' && test !== null) {
-    const accuracy = made(at, 'accuracy', accuracyTask, { state, test });
+    const accuracy = ensureComputed(at, 'accuracy', accuracyTask, { state, test });
     if (accuracy === undefined) return;
     step.observe('job-evaluated', { job: job.id, state: state.blob, accuracy });
   }
-  conclude(step, own, job.id, job, state);
+  concludeScenarioJob(step, own, job.id, job, state);
 }

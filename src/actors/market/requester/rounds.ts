@@ -11,22 +11,30 @@ import { placesIn, placesOf, stepsOfPiece, type Place } from '../../../protocols
 import { payOf } from '../../../protocols/market/pricing/prices.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { dropItems, madeIn, putItem, saveItems } from '../party/folders.ts';
+import { dropItems, ensureComputedIn, putItem, saveItems } from '../party/folders.ts';
 import { isRevokingAll } from './consents.ts';
-import { addResult, conclude, concludeUndrafted, evaluateEnd, mayFile, saveEnd } from './endings.ts';
+import {
+  addResult,
+  concludePost,
+  concludeUndrafted,
+  evaluateEnd,
+  maySaveEnd,
+  saveEnd,
+  type ModelProgress,
+} from './endings.ts';
 import { findLostJob, findUnrecordedJob, isPosting, savePost } from './new-posts.ts';
 import { stopIn, stopLabel } from './posts.ts';
 import {
   isFiledPiece,
   isVacant,
-  piecesOf,
-  planIn,
+  postedPiecesOf,
+  shardedPlanIn,
   shardedSummary,
   wasNeverFunded,
-  type Piece,
-  type Plan,
+  type PostedPiece,
+  type ShardedPlan,
 } from './sharded-posts.ts';
-import type { State } from './state.ts';
+import type { RequesterState } from './state.ts';
 
 /** A job ends when this many of its drafts have expired, as they do under a base fee that stays too high. */
 const expiredDraftsMax = 16;
@@ -35,27 +43,27 @@ const noMean = 'noMean';
 /** One sharded job during a step. */
 type At = {
   readonly step: Step;
-  readonly own: Own<State>;
+  readonly own: Own<RequesterState>;
   readonly id: Digest;
-  readonly plan: Plan;
-  readonly pieces: readonly Piece[];
+  readonly plan: ShardedPlan;
+  readonly pieces: readonly PostedPiece[];
 };
 
-const isSettled = ({ summary, state }: Piece): boolean => summary.status === 'settled' && state !== null;
-const hasFailed = (piece: Piece): boolean => !piece.summary.isOpen && !isSettled(piece) && !wasNeverFunded(piece);
+const isSettled = ({ summary, state }: PostedPiece): boolean => summary.status === 'settled' && state !== null;
+const hasFailed = (piece: PostedPiece): boolean => !piece.summary.isOpen && !isSettled(piece) && !wasNeverFunded(piece);
 
-const resultsOf = ({ pieces }: At, round: number): Piece[] =>
+const resultsOf = ({ pieces }: At, round: number): PostedPiece[] =>
   pieces.filter((piece) => piece.round === round && piece.state !== null);
 
-/** The mean of a round whose pieces have ended. Undefined while it is computed, and null if there is none. */
-function averageRound(at: At, round: number): BlobRef | null | undefined {
+/** Computes the mean of a round whose pieces have ended. It is unavailable if that task has failed. */
+function averageRound(at: At, round: number): ModelProgress {
   const { step, own, id, plan } = at;
   const results = resultsOf(at, round);
   const states = results.map(({ state }) => state!);
   const label = `mean ${round}`;
-  const mean = madeIn(step, own, { job: id, label, era: 0 }, averageTask, { states }) ?? undefined;
+  const mean = ensureComputedIn(step, own, { job: id, label, era: 0 }, averageTask, { states }) ?? undefined;
   const { items } = own.state.folders[id]!;
-  if (mean === undefined) return label in items ? null : undefined;
+  if (mean === undefined) return { kind: label in items ? 'unavailable' : 'pending' };
 
   // The last round of a stopped job may lack pieces.
   if (!(stopLabel in items) && !(`observed ${label}` in items)) {
@@ -69,18 +77,18 @@ function averageRound(at: At, round: number): BlobRef | null | undefined {
       state: mean.blob,
     });
   }
-  return mean;
+  return { kind: 'ready', state: mean };
 }
 
 /** The rewards of all pieces add up to the job's. */
-function rewardOfPiece({ sharding, order, steps }: Plan, place: Place): number {
+function rewardOfPiece({ sharding, order, steps }: ShardedPlan, place: Place): number {
   const earlier = placesOf(sharding).slice(0, place.round * sharding.shards + place.shard);
   const first = earlier.reduce((sum, one) => sum + stepsOfPiece(sharding, one), 0);
   return tokensOf(payOf({ reward: order.reward, steps }, { first, steps: stepsOfPiece(sharding, place) }));
 }
 
 /** Whether the ledger has room for the requester's next job, and the proof of its number is not outdated. */
-function mayTakeNumber(state: State): boolean {
+function mayTakeNumber(state: RequesterState): boolean {
   const { drafted, jobs } = state.sponsor!;
   const next = jobIdOf(state.account, drafted);
   const isProofFresh = state.sponsorAt >= state.endedAt && !(next in state.folders) && !isFiledPiece(state, next);
@@ -91,8 +99,8 @@ function postPiece({ step, own, id, plan }: At, place: Place, state: BlobRef): v
   const { name, asked, bundle, terms, sharding } = plan;
   const label = `cut ${place.round} ${place.shard}`;
   const input = { bundle, stepGas: terms.stepGas, sharding, place };
-  const cut = madeIn(step, own, { job: id, label, era: 0 }, cutPieceTask, input);
-  if (cut === undefined || isPosting(own.state) || !mayFile(step, own.state)) return;
+  const cut = ensureComputedIn(step, own, { job: id, label, era: 0 }, cutPieceTask, input);
+  if (cut === undefined || isPosting(own.state) || !maySaveEnd(step, own.state)) return;
 
   const steps = stepsOfPiece(sharding, place);
   const piece = { ...cut, state, steps, dense: null, name, asked, piece: { of: id, place } };
@@ -113,9 +121,10 @@ function fillRound(at: At, round: number): void {
   const place = placesIn(plan.sharding, round).find((one) => isVacant(pieces, one));
   if (place === undefined) return;
 
-  const state = round === 0 ? plan.state : averageRound(at, round - 1);
-  if (state === null) putItem(own, id, stopLabel, 0, noMean);
-  else if (state !== undefined) postPiece(at, place, state);
+  if (round === 0) return postPiece(at, place, plan.state);
+  const mean = averageRound(at, round - 1);
+  if (mean.kind === 'unavailable') putItem(own, id, stopLabel, 0, noMean);
+  if (mean.kind === 'ready') postPiece(at, place, mean.state);
 }
 
 /** Why the job cannot go on, apart from its owner's cancellation. */
@@ -147,12 +156,13 @@ function endStatusOf({ own, id, plan, pieces }: At, hasModel: boolean): Pick<Job
 function endJob(at: At): void {
   const { step, own, id, plan, pieces } = at;
   if (pieces.length === 0) return concludeUndrafted(step, own, shardedSummary(own.state, id));
-  if (!mayFile(step, own.state)) return;
+  if (!maySaveEnd(step, own.state)) return;
 
   const round = pieces.findLast(({ state }) => state !== null)?.round;
-  const state = round === undefined ? null : averageRound(at, round);
-  if (state === undefined) return;
+  const mean: ModelProgress = round === undefined ? { kind: 'unavailable' } : averageRound(at, round);
+  if (mean.kind === 'pending') return;
 
+  const state = mean.kind === 'ready' ? mean.state : null;
   const averaged = state === null ? [] : resultsOf(at, round!);
   const summary = {
     ...shardedSummary(own.state, id, averaged),
@@ -179,13 +189,13 @@ function stopJob(at: At, reason: string): void {
 }
 
 /** Does what is due in the sharded job `id`. */
-export function advanceShardedJob(step: Step, own: Own<State>, id: Digest): void {
+export function advanceShardedJob(step: Step, own: Own<RequesterState>, id: Digest): void {
   const { sponsor, applications, ended, folders } = own.state;
   if (sponsor === null || applications[0]?.job === id) return;
   const filed = ended.find(({ summary }) => summary.job === id);
-  if (filed !== undefined) return conclude(step, own, filed);
+  if (filed !== undefined) return concludePost(step, own, filed);
 
-  const at = { step, own, id, plan: planIn(folders[id])!, pieces: piecesOf(own.state, id) };
+  const at = { step, own, id, plan: shardedPlanIn(folders[id])!, pieces: postedPiecesOf(own.state, id) };
   const reason = stopIn(folders[id]!) ?? findStopReason(at);
   if (reason !== undefined) return stopJob(at, reason);
 

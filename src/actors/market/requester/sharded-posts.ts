@@ -1,8 +1,9 @@
 /**
- * What a requester records of a job on several providers; protocols/market/posting/shards has the method.
+ * The records of a sharded job, which several providers train at once; protocols/market/posting/shards.ts has the
+ * method.
  *
- * The ledger knows only the pieces, and each open one has the folder of an ordinary post. The job itself has a folder
- * with its plan, and with the end of each piece. Its progress follows from those.
+ * A *piece* is one shard in one round. The ledger knows only the pieces, and each open piece has the folder of an
+ * ordinary post. The job's own folder holds its plan and the end of each piece, and its progress follows from those.
  */
 import { toBigInt, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -15,24 +16,27 @@ import type { Prepared } from '../../../protocols/market/posting/tasks.ts';
 import type { LeaseShare } from '../../../protocols/market/result/job-result.ts';
 import type { Consent } from '../../../protocols/personal-data/consent.ts';
 import type { Folder } from '../party/state.ts';
-import { blankSummary, openSummary, postIn, stopIn, type Order, type Post } from './posts.ts';
-import type { State } from './state.ts';
+import { blankSummary, openSummary, postIn, stopIn, type JobOrder, type Post } from './posts.ts';
+import type { RequesterState } from './state.ts';
 
 export const planLabel = 'plan';
-/** A folder is erased in the order of its labels. This one sorts after the plan's, so no plan outlives an end. */
+/**
+ * The item with the end of a piece. Items are erased in the order of their labels, and this one sorts after `plan`. So
+ * a crash never leaves a plan that lacks the ends of its pieces.
+ */
 export const pieceLabel = (piece: Digest): string => `result ${piece}`;
 
 /** The post of a sharded job. `number` is that of the requester's next ledger job at the time. */
-export type Plan = Prepared &
+export type ShardedPlan = Prepared &
   Pick<Post, 'name' | 'asked' | 'number'> & {
     readonly sharding: Sharding;
     /** One for each shard, for all its rounds. */
     readonly manifests: readonly Consent[];
-    readonly order: Omit<Order, 'manifest'>;
+    readonly order: Omit<JobOrder, 'manifest'>;
   };
 
 /** A piece that has been posted. `state` is its last one, and is null unless it was funded and has ended. */
-export type Piece = Place & {
+export type PostedPiece = Place & {
   readonly summary: JobSummary;
   readonly state: BlobRef | null;
   readonly leases?: readonly LeaseShare[];
@@ -41,37 +45,37 @@ export type Piece = Place & {
 export const shardedIdOf = (account: string, name: string, asked: Digest): Digest =>
   digestOf('market-sharded-job', [account, name, asked]);
 
-export const planIn = (folder: Folder | undefined): Plan | undefined =>
-  folder?.items[planLabel]?.value as Plan | undefined;
+export const shardedPlanIn = (folder: Folder | undefined): ShardedPlan | undefined =>
+  folder?.items[planLabel]?.value as ShardedPlan | undefined;
 
 /** The open sharded jobs. */
-export const shardedIds = ({ folders }: State): Digest[] =>
+export const shardedIds = ({ folders }: RequesterState): Digest[] =>
   Object.keys(folders)
-    .filter((id) => planIn(folders[id]) !== undefined)
+    .filter((id) => shardedPlanIn(folders[id]) !== undefined)
     .sort();
 
 /** Whether the disk has the end of this ledger job as that of a piece. */
-export function isFiledPiece({ folders, ended }: State, id: Digest): boolean {
+export function isFiledPiece({ folders, ended }: RequesterState, id: Digest): boolean {
   const label = pieceLabel(id);
   if (Object.values(folders).some(({ items }) => items[label]?.isSaved === true)) return true;
   return ended.some(({ summary }) => summary.sharding?.pieces.some(({ job }) => job === id));
 }
 
 /** Whether a folder without a post is that of a piece, which its sharded job will take up again. */
-export function isLostPiece({ folders }: State, folder: Folder): boolean {
+export function isLostPiece({ folders }: RequesterState, folder: Folder): boolean {
   if (postIn(folder) !== undefined) return false;
-  const manifests = Object.values(folders).flatMap((one) => planIn(one)?.manifests ?? []);
+  const manifests = Object.values(folders).flatMap((one) => shardedPlanIn(one)?.manifests ?? []);
   return manifests.some(({ hash }) => hash === folder.job?.consent);
 }
 
 /** The pieces of an open sharded job, oldest first. One counts as open until its end is on the disk. */
-export function piecesOf({ folders }: State, id: Digest): Piece[] {
+export function postedPiecesOf({ folders }: RequesterState, id: Digest): PostedPiece[] {
   const { items } = folders[id]!;
   const ended = Object.entries(items)
     .filter(([label, { isSaved }]) => isSaved && label.startsWith(pieceLabel('')))
-    .map(([, { value }]) => value as Piece);
+    .map(([, { value }]) => value as PostedPiece);
 
-  const open = Object.entries(folders).flatMap(([job, folder]): Piece[] => {
+  const open = Object.entries(folders).flatMap(([job, folder]): PostedPiece[] => {
     const post = postIn(folder);
     if (post?.piece?.of !== id || items[pieceLabel(job)]?.isSaved === true) return [];
     return [{ ...post.piece.place, summary: openSummary(job, post.number, folder), state: null }];
@@ -80,21 +84,21 @@ export function piecesOf({ folders }: State, id: Digest): Piece[] {
 }
 
 /** Whether a piece ended as a draft, as it does while the requester is away. It has then cost only a fee. */
-export const wasNeverFunded = ({ summary, state }: Piece): boolean =>
+export const wasNeverFunded = ({ summary, state }: PostedPiece): boolean =>
   !summary.isOpen && state === null && (summary.done ?? 0) === 0;
 
 /** Whether the piece of a place has yet to be posted. */
-export const isVacant = (pieces: readonly Piece[], { round, shard }: Place): boolean =>
+export const isVacant = (pieces: readonly PostedPiece[], { round, shard }: Place): boolean =>
   pieces.every((piece) => piece.round !== round || piece.shard !== shard || wasNeverFunded(piece));
 
 /** The tokens that open sharded jobs need for the pieces that they have yet to post. */
-export function reservedTokens(state: State): bigint {
+export function reservedTokens(state: RequesterState): bigint {
   let reserved = 0n;
   for (const id of shardedIds(state)) {
     if (stopIn(state.folders[id]!) !== undefined) continue;
 
-    const { sharding, order } = planIn(state.folders[id])!;
-    const pieces = piecesOf(state, id);
+    const { sharding, order } = shardedPlanIn(state.folders[id])!;
+    const pieces = postedPiecesOf(state, id);
     const vacant = placesOf(sharding).filter((place) => isVacant(pieces, place));
     const steps = vacant.reduce((sum, place) => sum + stepsOfPiece(sharding, place), 0);
     reserved += toBigInt(shareOf(plus(order.quote.escrow, order.quote.burned), steps, sharding.steps));
@@ -104,18 +108,18 @@ export function reservedTokens(state: State): bigint {
 
 const leaseStatuses: ReadonlySet<string> = new Set(['assigned', 'committed', 'revealed', 'disputed', 'resolved']);
 
-/** That of the oldest piece with a lease. Without one, the job is `funded` from its first funded piece on. */
-function openStatusOf(pieces: readonly Piece[]): string {
+/** The status of the oldest piece with a lease. Without one, the job is `funded` from its first funded piece on. */
+function openStatusOf(pieces: readonly PostedPiece[]): string {
   const statuses = pieces.map(({ summary }) => summary.status);
   const hasBegun = pieces.some(({ summary, state }) => summary.status === 'funded' || state !== null || summary.done);
   return statuses.find((status) => leaseStatuses.has(status)) ?? (hasBegun ? 'funded' : 'posting');
 }
 
-/** An open sharded job as one job. `averaged` are the pieces of which its model is the mean. */
-export function shardedSummary(state: State, id: Digest, averaged: readonly Piece[] = []): JobSummary {
+/** Summarizes an open sharded job as if it were one job. Its model is the mean of the pieces in `averaged`. */
+export function shardedSummary(state: RequesterState, id: Digest, averaged: readonly PostedPiece[] = []): JobSummary {
   const folder = state.folders[id]!;
-  const { name, number, steps, order, sharding } = planIn(folder)!;
-  const pieces = piecesOf(state, id);
+  const { name, number, steps, order, sharding } = shardedPlanIn(folder)!;
+  const pieces = postedPiecesOf(state, id);
   const reason = stopIn(folder) ?? null;
   return {
     ...blankSummary(id, pieces[0]?.summary.number ?? number),

@@ -1,4 +1,7 @@
-/** Which providers' steps are in a job's model. The ledger forgets ended leases, so the requester notes those it sees. */
+/**
+ * Finds which providers' steps are in a job's model. The ledger forgets ended leases, so the requester saves each lease
+ * that it sees.
+ */
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { Lease, MarketJob } from '../../../protocols/market/entries.ts';
 import type { LeaseShare } from '../../../protocols/market/result/job-result.ts';
@@ -6,7 +9,7 @@ import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { putItem, saveItems } from '../party/folders.ts';
 import type { Folder } from '../party/state.ts';
-import type { State } from './state.ts';
+import type { RequesterState } from './state.ts';
 
 const leasePrefix = 'seen lease ';
 /** The providers of a job's later leases stay unknown. */
@@ -16,7 +19,7 @@ const notedLeasesMax = 128;
 type SeenLease = Pick<Lease, 'number' | 'node' | 'first' | 'steps'> & Pick<MarketJob, 'holder'>;
 
 /** Saves the running lease of a job, under `requesters.result: full`. */
-export function noteLease(step: Step, own: Own<State>, id: Digest): void {
+export function noteLease(step: Step, own: Own<RequesterState>, id: Digest): void {
   const { job } = own.state.folders[id]!;
   if (own.state.options.result !== 'full' || !job?.lease || job.lease.number > notedLeasesMax) return;
   const { number, node, first, steps } = job.lease;
@@ -32,7 +35,8 @@ export function noteLease(step: Step, own: Own<State>, id: Digest): void {
 
 /**
  * The leases of a job that has ended with `done` steps, the last one first. A lease counts if the job went on from the
- * state that it made. It has 0 steps if these were trained again, and is left out if the requester missed what followed.
+ * state that it made. It has 0 steps if these were trained again, and is left out if the requester missed what
+ * followed.
  */
 export function listShares({ items, job }: Folder, done: number): LeaseShare[] {
   const seen = Object.entries(items)

@@ -1,4 +1,6 @@
-/** The state of a requester. A job of the scenario follows from its number, so it can make the same bytes again. */
+/**
+ * The state of a requester. A scenario's job follows from its number, so its data and first model need not be saved.
+ */
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { Prices, Sponsor } from '../../../protocols/market/entries.ts';
 import type { RequesterOptions } from '../../../protocols/market/exchange/options.ts';
@@ -6,24 +8,24 @@ import { makeJobTask, type MadeJob } from '../../../protocols/market/exchange/ta
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { bundleLabel } from '../party/exchange.ts';
-import { madeIn, putItem, stateLabel } from '../party/folders.ts';
-import type { Party } from '../party/state.ts';
+import { ensureComputedIn, putItem, stateLabel } from '../party/folders.ts';
+import type { PartyState } from '../party/state.ts';
 import type { Posts } from './posts.ts';
 
-export type State = Party &
+export type RequesterState = PartyState &
   Posts & {
     readonly options: RequesterOptions;
-    /** Its place among the requesters, and their number. */
+    /** This requester's place among all requesters, and how many there are. */
     readonly index: number;
     readonly requesters: number;
-    /** The height from which it posts each of its jobs. */
+    /** For each of the scenario's jobs, the height from which it is posted. */
     readonly arrivals: readonly number[];
-    /** Null until a proof shows them, at these heights. */
+    /** The requester's entry and the market's prices, each with the height of its proof; null before the first. */
     readonly sponsor: Sponsor | null;
     readonly sponsorAt: number;
     readonly prices: Prices | null;
     readonly pricesAt: number;
-    /** The consents of its next job and, once it revokes, of its open ones. */
+    /** The consent of the next job, and those of open jobs that are being revoked. */
     readonly consents: {
       readonly [hash: Digest]: { readonly standing: 'unknown' | 'granted' | 'revoked'; readonly at: number };
     };
@@ -32,14 +34,20 @@ export type State = Party &
 
 export const numberLabel = 'number';
 
-export const numberIn = ({ folders }: State, id: Digest): number | undefined =>
+export const jobNumberIn = ({ folders }: RequesterState, id: Digest): number | undefined =>
   folders[id]?.items[numberLabel]?.value as number | undefined;
 
-/** Whether a job came by `market.post`. */
-export const isOwners = (state: State, id: Digest): boolean => (numberIn(state, id) ?? -1) >= state.arrivals.length;
+/** Whether the node's owner posted a job with `market.post`. The other jobs are the scenario's. */
+export const isOwnersJob = (state: RequesterState, id: Digest): boolean =>
+  (jobNumberIn(state, id) ?? -1) >= state.arrivals.length;
 
-/** Puts the bundle and the first model into the folder. */
-export function madeJobOf(step: Step, own: Own<State>, id: Digest, number: number): MadeJob | undefined {
+/** Computes a scenario's job, and then puts its bundle and its first model into the folder. */
+export function ensureScenarioJob(
+  step: Step,
+  own: Own<RequesterState>,
+  id: Digest,
+  number: number,
+): MadeJob | undefined {
   const {
     options: { seed, batch, hidden, rate, train },
     workload: { kind, steps, stepGas },
@@ -47,7 +55,7 @@ export function madeJobOf(step: Step, own: Own<State>, id: Digest, number: numbe
     requesters,
   } = own.state;
   const recipe = { kind, steps, stepGas, batch, hidden, rate, train, seed: seed + number * requesters + index };
-  const job = madeIn(step, own, { job: id, label: 'made', era: 0 }, makeJobTask, recipe);
+  const job = ensureComputedIn(step, own, { job: id, label: 'made', era: 0 }, makeJobTask, recipe);
   if (job === undefined) return undefined;
   putItem(own, id, bundleLabel, 0, job.bundle);
   putItem(own, id, stateLabel(job.state.blob), 0, job.state);
