@@ -95,6 +95,9 @@ export function moduleBehind({ forwarder, module, aliases }: FormerPath): string
 const privateMoves: ReadonlyMap<string, string> = new Map([
   // The files of the framework have left this folder and `protocols`. A system's module is still found at its old place.
   ['actors', 'authoring/actors'],
+  ['actors/learning/aggregator/reseating', 'actors/learning/aggregator/committee-members'],
+  ['actors/learning/aggregator/site-errands', 'actors/learning/aggregator/site-requests'],
+  ['actors/learning/aggregator/waiting', 'actors/learning/aggregator/describe-wait'],
   ['capture', 'apps/tunnels/capture'],
   ['cli/capture', 'apps/tunnels/cli/capture'],
   ['cli/chain', 'apps/chain/cli'],

@@ -1,4 +1,13 @@
-/** The aggregator: a member of the committee that commits one model per round. */
+/**
+ * The aggregator of federated learning. Aggregators form a Raft committee, which commits one model per round.
+ *
+ * Each member *serves* some of the workers. It sends them the model of the open round, and combines their updates into
+ * its *part*. The leader merges the parts of all members and proposes the new model. The other members recompute that
+ * model from the leader's *evidence* before they acknowledge it. What has been committed is the *ledger*.
+ *
+ * Read aggregator/chart.ts first: it has the states, and says which file has the code of each. aggregator/context.ts
+ * has the data, and aggregator/step.ts shows how to add a message.
+ */
 import { defineRole } from '../../authoring/actors/define.ts';
 import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';
 import { leaderActs } from '../../protocols/learning/private-training/leader-acts.ts';
@@ -10,9 +19,9 @@ import { workSharingProtocol } from '../../protocols/learning/work-sharing/proto
 import { raftRecovery } from '../../protocols/raft/recovery.ts';
 import { seatPoints } from '../raft/seat.ts';
 import { aggregatorAgreements, aggregatorChart } from './aggregator/chart.ts';
+import { committeeViewOf } from './aggregator/committee-members.ts';
 import type { AggregatorContext } from './aggregator/context.ts';
-import { committeeViewOf } from './aggregator/reseating.ts';
-import { describeAggregatorWait } from './aggregator/waiting.ts';
+import { describeAggregatorWait } from './aggregator/describe-wait.ts';
 import { presencePoints } from './presence.ts';
 import { aggregatorTasks } from './tasks.ts';
 

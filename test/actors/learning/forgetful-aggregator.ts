@@ -1,6 +1,6 @@
 /** An aggregator with a planted bug: after a restart, it overlooks the configurations in its log. */
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
-import { applyRaftOutcome } from '../../../src/actors/learning/aggregator/agreement.ts';
+import { applyRaftOutcome } from '../../../src/actors/learning/aggregator/raft-member.ts';
 import { actionOf, type EventOf } from '../../../src/actors/learning/aggregator/step.ts';
 import { defineRole } from '../../../src/authoring/actors/define.ts';
 import { restoreMember, turnOf } from '../../../src/protocols/learning/round-commit/committee.ts';

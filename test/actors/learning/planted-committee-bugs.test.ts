@@ -4,8 +4,8 @@
  */
 import { expect, it } from 'vitest';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
-import { applyRaftOutcome } from '../../../src/actors/learning/aggregator/agreement.ts';
 import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
+import { applyRaftOutcome } from '../../../src/actors/learning/aggregator/raft-member.ts';
 import { actionOf, type EventOf } from '../../../src/actors/learning/aggregator/step.ts';
 import { mapRows, rowOf } from '../../../src/actors/learning/roster.ts';
 import type { RoleAction } from '../../../src/authoring/actors/define.ts';

@@ -1,7 +1,7 @@
 /** Whole trainings with secure sums: what they compute, and what they reveal when nodes fail. */
 import { describe, expect, test } from 'vitest';
 import { splitView } from '../../../src/actors/learning/adversaries/split-view.ts';
-import { isAwaitedAnswer } from '../../../src/actors/learning/aggregator/summing.ts';
+import { isAwaitedAnswer } from '../../../src/actors/learning/aggregator/secure-sums.ts';
 import { worker } from '../../../src/actors/learning/worker.ts';
 import { defineAdversary, type AdversaryDefinition } from '../../../src/authoring/actors/adversaries/define.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';

@@ -36,13 +36,12 @@ export const assessmentIsDue = ({ context, event }: AggregatorArguments): boolea
 };
 
 /**
- * Begins the next task, under the key of the merge. The evaluation comes last, because a round can close without it.
+ * Starts the next task that a merged round needs, under the key of the merge. The evaluation comes last, because a
+ * round can close without it.
  */
 export function assessMerge(step: AggregatorStep, { result }: EventOf<'computed'>): void {
-  const {
-    ledger,
-    options: { model, test, seed },
-  } = step.state;
+  const { ledger, options } = step.state;
+  const { model, test, seed } = options;
   const merging = present(step.state.merging, 'the merge that is assessed');
   const { key, parts } = merging;
   const merged = mergeResultWith(step.state, result);

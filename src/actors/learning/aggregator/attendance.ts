@@ -14,22 +14,23 @@ interface Tally {
   /** The rows that were counted. */
   rows: readonly ServedWorker[];
   awaited: number;
-  /** A list that is known to hold every update of the rows. */
+  /** A part's list of updates that is known to include every accepted update of these rows. */
   allIn: readonly CountedUpdate[] | undefined;
 }
 
-/** Keyed by `place`, which rosters of the same workers share. */
+/** The cached tallies. Their key is a roster's index `place`, which all rosters of the same workers share. */
 const tallies = new WeakMap<Workers['place'], Tally>();
 
 function tallyOf({ rows, place }: Workers): Tally {
   let tally = tallies.get(place);
   if (tally?.rows !== rows) {
-    tallies.set(place, (tally = { rows, awaited: rows.filter(isAwaited).length, allIn: undefined }));
+    tally = { rows, awaited: rows.filter(isAwaited).length, allIn: undefined };
+    tallies.set(place, tally);
   }
   return tally;
 }
 
-/** `withRow`, with the tally carried over. */
+/** The roster with one worker's row replaced. Unlike `withRow`, this keeps the cached tally up to date. */
 export function withWorker(workers: Workers, row: ServedWorker): Workers {
   const next = withRow(workers, row);
   const tally = tallies.get(next.place);
@@ -47,8 +48,8 @@ export const hasUpdate = (row: ServedWorker): row is ServedWorker & { readonly u
   row.update !== null && row.update !== 'refused';
 
 /**
- * Whether a part includes every accepted update. It lacks that of a worker which was admitted or returned after it was
- * made.
+ * Whether a part includes every accepted update. A part lacks the update of a worker that was admitted, or that
+ * returned, after the part was made.
  */
 export function countsAllTaken(workers: Workers, counted: readonly CountedUpdate[]): boolean {
   const tally = tallyOf(workers);

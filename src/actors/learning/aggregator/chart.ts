@@ -1,10 +1,24 @@
 /**
- * The aggregator's chart: a member of the committee, which serves workers and at times leads.
+ * The aggregator's state chart. setup.ts binds the names of its guards, delays and actions to code.
  *
- * Its parallel regions: `presence` announces it, `seat` is its Raft state, `disk` retries failed saves, `verify`
- * recomputes the leader's proposals, `serve` combines its own workers' updates into a part, `watch` detects silent
- * nodes, `evaluate` measures committed models, and `lead` runs the training, in the member that leads. Messages that
- * any member takes at any time are handled at the root.
+ * All regions are active at once. These are their jobs, and the files with their handlers:
+ *
+ * - `presence` announces the node to the bootstraps (../presence.ts).
+ * - `seat` follows the member's Raft role, and `disk` retries failed saves (raft-member.ts).
+ * - `serve` combines the updates of this member's workers into a part (making-parts.ts).
+ * - `verify` recomputes the models that the leader proposes (verifying.ts).
+ * - `watch` detects silent nodes and retries what is overdue (periodic-check.ts).
+ * - `evaluate` measures committed models, and reports them to clients (answering-clients.ts).
+ * - `lead` runs the training while this member leads (closing-rounds.ts). Optional features add states to it:
+ *   selecting.ts, secure-sums.ts, assessing.ts for early stopping, and site-leading.ts for sites with their own data.
+ *
+ * The root takes the events that concern a member in any state:
+ *
+ * - Workers join and leave (joining.ts, following-roster.ts), fail (failures.ts) or are removed (removing.ts).
+ * - Members divide the workers (serving-members.ts, assigning-workers.ts), and replace a member that cannot reach its
+ *   own (bypassing-members.ts).
+ * - Members fetch updates from each other (fetching-updates.ts), and ask sites to evaluate (site-requests.ts).
+ * - Tasks write and read long lists of workers (list-tasks.ts).
  */
 import type { ChartAgreement } from '../../../authoring/actors/role-definition.ts';
 import { diskRegion, seatRegion } from '../../raft/seat.ts';
@@ -69,14 +83,14 @@ const evaluateRegion = {
   },
 } as const;
 
-/** A client asks while the training runs. */
+/** The transitions for a client's requests while the training runs. */
 const welcome = {
   TrainingRequested: { actions: 'welcomeFollower' },
   TrainingFollowed: { actions: 'welcomeFollower' },
   StopRequested: { actions: 'noteStop' },
 } as const;
 
-/** Client requests before the training has begun. */
+/** The transitions for a client's requests before the training has begun. They are answered once it has. */
 const notedUntilBegun = {
   TrainingRequested: { actions: 'noteFollower' },
   TrainingFollowed: { actions: 'noteFollower' },
@@ -101,8 +115,9 @@ const awaitedAnswer = {
   actions: 'takeAnswer',
 } as const;
 
+/** The states of a leader. A plain round passes through `collecting`, `merging`, `replicating` and `choosing`. */
 const leading = {
-  /** Waits until its whole log is committed: only then does a leader know what earlier terms committed (§8). */
+  /** A new leader knows what earlier terms have committed only once its whole log is committed (Raft, §8). */
   settling: { on: notedUntilBegun, always: { guard: 'isSettled', target: 'choosing' } },
   choosing: { entry: 'reportPooled', always: next },
   /** Sites evaluate the newest model. Unless workers are selected, they train on it meanwhile. */
@@ -143,6 +158,7 @@ const leading = {
     },
   },
   beginning: { on: notedUntilBegun, always: { guard: 'hasBegun', target: 'gathering', actions: 'tellStarted' } },
+  /** The leader waits for all workers to ask to join, so that the data is divided among all of them. */
   gathering: {
     on: welcome,
     always: [
@@ -151,6 +167,7 @@ const leading = {
     ],
     after: { joinTimeout: { target: 'shorthanded' } },
   },
+  /** Some workers did not come in time, so a quorum of them is now enough to begin. */
   shorthanded: {
     entry: ['noteAbandoned', 'noteAbsentSites'],
     on: welcome,
@@ -160,6 +177,7 @@ const leading = {
     ],
   },
   admitting: { entry: 'admitApplicants', on: welcome, always: { guard: 'somebodyTakesPart', target: 'collecting' } },
+  /** A round is open, and the leader waits for a complete part from each serving member. */
   collecting: {
     on: welcome,
     always: [
@@ -170,6 +188,7 @@ const leading = {
     ],
     after: { roundTimeout: [{ guard: 'workContinues', target: 'collecting', reenter: true }, { target: 'overdue' }] },
   },
+  /** The round has timed out, so the leader asks the members for the updates that they have so far. */
   overdue: {
     entry: 'requestParts',
     on: welcome,
@@ -193,7 +212,7 @@ const leading = {
       computeFailed: { guard: 'isDraw', target: 'givingUp', actions: 'noteFailure' },
     },
   },
-  /** Exchanges keys before a round, or unmasks its sum. Each answer restarts the time-out. */
+  /** Workers exchange keys before a round, or help to unmask its sum. Each answer restarts the time-out. */
   summingSecurely: {
     on: {
       ...welcome,
@@ -233,6 +252,7 @@ const leading = {
    * stepped down.
    */
   givingUp: { always: { guard: 'stopIsAsked', target: 'stopping' } },
+  /** The leader waits until the committee has committed its proposal. */
   replicating: { on: welcome, always: { guard: 'nothingIsProposed', target: 'choosing' } },
   evaluatingLast: { on: welcome, always: { guard: 'lastIsEvaluated', target: 'finished' } },
   finished: {
@@ -328,7 +348,7 @@ export function aggregatorChart() {
   });
 }
 
-/** The regions that are compared, as the chart has them. */
+/** The active state of each region that the invariants below compare with the context. */
 interface Regions {
   readonly seat: string;
   readonly verify: string;
@@ -352,7 +372,7 @@ const onceBegun: ReadonlySet<string> = new Set([
   'lackingWorkers',
   'summingSecurely',
 ]);
-/** States of a leader before its training has one. */
+/** States of a leader whose training has no model yet. */
 const untilBegun: ReadonlySet<string> = new Set(['dormant', 'initializing', 'beginning']);
 
 /** States of a leader that waits for others, and stops at once when that is asked. */
@@ -363,7 +383,7 @@ const agreement = (name: string, holds: (regions: Regions, context: AggregatorCo
   holds: holds as unknown as ChartAgreement['holds'],
 });
 
-/** The state of a leader; undefined elsewhere. */
+/** The state within `lead.here`; undefined if this member does not lead. */
 const stateOfLead = ({ lead }: Regions): string | undefined => (typeof lead === 'string' ? undefined : lead.here);
 
 /**
@@ -398,7 +418,8 @@ export const aggregatorAgreements: readonly ChartAgreement[] = [
     const state = stateOfLead(regions);
     const { ledger } = context;
     if (state === undefined || state === 'settling') return true;
-    if (state === 'givingUp') return false; // left in the very step that enters it
+    // The step that enters `givingUp` also leaves it.
+    if (state === 'givingUp') return false;
     if (state === 'stopped') return ledger.stopReason !== null;
     if (state === 'stopping') return context.stopReason !== null;
     if (waiting.has(state) && context.stopReason !== null) return false;

@@ -1,8 +1,9 @@
 /**
- * How a member learns the cohort of a round: the workers that were selected for it.
+ * How a member learns the cohort of a round, which is the set of workers that were selected for it.
  *
- * The committee decides on a list (selecting.ts), which each member reads by a task. Until it has, all its workers rest
- * and it offers no part. A cohort only grows within its round, so an update that was counted stays valid.
+ * The committee commits the cohort as a blob (selecting.ts), which each member reads with a task. Until a member has
+ * read the blob, it asks none of its workers to train, and offers no part. A cohort only grows within its round, so an
+ * update that was counted stays valid.
  */
 import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -35,7 +36,7 @@ export function withRestingFlag(context: AggregatorContext, row: ServedWorker): 
   return row.resting === resting ? row : { ...row, resting };
 }
 
-/** The list of a draw was read. */
+/** Stores the workers of a draw once their list has been read, and marks all others as resting. */
 export function takeCohort(step: AggregatorStep, { round, draw }: DrawOfRound, workers: readonly NodeId[]): void {
   const { cohort } = step.state;
   step.set({
@@ -46,6 +47,6 @@ export function takeCohort(step: AggregatorStep, { round, draw }: DrawOfRound, w
   step.observe('workers-selected', { round, draw, workers });
 }
 
-/** How long this member has waited for the cohort. */
+/** How long this member has waited for the updates of the round's cohort. */
 export const cohortWaitUsOf = ({ state, mono }: AggregatorStep): number =>
   Math.round(mono - (state.cohort?.sinceUs ?? mono));

@@ -1,10 +1,12 @@
 /**
- * The state of an aggregator: its member of the committee, the workers that it serves, and, while it leads, the parts
- * that the others offer.
+ * The state of an aggregator: its Raft member, the workers that it serves, and, while it leads, the parts that the
+ * other members offer.
  *
- * Only committed state is durable (protocols/learning/round-commit keeps it on disk): the model of each round, who
- * takes part, and the end. Updates of an open round are in memory; workers keep theirs until the next round opens, so
- * that an aggregator that takes a worker over asks it again.
+ * Only committed state is durable (protocols/learning/round-commit keeps it on disk): the model of each round, the
+ * admitted workers, and the end of the training. The updates of an open round are held in memory. A worker keeps its
+ * update until the next round opens, so an aggregator that takes the worker over can ask for the update again.
+ *
+ * Traces and checkpoints contain the keys of the context, so the keys cannot be renamed.
  */
 import type { GuardArguments, RoleEvent } from '../../../authoring/actors/define.ts';
 import type { SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
@@ -47,14 +49,14 @@ import { seatGuards } from '../../raft/seat.ts';
 import { firstPresence, type Leaving, type WithPresence } from '../presence.ts';
 import type { RosterTree } from '../roster-tree.ts';
 import { rosterOf, type Roster } from '../roster.ts';
-import { firstAgreement } from './reseating.ts';
+import { firstAgreement } from './committee-members.ts';
 import type { SiteContext } from './site-context.ts';
 
-/** A worker that asked to take part, on its way into the ledger. */
+/** A worker that has asked to join, and whose admission the leader has yet to propose. */
 export type JoiningWorker = { readonly node: NodeId; readonly attempt: number };
-/** Another member as a leader watches it. */
+/** Another member, as the leader's failure detector sees it. */
 export type WatchedMember = { readonly node: NodeId; readonly pulse: Pulse; readonly suspected: boolean };
-/** A node that keeps asking here although `member` should answer it. `round` is the newest that it got. */
+/** A node that keeps asking here although `member` should answer it. `round` is the newest that the node knows. */
 export type Stray = {
   readonly node: NodeId;
   readonly member: NodeId;
@@ -66,9 +68,9 @@ export type Stray = {
 };
 /** A member that serves no workers, because it did not reach them. */
 export type BypassedMember = { readonly node: NodeId; readonly sinceUs: Micros };
-/** A worker's signed claim to this aggregator as its witness, for one round. */
+/** The signed digest of a worker's update, which the worker has sent to this member as its witness. */
 export type WitnessClaim = { readonly node: NodeId; readonly round: number; readonly frame: SignedFrame };
-/** A part as the leader holds it. `reading` is the key of the task that reads its list, while one does. */
+/** A part as the leader holds it. While a task reads the part's list of updates, `reading` is that task's key. */
 export type OfferedPart = PartOffered & { readonly node: NodeId; readonly reading?: string | null };
 /** The result of the task that sums or inspects a member's updates. */
 export type PartSum = {
@@ -89,7 +91,7 @@ export type MergeResult = ServerState & {
   readonly history?: BlobRef;
   readonly unclipped?: number;
 };
-/** A leader's secure sum (summing.ts). */
+/** The secure sum that a leader is running (secure-sums.ts). */
 export type SecureSumState = {
   /** The parts that are being unmasked, and their totals once they are. */
   readonly parts: readonly OfferedPart[];
@@ -97,7 +99,7 @@ export type SecureSumState = {
   readonly exposed?: number;
   /** The number of workers of which the quorum is a share. */
   readonly invited: number;
-  /** The step under way, with its answers and requests; null before the first. */
+  /** The step of the protocol that is under way; null before the first. The next fields track its requests. */
   readonly serving: Serving | null;
   readonly answers: Bodies;
   readonly declined: { readonly [worker: NodeId]: string };
@@ -106,8 +108,9 @@ export type SecureSumState = {
   readonly tries: number;
   readonly hadKeys?: true;
 };
+/** Names one selection of workers. A round has further draws if the workers of the first are too few. */
 export type DrawOfRound = { readonly round: number; readonly draw: number };
-/** A draw that a leader began, and how often it had requested parts of that round by then. */
+/** The draw that a leader began last. `requests` is how often it had requested the round's parts by then. */
 export type PendingDraw = {
   readonly key: string;
   readonly term: number;
@@ -115,7 +118,7 @@ export type PendingDraw = {
   readonly atUs: Micros;
   readonly requests: number;
 };
-/** A checkpoint without its rows, and the key of the task that writes or reads them. */
+/** A checkpoint without its list of workers, and the key of the task that writes or reads that list. */
 export type ListedCheckpoint = { readonly key: string; readonly checkpoint: CheckpointState };
 /** A request for updates that is under way; its attempt is 0 until it is sent. */
 export type UpdateFetch = {
@@ -125,7 +128,7 @@ export type UpdateFetch = {
   readonly digests: readonly string[];
   readonly askedUs: Micros;
 };
-/** Two frames by which a worker contradicts itself. */
+/** Two signed frames in which a worker names different updates for one round. */
 export type EquivocationProof = { readonly node: NodeId; readonly frames: readonly SignedFrame[] };
 
 export interface AggregatorContext extends WithPresence, SiteContext {
@@ -138,6 +141,7 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   /** Where the roster can change, `declaredWorkers` follows it, and this is the scenario's number. */
   readonly foundingWorkers?: number;
   readonly removedWorkers?: readonly NodeId[];
+  /** This member's Raft state. Its `bulletin` is the leader's list of the members that serve workers. */
   readonly agreement: RoundCommitState;
   /** The committed state, as far as this member has applied it. */
   readonly ledger: CheckpointState;
@@ -145,8 +149,9 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly ledBy: NodeId | null;
 
   // As a member.
+  /** The workers that this member serves. */
   readonly workers: Roster<ServedWorker>;
-  /** The list of serving members that `workers` follows from. */
+  /** The term and version of the list of serving members from which `workers` was computed. */
   readonly dividedBy: { readonly term: number; readonly version: number };
   /** The round that this member collects for; 0 while none is open. */
   readonly openRound: number;
@@ -154,11 +159,11 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly unobservedRound?: number | null;
   /** The part that was offered last; null before the first. */
   readonly offered: OfferedPart | null;
-  /** Every part that was offered for the open round: a leader may have added up an earlier one than the last. */
+  /** Every part that this member offered for the open round, since the leader may have merged an earlier one. */
   readonly offers: readonly { readonly round: number; readonly samples: number; readonly fingerprint: number }[];
   /** The leader's newest request for a part, complete or not. */
   readonly requested: { readonly term: number; readonly round: number; readonly attempt: number };
-  /** What the part under way is for; null while none is made. */
+  /** The part that a task is making, and the request that it answers; null while no part is being made. */
   readonly making: {
     readonly key: string;
     readonly term: number;
@@ -168,7 +173,7 @@ export interface AggregatorContext extends WithPresence, SiteContext {
     /** The sum, while the list of its updates is written as a blob. */
     readonly summed?: PartSum;
   } | null;
-  /** Counts tasks, so that no two under way have one key. */
+  /** Numbers tasks and requests, so that no two of them have the same key. */
   readonly attempts: number;
   /** Updates of recent rounds, for rules that are not sums: from its own workers, and fetched from other members. */
   readonly held: readonly { readonly round: number; readonly update: BlobRef }[];
@@ -176,6 +181,7 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly fetches: Roster<UpdateFetch>;
   /** Which peers failed to supply which updates. */
   readonly lacking: readonly { readonly node: NodeId; readonly digest: string }[];
+  /** The newest claim of each worker whose witness this member is (removing.ts). */
   readonly claims: Roster<WitnessClaim>;
   readonly proofs: Roster<EquivocationProof>;
   /** The entry that is being recomputed; null while none is. */
@@ -186,10 +192,7 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   /** Only where lists are blobs: these replace `claims` and `applicants`, which users' code reads as rosters. */
   readonly manyClaims?: RosterTree<WitnessClaim>;
   readonly manyApplicants?: RosterTree<JoiningWorker>;
-  /**
-   * Only where workers are selected: the draw that was read last, since when its round is known, and the one being
-   * read.
-   */
+  /** Only with selection: the workers of the draw that was read last, and when its round's first draw was read. */
   readonly cohort?: DrawOfRound & { readonly workers: readonly NodeId[]; readonly sinceUs: Micros };
   readonly readingCohort?: (DrawOfRound & { readonly key: string }) | null;
   /** When the first selection of the training was made, on this node's monotonic clock. */
@@ -197,18 +200,19 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   /** Only with `selection.devices`: the last report of each worker. */
   readonly devices?: RosterTree<{ readonly node: NodeId; readonly device: DeviceReport }>;
 
-  // Only once a node has failed to reach a member (reaching.ts).
+  // Only once a node has failed to reach a member (bypassing-members.ts).
   readonly strays?: RosterTree<Stray>;
   readonly probe?: { readonly node: NodeId; readonly sentUs: Micros } | null;
   /** The bypassed members, oldest first. */
   readonly bypassed?: readonly BypassedMember[];
+  /** After giving up the lead, this member does not stand for election before this time. */
   readonly abstainsUntilUs?: Micros;
 
   // As the leader.
   readonly drawing?: PendingDraw;
   /**
-   * Only with secure sums: the one under way, the workers that sent no keys for the last one, and how many failed in a
-   * row.
+   * Only with secure sums: the sum under way, the workers that sent no keys for the last sum, and the number of sums
+   * that have failed in a row.
    */
   readonly summing?: SecureSumState | null;
   readonly absent?: readonly NodeId[];
@@ -231,8 +235,9 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   } | null;
   /** Clients that want to hear of rounds and of the end. */
   readonly followers: readonly NodeId[];
+  /** The round whose model is being evaluated; 0 while none is. */
   readonly evaluating: number;
-  /** The newest round whose evaluation is done or cannot be. */
+  /** The newest round whose evaluation has ended, with a result or with a lasting failure. */
   readonly evaluated: number;
   readonly failedSaves: number;
   /** When this node last checked for silent nodes; null before the first check. */
@@ -306,33 +311,37 @@ export const hasAllRounds = ({ ledger, options }: AggregatorContext): boolean =>
   options.statistics === undefined
     ? ledger.round >= options.rounds || ledger.earlyEnd !== undefined
     : hasAllSums(options, ledger);
-/** The length of a well-formed update; that of a plain one is 0 before the training has begun. */
+/** The length of a well-formed update. For a plain update it is 0 until the training has a model. */
 export const expectedUpdateBytes = ({ ledger, options }: AggregatorContext): number =>
   options.compressedBytes ??
   (options.secureAggregation === undefined
     ? (ledger.model?.bytes ?? 0) * vectorsOfUpdate(options) + noteBytesOf(options.strategy)
     : maskedBytesOf(options));
-/** Whether the model is so large that each copy counts. */
+/** Whether the model is so large that the aggregator avoids holding further copies of it. */
 export const hasLargeModel = ({ ledger }: AggregatorContext): boolean =>
   (ledger.model?.bytes ?? 0) > limits.blobBytesMax;
-/** A single aggregator sends no sum, so it spares a large model the packing and checking of one. */
+/** Whether a single aggregator merges a large model's updates directly, to avoid packing and checking a sum. */
 export const mergesAlone = (context: AggregatorContext): boolean =>
   context.committee.quorum === 1 && hasLargeModel(context);
 /** Whether the leader merges single updates, as a rule that compares them needs. */
 export const needsEachUpdate = (context: AggregatorContext): boolean =>
   (context.options.aggregate.name !== 'mean' || mergesAlone(context)) &&
   context.options.secureAggregation === undefined;
-/** With fewer workers, too few groups of a secure sum reach their threshold; 0 without secure sums. */
+/** The fewest workers with which enough groups of a secure sum reach their threshold; 0 without secure sums. */
 export const fewestMasked = ({ options: { secureAggregation, aggregate } }: AggregatorContext): number =>
   secureAggregation === undefined ? 0 : secureAggregation.threshold * leastUpdates(aggregate);
 /**
- * A group with a wrong vector or share has a Byzantine worker, so the rule has one less to tolerate among the others.
+ * The aggregation rule for the remaining groups of a secure sum. Each `exposed` group had a wrong vector or share, and
+ * so held a Byzantine worker whom the rule need no longer tolerate.
  */
 export const ruleWithout = ({ options: { aggregate } }: AggregatorContext, exposed: number): AggregationRule =>
   aggregate.name === 'mean' ? aggregate : { ...aggregate, byzantine: Math.max(0, aggregate.byzantine - exposed) };
 /** The clipping norm of the open round under DP-FedAvg. */
-export const clipOf = ({ options: { privacy }, ledger }: AggregatorContext): number | undefined =>
-  privacy?.mechanism === 'dp-fedavg' ? ((privacy.adaptiveClip && ledger.carried?.clip) ?? privacy.clip) : undefined;
+export function clipOf({ options: { privacy }, ledger }: AggregatorContext): number | undefined {
+  if (privacy?.mechanism !== 'dp-fedavg') return undefined;
+  const adapted = privacy.adaptiveClip && ledger.carried?.clip;
+  return adapted ?? privacy.clip;
+}
 /** Whether the end of the training is committed. */
 export const isOver = (context: AggregatorContext): boolean =>
   context.ledger.stopReason !== null || hasAllRounds(context);

@@ -1,4 +1,4 @@
-/** How a committee finds out which sites count in a round, and whether any does. */
+/** Works out, for the entry that closes a round, which sites contributed or failed, and how much privacy was spent. */
 import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
@@ -20,7 +20,10 @@ export function listFailed({ workers, options }: AggregatorContext): FailedWorke
   return { ...failed, sites: sites.slice(0, listedSitesMax) };
 }
 
-/** A site that requires masks hides a failure as an update of zero. If all do, the model shows it. */
+/**
+ * Whether a merge left the model unchanged because every site failed. Under secure sums a site hides its failure by
+ * sending an update of zero, so only the model can show this.
+ */
 function isMaskedZero({ options, ledger }: AggregatorContext, merged: BlobRef): boolean {
   const { sites, secureAggregation, statistics } = options;
   if (sites === undefined || secureAggregation === undefined || statistics !== undefined) return false;
@@ -52,7 +55,7 @@ export function totalSpending(
   return joinSpending([hasLearned || ledger.stepsCharged !== undefined ? ledger : undefined, spending, ...stating]);
 }
 
-/** Whether no site has contributed so far. A model that has moved may also stand still because it has converged. */
+/** Whether no site has contributed so far. A model that has moved before may stand still because it converged. */
 export function firstMergeIsEmpty({ context, event }: AggregatorArguments): boolean {
   if (event.type !== 'computed' || event.key !== context.merging?.key) return false;
   const { ledger, options } = context;
@@ -62,7 +65,7 @@ export function firstMergeIsEmpty({ context, event }: AggregatorArguments): bool
   return isFirst && isMaskedZero(context, mergeResultWith(context, event.result).weights);
 }
 
-/** Stops the training, as without masks when every site fails. */
+/** Stops the training, as happens without secure sums when every site fails. */
 export function noteEmptyMerge(step: AggregatorStep): void {
   const stopReason = "no site contributed: the masked updates add up to zero, as when every site's training fails";
   step.set({ stopReason: `${stopReason} (their own logs say why)`, merging: null });

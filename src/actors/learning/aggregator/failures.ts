@@ -1,6 +1,6 @@
 /**
- * Handles a round in which workers cannot deliver: it closes without them, and where the others are too few for any
- * round, the training ends with the reason that they gave.
+ * Handles workers that cannot deliver an update. The round closes without them. If the other workers are too few for
+ * any round, the training stops with the reason that the failed workers gave.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
@@ -9,7 +9,7 @@ import { countTakingPart } from '../../../protocols/learning/round-commit/ledger
 import { whyNoQuorum, type ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { rowOf } from '../roster.ts';
 import { withWorker } from './attendance.ts';
-import { offeredParts } from './leadership.ts';
+import { offeredParts } from './serving-members.ts';
 import type { AggregatorStep } from './step.ts';
 
 /** User-facing explanations for updates that cannot be summed. */
@@ -19,7 +19,7 @@ const faultExplanations: Readonly<Record<string, string>> = {
   uncountableUpdate: 'their updates could not be added up',
 };
 
-/** `detail` says what is wrong with the bytes of a compressed update. */
+/** Stops waiting for a worker in the open round. `detail` says what is wrong with a compressed update's bytes. */
 export function refuseUpdate(
   step: AggregatorStep,
   worker: NodeId,
@@ -36,7 +36,7 @@ export function refuseUpdate(
   step.observe('update-refused', { round, worker, reason, ...defined({ detail }) });
 }
 
-/** A worker says that it has no update of the open round and never will: the round does not wait for one. */
+/** A worker reports that its training for the open round has failed, so the round stops waiting for it. */
 export function takeTrainingFailure(step: AggregatorStep, row: ServedWorker, round: number, failure: string): void {
   if (round !== step.state.openRound || row.update !== null || row.resting === true) return;
   refuseUpdate(step, row.node, 'failedTraining', { failure });
@@ -49,7 +49,7 @@ export function stopIfQuorumIsLost(step: AggregatorStep): void {
   if (options.selection === undefined) stopIfTooManyFailed(step, countTakingPart(ledger), options.quorum);
 }
 
-/** The same, where a round needs this share of this many workers. */
+/** Stops the training if the failures leave less than `share` of the `admitted` workers. */
 export function stopIfTooManyFailed(step: AggregatorStep, admitted: number, share: number): void {
   const { options, stopReason } = step.state;
   const failed = offeredParts(step.state)

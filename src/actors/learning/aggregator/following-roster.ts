@@ -1,17 +1,18 @@
 /**
- * What an aggregator does when the roster changes.
+ * What an aggregator does when the roster, the list of the network's nodes, changes.
  *
- * A new worker asks to join like any late one, so only its key is needed. A removed one is cut off and cannot say that
- * it leaves, so the committee says so in its place. Quorums count the workers of the ledger, and follow by themselves.
+ * A new worker asks to join like any late worker, so the aggregator needs only its key. A removed worker is cut off and
+ * cannot announce that it leaves, so its member asks the committee to remove it. Quorums count the workers of the
+ * ledger, and therefore need no adjustment.
  */
 import type { RosterChanged } from '../../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { admissionOf, takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { listsAreBlobs } from '../../../protocols/learning/round-commit/sizes.ts';
 import { rowOf } from '../roster.ts';
+import { membersAfterRoster } from './committee-members.ts';
 import type { AggregatorContext } from './context.ts';
 import { askForRemoval } from './removing.ts';
-import { membersAfterRoster } from './reseating.ts';
 import { storeRaftOutcome, type AggregatorStep, type EventOf } from './step.ts';
 
 const isWorker = (node: NodeId): boolean => parseNodeId(node)?.role === 'worker';
@@ -27,12 +28,12 @@ function followWorkers(step: AggregatorStep, { nodes, removed, publicKeys }: Ros
   const removedWorkers = removed.filter(isWorker);
   // A founder that has yet to redeem its invitation is awaited, although the roster lacks it.
   const listed = Math.max(nodes.filter(isWorker).length, foundingWorkers - removedWorkers.length);
-  // A worker that was admitted before it declined has come, and counts as that.
+  // A worker that declined only after its admission has joined, so it stays among the expected workers.
   const declining = decliners.filter(
     (node) => isWorker(node) && nodes.includes(node) && admissionOf(ledger, node) === undefined,
   );
   const expected = Math.max(1, listed - declining.length);
-  // The number of founders has decided the version of the protocol.
+  // The number of founders has fixed whether lists of workers travel as blobs, and that must not change.
   const keepsVersion = listsAreBlobs(expected) === listsAreBlobs(foundingWorkers);
   step.set({
     publicKeys,
@@ -43,13 +44,19 @@ function followWorkers(step: AggregatorStep, { nodes, removed, publicKeys }: Ros
   dropRemovedWorkers(step);
 }
 
-/** A site may decline after a restart. One that still speaks has taken that back, and the list has yet to say so. */
+/**
+ * The workers that have declined the training, as a site may after a restart, and have fallen silent. A worker that
+ * still sends heartbeats has withdrawn its refusal, although the list of decliners does not show that yet.
+ */
 function listSilentDecliners({ decliners = [], workers, options }: AggregatorContext): NodeId[] {
   const detectsSilence = options.suspectAt !== null && options.heartbeatEvery !== null;
   return decliners.filter((node) => !detectsSilence || rowOf(workers, node)?.suspected === true);
 }
 
-/** The periodic check repeats this, because a worker may be admitted, or handed to this member, after its removal. */
+/**
+ * Asks the committee to remove the served workers that have left the roster or declined. The periodic check repeats
+ * this, because such a worker may be admitted, or handed to this member, later.
+ */
 export function dropRemovedWorkers(step: AggregatorStep): void {
   for (const worker of [...(step.state.removedWorkers ?? []), ...listSilentDecliners(step.state)]) {
     const { ledger, workers } = step.state;

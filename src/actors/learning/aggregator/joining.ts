@@ -1,9 +1,9 @@
 /**
- * How workers join and leave: requests, shares of the data, confirmations, departures.
+ * How workers join, get their shards of the data, send heartbeats, and leave.
  *
- * Any member may be asked. The member that serves the worker answers. The leader registers a worker that no member
- * serves yet, and the other members redirect such a worker to the leader. While the first round is awaited, requests
- * are only collected, so that the data is divided among all who asked.
+ * A worker may ask any member. If that member serves the worker, it answers. The leader registers a worker that no
+ * member serves yet, and the other members redirect such a worker to the leader. Before the first round the leader only
+ * collects requests, so that the data is divided among all workers that have asked.
  */
 import { assert } from '../../../kernel/assert.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
@@ -20,16 +20,6 @@ import { isUnderWay, paceAfter, sentNow } from '../../../protocols/learning/trai
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { putRow, rowsIn, sizeOf } from '../roster-tree.ts';
 import { rosterOf, rowOf, withRow } from '../roster.ts';
-import { proposeCommand } from './agreement.ts';
-import { withWorker } from './attendance.ts';
-import {
-  applicantsOf,
-  isLarge,
-  leads,
-  type AggregatorArguments,
-  type AggregatorContext,
-  type JoiningWorker,
-} from './context.ts';
 import {
   cutManyTaskName,
   cutMissingShards,
@@ -39,10 +29,20 @@ import {
   openRoundFor,
   membersOfWorker,
   workerOfCut,
-} from './dividing.ts';
+} from './assigning-workers.ts';
+import { withWorker } from './attendance.ts';
+import { noteStrayHeartbeat, noteStrayRequest } from './bypassing-members.ts';
+import {
+  applicantsOf,
+  isLarge,
+  leads,
+  type AggregatorArguments,
+  type AggregatorContext,
+  type JoiningWorker,
+} from './context.ts';
 import { takeTrainingFailure } from './failures.ts';
-import { ledgerLags } from './listing.ts';
-import { noteStrayHeartbeat, noteStrayRequest } from './reaching.ts';
+import { ledgerLags } from './list-tasks.ts';
+import { proposeCommand } from './raft-member.ts';
 import { askForRemoval } from './removing.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 
@@ -74,8 +74,8 @@ function answerApplicant(step: AggregatorStep, row: ServedWorker, { attempt, hol
 }
 
 /**
- * Tells a worker of its share, if it asked and the share is known; one that it holds, or that is on its way, is not
- * sent again.
+ * Answers a worker's request to join once its shard is computed. A shard that the worker holds, or that is on its way,
+ * is not sent again.
  */
 function sendShard(step: AggregatorStep, worker: NodeId): void {
   const row = rowOf(step.state.workers, worker);
@@ -95,23 +95,23 @@ function sendEmptyShard(step: AggregatorStep, worker: NodeId, attempt: number): 
   step.send(worker, { kind: 'JoinAccepted', attempt, shard: null, samples: 0, kept: false });
 }
 
-/** A worker that no member serves yet: the leader notes it, the others say which member leads. */
+/** Handles a worker that no member serves yet. The leader registers it, and other members redirect it. */
 function registerApplicant(step: AggregatorStep, from: NodeId, { attempt }: JoinRequested): void {
   if (!leads(step.state)) return redirectWorker(step, from);
-  if (isLarge(step.state)) {
-    step.set({ manyApplicants: putRow(applicantsOf(step.state), { node: from, attempt }) });
-  } else step.set({ applicants: withRow(step.state.applicants, { node: from, attempt }) });
-  if (!isLarge(step.state)) admitLateWorkers(step);
+  const applicant = { node: from, attempt };
+  if (isLarge(step.state)) return step.set({ manyApplicants: putRow(applicantsOf(step.state), applicant) });
+  step.set({ applicants: withRow(step.state.applicants, applicant) });
+  admitLateWorkers(step);
 }
 
 /**
- * Admits workers that came after the first ones. In a large training they wait until the leader's next `lookAround`;
- * otherwise each would have an entry of the log and a division of the data to itself.
+ * Admits workers that asked after the first admission. In a large training they wait for the leader's next periodic
+ * check, because each would otherwise need its own log entry and its own division of the data.
  */
 export function admitLateWorkers(step: AggregatorStep): void {
   const context = step.state;
   const { ledger, removedWorkers = [] } = context;
-  // The first ones may all have been removed from the roster.
+  // The workers of the first admission may all have been removed from the roster since.
   const hasBegun =
     countTakingPart(ledger) > 0 || removedWorkers.some((node) => admissionOf(ledger, node) !== undefined);
   if (leads(context) && sizeOf(applicantsOf(context)) > 0 && hasBegun && !ledgerLags(context)) admitApplicants(step);
@@ -138,9 +138,8 @@ function admitApplicants(step: AggregatorStep): void {
   const fresh = rowsIn(applicants)
     .map(({ node }) => node)
     .filter((node) => !proposed.has(node) && !takesPart(ledger, node));
-  step.set(
-    isLarge(step.state) ? { manyApplicants: rosterOf<JoiningWorker>([]) } : { applicants: rosterOf<JoiningWorker>([]) },
-  );
+  if (isLarge(step.state)) step.set({ manyApplicants: rosterOf<JoiningWorker>([]) });
+  else step.set({ applicants: rosterOf<JoiningWorker>([]) });
   const among =
     ledger.workers.length + [...proposed, ...fresh].filter((node) => admissionOf(ledger, node) === undefined).length;
   for (let first = 0; first < fresh.length; first += workersPerEntryMax) {
@@ -155,10 +154,7 @@ function proposedWorkers({ agreement, ledger }: AggregatorContext): readonly Nod
   );
 }
 
-/**
- * Whether this many workers may begin without the others: they are a quorum, and the aggregation rule works with that
- * many.
- */
+/** Whether this many workers are a quorum of all, and enough for the aggregation rule. */
 const areEnoughToBegin = (count: number, { options, declaredWorkers }: AggregatorContext): boolean =>
   count >= quorumOf(options.quorum, declaredWorkers) && refusalOf(options.aggregate, count) === undefined;
 
@@ -168,7 +164,7 @@ export const enoughApplied = ({ context }: Pick<AggregatorArguments, 'context'>)
   areEnoughToBegin(sizeOf(applicantsOf(context)), context);
 export const somebodyTakesPart = ({ context }: AggregatorArguments): boolean => countTakingPart(context.ledger) > 0;
 
-// Shares.
+// Shards.
 
 const isCut = (task: string): boolean => task === cutTaskName || task === cutManyTaskName;
 
@@ -178,7 +174,7 @@ export const isCutEvent = ({ event }: AggregatorArguments): boolean =>
 type Share = Pick<ServedWorker, 'shard' | 'samples'>;
 type Shares = { readonly shares: readonly (Share & { readonly worker: NodeId })[] };
 
-/** Shards were computed. A worker with an empty one has nothing to train on. */
+/** Hands the shards that a task has cut to their workers, and starts to cut the next ones. */
 function takeShare(step: AggregatorStep, { task, result, key }: EventOf<'computed'>): void {
   if (task === cutManyTaskName) {
     for (const share of (result as Shares).shares) assignShard(step, share.worker, share);
@@ -225,7 +221,7 @@ function noteUncut(step: AggregatorStep, { task, key, reason }: EventOf<'compute
   if (reason !== deviceFailed) cutMissingShards(step);
 }
 
-/** A worker has its share on disk and takes part from now on. */
+/** A worker confirms that its shard is on its disk, so it can be sent the open round. */
 function takeConfirmation(step: AggregatorStep, { from }: EventOf<'JoinConfirmed'>): void {
   const row = rowOf(step.state.workers, from);
   if (row === undefined) return redirectWorker(step, from);
@@ -236,7 +232,7 @@ function takeConfirmation(step: AggregatorStep, { from }: EventOf<'JoinConfirmed
     given: null,
     pace: given === null ? pace : paceAfter(pace, given, step.mono),
   };
-  // It may have lost the round while it joined.
+  // The worker may have lost the open round while it joined.
   setWorker(step, row.holds ? heard : { ...heard, opened: null, knownRound: 0 });
   openRoundFor(step, from);
 }
@@ -263,13 +259,13 @@ function hearHeartbeat(step: AggregatorStep, { from, message }: EventOf<'Heartbe
   if (row === undefined) return answerStranger(step, from, message.round);
   const { openRound } = step.state;
   if (message.failure !== undefined) return takeTrainingFailure(step, row, message.round, message.failure);
-  // It sends heartbeats only with its share on disk.
+  // A worker sends heartbeats only once its shard is on its disk.
   const heard = clearSuspicion(step, { ...row, holds: true, pulse: recordHeartbeat(row.pulse, step.mono) });
   setWorker(step, withKnownRound(heard, message.round, step.mono));
   if (heard.update === null) openRoundFor(step, from, message.answered >= openRound);
 }
 
-/** A heartbeat of a worker that another member serves, or that takes no part. */
+/** Answers the heartbeat of a worker that another member serves, or that is not admitted. */
 function answerStranger(step: AggregatorStep, from: NodeId, round: number): void {
   const admitted = admissionOf(step.state.ledger, from);
   if (admitted !== undefined && admitted.removed === '') {
@@ -281,7 +277,7 @@ function answerStranger(step: AggregatorStep, from: NodeId, round: number): void
   if (admitted === undefined) step.send(from, { kind: 'JoinInvited' });
 }
 
-/** The others go on without a site whose data or count do not fit. It may join again when that is corrected. */
+/** Removes a site whose data or sample count does not fit the training. It may join again once that is corrected. */
 export function refuseSite(step: AggregatorStep, worker: NodeId, reason: string): void {
   if (rowOf(step.state.workers, worker)?.leaving !== null) return;
   const warning = `${worker} is refused: ${printable(reason)}`;

@@ -1,12 +1,11 @@
 /**
- * Why a worker is removed: it left, there is nothing for it to learn from, or two frames that it signed prove that it
- * told two aggregators different things.
+ * Removes workers that have left, that have no data, or that equivocate: tell two aggregators of different updates.
  *
- * The member that serves the worker asks the leader until the committee has committed the removal.
+ * The member that serves a worker asks the leader for the removal until the committee has committed it.
  *
- * A worker sends its update to the member that serves it, and the update's digest to another one, its witness. The
- * witness compares the digest with what the leader's evidence says was counted, and reports a mismatch to the serving
- * member, which has the other signed frame: two frames that contradict each other are the proof.
+ * To expose equivocation, a worker sends its update to the member that serves it, and the update's digest to a second
+ * member, its witness. The witness compares that digest with the one in the leader's evidence. It reports a mismatch to
+ * the serving member, which holds the other signed frame. The two contradicting frames are the proof.
  */
 import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
 import { isSignedBy, type SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
@@ -21,10 +20,10 @@ import type { RemovalRequested } from '../../../protocols/learning/work-sharing/
 import { areEquivocal, statementOf } from '../../../protocols/learning/work-sharing/rules.ts';
 import { findRow, putRow } from '../roster-tree.ts';
 import { rowOf, withRow } from '../roster.ts';
-import { isProposed, proposeCommand } from './agreement.ts';
+import { membersOfWorker } from './assigning-workers.ts';
 import { withWorker } from './attendance.ts';
 import { claimsOf, isLarge, leads, type AggregatorContext } from './context.ts';
-import { membersOfWorker } from './dividing.ts';
+import { isProposed, proposeCommand } from './raft-member.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 
 type Reason = RemovalRequested['reason'];
@@ -77,16 +76,10 @@ export function provesEquivocation(
   return isSignedBy(first, key, ed25519Pure.verify) && isSignedBy(second, key, ed25519Pure.verify);
 }
 
-/**
- * Two frames of one worker contradict each other: requests its removal if they are a proof that other members can
- * verify.
- */
+/** Requests the removal of a worker whose frames contradict each other, if other members can verify that. */
 export function accuseOfEquivocation(step: AggregatorStep, worker: NodeId, frames: readonly SignedFrame[]): void {
   if (rowOf(step.state.proofs, worker) !== undefined) return;
-  if (!provesEquivocation(step.state, worker, frames)) {
-    step.reject('unprovenEquivocation', worker);
-    return;
-  }
+  if (!provesEquivocation(step.state, worker, frames)) return step.reject('unprovenEquivocation', worker);
   const [first, second] = frames.map((frame) => statementOf(frame)!);
   const data = { worker, round: first!.round, first: first!.digest, second: second!.digest };
   step.observe('equivocation-proved', data);
@@ -120,9 +113,8 @@ function takeClaim(step: AggregatorStep, { from, message, signed }: EventOf<'Upd
   if (known !== undefined && known.round > message.round) return;
   const context = step.state;
   const claim = { node: from, round: message.round, frame };
-  step.set(
-    isLarge(context) ? { manyClaims: putRow(claimsOf(context), claim) } : { claims: withRow(context.claims, claim) },
-  );
+  if (isLarge(context)) step.set({ manyClaims: putRow(claimsOf(context), claim) });
+  else step.set({ claims: withRow(context.claims, claim) });
   compareLateClaim(step, from, message.round);
 }
 
@@ -137,11 +129,9 @@ export function compareStatements(step: AggregatorStep, worker: NodeId, frame: S
 }
 
 /** A witness reports a digest that differs from that of the update counted here. */
-function takeReport(step: AggregatorStep, { message, from }: EventOf<'ClaimReported'>): void {
+function takeReport(step: AggregatorStep, { from, message }: EventOf<'ClaimReported'>): void {
   const { worker, claim } = message;
-  if (!step.state.agreement.members.includes(from)) {
-    return step.reject('foreignMember', from);
-  }
+  if (!step.state.agreement.members.includes(from)) return step.reject('foreignMember', from);
   if (claim.from === worker && statementOf(claim) !== undefined) compareStatements(step, worker, claim);
   else step.reject('unprovenEquivocation', worker);
 }

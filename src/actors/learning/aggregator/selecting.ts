@@ -15,12 +15,18 @@ import { selectTask, type Drawn, type SelectInput } from '../../../protocols/lea
 import { workersPerRound } from '../../../protocols/learning/training/participation.ts';
 import { quorumOf } from '../../../protocols/learning/training/rules.ts';
 import { rowsIn } from '../roster-tree.ts';
-import { isProposed, proposeCommand } from './agreement.ts';
+import {
+  allHaveAnswered,
+  updateCountOf,
+  partsHaveQuorum,
+  requestsAwaitedMax,
+  whyTooFewAreLeft,
+} from './closing-rounds.ts';
 import type { AggregatorArguments } from './context.ts';
 import { stopIfTooManyFailed } from './failures.ts';
-import { offeredParts } from './leadership.ts';
-import { allHaveAnswered, updateCountOf, partsHaveQuorum, requestsAwaitedMax, whyTooFewAreLeft } from './leading.ts';
-import { isUnread } from './listing.ts';
+import { isUnread } from './list-tasks.ts';
+import { isProposed, proposeCommand } from './raft-member.ts';
+import { offeredParts } from './serving-members.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 
 /** Whether the open round has no workers yet, or waits for none of them and lacks a quorum. */
@@ -49,20 +55,16 @@ export const replacementsAreDue = (now: AggregatorArguments): boolean => {
   return hasWaited && !parts.some(isUnread) && !partsHaveQuorum(context, parts);
 };
 
+/** Starts the task that draws the round's workers, or further workers if the round has a selection already. */
 function select(step: AggregatorStep): void {
-  const { state: context, mono: nowUs } = step;
-  const {
-    options,
-    ledger,
-    requests,
-    agreement: { term },
-    firstSelectionUs = nowUs,
-  } = context;
+  const context = step.state;
+  const { options, ledger, requests, firstSelectionUs = step.mono } = context;
+  const { term } = context.agreement;
   const earlier = openSelection(ledger);
   const round = ledger.round + 1;
   const attempts = context.attempts + 1;
   const key = `select-${round}-${attempts}`;
-  const atUs = Math.round(nowUs - firstSelectionUs);
+  const atUs = Math.round(step.mono - firstSelectionUs);
   step.set({ attempts, firstSelectionUs, drawing: { key, term, round, atUs, requests } });
   const size =
     earlier?.size ?? Math.max(workersPerRound(options, countTakingPart(ledger)), leastUpdates(options.aggregate));
@@ -97,7 +99,7 @@ function proposeSelection(step: AggregatorStep, { result }: EventOf<'computed'>)
   proposeCommand(step, { kind: 'workersSelected', selection: { round, draw: draw + 1, size, count, list, atUs } });
 }
 
-/** A draw found too few. The round waits, unless waiting cannot help. */
+/** A draw found too few workers. The round waits for more, or the training stops if waiting cannot help. */
 function noteFruitlessDraw(step: AggregatorStep, { result }: EventOf<'computed'>): void {
   const { count, added, away } = result as Drawn;
   const { ledger, options, stopReason } = step.state;

@@ -4,15 +4,10 @@ import { perhapsSooner, periodMs, retryDelayMs } from '../../../authoring/actors
 import { seatDelays } from '../../raft/seat.ts';
 import { takeDeviceReport } from '../device-reports.ts';
 import { presenceDelays } from '../presence.ts';
-import { committeeHandlers, isCommitteeSave, restartsElectionWait, stands } from './agreement.ts';
+import { clientHandlers, evaluationIsDue, isEvaluation, lastIsEvaluated } from './answering-clients.ts';
 import { assessmentIsDue, assessMerge } from './assessing.ts';
-import { isPart, nothingIsMade, partIsDue, updateHandlers } from './collecting.ts';
-import type { AggregatorContext, AggregatorEvent } from './context.ts';
-import { noteEmptyMerge } from './contributions.ts';
-import { noteLostLink } from './dividing.ts';
-import { exchangeHandlers } from './exchanging.ts';
-import { followRoster } from './following-roster.ts';
-import { enoughApplied, everybodyApplied, isCutEvent, joiningHandlers, somebodyTakesPart } from './joining.ts';
+import { noteLostLink } from './assigning-workers.ts';
+import { reachabilityHandlers } from './bypassing-members.ts';
 import {
   hasBegun,
   isFinished,
@@ -29,15 +24,17 @@ import {
   roundHandlers,
   roundIsComplete,
   stopIsAsked,
-} from './leading.ts';
-import { isListing, noteUnlisted } from './listing.ts';
-import { reachabilityHandlers } from './reaching.ts';
+} from './closing-rounds.ts';
+import type { AggregatorContext, AggregatorEvent } from './context.ts';
+import { noteEmptyMerge } from './contributions.ts';
+import { exchangeHandlers } from './fetching-updates.ts';
+import { followRoster } from './following-roster.ts';
+import { enoughApplied, everybodyApplied, isCutEvent, joiningHandlers, somebodyTakesPart } from './joining.ts';
+import { isListing, noteUnlisted } from './list-tasks.ts';
+import { isPart, nothingIsMade, partIsDue, updateHandlers } from './making-parts.ts';
+import { lookAround, watchEveryUs } from './periodic-check.ts';
+import { committeeHandlers, isCommitteeSave, restartsElectionWait, stands } from './raft-member.ts';
 import { removalHandlers } from './removing.ts';
-import { clientHandlers, evaluationIsDue, isEvaluation, lastIsEvaluated } from './reporting.ts';
-import { drawFoundWorkers, isDraw, replacementsAreDue, selectionHandlers, selectionIsDue } from './selecting.ts';
-import { siteRequestHandlers } from './site-errands.ts';
-import { siteGuards, siteLeaderHandlers } from './site-leading.ts';
-import { actionsOf } from './step.ts';
 import {
   isAwaitedAnswer,
   nothingIsSummed,
@@ -46,9 +43,12 @@ import {
   sumIsDue,
   sumIsProposed,
   sumIsUnmasked,
-} from './summing.ts';
+} from './secure-sums.ts';
+import { drawFoundWorkers, isDraw, replacementsAreDue, selectionHandlers, selectionIsDue } from './selecting.ts';
+import { siteGuards, siteLeaderHandlers } from './site-leading.ts';
+import { siteRequestHandlers } from './site-requests.ts';
+import { actionsOf } from './step.ts';
 import { hasEntryToVerify, isVerification, nothingIsVerified, verificationHandlers } from './verifying.ts';
-import { lookAround, watchEveryUs } from './watching.ts';
 
 /** The pause after a draw that found too few workers. */
 const selectAgainMs = 1_000;

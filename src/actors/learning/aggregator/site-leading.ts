@@ -1,6 +1,6 @@
 /**
- * How a leader waits for the sites: for their figures of each model, which it commits before it closes another round,
- * and for their receipts of the last model, before it tells the clients.
+ * How a leader waits for the sites. It commits their evaluation of each model before it closes another round. It waits
+ * until they have the last model before it tells the clients that the training is over.
  */
 import { stampOf } from '../../../authoring/actors/define.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
@@ -10,14 +10,14 @@ import { evaluationOf, joinPools, shownEvaluation } from '../../../protocols/lea
 import { hasQuorum } from '../../../protocols/learning/work-sharing/rules.ts';
 import { sizeOf } from '../roster-tree.ts';
 import { rowOf } from '../roster.ts';
-import { proposeCommand } from './agreement.ts';
 import { applicantsOf, leads, type AggregatorArguments, type AggregatorContext } from './context.ts';
 import { firstMergeIsEmpty } from './contributions.ts';
+import { proposeCommand } from './raft-member.ts';
 import type { OfferedPool } from './site-context.ts';
-import { siteRequestOf, isSameSiteRequest } from './site-errands.ts';
+import { siteRequestOf, isSameSiteRequest } from './site-requests.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 
-/** A member may learn of a commit before its leader, so a pool is matched to the errand only when it is used. */
+/** A member may learn of a commit before its leader, so a pool is matched to the request only when it is used. */
 function takePool(step: AggregatorStep, { from, message }: EventOf<'PoolOffered'>): void {
   const { agreement, pools, options } = step.state;
   if (options.sites === undefined || !agreement.members.includes(from)) return;
@@ -83,9 +83,10 @@ function noteAbsentSites(step: AggregatorStep): void {
   step.observe('sites-absent', { absent, warning: `${counted(absent, 'site')} did not come yet. ${plan}` });
 }
 
-/** A member passes its worker's sign on, and the leader notes it. */
+/** A worker says that it is still computing. Its member forwards the message, and the leader notes the time. */
 function hearOfWork(step: AggregatorStep, { from, message }: EventOf<'WorkContinued'>): void {
-  const { state: context, mono: nowUs } = step;
+  const context = step.state;
+  const nowUs = step.mono;
   const { agreement, ledger, workers, computing, options } = context;
   if (options.computingMaxUs === undefined) return;
   if (message.round !== ledger.round) return;
@@ -96,7 +97,10 @@ function hearOfWork(step: AggregatorStep, { from, message }: EventOf<'WorkContin
   } else if (isOwn && agreement.leader !== null) step.send(agreement.leader, message);
 }
 
-/** Whether a worker has computed within the last time-out. One that only claims so holds a round for a bounded time. */
+/**
+ * Whether a worker has reported computing within the last time-out. `computingMaxUs` limits how long a worker that lies
+ * about this can hold up a round.
+ */
 function workContinues({ context, event }: AggregatorArguments): boolean {
   const { computing, ledger, stopReason, options } = context;
   if (computing?.round !== ledger.round || stopReason !== null) return false;

@@ -1,9 +1,9 @@
 /**
- * How a member verifies a leader's result: it recomputes the model from the evidence, and only then keeps and
- * acknowledges the entry. Its acknowledgement is its vote for the model's hash.
+ * How a member verifies the leader's result. This is the chart's region `verify`. The member recomputes the model from
+ * the evidence, and only then keeps and acknowledges the entry. Its acknowledgement is its vote for the model's hash.
  *
- * For a mean it adds the total to the previous model. That the total is the sum of the parts follows from their
- * fingerprints (src/ml/merging/fingerprint.ts), and each member checks that of its own part.
+ * For a mean, the member applies the total of all parts to the previous model. The parts' fingerprints show that the
+ * total is their sum (ml/merging/fingerprint.ts), and each member checks the fingerprint of its own part.
  */
 import { assert, present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -33,7 +33,6 @@ import { compressionField } from '../../../protocols/learning/training/compressi
 import { mergeFields } from '../../../protocols/learning/training/strategy.ts';
 import { isWitnessOf } from '../../../protocols/learning/work-sharing/rules.ts';
 import { rowsIn } from '../roster-tree.ts';
-import { applyRaftOutcome } from './agreement.ts';
 import {
   claimsOf,
   ruleWithout,
@@ -41,7 +40,8 @@ import {
   type AggregatorContext,
   type MergeResult,
 } from './context.ts';
-import { fetchUpdates, heldUpdates } from './exchanging.ts';
+import { fetchUpdates, heldUpdates } from './fetching-updates.ts';
+import { applyRaftOutcome } from './raft-member.ts';
 import { compareClaims } from './removing.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 
@@ -60,9 +60,7 @@ function nextEntry(context: AggregatorContext): HeldEntry | undefined {
 
 export const hasEntryToVerify = ({ context }: AggregatorArguments): boolean => nextEntry(context) !== undefined;
 
-/**
- * What an entry builds on: model and state of the newest entry before it that names a model, and the model before that.
- */
+/** The inputs on which an entry builds: the previous model, the strategy's state, and the model before that. */
 function modelsBefore(
   { agreement }: AggregatorContext,
   index: number,
@@ -80,7 +78,7 @@ function modelsBefore(
   return { weights, before, state: state ?? null };
 }
 
-/** Begins to recompute the next entry; one that brings its model only needs to be compared. */
+/** Begins to recompute the next entry. If the evidence is the model itself, only its digest is compared. */
 function beginVerifying(step: AggregatorStep): void {
   const context = step.state;
   const entry = nextEntry(context);
@@ -91,9 +89,7 @@ function beginVerifying(step: AggregatorStep): void {
   step.set({ attempts, verifying: { index, term, key } });
   const { model, seed, start } = context.options;
   if (evidence?.kind === 'model') return acceptOrDispute(step, evidence.model, null, evidence);
-  if (decree.kind === 'trainingBegun') {
-    return step.compute(firstWeightsTaskName, key, { model, seed, start });
-  }
+  if (decree.kind === 'trainingBegun') return step.compute(firstWeightsTaskName, key, { model, seed, start });
   if (decree.kind !== 'roundClosed' || evidence === null) return;
   if (evidence.kind !== 'totals' && evidence.lists !== undefined && evidence.isRead !== true) {
     // A sum is recomputed without its rows: only those of the workers that this member witnesses are needed.
@@ -151,10 +147,8 @@ export function totalsFields(
 
 /** The workers whose claims this member has, or may still get. */
 function witnessedBy(context: AggregatorContext): readonly NodeId[] {
-  const {
-    agreement: { self, bulletin },
-    ledger,
-  } = context;
+  const { agreement, ledger } = context;
+  const { self, bulletin } = agreement;
   const isWitnessed = isWitnessOf(self, bulletin.serving);
   const claimed = new Set(rowsIn(claimsOf(context)).map(({ node }) => node));
   return takingPart(ledger).filter((worker) => claimed.has(worker) || isWitnessed(worker));
@@ -165,16 +159,10 @@ function takeEvidenceRows(step: AggregatorStep, rows: readonly CountedUpdate[]):
   const { agreement, verifying } = step.state;
   step.set({ verifying: null });
   const entry = agreement.log.find(({ index, term }) => index === verifying?.index && term === verifying.term);
-  if (
-    entry === undefined ||
-    entry.evidence === null ||
-    entry.evidence.kind === 'model' ||
-    entry.evidence.kind === 'totals'
-  ) {
-    return;
-  }
-  const filled =
-    entry.evidence.kind === 'sums' ? { ...entry.evidence, counted: rows } : { ...entry.evidence, updates: rows };
+  if (entry === undefined) return;
+  const { evidence } = entry;
+  if (evidence?.kind !== 'sums' && evidence?.kind !== 'updates') return;
+  const filled = evidence.kind === 'sums' ? { ...evidence, counted: rows } : { ...evidence, updates: rows };
   step.set({ agreement: offerEvidence(agreement, entry.index, { ...filled, isRead: true }) });
   fetchUpdates(step);
 }
@@ -226,8 +214,9 @@ function faultOfState(decree: LogCommand, found: ServerState): string | undefine
   if (decree.kind !== 'roundClosed') return undefined;
   const part = (['state', 'broadcast'] as const).find((name) => decree[name] !== found[name]?.blob);
   if (part === undefined) return undefined;
-  const [said, is] = [decree[part], found[part]?.blob].map((digest) => digest?.slice(0, 12) ?? 'none');
-  return `the leader says that the strategy's ${part} is ${said}, and it is ${is}`;
+  const said = decree[part]?.slice(0, 12) ?? 'none';
+  const recomputed = found[part]?.blob.slice(0, 12) ?? 'none';
+  return `the leader says that the strategy's ${part} is ${said}, and it is ${recomputed}`;
 }
 
 /** What is wrong with the parts of a mean; undefined when nothing is. */

@@ -1,6 +1,6 @@
 /** The registrar's judgement of a removal, from the views of real Raft members. */
 import { expect, test } from 'vitest';
-import { committeeViewOf } from '../../../../src/actors/learning/aggregator/reseating.ts';
+import { committeeViewOf } from '../../../../src/actors/learning/aggregator/committee-members.ts';
 import type { NodeId } from '../../../../src/kernel/ids.ts';
 import { shortageWithout } from '../../../../src/protocols/learning/queue/rules.ts';
 import { wishMembers } from '../../../../src/protocols/learning/round-commit/committee.ts';

@@ -1,8 +1,10 @@
 /**
- * How a member has its sites evaluate each committed model, and hands them the last one.
+ * How a member asks its sites, the workers with data of their own, to evaluate each committed model and to keep the
+ * last one. The member pools their reports, and offers the pool to the leader (site-leading.ts).
  *
- * The errand follows from the ledger, so it survives any change of leader. Reports are held in memory only: a site
- * repeats its own to whichever member asks. The delivery never ends, so a site that returns or joins later is served.
+ * The current request follows from the ledger, so it survives any change of leader. Reports are held in memory only,
+ * because a site repeats its report to whichever member asks. The last request never ends, so a site that returns or
+ * joins later also gets the model.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { spendingOf } from '../../../protocols/learning/private-training/spending.ts';
@@ -47,13 +49,13 @@ export function finishedModelOf(context: AggregatorContext): FinishedModel | und
   };
 }
 
-/** The sites that seem alive and have yet to answer the errand. */
+/** The sites that seem alive and have yet to answer the request. */
 export const awaitedSites = ({ workers }: AggregatorContext, { reports }: SiteSurvey): NodeId[] =>
   workers.rows
     .filter(({ node, suspected, leaving }) => !suspected && leaving === null && !(node in reports))
     .map(({ node }) => node);
 
-/** A pool belongs to one list of serving members, so that no site counts in two. */
+/** Offers the sites' pooled reports. A pool belongs to one list of serving members, so no site counts twice. */
 function offerPool(step: AggregatorStep, survey: SiteSurvey): void {
   const context = step.state;
   const { self, leader } = context.agreement;
@@ -64,30 +66,30 @@ function offerPool(step: AggregatorStep, survey: SiteSurvey): void {
   else if (leader !== null) step.send(leader, { kind: 'PoolOffered', ...offer });
 }
 
-/** Announces the errand to the sites that owe an answer: when it is new, and then from time to time. */
+/** Announces the request to the sites that owe an answer: when it is new, and then from time to time. */
 export function announceSiteRequest(step: AggregatorStep): void {
-  const { state: context, mono: nowUs } = step;
-  const errand = siteRequestOf(context);
-  if (errand === undefined) return;
-  const known = isSameSiteRequest(errand, context.survey?.errand) ? context.survey : undefined;
-  if (known !== undefined && nowUs - known.announcedUs < context.options.resendAfter) return;
-  const survey = { errand, reports: known?.reports ?? {}, announcedUs: nowUs };
+  const context = step.state;
+  const request = siteRequestOf(context);
+  if (request === undefined) return;
+  const known = isSameSiteRequest(request, context.survey?.errand) ? context.survey : undefined;
+  if (known !== undefined && step.mono - known.announcedUs < context.options.resendAfter) return;
+  const survey = { errand: request, reports: known?.reports ?? {}, announcedUs: step.mono };
   step.set({ survey });
   const awaited = awaitedSites(context, survey);
-  for (const site of awaited) step.send(site, { kind: 'ModelAnnounced', ...errand });
+  for (const site of awaited) step.send(site, { kind: 'ModelAnnounced', ...request });
   if (known === undefined && awaited.length === 0) offerPool(step, survey);
 }
 
-/** The periodic check. A leader that waits for the sites asks for the pools as they are. */
+/** Repeats the request at each periodic check. A waiting leader also asks the members for their pools so far. */
 export function repeatSiteRequest(step: AggregatorStep): void {
   announceSiteRequest(step);
   const context = step.state;
-  const errand = siteRequestOf(context);
-  if (errand === undefined || !leads(context) || context.isDelivered === true) return;
+  const request = siteRequestOf(context);
+  if (request === undefined || !leads(context) || context.isDelivered === true) return;
   const { self, bulletin } = context.agreement;
   for (const member of bulletin.serving) {
     if (member === self) offerPool(step, context.survey!);
-    else step.send(member, { kind: 'PoolRequested', ...errand });
+    else step.send(member, { kind: 'PoolRequested', ...request });
   }
 }
 
@@ -97,7 +99,8 @@ function givePool(step: AggregatorStep, { from, message }: EventOf<'PoolRequeste
   if (survey !== undefined && isSameSiteRequest(message, survey.errand)) offerPool(step, survey);
 }
 
-function giveModel(step: AggregatorStep, { message, from }: EventOf<'ModelWanted'>): void {
+/** Sends the announced model to a site that lacks it. */
+function giveModel(step: AggregatorStep, { from, message }: EventOf<'ModelWanted'>): void {
   if (!isSameSiteRequest(message, siteRequestOf(step.state))) return;
   const { ledger } = step.state;
   if (!takesPart(ledger, from)) return;
@@ -106,6 +109,7 @@ function giveModel(step: AggregatorStep, { message, from }: EventOf<'ModelWanted
   else step.send(from, { kind: 'EvaluationRequested', round: ledger.round, weights: ledger.model! });
 }
 
+/** Returns a site's report if its figures are valid. Otherwise it warns, and returns a report of failure. */
 function checkSiteReport(step: AggregatorStep, site: NodeId, report: SiteReport): SiteReport {
   const fault = [report.test, report.training]
     .map((figures) => figures && faultOfFigures(figures, step.state.options.sites!))
@@ -144,7 +148,7 @@ function warnOfMissed(step: AggregatorStep, sites: readonly NodeId[], what: stri
   }
 }
 
-/** A round is committed. Names the sites that it asked and did not wait for. */
+/** After a round is committed, warns of the sites that were asked for an update and were not waited for. */
 export function noteMissedUpdates(step: AggregatorStep): void {
   const { options, workers, ledger } = step.state;
   if (options.sites === undefined) return;

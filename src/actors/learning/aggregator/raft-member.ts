@@ -1,9 +1,9 @@
 /**
- * An aggregator as a member of the committee: what it receives, saves and proposes there, and what it does once an
- * entry is committed.
+ * Connects the aggregator to Raft (protocols/learning/round-commit): passes it messages, timers and saves, and acts on
+ * the entries that it commits.
  *
- * The protocol itself is protocols/learning/round-commit. Everything committed in a step is applied in that step: the
- * ledger advances, rounds open, checkpoints are taken.
+ * An entry is applied in the step that commits it: the ledger advances, the next round opens, and a checkpoint is taken
+ * if one is due.
  */
 import { buggify } from '../../../kernel/node/buggify.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -35,18 +35,18 @@ import type {
 import { workersPerCheckpointMax } from '../../../protocols/learning/round-commit/sizes.ts';
 import { committedAfter, entriesAfter, heldIndex } from '../../../protocols/raft/rules.ts';
 import { reportEvaluation } from './assessing.ts';
+import { openNextRound, reassignWorkers } from './assigning-workers.ts';
 import { hasLargeModel, isLarge, leads, seat, type AggregatorArguments, type AggregatorContext } from './context.ts';
-import { openNextRound, reassignWorkers } from './dividing.ts';
-import { fetchUpdates, releaseOldUpdates } from './exchanging.ts';
-import { beginLeading, endLeading, followMembers, noteMemberReply, prepareNextRound } from './leadership.ts';
-import { ledgerLags, storeListResult, readCheckpointList, readCohort, writeCheckpointList } from './listing.ts';
-import { noteEvaluation, noteMissedUpdates, announceSiteRequest } from './site-errands.ts';
+import { fetchUpdates, releaseOldUpdates } from './fetching-updates.ts';
+import { ledgerLags, storeListResult, readCheckpointList, readCohort, writeCheckpointList } from './list-tasks.ts';
+import { beginLeading, endLeading, followMembers, noteMemberReply, prepareNextRound } from './serving-members.ts';
+import { noteEvaluation, noteMissedUpdates, announceSiteRequest } from './site-requests.ts';
 import { storeRaftOutcome, type AggregatorStep, type EventOf } from './step.ts';
 
-/** Smaller totals stay in the log until the next checkpoint. */
+/** The sum of a round's updates stays in the log until the next checkpoint if it is smaller than this. */
 const heldTotalBytesMax = 4 * 1024 * 1024;
 
-/** Adopts the outcome of a Raft step, then handles leadership changes and newly committed entries. */
+/** Stores the outcome of a Raft step, and acts on changes of the leader or members and on new commits. */
 export function applyRaftOutcome(step: AggregatorStep, outcome: Outcome): void {
   const before = step.state;
   storeRaftOutcome(step, outcome);
@@ -71,12 +71,12 @@ function followCommits(step: AggregatorStep, before: AggregatorContext): void {
 function followLeadership(step: AggregatorStep, before: AggregatorContext): void {
   const { leader, self } = step.state.agreement;
   if (leader !== null && leader !== self && leader !== before.ledBy) step.set({ ledBy: leader });
-  const led = leads(before);
-  const now = leads(step.state);
-  const sameTerm = before.agreement.term === step.state.agreement.term;
-  if (led && (!now || !sameTerm)) endLeading(step);
-  if (!now || (led && sameTerm)) return;
-  // This member can send others every model that it holds, also those that other members proposed.
+  const wasLeader = leads(before);
+  const isLeader = leads(step.state);
+  if (wasLeader && isLeader && before.agreement.term === step.state.agreement.term) return;
+  if (wasLeader) endLeading(step);
+  if (!isLeader) return;
+  // A new leader may lack the evidence for entries of earlier leaders, so it offers their models in its place.
   let { agreement } = step.state;
   for (const entry of agreement.log) {
     const { index, model, evidence } = entry;
@@ -109,7 +109,10 @@ function applyCommittedEntry(step: AggregatorStep, entry: HeldEntry): void {
   releaseTotal(step, entry);
 }
 
-/** A committed entry is sent with its model, and late claims are compared only with the names of its updates. */
+/**
+ * Frees the large sum in a committed entry's evidence. The entry is sent with its model from now on, and a late claim
+ * is compared only with the digests of the updates.
+ */
 function releaseTotal(step: AggregatorStep, { index, evidence }: HeldEntry): void {
   if (evidence?.kind !== 'sums' || evidence.total.bytes < heldTotalBytesMax) return;
   step.set({
@@ -120,8 +123,8 @@ function releaseTotal(step: AggregatorStep, { index, evidence }: HeldEntry): voi
 function observeClosedRound(step: AggregatorStep, { decree }: HeldEntry, before: CheckpointState): void {
   if (decree.kind !== 'roundClosed' || decree.round !== before.round + 1) return;
   const { round, attendance, admitted, model, evaluation } = decree;
-  const beside = defined({ selected: before.selection?.count, carried: step.state.ledger.carried });
-  step.observe('round-closed', { round, attendance, admitted, weights: model.digest, ...beside });
+  const optional = defined({ selected: before.selection?.count, carried: step.state.ledger.carried });
+  step.observe('round-closed', { round, attendance, admitted, weights: model.digest, ...optional });
   if (evaluation === undefined || !leads(step.state)) return;
   step.set({ evaluated: round });
   reportEvaluation(step, round, evaluation);
@@ -137,18 +140,15 @@ function observeWorkerChanges(step: AggregatorStep, before: CheckpointState): vo
   }
 }
 
-/**
- * After a round is committed: releases old updates, takes a checkpoint if one is due, and prepares a leader for the
- * next round.
- */
+/** After a round is committed, releases old updates, takes a checkpoint if due, and prepares the next round. */
 function finishRound(step: AggregatorStep): void {
   noteMissedUpdates(step);
   releaseOldUpdates(step);
   const { ledger, agreement, committee } = step.state;
   // The log holds the model of each round since the last checkpoint.
   const every = hasLargeModel(step.state) ? 1 : committee.checkpointEvery;
-  const isTime = ledger.round % every === 0 || buggify(step.dice, 'checkpoint each round');
-  if (isTime && agreement.savingCheckpoint === null) {
+  const isCheckpointDue = ledger.round % every === 0 || buggify(step.dice, 'checkpoint each round');
+  if (isCheckpointDue && agreement.savingCheckpoint === null) {
     if (isLarge(step.state) || ledger.workers.length > workersPerCheckpointMax) writeCheckpointList(step);
     else storeRaftOutcome(step, saveCheckpoint(agreement, ledger));
   }
@@ -182,7 +182,7 @@ function restoreSeat(step: AggregatorStep, { records, damaged, isDiskUnused }: E
   applyRaftOutcome(step, restoreMember(agreement, records, damaged, { ...committee, isDiskUnused }, step.mono));
 }
 
-/** A message of another member. */
+/** Passes a message of another member to Raft. */
 function hearCommittee(step: AggregatorStep, { from, type, message }: EventOf<RoundCommitMessage['kind']>): void {
   const { agreement, committee } = step.state;
   noteMemberReply(step, from, type);
@@ -198,7 +198,7 @@ function askWhereAllStand(step: AggregatorStep): void {
   applyRaftOutcome(step, askStandings(step.state.agreement));
 }
 
-/** The probability per heartbeat. Heartbeats are frequent, so it is low to keep stepping down rare. */
+/** The chance per heartbeat that a leader steps down under buggify. It is low because heartbeats are frequent. */
 const givingUpChance = 0.01;
 
 function beatAsLeader(step: AggregatorStep): void {
@@ -213,7 +213,7 @@ function takeSave(step: AggregatorStep, { key, ticket }: EventOf<'saved'>): void
   applyRaftOutcome(step, takeSaved(step.state.agreement, key, ticket, step.mono));
 }
 
-/** A list of workers was written or read. */
+/** A task has written or read a list of workers, so entries that waited for the list can be applied. */
 function takeList(step: AggregatorStep, { key, result }: EventOf<'computed'>): void {
   const before = step.state;
   storeListResult(step, key, result);

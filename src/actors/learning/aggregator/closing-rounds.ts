@@ -1,8 +1,9 @@
 /**
- * How a leader makes a round: it collects the parts, adds them up, and proposes the result.
+ * How a leader begins a training, closes its rounds, and stops it. This is the core of the chart's region `lead`.
  *
- * It closes a round as soon as no worker is awaited; at the round's time-out it asks for the updates received so far,
- * and closes with a quorum. This file only proposes; the committee commits.
+ * The leader collects the members' parts, merges them, and proposes the new model. It closes a round as soon as no
+ * worker is awaited. At the round's time-out it asks for the updates received so far, and closes the round if they make
+ * a quorum. This file only proposes entries; raft-member.ts applies them once they are committed.
  */
 import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -18,7 +19,6 @@ import { compressionField } from '../../../protocols/learning/training/compressi
 import { mergeFields } from '../../../protocols/learning/training/strategy.ts';
 import { hasQuorum, partsNow } from '../../../protocols/learning/work-sharing/rules.ts';
 import { withRow } from '../roster.ts';
-import { isProposed, proposeCommand } from './agreement.ts';
 import { evaluateTaskName, roundFindingsOf, mergeResultWith } from './assessing.ts';
 import {
   clipOf,
@@ -35,12 +35,13 @@ import {
   type SecureSumState,
 } from './context.ts';
 import { listRoundSites, totalSpending } from './contributions.ts';
-import { fetchUpdates, heldUpdates } from './exchanging.ts';
 import { stopIfQuorumIsLost } from './failures.ts';
+import { fetchUpdates, heldUpdates } from './fetching-updates.ts';
 import { enoughApplied } from './joining.ts';
-import { offeredParts, currentPartScope } from './leadership.ts';
-import { isUnread, readParts } from './listing.ts';
+import { isUnread, readParts } from './list-tasks.ts';
+import { isProposed, proposeCommand } from './raft-member.ts';
 import { compareClaims } from './removing.ts';
+import { offeredParts, currentPartScope } from './serving-members.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 import { expectedAtSites, firstWeightsTaskName, mergeTaskName, totalsFields } from './verifying.ts';
 
@@ -87,9 +88,7 @@ export const { leadsNow, leadsNoMore } = seat;
  * saw the last commit before this leader may be one round ahead, and offers each part only once.
  */
 function takeOffer(step: AggregatorStep, { from, message }: EventOf<'PartOffered'>): void {
-  if (!step.state.agreement.members.includes(from)) {
-    return step.reject('foreignMember', from);
-  }
+  if (!step.state.agreement.members.includes(from)) return step.reject('foreignMember', from);
   if (!leads(step.state)) return;
   const part: OfferedPart = { node: from, ...message };
   const now = currentPartScope(step.state);
@@ -142,7 +141,7 @@ export const roundIsComplete = ({ context }: AggregatorArguments): boolean => {
   return parts.length === serving.length && parts.every(({ complete }) => complete) && canMerge(context, parts);
 };
 
-/** Requests after which a round is closed without a member that is alive and offers nothing. */
+/** After this many requests for parts, a round closes without a member that is alive but offers nothing. */
 export const requestsAwaitedMax = 3;
 
 export const allHaveAnswered = ({ requests, agreement }: AggregatorContext, parts: readonly OfferedPart[]): boolean =>
@@ -168,10 +167,10 @@ function requestParts(step: AggregatorStep): void {
   const attempt = step.state.requests + 1;
   const round = ledger.round + 1;
   const { term, bulletin, self } = agreement;
-  // Workers are removed only for lasting reasons, so if the remaining ones are too few for the rule, no round can
-  // close.
+  // Workers are removed only for lasting reasons, so no round can close if too few remain for the rule.
   const refusal = whyTooFewAreLeft(step.state);
-  step.set({ requests: attempt, overdue: true, ...(refusal === undefined ? {} : { stopReason: refusal }) });
+  step.set({ requests: attempt, overdue: true });
+  if (refusal !== undefined) step.set({ stopReason: refusal });
   const attendance = updateCountOf(offeredParts(step.state));
   if (!overdue) step.observe('round-overdue', { round, attendance, admitted: countTakingPart(ledger) });
   for (const member of bulletin.serving) {
@@ -182,6 +181,7 @@ function requestParts(step: AggregatorStep): void {
 
 // Merging and proposing.
 
+/** Starts the task that computes the next model: from unmasked totals, from sums, or from single updates. */
 function merge(step: AggregatorStep): void {
   const context = step.state;
   const { options, ledger } = context;
@@ -234,7 +234,7 @@ const mergeKey = (round: number, attempts: number): string => `round-${round}-${
 export const isMerge = ({ context, event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.merging?.key;
 
-/** The model is computed: propose it. */
+/** Proposes the merged model, with the evidence from which the other members recompute it. */
 function proposeRound(step: AggregatorStep, event: EventOf<'computed' | 'computeFailed'>): void {
   const { parts, evidence: ofSum } = present(step.state.merging, 'what was merged');
   const merged = mergeResultWith(step.state, event.type === 'computed' ? event.result : {});
@@ -340,7 +340,7 @@ function proposeStop(step: AggregatorStep): void {
   });
 }
 
-/** Too few workers have come in time. At the beginning it waits for more; where all have left, the training is over. */
+/** Stops the training if all its workers have left and too few have come since. A new training keeps waiting. */
 function noteAbandoned(step: AggregatorStep): void {
   const { ledger } = step.state;
   const everybodyLeft = ledger.workers.length > 0 && countTakingPart(ledger) === 0;

@@ -1,9 +1,9 @@
 /**
- * How the committee's workers are divided: which ones this aggregator serves, and with which shard of the data.
+ * Works out which workers this aggregator serves, cuts their shards of the data, and sends them the open round.
  *
- * The division follows from the committed list of workers and from the leader's list of serving members, so that every
- * member computes the same division without further messages. A worker that is taken over is asked for its update
- * again; its shard is recomputed from the same list of workers, which gives the same bytes.
+ * The assignment follows from the committed list of workers and from the leader's list of serving members, so every
+ * member computes the same assignment without further messages. A member that takes over a worker asks it for its
+ * update again. It recomputes the worker's shard from the same list of workers, which gives the same bytes.
  */
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -32,7 +32,7 @@ export const cutManyTaskName = 'learning/cut-shards';
 /** The most shards computed concurrently; well below a node's limit on running tasks. */
 const cutsMax = 64;
 
-/** The member that serves a worker now, and the one that witnesses; undefined where no member leads yet. */
+/** The member that serves a worker, and the worker's witness; undefined until a leader has listed the members. */
 export function membersOfWorker(
   { agreement }: AggregatorContext,
   worker: NodeId,
@@ -61,7 +61,8 @@ export function reassignWorkers(step: AggregatorStep, before: AggregatorContext)
   );
   step.set({ workers: rosterOf(rows), dividedBy: given });
   if (taken.length > 0) step.observe('workers-taken-over', { workers: taken.map(({ node }) => node) });
-  // No round may open for these for a long time, and their heartbeats would go elsewhere until they are suspected here.
+  // A resting worker may get no round for a long time. Unless it is told of its new member, its heartbeats go to the
+  // old one, and this member suspects it.
   for (const { node, resting } of taken) {
     if (resting === true) step.send(node, { kind: 'Redirected', to: agreement.self });
   }
@@ -69,8 +70,8 @@ export function reassignWorkers(step: AggregatorStep, before: AggregatorContext)
 }
 
 /**
- * The incremental form of `reassignWorkers`: thousands of workers are admitted by hundreds of entries, each of which affects
- * only a few.
+ * The incremental form of `reassignWorkers`: thousands of workers are admitted by hundreds of entries, each of which
+ * affects only a few.
  */
 function reassignChangedWorkers(step: AggregatorStep, changed: CheckpointState['workers']): void {
   const { agreement, ledger, workers } = step.state;
@@ -88,7 +89,7 @@ function reassignChangedWorkers(step: AggregatorStep, changed: CheckpointState['
   cutMissingShards(step);
 }
 
-/** `fresh`: it has just been admitted, so that it has yet to be told of its share. */
+/** The row of a worker that is new to this member. A `fresh` worker was just admitted, and lacks its shard. */
 function newWorkerRow({ state: context, mono }: AggregatorStep, node: NodeId, fresh: boolean): ServedWorker {
   const among = present(admissionOf(context.ledger, node), 'the admission of a worker').among;
   return withRestingFlag(context, {
@@ -188,14 +189,16 @@ export function openNextRound(step: AggregatorStep): void {
   let told: ServedWorker[] | undefined;
   for (let index = 0; index < rows.length; index += 1) {
     const row = sendOpenRound(step, rows[index]!, false);
-    if (row !== undefined) (told ??= rows.slice())[index] = row;
+    if (row === undefined) continue;
+    told ??= rows.slice();
+    told[index] = row;
   }
   if (told !== undefined) step.set({ workers: { rows: told, place } });
 }
 
 const frameOf = ({ update }: ServedWorker) => (update === null || update === 'refused' ? null : update.frame);
 
-/** Sends the open round to one worker, as `sendOpenRound` says. */
+/** Sends the open round to one worker, under the conditions of `sendOpenRound`. */
 export function openRoundFor(step: AggregatorStep, worker: NodeId, isForgotten = false): void {
   const { workers } = step.state;
   const row = rowOf(workers, worker);
@@ -204,9 +207,11 @@ export function openRoundFor(step: AggregatorStep, worker: NodeId, isForgotten =
 }
 
 /**
- * Sends the open round to a worker that has yet to answer it, unless it knows of it or will soon. While the model of an
- * earlier round occupies its link, the new model waits; otherwise a slow link would fall further and further behind.
- * `isForgotten`: another member took the worker's update of this round, and this one has not got it.
+ * Sends the open round to a worker that owes an update, and returns the worker's new row if it has sent anything.
+ *
+ * Nothing is sent if the worker knows of the round or soon will. While the model of an earlier round occupies the
+ * worker's link, the new model waits; otherwise a slow link would fall further and further behind. `isForgotten` means
+ * that the worker gave its update to another member, so it must be asked again although it knows the round.
  */
 function sendOpenRound(step: AggregatorStep, row: ServedWorker, isForgotten: boolean): ServedWorker | undefined {
   const { openRound, ledger, options } = step.state;
@@ -216,23 +221,20 @@ function sendOpenRound(step: AggregatorStep, row: ServedWorker, isForgotten: boo
   }
   const { opened, knownRound, pace } = row;
   if (knownRound >= openRound && !isForgotten) return undefined;
-  const isSame = opened?.round === openRound;
-  const fillsLine = opened !== null && opened.bytes > 0 && opened.round > knownRound;
-  if ((isSame || fillsLine) && isUnderWay(opened, pace, isSame ? options.resendAfter : 0, step.mono)) {
+  const isSameRound = opened?.round === openRound;
+  const occupiesLink = opened !== null && opened.bytes > 0 && opened.round > knownRound;
+  if ((isSameRound || occupiesLink) && isUnderWay(opened, pace, isSameRound ? options.resendAfter : 0, step.mono)) {
     return undefined;
   }
   const witness = membersOfWorker(step.state, row.node)?.witness ?? null;
   const message = { kind: 'RoundOpened', round: openRound, weights: ledger.model, witness } as const;
   const broadcast = ledger.carried?.broadcast;
   step.send(row.node, broadcast === undefined ? message : { ...message, broadcast });
-  const transfer = sentNow(isSame ? opened : null, ledger.model.bytes + (broadcast?.bytes ?? 0), step.mono);
+  const transfer = sentNow(isSameRound ? opened : null, ledger.model.bytes + (broadcast?.bytes ?? 0), step.mono);
   return { ...row, opened: { round: openRound, ...transfer } };
 }
 
-/**
- * Updates a worker's row with the newest round that it reports, and the transfer time estimate if that confirms a
- * delivery.
- */
+/** A worker's row with the newest round that it reports. If that confirms a transfer, its pace is updated too. */
 export function withKnownRound(row: ServedWorker, round: number, nowUs: Micros): ServedWorker {
   const { opened, pace, knownRound } = row;
   if (round === knownRound) return row;

@@ -1,7 +1,7 @@
 /**
- * What a leader keeps beside its Raft state: which members seem alive, and hence which of them serve workers.
+ * How a leader tracks which members are alive, and publishes the list of the members that serve workers.
  *
- * The list of serving members shrinks as soon as one is suspected, because its workers wait; it grows again only
+ * The list shrinks as soon as a member is suspected, because that member's workers are waiting. It grows again only
  * between two rounds, so that no worker's update is discarded because a member comes back.
  */
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
@@ -40,7 +40,7 @@ export function beginLeading(step: AggregatorStep): void {
   publishServing(step);
 }
 
-/** After a change of the members, a leader hands out a removed one's workers. A new one serves from the next round. */
+/** Follows a change of the committee. A removed member loses its workers at once; a new one serves next round. */
 export function followMembers(step: AggregatorStep): void {
   if (!leads(step.state)) return;
   const { agreement, committee, watched } = step.state;
@@ -64,10 +64,7 @@ export function endLeading(step: AggregatorStep): void {
   if (step.state.summing !== undefined) step.set({ summing: null });
 }
 
-/**
- * After a round is committed: returned members serve again, and its parts are dropped. Early parts of the next round
- * are kept.
- */
+/** Drops the parts of the committed round, but not early parts of the next. Members that are back serve again. */
 export function prepareNextRound(step: AggregatorStep): void {
   const { parts, ledger } = step.state;
   const early = parts.rows.filter(({ round }) => round > ledger.round);
@@ -116,7 +113,7 @@ export function noteMemberReply(step: AggregatorStep, from: NodeId, kind: string
   });
 }
 
-/** Takes silent members off the list, whose workers then go to the others. */
+/** Takes silent members off the serving list, so that their workers go to the other members. */
 export function watchMembers(step: AggregatorStep): void {
   const context = step.state;
   if (!leads(context)) return;
@@ -149,6 +146,6 @@ export const currentPartScope = ({ agreement, ledger }: AggregatorContext) => ({
   serving: agreement.bulletin.serving,
 });
 
-/** The parts that count now; one of an earlier draw says nothing of the workers that were added since. */
+/** The parts that count now. A part of an earlier draw does not, since it lacks the workers drawn later. */
 export const offeredParts = (context: AggregatorContext): readonly OfferedPart[] =>
   partsNow(context.parts.rows, currentPartScope(context)).filter(({ draw }) => draw === context.ledger.selection?.draw);

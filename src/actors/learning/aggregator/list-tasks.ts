@@ -1,11 +1,12 @@
 /**
- * How an aggregator of a large training writes and reads the lists of checkpoints, and reads those of offered parts.
- * The list of a round's selected workers is read in the same way, in a training of any size.
+ * Runs the tasks that write and read lists of workers as blobs. A large training needs them for checkpoints and for
+ * offered parts, because its lists do not fit into a frame. Any training needs them for the workers selected for a
+ * round.
  *
- * Each takes a task, and nothing waits inside Raft for it. Until its checkpoint is read a member's ledger lags, as that
- * of a slow member does; until a part is read the leader does not merge. The next `lookAround` restarts tasks that
- * failed because of the device. Lists of its own parts are written in collecting.ts, those of evidence read in
- * verifying.ts.
+ * Raft does not wait for these tasks. Until a member has read its checkpoint, its ledger lags like that of a slow
+ * member. Until the leader has read a part's list, it does not merge. The periodic check restarts tasks that failed
+ * because of the device. making-parts.ts writes the list of this member's own part, and verifying.ts reads the lists of
+ * evidence.
  */
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -57,16 +58,12 @@ export function readCheckpointList(step: AggregatorStep): void {
  * it.
  */
 export function readCohort(step: AggregatorStep): void {
-  const { state: context, mono: nowUs } = step;
-  const {
-    ledger: { selection },
-    cohort,
-    readingCohort,
-    firstSelectionUs = Infinity,
-  } = context;
+  const context = step.state;
+  const { ledger, cohort, readingCohort, firstSelectionUs = Infinity } = context;
+  const { selection } = ledger;
   if (selection === undefined) return;
   const { round, draw, list, atUs } = selection;
-  if (nowUs - atUs < firstSelectionUs) step.set({ firstSelectionUs: nowUs - atUs });
+  if (step.mono - atUs < firstSelectionUs) step.set({ firstSelectionUs: step.mono - atUs });
   if (!isNewestDraw(context, selection) || isNewestDraw(context, cohort) || isNewestDraw(context, readingCohort)) {
     return;
   }
@@ -74,7 +71,7 @@ export function readCohort(step: AggregatorStep): void {
   step.set({ readingCohort: { key, round, draw } });
 }
 
-/** A part that counts no update names no list. */
+/** Whether a part's list has yet to be read. A part without updates names no list, so no list is ever empty. */
 export const isUnread = (part: OfferedPart): part is OfferedPart & { readonly list: BlobRef } =>
   part.list !== undefined && part.counted.length === 0;
 
@@ -89,7 +86,7 @@ export function readParts(step: AggregatorStep): void {
 export const isListing = ({ event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key.startsWith(listKeyPrefix);
 
-/** Puts the result of a task where it is awaited; a newer part or checkpoint may have taken that place. */
+/** Stores the result of a task, unless a newer part or checkpoint has replaced the one that it was for. */
 export function storeListResult(step: AggregatorStep, key: string, result: Value): void {
   const { writing, reading, readingCohort, parts, agreement, ledger } = step.state;
   const part = parts.rows.find((one) => one.reading === key);

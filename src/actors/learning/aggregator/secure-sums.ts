@@ -1,12 +1,12 @@
 /**
  * How a leader runs the secure sum of a round (protocols/learning/secure-sum).
  *
- * First it has the workers exchange keys and shares. Those that did are the round's selection, which the committee
- * decides together with the sum's transcript. Masked updates then travel like plain ones, and members add them up to
- * parts that are still masked. At last the leader, or its successor, has the total of all parts unmasked.
+ * First the leader has the workers exchange keys and shares. The workers that did so are the round's selection, which
+ * the committee commits together with the sum's transcript. Masked updates then travel like plain ones, and members add
+ * them up to parts that are still masked. Finally the leader, or its successor, has the total of all parts unmasked.
  *
- * A worker masks one update in a round. So a sum that fails after its selection cannot be repeated, and the round is
- * skipped.
+ * A worker masks only one update in a round. So a sum that fails after its selection cannot be repeated, and the round
+ * is skipped.
  */
 import { present } from '../../../kernel/assert.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
@@ -35,7 +35,9 @@ import { hasFullResult } from '../../../protocols/learning/training/site-metrics
 import { unitField } from '../../../protocols/learning/training/site-options.ts';
 import type { FailedWorkers } from '../../../protocols/learning/work-sharing/messages.ts';
 import { hasQuorum, whyNoQuorum } from '../../../protocols/learning/work-sharing/rules.ts';
-import { proposeCommand } from './agreement.ts';
+import { membersOfWorker } from './assigning-workers.ts';
+import { bypassMember, hasRoomToBypass, stepAside } from './bypassing-members.ts';
+import { partsHaveQuorum, nothingIsProposed, requestIsAnswered, roundIsComplete } from './closing-rounds.ts';
 import {
   clipOf,
   fewestMasked,
@@ -45,11 +47,9 @@ import {
   type SecureSumState,
 } from './context.ts';
 import { totalSpending } from './contributions.ts';
-import { membersOfWorker } from './dividing.ts';
-import { offeredParts } from './leadership.ts';
-import { partsHaveQuorum, nothingIsProposed, requestIsAnswered, roundIsComplete } from './leading.ts';
-import { bypassMember, hasRoomToBypass, stepAside } from './reaching.ts';
+import { proposeCommand } from './raft-member.ts';
 import { selectionIsDue } from './selecting.ts';
+import { offeredParts } from './serving-members.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 
 /**
@@ -83,6 +83,7 @@ export const sumIsProposed = (now: AggregatorArguments): boolean =>
   now.context.summing === null && !nothingIsProposed(now);
 export const nothingIsSummed = ({ context }: AggregatorArguments): boolean => context.summing === null;
 
+/** Begins the exchange of keys if the round has no selection yet, and otherwise the unmasking of its parts. */
 function beginSum(step: AggregatorStep): void {
   const context = step.state;
   const parts = offeredParts(context);
@@ -95,7 +96,7 @@ function beginSum(step: AggregatorStep): void {
   if (!partsHaveQuorum(context, parts)) {
     if (retryWithoutMember(step, emptyHandedMember(context))) return;
     const failed = parts.flatMap((part) => part.failed ?? []);
-    // As without masks. Further rounds would only spend the budgets of the other sites.
+    // Stop as a training without masks would. Further rounds would only spend the other sites' privacy budgets.
     const stopReason = hasFullResult(context.options)
       ? whyUnable(context, countTakingPart(context.ledger), failed)
       : undefined;
@@ -117,7 +118,7 @@ function emptyHandedMember(context: AggregatorContext): NodeId | undefined {
   return parts.find(({ node, counted, failed }) => servers.has(node) && counted.length === 0 && !failed)?.node;
 }
 
-/** Before a round is lost, tries it without a member that may be cut from the workers. Tells whether it does. */
+/** Retries the sum without a member that may be cut off from the workers. Returns whether it does. */
 function retryWithoutMember(step: AggregatorStep, member: NodeId | undefined): boolean {
   // Dead workers look the same, so the search ends when no further member can be spared.
   if (member === undefined || !hasRoomToBypass(step, member)) return false;
@@ -152,7 +153,7 @@ function inviteToSum(step: AggregatorStep): void {
   step.vault('sum', inviteWorkers.call({ options: optionsOf(context), sum, rate: poissonRateOf(context) }));
 }
 
-// One step.
+// One step of the secure sum, in which the leader asks each worker once.
 
 /** The workers that have yet to answer the step, in no certain order. */
 export const awaitedIn = ({ serving, answers, declined }: SecureSumState): NodeId[] =>
@@ -227,14 +228,10 @@ function takeAnswer(step: AggregatorStep, { from, message }: EventOf<'SumAnswere
   sendRequests(step);
   const context = step.state;
   const awaited = awaitedIn(summingOf(context));
-  // Otherwise a dead worker would cost every round a time-out.
+  // Workers that missed the last exchange of keys are not awaited, or a dead one would cost every round a time-out.
   const awaitsOnlyAbsent = message.step === 'keys' && awaited.every((worker) => context.absent?.includes(worker));
-  if (
-    awaited.length === 0 ||
-    (awaitsOnlyAbsent && areEnough(context, Object.keys(summingOf(context).answers).length))
-  ) {
-    endSumStep(step);
-  }
+  const mayEndEarly = awaitsOnlyAbsent && areEnough(context, Object.keys(summingOf(context).answers).length);
+  if (awaited.length === 0 || mayEndEarly) endSumStep(step);
 }
 
 /** A worker that answers too late is waited for in the next sum. */
@@ -245,7 +242,7 @@ function noteLateAnswer(step: AggregatorStep, { from }: EventOf<'SumAnswered' | 
   }
 }
 
-/** No answer has come for `stepTimeout`. */
+/** No answer has come for `stepTimeout`. Ends the sum's step if waiting is pointless, and otherwise asks again. */
 function timeOutStep(step: AggregatorStep): void {
   const summing = summingOf(step.state);
   const { unsent, answers, declined, tries } = summing;
@@ -254,15 +251,14 @@ function timeOutStep(step: AggregatorStep): void {
   if (unsent.length === 0 && (tries >= triesMax || areEnough(step.state, Object.keys(answers).length))) {
     return endSumStep(step);
   }
-  updateSum(
-    step,
-    unsent.length > 0 ? { inFlight: [] } : { inFlight: [], unsent: inIdOrder(awaitedIn(summing)), tries: tries + 1 },
-  );
+  if (unsent.length > 0) updateSum(step, { inFlight: [] });
+  else updateSum(step, { inFlight: [], unsent: inIdOrder(awaitedIn(summing)), tries: tries + 1 });
   sendRequests(step);
 }
 
-// The end of a step.
+// The end of a step of the secure sum.
 
+/** Continues the sum with what the vault has computed. A refusal of the vault counts as too few workers. */
 function takeProgress(step: AggregatorStep, event: EventOf<'vaultDone' | 'vaultRefused'>): void {
   const progress = (event.type === 'vaultDone' ? event.results[0] : { kind: 'belowThreshold' }) as Progress;
   if (progress.kind === 'serving') beginSumStep(step, progress.serving);
@@ -308,8 +304,8 @@ const whyTooFew = (context: AggregatorContext, invited: number, failed: readonly
   `too few of ${invited} workers stayed for the quorum and the threshold of ${optionsOf(context).threshold}, so nothing is revealed`;
 
 /**
- * Too few workers are left. If all were invited and none has masked, the leader tries again, unless they can never be
- * enough.
+ * Ends a sum for which too few workers are left. If all workers were invited and none has masked its update yet, the
+ * leader tries again, unless the workers can never be enough.
  */
 function abandonSum(step: AggregatorStep): void {
   const context = step.state;

@@ -1,8 +1,9 @@
 /**
- * How the committee goes around a member that reaches the other members, but not its workers or clients.
+ * How the committee bypasses a member that reaches the other members, but not its workers or clients.
  *
- * To that member, such nodes look dead. But they keep asking the others, who redirect them in vain and then report them
- * as stranded. The member probes a reported node, whose link may only be slow. Without an answer it steps aside.
+ * To that member, such nodes look dead. But the nodes keep asking the other members, which redirect them in vain and
+ * after a while report them as stranded. The member probes a reported node, because the link may only be slow. If the
+ * probe gets no answer, the member gives up the lead. If the node is a worker, the member also stops serving workers.
  */
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
@@ -11,15 +12,16 @@ import { takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { retransmissionTimeoutUs } from '../../../protocols/learning/training/transfers.ts';
 import { findRow, putRow } from '../roster-tree.ts';
 import { rosterOf } from '../roster.ts';
-import { applyRaftOutcome } from './agreement.ts';
+import { openNextRound, reassignWorkers, membersOfWorker } from './assigning-workers.ts';
 import { isSelected } from './cohort.ts';
 import { leads, type AggregatorContext, type Stray } from './context.ts';
-import { openNextRound, reassignWorkers, membersOfWorker } from './dividing.ts';
-import { bypassedMembers, republishServing } from './leadership.ts';
+import { applyRaftOutcome } from './raft-member.ts';
+import { bypassedMembers, republishServing } from './serving-members.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 
 /**
- * A node is stranded after it has asked for this long. Each report doubles it, so one node cannot unsettle all rounds.
+ * A node is stranded after it has asked in vain for this long. Each report doubles the node's next wait, so that one
+ * node cannot disturb every round.
  */
 const strandedAfterUs: Micros = 10_000_000;
 /** A node that has not asked for this long starts afresh. */
@@ -45,7 +47,8 @@ export function noteStrayRequest(step: AggregatorStep, node: NodeId, attempt: nu
 }
 
 function noteStray(step: AggregatorStep, node: NodeId, round: number): void {
-  const { state: context, mono: nowUs } = step;
+  const context = step.state;
+  const nowUs = step.mono;
   const { agreement, ledger, strays = rosterOf<Stray>([]) } = context;
   if (agreement.leader === null) return;
   const member = takesPart(ledger, node) ? membersOfWorker(context, node)?.server : agreement.leader;
@@ -65,8 +68,9 @@ function transferUsOf({ ledger, workers }: AggregatorContext): Micros {
   return retransmissionTimeoutUs({ bytes: ledger.model?.bytes ?? 0, tries: 1 }, workers.rows[0]?.pace ?? null, 0);
 }
 
-// As the member that it cannot reach.
+// As the member that a node cannot reach.
 
+/** Another member reports that a node cannot reach this one. Probes that node, unless a probe is under way. */
 function takeStranded(step: AggregatorStep, { from, message }: EventOf<'NodeStranded'>): void {
   if (!acceptMember(step, from)) return;
   const { node } = message;
@@ -87,7 +91,7 @@ export function watchProbe(step: AggregatorStep): void {
   else handOverLead(step);
 }
 
-/** Leaves its workers, and the lead, to the others. Does nothing if too many members have just done so. */
+/** Hands this member's workers and its lead to the others, unless too many members have just done the same. */
 export function stepAside(step: AggregatorStep): void {
   const { self, members } = step.state.agreement;
   if (!bypassMember(step, self)) return;
@@ -114,7 +118,10 @@ export function hasRoomToBypass(step: AggregatorStep, node: NodeId): boolean {
   return others.length < Math.floor(step.state.agreement.members.length / 2);
 }
 
-/** Takes a member off the serving list for a while, if need be in place of another. Tells whether it did. */
+/**
+ * Takes a member off the serving list for a while, and returns whether it did. If too few members would serve, the
+ * member that has been bypassed longest serves again.
+ */
 export function bypassMember(step: AggregatorStep, node: NodeId): boolean {
   const before = step.state;
   const others = bypassedMembers(step).filter((member) => member.node !== node);

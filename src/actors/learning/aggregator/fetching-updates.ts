@@ -1,9 +1,9 @@
 /**
- * How members get each other's updates, where the aggregation rule is not a sum and so needs them all.
+ * How members fetch single updates from each other, for an aggregation rule that is not a sum and so needs them all.
  *
- * Parts and evidence name updates by digest. The leader needs them to merge, and each member to recompute. They ask the
- * member that served the worker for a few at a time, with one request per peer: all updates of a round at once would
- * fill the links for longer than nodes wait for a heartbeat.
+ * Parts and evidence name updates by digest. The leader needs the updates to merge them, and the other members need
+ * them to recompute the merge. A member asks the member that served the worker for a few updates at a time, with one
+ * request per peer. All updates of a round at once would fill the links for longer than nodes wait for a heartbeat.
  */
 import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -15,6 +15,7 @@ import { updatesPerAnswerMax } from '../../../protocols/learning/work-sharing/me
 import { partsNow } from '../../../protocols/learning/work-sharing/rules.ts';
 import { isPeer } from '../../../protocols/raft/configurations.ts';
 import { rowOf, withoutRow, withRow } from '../roster.ts';
+import { membersOfWorker } from './assigning-workers.ts';
 import {
   leads,
   mergesAlone,
@@ -23,10 +24,9 @@ import {
   type AggregatorContext,
   type UpdateFetch,
 } from './context.ts';
-import { membersOfWorker } from './dividing.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 
-/** Bytes of one answer, which delays all frames behind it: 63 ms at 100 Mbit/s. */
+/** An answer delays all frames behind it. One of this size takes 63 ms at 100 Mbit/s. */
 const bytesPerAnswerMax = 786_432;
 /** The number of committed rounds whose updates stay available to other members. */
 const decidedRoundsKept = 1;
@@ -49,7 +49,7 @@ export function releaseOldUpdates(step: AggregatorStep): void {
   if (kept.length < held.length) step.set({ held: kept });
 }
 
-/** Updates as a rule takes them; undefined while this member lacks one. */
+/** The updates with these digests, in the form that a rule takes; undefined while this member lacks any. */
 export function heldUpdates(
   { held }: AggregatorContext,
   counted: readonly CountedUpdate[],
@@ -125,22 +125,18 @@ function sendFetch(step: AggregatorStep, row: UpdateFetch): void {
   step.send(row.node, { kind: 'UpdatesRequested', round: row.round, attempt, digests: row.digests });
 }
 
-/** Another member lacks updates: it gets those that are here. */
+/** Sends another member those of the requested updates that this member holds. */
 function giveUpdates(step: AggregatorStep, { from, message }: EventOf<'UpdatesRequested'>): void {
-  if (!isPeer(step.state.agreement, from)) {
-    return step.reject('foreignMember', from);
-  }
+  if (!isPeer(step.state.agreement, from)) return step.reject('foreignMember', from);
   const { round, attempt, digests } = message;
   const updates = step.state.held.map(({ update }) => update).filter(({ blob }) => digests.includes(blob));
   step.send(from, { kind: 'UpdatesSent', round, attempt, updates });
 }
 
-/** An answer to this member's own request; updates that are not in it have to come from another member. */
+/** Takes the answer to this member's request. Updates that the answer lacks must come from another member. */
 function takeUpdates(step: AggregatorStep, { from, message }: EventOf<'UpdatesSent'>): void {
   const row = rowOf(step.state.fetches, from);
-  if (row === undefined || row.attempt !== message.attempt) {
-    return step.reject('unaskedUpdates', from);
-  }
+  if (row === undefined || row.attempt !== message.attempt) return step.reject('unaskedUpdates', from);
   step.set({ fetches: withoutRow(step.state.fetches, from) });
   const updateBytes = expectedUpdateBytes(step.state);
   for (const update of message.updates) {
@@ -150,7 +146,7 @@ function takeUpdates(step: AggregatorStep, { from, message }: EventOf<'UpdatesSe
   fetchUpdates(step);
 }
 
-/** A member that did not send an update is not asked for it again soon. */
+/** Notes which updates a peer did not send, so that it is not asked for them before the next periodic check. */
 function noteLacking(step: AggregatorStep, { node, digests }: UpdateFetch): void {
   const missing = digests.filter((digest) => !byDigest(step.state.held).has(digest));
   if (missing.length > 0) {
@@ -158,7 +154,7 @@ function noteLacking(step: AggregatorStep, { node, digests }: UpdateFetch): void
   }
 }
 
-/** From time to time: requests that were not answered are given up, and all members may be asked again. */
+/** At each periodic check, gives up unanswered requests, and lets peers that lacked an update be asked again. */
 export function retryFetches(step: AggregatorStep): void {
   const { fetches, options, lacking } = step.state;
   const isLost = ({ askedUs }: UpdateFetch): boolean => step.mono - askedUs > options.resendAfter;

@@ -6,9 +6,9 @@ import { heldIndex } from '../../../protocols/raft/rules.ts';
 import { rowsIn } from '../roster-tree.ts';
 import { rowOf } from '../roster.ts';
 import { applicantsOf, isOver, leads, type AggregatorContext } from './context.ts';
-import { offeredParts } from './leadership.ts';
-import { awaitedSites, siteRequestOf, isSameSiteRequest } from './site-errands.ts';
-import { awaitedIn } from './summing.ts';
+import { awaitedIn } from './secure-sums.ts';
+import { offeredParts } from './serving-members.ts';
+import { awaitedSites, siteRequestOf, isSameSiteRequest } from './site-requests.ts';
 
 /** Further nodes are only counted. */
 const namedNodesMax = 8;
@@ -39,10 +39,10 @@ function describeRecovery(context: AggregatorContext): string {
 
 function describeAwaited(context: AggregatorContext): string | undefined {
   const { round, model } = context.ledger;
-  const ofSites = describeSiteWait(context);
-  if (isOver(context) && siteRequestOf(context)?.purpose !== 'evaluate') return ofSites;
+  const siteWait = describeSiteWait(context);
+  if (isOver(context) && siteRequestOf(context)?.purpose !== 'evaluate') return siteWait;
 
-  const urgent = describeCommitteeWait(context) ?? ofSites;
+  const urgent = describeCommitteeWait(context) ?? siteWait;
   if (urgent !== undefined || model === null || isOver(context)) return urgent;
 
   const awaited =

@@ -1,29 +1,31 @@
-/** How an aggregator detects dead nodes: it checks from time to time which ones have been silent for too long. */
+/**
+ * The aggregator's periodic check, which is the chart's region `watch`. It suspects nodes that have been silent for too
+ * long, and retries whatever a lost message or a failed device has left undone.
+ */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { resumeAfterPause, watcherPauseUs, type Pulse } from '../../../protocols/learning/membership/suspicion.ts';
 import { forgetUnverified, nextEntryToVerify } from '../../../protocols/learning/round-commit/committee.ts';
 import { logEntriesMax } from '../../../protocols/learning/round-commit/sizes.ts';
 import { mapRows } from '../roster.ts';
-import { applyRaftOutcome } from './agreement.ts';
+import { cutMissingShards, openNextRound, reassignWorkers } from './assigning-workers.ts';
+import { watchProbe } from './bypassing-members.ts';
 import { isLarge, type AggregatorContext } from './context.ts';
-import { cutMissingShards, openNextRound, reassignWorkers } from './dividing.ts';
-import { retryFetches, heldUpdates } from './exchanging.ts';
+import { retryFetches, heldUpdates } from './fetching-updates.ts';
 import { dropRemovedWorkers } from './following-roster.ts';
 import { admitLateWorkers } from './joining.ts';
-import { suspectSilent, watchMembers } from './leadership.ts';
-import { readCheckpointList, readCohort, readParts, writeCheckpointList } from './listing.ts';
-import { watchProbe } from './reaching.ts';
+import { readCheckpointList, readCohort, readParts, writeCheckpointList } from './list-tasks.ts';
+import { applyRaftOutcome } from './raft-member.ts';
 import { askAgainForRemovals } from './removing.ts';
-import { repeatSiteRequest } from './site-errands.ts';
+import { suspectSilent, watchMembers } from './serving-members.ts';
+import { repeatSiteRequest } from './site-requests.ts';
 import type { AggregatorStep } from './step.ts';
 
 /** The interval between checks. */
 export const watchEveryUs = ({ options, committee }: AggregatorContext): Micros =>
-  Math.max(1_000, (options.heartbeatEvery ?? committee.heartbeatEvery) / looksPerHeartbeat);
+  Math.max(1_000, (options.heartbeatEvery ?? committee.heartbeatEvery) / checksPerHeartbeat);
 
-/** Checks per heartbeat interval. */
-const looksPerHeartbeat = 2;
+const checksPerHeartbeat = 2;
 
 /** Time during which this node itself was paused does not count as other nodes' silence. */
 function forgiveOwnPause(step: AggregatorStep): void {
@@ -48,20 +50,17 @@ function dropUnverifiable(step: AggregatorStep): void {
   applyRaftOutcome(step, forgetUnverified(agreement, leaderLacksUpdates));
 }
 
-/**
- * The periodic check: suspects nodes that were silent for too long, and retries pending removals, shard computations
- * and fetches.
- */
+/** Runs the periodic check. */
 export function lookAround(step: AggregatorStep): void {
   forgiveOwnPause(step);
   watchProbe(step);
-  const hasBeats = step.state.options.heartbeatEvery !== null;
-  const [workers, silent] = suspectSilent(step, step.state.workers, (row) => hasBeats && row.leaving === null);
+  const hasHeartbeats = step.state.options.heartbeatEvery !== null;
+  const [workers, silent] = suspectSilent(step, step.state.workers, (row) => hasHeartbeats && row.leaving === null);
   if (silent.length > 0) step.set({ workers });
   for (const worker of silent) step.observe('worker-suspected', { worker });
   const before = step.state;
   watchMembers(step);
-  // A new list holds for this leader at once, as it does for each member that receives it.
+  // If the leader has just changed the list of serving members, it follows the new list at once, as the others will.
   reassignWorkers(step, before);
   openNextRound(step);
   repeatSiteRequest(step);

@@ -1,4 +1,4 @@
-/** Which aggregators a committee begins with, and how it follows the roster (protocols/raft/changing-members.ts). */
+/** Says which aggregators found a committee, and which the roster asks for (protocols/raft/changing-members.ts). */
 import type { CommitteeView } from '../../../authoring/actors/role-definition.ts';
 import type { RosterChanged, StartInput } from '../../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
@@ -12,7 +12,7 @@ import { committeeOptionsOf } from '../../../protocols/learning/round-commit/opt
 import { configurationAt, foundersOf, quorumAmong } from '../../../protocols/raft/configurations.ts';
 import { entriesAfter, heldIndex, majorityOf } from '../../../protocols/raft/rules.ts';
 
-/** What a network that runs several trainings says of this one. */
+/** The configuration that a network with several trainings gives to the nodes of this training. */
 type TrainingRun = {
   /** The founders. They are in the signed submission, so all nodes agree on them. */
   readonly committee?: readonly NodeId[];
@@ -24,14 +24,17 @@ type TrainingRun = {
 export function firstAgreement({ self, incarnation, config }: StartInput): RoundCommitState {
   const { aggregator: declared = [] } = config['known'] as { readonly [role: string]: readonly NodeId[] };
   const { committee: founders = declared, firstIncarnation } = (config['trainingRun'] ?? {}) as TrainingRun;
-  // Only in its first life does a member take an empty disk for a sound one.
+  // Only in life 0 does a member trust an empty disk. In a later life, an empty disk may have lost its records.
   const life = incarnation === firstIncarnation ? 0 : incarnation;
   const beyondMajority = committeeOptionsOf(config).quorum - majorityOf(declared.length);
   const quorum = Math.min(founders.length, majorityOf(founders.length) + beyondMajority);
   return { ...firstMember(self, founders, life), quorum };
 }
 
-/** Wishes for the roster's aggregators as members. A founder stays one while it has yet to redeem its invitation. */
+/**
+ * Asks Raft to make the roster's aggregators the members. A founder stays a member until the roster removes it, even if
+ * it has yet to redeem its invitation.
+ */
 export function membersAfterRoster(agreement: RoundCommitState, { version, nodes, removed }: RosterChanged): Outcome {
   const aggregators = nodes.filter((node) => parseNodeId(node)?.role === 'aggregator');
   const members = [...new Set([...foundersOf(agreement), ...aggregators])].filter((node) => !removed.includes(node));

@@ -1,9 +1,10 @@
 /**
- * How an aggregator handles its own workers' updates: it takes them, makes one part of them, and offers it to the
- * leader.
+ * How an aggregator accepts the updates of its own workers, combines them into one part, and offers that part to the
+ * leader. This is the chart's region `serve`.
  *
- * A part belongs to one term and one version of the list of serving members, so that no worker can be in two parts that
- * are added up.
+ * For a mean, a part holds the sum of the updates. For a rule that compares updates, it only lists their digests. A
+ * part belongs to one term and one version of the list of serving members, so that no worker can be in two parts that
+ * are merged.
  */
 import type { SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
 import { assert, present } from '../../../kernel/assert.ts';
@@ -29,6 +30,7 @@ import {
   type TakenUpdate,
 } from '../../../protocols/learning/work-sharing/rules.ts';
 import { rowOf, withRow } from '../roster.ts';
+import { withKnownRound } from './assigning-workers.ts';
 import { awaitsAny, countsAllTaken, hasUpdate } from './attendance.ts';
 import { knowsCohort, cohortWaitUsOf } from './cohort.ts';
 import {
@@ -42,9 +44,8 @@ import {
   type PartSum,
 } from './context.ts';
 import { listFailed } from './contributions.ts';
-import { withKnownRound } from './dividing.ts';
-import { holdUpdate } from './exchanging.ts';
 import { stopIfQuorumIsLost, refuseUpdate } from './failures.ts';
+import { holdUpdate } from './fetching-updates.ts';
 import { redirectWorker, refuseSite, setWorker } from './joining.ts';
 import { compareStatements } from './removing.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
@@ -54,7 +55,7 @@ export const inspectTaskName = 'learning/inspect-updates';
 
 // Updates.
 
-/** Takes an update into the open round, or says why not. */
+/** Counts a worker's update in the open round, or rejects it with a reason. */
 function takeUpdate(step: AggregatorStep, { from, message, signed }: EventOf<'UpdateSubmitted'>): void {
   const row = rowOf(step.state.workers, from);
   const fault = faultOfUpdate(message, row, awaitedRound(step.state), expectedUpdateBytes(step.state));
@@ -62,14 +63,15 @@ function takeUpdate(step: AggregatorStep, { from, message, signed }: EventOf<'Up
   if (row && options.privacy) step.set({ spending: joinSpending([step.state.spending, message]) });
   const wrongCount = row && options.sites && faultOfCount(message.samples, options.sites);
   if (wrongCount !== undefined) return refuseSite(step, from, wrongCount);
-  // Its sender compresses in another way and would only repeat it, so the round does not wait.
-  const isForeign = options.compression !== undefined && (fault === 'oversizedUpdate' || fault === 'misshapenUpdate');
-  if (isForeign) refuseUpdate(step, from, fault, { detail: describeWrongLength(options, message.update.bytes) });
+  // A worker that compresses in another way would only repeat this update, so the round stops waiting for it.
+  const isMisencoded =
+    options.compression !== undefined && (fault === 'oversizedUpdate' || fault === 'misshapenUpdate');
+  if (isMisencoded) refuseUpdate(step, from, fault, { detail: describeWrongLength(options, message.update.bytes) });
   else if (fault !== undefined) step.reject(fault, { from, round: message.round });
   if (row === undefined) redirectWorker(step, from);
-  const late = fault === 'lateUpdate' && options.compression?.errorFeedback === true && { late: true as const };
-  if (isForeign || isAcknowledged(fault)) {
-    step.send(from, { kind: 'UpdateReceived', round: message.round, ...late });
+  if (isMisencoded || isAcknowledged(fault)) {
+    const reportsLate = fault === 'lateUpdate' && options.compression?.errorFeedback === true;
+    step.send(from, { kind: 'UpdateReceived', round: message.round, ...(reportsLate && { late: true }) });
   }
   const frame = present(signed, 'the signed frame of an update');
   if (row !== undefined && isTaken(fault)) {
@@ -111,10 +113,10 @@ function isOfferCurrent(context: AggregatorContext): boolean {
   if (offered.round !== openRound || offered.draw !== context.cohort?.draw) return false;
   const isRequestedAgain =
     requested.term === agreement.term && requested.round === openRound && requested.attempt > offered.attempt;
-  return (
-    !isRequestedAgain &&
-    ((offered.complete && countsAllTaken(context.workers, offered.counted)) || !awaitsNoWorker(context))
-  );
+  if (isRequestedAgain) return false;
+  const holdsAll = offered.complete && countsAllTaken(context.workers, offered.counted);
+  // While updates are still awaited, only a new request calls for a new part.
+  return holdsAll || !awaitsNoWorker(context);
 }
 
 /** Whether none of the workers that this member serves is awaited. */
@@ -136,7 +138,8 @@ export const partIsDue = ({ context }: AggregatorArguments): boolean => {
 };
 
 /**
- * Later requests of a round reuse an unchanged sum. The first ones could too, but stored runs would no longer replay.
+ * After this many requests in a round, a member offers an unchanged sum again without recomputing it. Earlier requests
+ * could reuse the sum too, but stored runs would then no longer replay.
  */
 const requestsSummedAgain = 4;
 
@@ -152,7 +155,7 @@ function holdsSameUpdates(
   return part.counted.length === count && countsAllTaken(workers, part.counted);
 }
 
-/** Starts making a part from the updates received; with none, or no new one, there is nothing to compute. */
+/** Starts the task that makes a part of the accepted updates. An empty or unchanged part is offered at once. */
 function makePart(step: AggregatorStep): void {
   const context = step.state;
   const { openRound: round, options, agreement, requested } = context;
@@ -183,6 +186,7 @@ export const isPart = ({ context, event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.making?.key;
 export const nothingIsMade = ({ context }: AggregatorArguments): boolean => context.making === null;
 
+/** Offers the part that a task has made. In a large training, a second task first writes its list of updates. */
 function takePart(step: AggregatorStep, { result }: EventOf<'computed'>): void {
   const making = present(step.state.making, 'what a part is made for');
   if (making.summed !== undefined) {
@@ -281,7 +285,7 @@ function offerPart(
   }
 }
 
-/** The leader requests a part with the updates received so far. */
+/** Notes the leader's request for the updates received so far, which makes `partIsDue` true. */
 function noteRequest(step: AggregatorStep, { from, message }: EventOf<'PartRequested'>): void {
   if (from !== step.state.agreement.leader) return;
   const { term, round, attempt } = message;

@@ -1,8 +1,10 @@
 /**
- * What aggregators tell clients: that the training runs, its rounds, and its end.
+ * Answers clients, evaluates committed models for them, and tells them of the training's start, rounds and end. It also
+ * notes why a training must stop: a client has asked, or one of the leader's tasks has failed.
  *
- * The leader answers; the other members say which one leads. Clients ask again from time to time, so none of this needs
- * a retry of its own, and a new leader learns of subscribed clients (`followers`) from their next request.
+ * The leader answers, and the other members redirect clients to it. Clients repeat their requests from time to time. So
+ * no message here needs a retry, and a new leader learns of the subscribed clients (`followers`) from their next
+ * request.
  */
 import { assert, present } from '../../../kernel/assert.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
@@ -12,11 +14,11 @@ import { giveUpLead } from '../../../protocols/learning/round-commit/committee.t
 import { describeEarlyStop, type Evaluation } from '../../../protocols/learning/training/early-stopping.ts';
 import { describeRequestedStop } from '../../../protocols/learning/training/invariants.ts';
 import { toShortText } from '../../../protocols/learning/training/messages.ts';
-import { applyRaftOutcome } from './agreement.ts';
 import { evaluateTaskName, reportEvaluation } from './assessing.ts';
+import { noteStrayRequest } from './bypassing-members.ts';
 import { leads, type AggregatorArguments, type AggregatorContext, type AggregatorMessage } from './context.ts';
-import { noteStrayRequest } from './reaching.ts';
-import { finishedModelOf } from './site-errands.ts';
+import { applyRaftOutcome } from './raft-member.ts';
+import { finishedModelOf } from './site-requests.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 import { firstWeightsTaskName } from './verifying.ts';
 
@@ -36,14 +38,14 @@ function noteFollower(step: AggregatorStep, { from }: EventOf<'TrainingRequested
   addFollower(step, from);
 }
 
-/** A client asks while the training runs: it follows from now on. */
+/** Subscribes a client that asks while the training runs, and tells it the current round. */
 function welcomeFollower(step: AggregatorStep, event: EventOf<'TrainingRequested' | 'TrainingFollowed'>): void {
   addFollower(step, event.from);
   const attempt = event.type === 'TrainingRequested' ? event.message.attempt : event.message.sequence;
   step.send(event.from, { kind: 'TrainingStarted', attempt, round: step.state.ledger.round });
 }
 
-/** Another member leads, and answers clients. */
+/** Redirects a client to the member that leads. */
 function sendToLeader(step: AggregatorStep, event: ClientRequest): void {
   const { leader, self } = step.state.agreement;
   if (leader !== null && leader !== self) {
@@ -82,9 +84,7 @@ export const isEvaluation = ({ event }: AggregatorArguments): boolean =>
   event.task === evaluateTaskName &&
   event.key.startsWith('evaluate-');
 
-/**
- * A model was evaluated, or could not be; where only the device failed, the newest model is evaluated after a while.
- */
+/** Reports the end of an evaluation. If only the device failed, the newest model is evaluated after a pause. */
 function reportRound(step: AggregatorStep, event: EventOf<'computed' | 'computeFailed'>): void {
   assert(event.task === evaluateTaskName, 'the finished task is not an evaluation');
   const { evaluating: round, evaluated } = step.state;
@@ -119,16 +119,14 @@ const stoppedMessage = (context: AggregatorContext) =>
 
 function tellAllFinished(step: AggregatorStep): void {
   const message = finishedMessage(step.state);
-  const {
-    ledger: { earlyEnd },
-    options,
-  } = step.state;
+  const { ledger, options } = step.state;
+  const { earlyEnd } = ledger;
   const early = earlyEnd === undefined ? {} : { reason: describeEarlyStop(earlyEnd, options.earlyStopping) };
   step.observe('training-finished', { rounds: message.rounds, weights: message.model.blob, ...early });
   sendToFollowers(step, message);
 }
 
-/** A client asks after the end, or missed it. */
+/** Answers a client that asks after the end, or that has missed the news. */
 function tellFinished(step: AggregatorStep, { from }: ClientRequest): void {
   step.send(from, finishedMessage(step.state));
 }
@@ -145,9 +143,7 @@ function tellStopped(step: AggregatorStep, { from }: ClientRequest): void {
 
 /** Remembers a stop request until the training can be stopped. */
 function noteStop(step: AggregatorStep, { from }: EventOf<'StopRequested'>): void {
-  if (parseNodeId(from)?.role !== 'client') {
-    return step.reject('foreignStop', from);
-  }
+  if (parseNodeId(from)?.role !== 'client') return step.reject('foreignStop', from);
   addFollower(step, from);
   step.set({ stopReason: describeRequestedStop(from) });
 }
