@@ -1,13 +1,14 @@
-/** What a live parameter server, one of its workers and a gossip learner left after five rounds (stored/learners). */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { ValueMap } from '../../src/kernel/codec.ts';
 import { limits } from '../../src/kernel/limits.ts';
+/** What a live parameter server, one of its workers and a gossip learner left after five rounds (stored/learners). */
+import { Step } from '../../src/kernel/step.ts';
 import { BlobStore } from '../../src/kernel/storage/blobs.ts';
 import { SqliteRecords } from '../../src/live/node/storage/records.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { resultIn, serverStateIn } from '../../src/protocols/asynchronous/records.ts';
-import { firstLearner, restore } from '../../src/protocols/swarm/gossip-averaging/learner.ts';
+import { firstLearner, restoreLearner } from '../../src/protocols/swarm/gossip-averaging/learner.ts';
 import { gossipAveragingSection, gossipOptionsOf } from '../../src/protocols/swarm/gossip-averaging/options.ts';
 import { storedProject } from '../support/releases/stored-project.ts';
 import { decodeSection } from '../support/simulations/simulate.ts';
@@ -46,6 +47,7 @@ test('the gossip learner goes on from its last model', () => {
     blobs,
   );
   const options = gossipOptionsOf({ 'gossip-averaging': section });
-  const { learner } = restore(firstLearner(options, 'gossip-learner-00', 2), recordsOf('gossip-learner'));
-  expect(learner).toMatchObject({ round: 5, weights: { bytes: 32 } });
+  const step = new Step(firstLearner(options, 'gossip-learner-00', 2), {});
+  restoreLearner(step, recordsOf('gossip-learner'));
+  expect(step.state).toMatchObject({ round: 5, weights: { bytes: 32 } });
 });

@@ -2,7 +2,7 @@
  * The role `gossip-learner`. Its rounds are in protocols/swarm/gossip-averaging/learner; the chart adds the timers.
  */
 import { repeating } from '../../authoring/actors/alarms.ts';
-import { act, defineRole, roleSetup, type RoleEvent } from '../../authoring/actors/define.ts';
+import { defineRole, roleSetup, type RoleEvent } from '../../authoring/actors/define.ts';
 import { periodMs } from '../../authoring/actors/delays.ts';
 import { stepActions } from '../../authoring/actors/step-actions.ts';
 import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
@@ -12,16 +12,16 @@ import { asItWas } from '../../kernel/storage/recovery.ts';
 import { localLearnerProtocol } from '../../protocols/learning/learner/protocol.ts';
 import { gossipDifferenceTask } from '../../protocols/swarm/gossip-averaging/differences.ts';
 import {
-  computed,
-  deviceFails,
+  takeTaskResult,
+  takeDeviceFailure,
   endWait,
   firstLearner,
   graceUsOf,
-  hear,
-  restore,
-  taskRefused,
+  hearNeighbour,
+  restoreLearner,
+  takeTaskRefusal,
   type Learner,
-  type LearnerStep,
+  type GossipStep,
 } from '../../protocols/swarm/gossip-averaging/learner.ts';
 import { gossipMixTask } from '../../protocols/swarm/gossip-averaging/mixing.ts';
 import { gossipOptionsOf } from '../../protocols/swarm/gossip-averaging/options.ts';
@@ -39,7 +39,7 @@ import {
   takeScore,
 } from '../../protocols/swarm/gossip-averaging/scoring.ts';
 import * as site from '../../protocols/swarm/gossip-averaging/site-rounds.ts';
-import { adopt, startSite, type SiteStep } from '../../protocols/swarm/gossip-averaging/site-state.ts';
+import { startSite } from '../../protocols/swarm/gossip-averaging/site-state.ts';
 import { takeStatus } from '../../protocols/swarm/gossip-averaging/site-statuses.ts';
 import { learnerRole, learnerTasks } from '../learning/learner-role.ts';
 
@@ -49,23 +49,23 @@ type EventOf<Type extends Event['type']> = Extract<Event, { type: Type }>;
 /** A device that failed is asked again several times within one wait of the neighbours. */
 const retriesPerWait = 5;
 
-const effectsOf = ({ learner, commands }: LearnerStep) => ({ wholeContext: learner, commands });
+const beginStep = (learner: Learner, event: Event): GossipStep => new Step({ ...learner }, event);
 
-const advance = act<Learner, Event>(({ context, event }) => {
-  if (event.type === 'restored') return effectsOf(restore(context, event.records));
-  if (event.type === 'computed') return effectsOf(computed(context, event.result));
-  if (event.type === 'computeFailed') return effectsOf(taskRefused(context, event.reason));
-  const isOfNeighbour = event.type === 'ModelGossiped' || event.type === 'WholeModelWanted';
-  return isOfNeighbour ? effectsOf(hear(context, event.from, event.message)) : {};
+const { action } = stepActions(beginStep);
+
+const advance = action((step, event) => {
+  if (event.type === 'restored') restoreLearner(step, event.records);
+  else if (event.type === 'computed') takeTaskResult(step, event.result);
+  else if (event.type === 'computeFailed') takeTaskRefusal(step, event.reason);
+  else if (event.type === 'ModelGossiped' || event.type === 'WholeModelWanted') {
+    hearNeighbour(step, event.from, event.message);
+  }
 });
-const goOnWithout = act<Learner, Event>(({ context }) => effectsOf(endWait(context)));
-const reportDevice = act<Learner, Event>(({ context }) => effectsOf(deviceFails(context)));
-const askAgain = act<Learner, Event>(({ context }) => ({ commands: [context.task!] }));
+const goOnWithout = action(endWait);
+const reportDevice = action(takeDeviceFailure);
+const askAgain = action((step) => step.issue(step.state.task!));
 
-const { actions } = stepActions(
-  (state: Learner, event: Event): SiteStep => new Step({ ...state }, event),
-  site.proceed,
-);
+const { actions } = stepActions(beginStep, site.proceed);
 
 const siteActions = actions({
   restoreSite: (step, event: EventOf<'restored'>) => site.restoreSite(step, event),
@@ -75,7 +75,7 @@ const siteActions = actions({
   takeModel: (step, { from, message }: EventOf<'ModelGossiped'>) => site.takeModel(step, from, message),
   takeStatus: (step, { from, message }: EventOf<'SiteStatusSent'>) => takeStatus(step, from, message),
   resendModel: (step, { from }: EventOf<'WholeModelWanted'>) => site.resendModel(step, from),
-  endWait: (step) => adopt(step, endWait(step.state)),
+  endWait,
   noteSaved: (step, { ticket }: EventOf<'saved'>) => site.noteSaved(step, Number(ticket)),
   beat: site.beat,
   offerModel: (step, { from, message }: EventOf<'LastModelWanted'>) => offerModel(step, from, message.copies),

@@ -1,8 +1,12 @@
-/** The peer of a swarm. Its chart follows the phase that the functions in peer/ decide, and keeps the timers. */
+/**
+ * The role `swarm-peer`. The handlers in peer/ decide its phase; the chart follows that phase, and keeps the timers.
+ */
 import { alarm } from '../../authoring/actors/alarms.ts';
-import { act, defineRole, roleSetup } from '../../authoring/actors/define.ts';
+import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
 import { periodMs } from '../../authoring/actors/delays.ts';
+import { stepActions } from '../../authoring/actors/step-actions.ts';
 import type { StartInput } from '../../kernel/contract.ts';
+import { Step } from '../../kernel/step.ts';
 import { asItWas } from '../../kernel/storage/recovery.ts';
 import { ownShardOf, startLearner } from '../../protocols/learning/learner/local-learner.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
@@ -24,16 +28,16 @@ import { cutTask, joinTask } from '../../protocols/swarm/shared-checkpoints/task
 import { stateBytes, stateTasks } from '../../protocols/swarm/state.ts';
 import { learnerRole, learnerTasks } from '../learning/learner-role.ts';
 import { checkpointTicks } from './checkpoints.ts';
-import { beat, dueAt, finishTurn, handle, handledEvents, wake, type PeerEvent } from './peer/events.ts';
+import { onHeartbeat, dueAt, settlePeer, handleEvent, handledEvents, onDeadline } from './peer/events.ts';
 import { firstSiteState } from './peer/site.ts';
-import { stepShares } from './peer/states.ts';
-import { phases, type Peer, type Turn } from './peer/turn.ts';
+import { driveCheckpoints } from './peer/states.ts';
+import { phases, type Peer, type PeerEvent, type PeerStep } from './peer/step.ts';
 
 /**
- * By default the shares stop a third of the peers, and in the worst case only one. A forged checkpoint must not get
- * round `byzantine`.
+ * Raises the number of peers that must vouch for a checkpoint above `byzantine`. By default, checkpoints withstand a
+ * third of the peers, but in the worst case only one, and a forged checkpoint must not get round that option.
  */
-function guarded(options: CheckpointOptions, byzantine: number, peers: number): CheckpointOptions {
+function withEnoughVouchers(options: CheckpointOptions, byzantine: number, peers: number): CheckpointOptions {
   return byzantine < 2 ? options : { vouchers: Math.max(byzantine, thirdOf(peers)) + 1, ...options };
 }
 
@@ -91,22 +95,14 @@ function firstContext({ self, incarnation, config }: StartInput): Peer {
     checkpoints: startCheckpoints(
       self,
       peers,
-      guarded(config['shared-checkpoints'] as CheckpointOptions, options.byzantine, peers.length),
+      withEnoughVouchers(config['shared-checkpoints'] as CheckpointOptions, options.byzantine, peers.length),
     ),
     evaluations: {},
     evaluated: null,
   };
 }
 
-/** An action that takes a turn. */
-function step(take: (turn: Turn, event: PeerEvent) => void) {
-  return act<Peer, PeerEvent>(({ context, event }) => {
-    const turn = { peer: { ...context }, commands: [], now: event.mono, at: event.at, dice: event.dice };
-    take(turn, event);
-    finishTurn(turn);
-    return { wholeContext: turn.peer, commands: turn.commands };
-  });
-}
+const { actions } = stepActions((peer: Peer, event: PeerEvent): PeerStep => new Step({ ...peer }, event), settlePeer);
 
 type Given = { readonly context: Peer };
 
@@ -144,10 +140,12 @@ const machine = roleSetup<Peer, PeerEvent>()
       ...peerAlarm.delays,
     },
     actions: {
-      handle: step(handle),
-      beat: step(beat),
-      wake: step(wake),
-      tickCheckpoints: step((turn) => stepShares(turn, { type: 'tick' })),
+      ...actions({
+        handle: handleEvent,
+        beat: onHeartbeat,
+        wake: onDeadline,
+        tickCheckpoints: (step) => driveCheckpoints(step, { type: 'tick' }),
+      }),
       ...peerAlarm.actions,
     },
   })

@@ -1,4 +1,4 @@
-/** What peers tell each other beside matchmaking and all-reduce: where they stand, and their state. */
+/** What peers tell each other beside matchmaking and all-reduce: their status, and the state of the training. */
 import * as Schema from 'effect/Schema';
 import {
   between,
@@ -16,9 +16,9 @@ import { swarmOptionsOf } from './options.ts';
 import { missesMax, speedMax } from './rules.ts';
 import { stateBytes } from './state.ts';
 
-/** What a peer with sites, consents or noise adds to its standing. */
-export type SiteStanding = typeof SiteStandingSchema.Type;
-const SiteStandingSchema = Schema.Struct({
+/** What a peer with sites, consents or noise adds to its status. */
+export type PeerSiteStatus = typeof PeerSiteStatusSchema.Type;
+const PeerSiteStatusSchema = Schema.Struct({
   /** The most noisy steps that it knows any site to have paid for. */
   stepsCharged: CountSchema,
   isByPerson: spendingFields.isByPerson,
@@ -30,7 +30,7 @@ const SiteStandingSchema = Schema.Struct({
   evaluated: Schema.optionalKey(ModelReportSchema),
 });
 
-const standing = {
+const status = {
   /** Of the state that the peer holds. */
   round: CountSchema,
   samples: CountSchema,
@@ -43,18 +43,19 @@ const standing = {
   speed: Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: speedMax })),
   /** How many states it has asked for in vain since its last group. */
   misses: between(0, missesMax),
-  site: Schema.optionalKey(SiteStandingSchema),
+  site: Schema.optionalKey(PeerSiteStatusSchema),
   /** Where all-reduce has a grace: the latest group, if the peer reduces in it or has sent its result. */
   group: Schema.optionalKey(ShortTextSchema),
 };
 
-export type Standing = Schema.Struct.Type<typeof standing>;
+/** What a peer says of itself in each heartbeat. */
+export type PeerStatus = Schema.Struct.Type<typeof status>;
 
 const overtakes = { exact: true, isUrgent: () => true };
 
 const swarmStanding = defineMessage(
   'SwarmStanding',
-  { standing: Schema.Struct(standing), wantsReply: Schema.Boolean },
+  { standing: Schema.Struct(status), wantsReply: Schema.Boolean },
   [],
   overtakes,
 );

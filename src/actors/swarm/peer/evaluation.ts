@@ -2,7 +2,6 @@
  * Evaluations run beside the rounds. Sites evaluate on their own held-out rows. Their heartbeats carry the figures that
  * may leave, and each peer pools those.
  */
-import { reject } from '../../../authoring/actors/define.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { failedTrainingsMax } from '../../../protocols/learning/learner/attendance.ts';
@@ -17,69 +16,66 @@ import {
 } from '../../../protocols/learning/learner/pooling.ts';
 import type { PooledEvaluation, SiteReport } from '../../../protocols/learning/training/site-figures.ts';
 import { sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
-import { announce, othersOf } from './presence.ts';
-import { changeSite, isLeftOut, localStep } from './site.ts';
-import { isLast, nextKey, type Evaluation, type Peer, type Turn } from './turn.ts';
+import { sendStatus, othersOf } from './presence.ts';
+import { changeSite, isLeftOut } from './site.ts';
+import { holdsLastState, takeTaskKey, type Evaluation, type Peer, type PeerStep } from './step.ts';
 
 const evaluationsMax = 32;
 
 /** Evaluates the model that the peer holds, unless it has done so. */
-export function evaluate(turn: Turn): void {
-  const { peer, commands } = turn;
+export function evaluateHeldModel(step: PeerStep): void {
+  const peer = step.state;
   const { round, weights } = peer.held!;
   const underWay = Object.values(peer.evaluations);
   if (peer.evaluated?.blob === weights.blob || underWay.some((one) => one.weights.blob === weights.blob)) return;
-  if (underWay.length >= evaluationsMax && !isLast(peer)) {
-    return void commands.push(reject('tooManyEvaluations', { round }));
+  if (underWay.length >= evaluationsMax && !holdsLastState(peer)) {
+    return step.reject('tooManyEvaluations', { round });
   }
   // A site that was left out before it paid for any step does not use its rows at all, unless only its training fails.
   const isUnused = peer.options.sites !== undefined && isLeftOut(peer) && peer.local!.stepsCharged === 0;
   if (isUnused && peer.site!.chargedFailures < failedTrainingsMax) return;
 
-  const key = nextKey(turn);
+  const key = takeTaskKey(step);
   const model = { round, weights };
-  if (learner.requestEvaluation(localStep(turn), key, model)) peer.evaluations = { ...peer.evaluations, [key]: model };
-  else shareReport(turn, model, {});
+  const hasBegun = learner.requestEvaluation(step, key, model);
+  if (hasBegun) step.set({ evaluations: { ...peer.evaluations, [key]: model } });
+  else shareReport(step, model, {});
 }
 
 /** Takes the result of an evaluation's task. The reason of a failure stays at this peer. */
-export function finishEvaluation(turn: Turn, key: string, outcome: { result: Value } | { reason: string }): void {
-  const { peer, commands } = turn;
-  const { [key]: model, ...others } = peer.evaluations;
+export function takeEvaluation(step: PeerStep, key: string, outcome: { result: Value } | { reason: string }): void {
+  const { [key]: model, ...others } = step.state.evaluations;
   const { round, weights } = model!;
-  peer.evaluations = others;
+  step.set({ evaluations: others });
   if ('reason' in outcome) {
-    commands.push(taskFailed('learning/evaluate', outcome.reason, round));
-    return shareReport(turn, model!, {});
+    step.issue(taskFailed('learning/evaluate', outcome.reason, round));
+    return shareReport(step, model!, {});
   }
 
-  peer.evaluated = weights;
-  shareReport(
-    turn,
-    model!,
-    learner.finishEvaluation(localStep(turn), { round, weights, to: othersOf(peer) }, outcome.result),
-  );
+  step.set({ evaluated: weights });
+  const report = learner.finishEvaluation(step, { round, weights, to: othersOf(step.state) }, outcome.result);
+  shareReport(step, model!, report);
 }
 
 /** An empty report is sent too, so that no pool waits for this site. */
-function shareReport(turn: Turn, { round, weights }: Evaluation, report: SiteReport): void {
-  const { self, site, options } = turn.peer;
+function shareReport(step: PeerStep, { round, weights }: Evaluation, report: SiteReport): void {
+  const { self, site, options } = step.state;
   if (options.sites === undefined || !sharesMetrics(options)) return;
   const own = { round, weights: weights.blob, report };
-  changeSite(turn, { reports: addReport(site!.reports, self, own, options.sites) });
-  announce(turn);
+  changeSite(step, { reports: addReport(site!.reports, self, own, options.sites) });
+  sendStatus(step);
 }
 
 /** Awaits the members' figures of the model that the peer holds. Those of the last model are pooled at its delivery. */
-export function openPool(turn: Turn, members: readonly NodeId[]): void {
-  const { site, options, held } = turn.peer;
-  if (!sharesMetrics(options) || isLast(turn.peer)) return;
-  changeSite(turn, { pools: [...site!.pools, { round: held!.round, weights: held!.weights, members }] });
+export function openPool(step: PeerStep, members: readonly NodeId[]): void {
+  const { site, options, held } = step.state;
+  if (!sharesMetrics(options) || holdsLastState(step.state)) return;
+  changeSite(step, { pools: [...site!.pools, { round: held!.round, weights: held!.weights, members }] });
 }
 
 /** Observes the pools, in order, for which no living member is awaited. */
-export function closePools(turn: Turn): void {
-  const { peer, commands } = turn;
+export function closePools(step: PeerStep): void {
+  const peer = step.state;
   const isAlive = (node: NodeId): boolean => node === peer.self || peer.heard.some((one) => one.peer === node);
 
   for (const pool of peer.site?.pools ?? []) {
@@ -87,9 +83,9 @@ export function closePools(turn: Turn): void {
     const isAwaited = pool.members.some((node) => isAlive(node) && !hasReported(reports, node, pool.round));
     if (isAwaited && pools.length < reportsKept && peer.phase !== 'closing') return;
 
-    changeSite(turn, { pools: pools.slice(1) });
+    changeSite(step, { pools: pools.slice(1) });
     const evaluation = pooledFiguresOf(peer, pool);
-    if (evaluation !== undefined) commands.push(roundPooled(pool.round, pool.weights, evaluation));
+    if (evaluation !== undefined) step.issue(roundPooled(pool.round, pool.weights, evaluation));
   }
 }
 

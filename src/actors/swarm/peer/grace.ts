@@ -1,32 +1,33 @@
 /**
- * Extends the deadlines of all-reduce while every member's heartbeats name the group. What is missing is then under way
- * on a slow line. Once a member is lost, the deadlines run out as usual.
+ * The grace period of all-reduce. Its deadlines are extended while every member's heartbeats name the group, because
+ * missing parts are then only under way on a slow line. Once a member is lost, the deadlines run out as usual.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { allReduceWakeUs } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
-import type { Peer, Turn } from './turn.ts';
+import type { Peer, PeerStep } from './step.ts';
 
 /** Parts go to their reducers, and results come back. */
 const stepsOfAllReduce = 2;
 
 /** Call this when an all-reduce begins. Returns whether it has a grace. */
-export function beginGrace({ peer, now }: Turn): boolean {
-  const { reducingGraceUs } = peer.options;
+export function beginGrace(step: PeerStep): boolean {
+  const { reducingGraceUs } = step.state.options;
   if (reducingGraceUs === undefined) return false;
-  peer.grace = { beganAt: now, endedAt: null, extendedUs: 0, leftUs: stepsOfAllReduce * reducingGraceUs };
+  step.set({ grace: { beganAt: step.mono, endedAt: null, extendedUs: 0, leftUs: stepsOfAllReduce * reducingGraceUs } });
   return true;
 }
 
 /** Call this when an all-reduce has its outcome. */
-export function endGrace({ peer, now }: Turn): void {
-  if (peer.grace !== undefined) peer.grace = { ...peer.grace, endedAt: now };
+export function endGrace(step: PeerStep): void {
+  if (step.state.grace !== undefined) step.set({ grace: { ...step.state.grace, endedAt: step.mono } });
 }
 
 /** Parts may have been lost with a member's link, so its return does not renew the grace. */
-export function cancelGrace({ peer }: Turn, lost: NodeId): void {
-  if (peer.grace === undefined || !peer.group?.members.some((member) => member.peer === lost)) return;
-  peer.grace = { ...peer.grace, leftUs: 0 };
+export function cancelGrace(step: PeerStep, lost: NodeId): void {
+  const { grace, group } = step.state;
+  if (grace === undefined || !group?.members.some((member) => member.peer === lost)) return;
+  step.set({ grace: { ...grace, leftUs: 0 } });
 }
 
 /** The group that the peer's heartbeats name, if any. */
@@ -41,17 +42,17 @@ export const reducingDueAt = ({ allReduce, grace }: Peer): Micros =>
   (allReduceWakeUs(allReduce) ?? Infinity) + (grace?.extendedUs ?? 0);
 
 /** Puts off a deadline that has come, by one heartbeat. */
-export function extendIfAllWork({ peer, now }: Turn): void {
-  const { grace, group, heard, self, options } = peer;
-  if (grace === undefined || grace.leftUs <= 0 || group === null || now < reducingDueAt(peer)) return;
+export function extendIfAllWork(step: PeerStep): void {
+  const { grace, group, heard, self, options } = step.state;
+  if (grace === undefined || grace.leftUs <= 0 || group === null || step.mono < reducingDueAt(step.state)) return;
 
   const working = new Set([self, ...heard.filter((one) => one.group === group.id).map((one) => one.peer)]);
   if (!group.members.every((member) => working.has(member.peer))) return;
 
-  const addedUs = now - reducingDueAt(peer) + options.heartbeatEvery;
-  peer.grace = { ...grace, extendedUs: grace.extendedUs + addedUs, leftUs: grace.leftUs - addedUs };
+  const addedUs = step.mono - reducingDueAt(step.state) + options.heartbeatEvery;
+  step.set({ grace: { ...grace, extendedUs: grace.extendedUs + addedUs, leftUs: grace.leftUs - addedUs } });
 }
 
 /** How long the latest all-reduce has taken, or 0 without a grace. Other members may need as long again to end it. */
-export const reducingTimeUs = ({ peer: { grace }, now }: Turn): Micros =>
-  grace === undefined ? 0 : (grace.endedAt ?? now) - grace.beganAt;
+export const reducingTimeUs = ({ state: { grace }, mono }: PeerStep): Micros =>
+  grace === undefined ? 0 : (grace.endedAt ?? mono) - grace.beganAt;

@@ -1,103 +1,115 @@
-/** Heartbeats: which peers live, and which state each holds. */
-import { send } from '../../../authoring/actors/define.ts';
+/** Sends and takes heartbeats, from which a peer knows which others are alive, and which state each of them holds. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { judgeSilence, silentBeatsMax } from '../../../protocols/learning/learner/silence.ts';
-import type { Standing } from '../../../protocols/swarm/messages.ts';
+import type { PeerStatus } from '../../../protocols/swarm/messages.ts';
 import { compareRanks, missesMax } from '../../../protocols/swarm/rules.ts';
 import { activeGroupOf } from './grace.ts';
-import { isLeftOut, noteSiteStanding, owesFigures, siteStandingOf } from './site.ts';
-import { isLast, rankOf, type Heard, type Peer, type Turn } from './turn.ts';
+import { isLeftOut, noteSiteStatus, owesFigures, siteStatusOf } from './site.ts';
+import { holdsLastState, rankOf, type HeardStatus, type Peer, type PeerStep } from './step.ts';
 
 export const othersOf = ({ self, setup }: Peer): NodeId[] => setup.peers.filter((other) => other !== self);
 
 /**
- * A newcomer needs up to two requests without any fault: one to get near the others, and one for the state after their
- * step.
+ * How many of the peer's requests for a state count as failed. The first two do not, because a newcomer needs them
+ * without any fault: one to get near the others, and one for the state after their next step.
  */
 export const missesOf = ({ catchUps }: Peer): number => Math.max(0, Math.min(missesMax, catchUps - 2));
 
-export function announce(
-  { peer, commands }: Turn,
-  receivers = peer.heard.map((one) => one.peer),
+/** Sends the peer's status, by default to all peers that it hears. */
+export function sendStatus(
+  step: PeerStep,
+  receivers = step.state.heard.map((one) => one.peer),
   wantsReply = false,
 ): void {
+  const peer = step.state;
   const { held, phase, speed, saved, site } = peer;
   if (held === null) return;
   const isResting = phase === 'resting' || phase === 'done' || isLeftOut(peer);
   const hasFinished = saved?.blob === held.state.blob && !owesFigures(peer);
   const group = activeGroupOf(peer);
-  const standing: Standing = {
+  const status: PeerStatus = {
     ...rankOf(held),
     round: held.round,
     isResting,
     hasFinished,
     speed,
     misses: isLeftOut(peer) ? 0 : missesOf(peer),
-    ...(site && { site: siteStandingOf(peer, site) }),
+    ...(site && { site: siteStatusOf(peer, site) }),
     ...(group !== undefined && { group }),
   };
-  const message = { kind: 'SwarmStanding', standing, wantsReply };
-  for (const to of receivers) commands.push(send(to, message));
+  const message = { kind: 'SwarmStanding', standing: status, wantsReply } as const;
+  for (const to of receivers) step.send(to, message);
 }
 
-export function noteStanding(turn: Turn, from: NodeId, standing: Standing, wantsReply: boolean): void {
-  const { peer, now } = turn;
+/** Records another peer's status. A peer that is new, or that asks for a reply, gets this peer's status at once. */
+export function noteStatus(step: PeerStep, from: NodeId, status: PeerStatus, wantsReply: boolean): void {
+  const peer = step.state;
   const others = peer.heard.filter((one) => one.peer !== from);
-  if (wantsReply || others.length === peer.heard.length) announce(turn, [from]);
-  peer.heard = [...others, { ...standing, peer: from, heardAt: now }];
-  if (peer.unheard.includes(from)) peer.unheard = peer.unheard.filter((other) => other !== from);
-  if (standing.site !== undefined) noteSiteStanding(turn, from, standing.site);
-  if (standing.hasFinished) peer.finishers = { ...peer.finishers, [from]: standing.digest };
+  if (wantsReply || others.length === peer.heard.length) sendStatus(step, [from]);
+  step.set({ heard: [...others, { ...status, peer: from, heardAt: step.mono }] });
+  if (peer.unheard.includes(from)) step.set({ unheard: peer.unheard.filter((other) => other !== from) });
+  if (status.site !== undefined) noteSiteStatus(step, from, status.site);
+  if (status.hasFinished) step.set({ finishers: { ...peer.finishers, [from]: status.digest } });
   else if (from in peer.finishers) {
-    peer.finishers = Object.fromEntries(Object.entries(peer.finishers).filter(([other]) => other !== from));
+    step.set({ finishers: Object.fromEntries(Object.entries(peer.finishers).filter(([other]) => other !== from)) });
   }
 }
 
-export function silentPeers({ peer: { heard, unheard, options }, now }: Turn): NodeId[] {
+export function silentPeers(step: PeerStep): NodeId[] {
+  const { heard, unheard, options } = step.state;
   const rule = { silentFrom: silentBeatsMax * options.heartbeatEvery + 1 };
-  const silent = heard.filter(({ heardAt }) => judgeSilence(rule, now - heardAt) === 'silent');
-  const isStartOverdue = now >= silentBeatsMax * options.heartbeatEvery;
+  const silent = heard.filter(({ heardAt }) => judgeSilence(rule, step.mono - heardAt) === 'silent');
+  const isStartOverdue = step.mono >= silentBeatsMax * options.heartbeatEvery;
   return [...silent.map(({ peer }) => peer), ...(isStartOverdue ? unheard : [])];
 }
 
-export function forget({ peer }: Turn, gone: NodeId): void {
-  peer.heard = peer.heard.filter((one) => one.peer !== gone);
-  peer.unheard = peer.unheard.filter((other) => other !== gone);
+export function forgetPeer(step: PeerStep, gone: NodeId): void {
+  step.set({
+    heard: step.state.heard.filter((one) => one.peer !== gone),
+    unheard: step.state.unheard.filter((other) => other !== gone),
+  });
 }
 
-/** The next group, in id order. A peer that is behind is in it: it would never catch up with a group that runs on. */
+/**
+ * The peers that the next group should have, in id order. Peers that are behind are among them, because they would
+ * never catch up with a group that does not wait.
+ */
 export function candidatesOf({ self, setup, heard, unheard }: Peer): NodeId[] {
   const present = new Set([self, ...heard.filter(({ isResting }) => !isResting).map(({ peer }) => peer), ...unheard]);
   return setup.peers.filter((peer) => present.has(peer));
 }
 
 /**
- * One of more than `byzantine` holders is honest. No failure waives this, since a Byzantine peer can cause failures.
+ * Whether more than `byzantine` peers hold a state, so that one of them is honest. No failure waives this condition,
+ * since a Byzantine peer can cause failures.
  */
 export const isVouchedFor = ({ options: { byzantine }, heard }: Peer, digest: string): boolean =>
   byzantine === 0 || heard.filter((one) => one.digest === digest).length > byzantine;
 
-/** Enough peers agree in the whole claim, so it is not a false rank beside the digest of an honest state. */
-export const isCredible = ({ options: { byzantine }, heard }: Peer, claim: Standing): boolean =>
+/**
+ * Whether enough peers claim the same round, samples and digest. The digest alone would not do, because a Byzantine
+ * peer could state a false rank beside the digest of an honest state.
+ */
+export const isCredible = ({ options: { byzantine }, heard }: Peer, claim: PeerStatus): boolean =>
   heard.filter((one) => one.round === claim.round && compareRanks(one, claim) === 0).length > byzantine;
 
 /**
- * The others would not take a last state that lacks vouchers, so its holder yields to one with which enough of them
- * have finished.
+ * Whether the peer gives up its last state for the one with this digest, whatever their ranks. It does if too few peers
+ * hold its own state for the others to take that, while enough have finished with the other one.
  */
 export function yieldsTo(peer: Peer, digest: string): boolean {
   const { heard, held } = peer;
   const { byzantine } = peer.options;
-  if (byzantine === 0 || !isLast(peer)) return false;
+  if (byzantine === 0 || !holdsLastState(peer)) return false;
   const holders = 1 + heard.filter((one) => one.digest === held!.state.blob).length;
   return holders <= byzantine && heard.filter((one) => one.hasFinished && one.digest === digest).length > byzantine;
 }
 
 /** The peers that claim a better state. */
-export function peersAhead({ peer, now }: Turn): Heard[] {
-  const { heard, held, trustsFrom } = peer;
-  if (held === null || now < trustsFrom) return [];
+export function peersAhead(step: PeerStep): HeardStatus[] {
+  const { heard, held, trustsFrom } = step.state;
+  if (held === null || step.mono < trustsFrom) return [];
   return heard.filter((one) =>
-    compareRanks(one, rankOf(held)) > 0 ? isCredible(peer, one) : yieldsTo(peer, one.digest),
+    compareRanks(one, rankOf(held)) > 0 ? isCredible(step.state, one) : yieldsTo(step.state, one.digest),
   );
 }

@@ -2,13 +2,12 @@
  * Under `byzantine`, a crash or an equivocation can leave each peer with a state that too few hold for any other to
  * take it. The peers then go back to a state that they had in common, and repeat the round.
  */
-import { observe } from '../../../authoring/actors/define.ts';
 import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
 import { compareRanks, doubled } from '../../../protocols/swarm/rules.ts';
 import { candidatesOf, isCredible } from './presence.ts';
-import { match } from './rounds.ts';
-import { resume } from './states.ts';
-import { rankOf, type Peer, type Turn } from './turn.ts';
+import { driveMatchmaking } from './rounds.ts';
+import { prepareOrProceed } from './states.ts';
+import { rankOf, type Peer, type PeerStep } from './step.ts';
 
 /**
  * Enough peers for a group are present, but none of them would take this peer's state, and it can take none of theirs.
@@ -39,31 +38,32 @@ export function isStranded(peer: Peer): boolean {
 /** A checkpoint may be many rounds old, so the others first get the time to go back one round. */
 const checkpointPatience = 3;
 
-/** The wait doubles with each retreat, so that peers that only end a round far apart do not repeat it for ever. */
-export function retreatIfStranded(turn: Turn): void {
-  const { peer, commands, now } = turn;
+/**
+ * Goes back to an earlier state once the peer has been stranded for a while. That wait doubles with each retreat, so
+ * that peers that only end a round far apart do not repeat it for ever.
+ */
+export function retreatIfStranded(step: PeerStep): void {
+  const peer = step.state;
   const { self, options, base, retreats } = peer;
-  peer.strandedSince = isStranded(peer) ? (peer.strandedSince ?? now) : null;
+  step.set({ strandedSince: isStranded(peer) ? (peer.strandedSince ?? step.mono) : null });
   const waitUs = doubled(options.groupWait, retreats) * (base === null ? checkpointPatience : 1);
-  if (peer.strandedSince === null || now < peer.strandedSince + waitUs) return;
+  if (peer.strandedSince === null || step.mono < peer.strandedSince + waitUs) return;
   const to = base === null ? 'the newest checkpoint' : `round ${base.round}`;
   const words = `${self} goes back to ${to}: too few peers hold its state of round ${peer.held!.round}`;
-  commands.push(
-    observe('swarm-went-back', {
-      to: base === null ? 'checkpoint' : 'round',
-      words,
-      ...(base !== null && rankOf(base)),
-    }),
-  );
-  match(turn, { type: 'stop' });
-  Object.assign(peer, {
+  step.observe('swarm-went-back', {
+    to: base === null ? 'checkpoint' : 'round',
+    words,
+    ...(base !== null && rankOf(base)),
+  });
+  driveMatchmaking(step, { type: 'stop' });
+  step.set({
     held: base,
     base: null,
     saved: null,
     update: null,
     strandedSince: null,
     retreats: retreats + 1,
+    hasRecovered: base !== null,
   });
-  peer.hasRecovered = base !== null;
-  resume(turn);
+  prepareOrProceed(step);
 }

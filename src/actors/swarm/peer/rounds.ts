@@ -1,5 +1,7 @@
-/** The loop of a peer: train, find a group, reduce, step. */
-import { observe } from '../../../authoring/actors/define.ts';
+/**
+ * The round of a swarm's peer: it trains, finds a group, averages the updates by all-reduce, and applies the mean with
+ * the shared optimiser.
+ */
 import { uniform } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
@@ -16,47 +18,42 @@ import { doubled, patienceUs, stepsFactorMax } from '../../../protocols/swarm/ru
 import { beginGrace, endGrace, extendIfAllWork, reducingTimeUs } from './grace.ts';
 import { awaitLateSites } from './joining.ts';
 import { warnAndLeaveOut } from './leaving.ts';
-import { announce, candidatesOf, othersOf, peersAhead } from './presence.ts';
-import { areTooFewAble, isLeftOut, localStep, knownSpending } from './site.ts';
+import { sendStatus, candidatesOf, othersOf, peersAhead } from './presence.ts';
+import { areTooFewAble, isLeftOut, knownSpending } from './site.ts';
+import { awaitKey, awaitTask, enterPhase, holdsLastState, stateCommand, type Peer, type PeerStep } from './step.ts';
 import { catchUp } from './transfers.ts';
-import { awaitKey, awaitTask, enter, isLast, stateCommand, type Peer, type Turn } from './turn.ts';
 
-/** Does what the state that the peer holds calls for. */
-export function proceed(turn: Turn): void {
-  const { peer } = turn;
-  const ahead = peersAhead(turn);
-  if (peer.phase === 'grouping') match(turn, { type: 'stop' });
-  if (ahead.length > 0) {
-    catchUp(
-      turn,
-      ahead.map((one) => one.peer),
-      0,
-    );
-  } else if (isLast(peer)) enter(turn, 'lingering', peer.options.linger);
-  else if (isLeftOut(peer) || areTooFewAble(peer)) enter(turn, 'following');
-  else if (peer.update !== null) seek(turn);
-  else if (!awaitLateSites(turn)) train(turn);
+/** Begins the next phase: the peer catches up, lingers after the last round, follows, seeks a group or trains. */
+export function proceed(step: PeerStep): void {
+  const peer = step.state;
+  const ahead = peersAhead(step).map((one) => one.peer);
+  if (peer.phase === 'grouping') driveMatchmaking(step, { type: 'stop' });
+  if (ahead.length > 0) catchUp(step, ahead, 0);
+  else if (holdsLastState(peer)) enterPhase(step, 'lingering', peer.options.linger);
+  else if (isLeftOut(peer) || areTooFewAble(peer)) enterPhase(step, 'following');
+  else if (peer.update !== null) seekGroup(step);
+  else if (!awaitLateSites(step)) train(step);
 }
 
 /** One such step changes the weights by the negative gradient, whichever trainer takes it. */
 const gradientOnly = { optimizer: 'sgd', rate: 1, rateSchedule: 'constant', momentum: 0, weightDecay: 0 } as const;
 
-function train(turn: Turn): void {
-  const { options, held, shard, steps, optimizerState, local } = turn.peer;
+function train(step: PeerStep): void {
+  const { options, held, shard, steps, optimizerState, local } = step.state;
   const round = held!.round + 1;
-  enter(turn, 'training');
-  turn.commands.push(roundOpened(round));
+  enterPhase(step, 'training');
+  step.issue(roundOpened(round));
 
   // A site's batches count as full in its speed and in the rank of states. Its rows weigh only in the mean.
   const batch = local === undefined ? Math.min(options.batch, shard!.samples) : options.batch;
-  const key = awaitKey(turn, { purpose: 'train', samples: steps * batch });
+  const key = awaitKey(step, { purpose: 'train', samples: steps * batch });
   const overrides = { localSteps: steps, ...(options.method === 'synchronous' && gradientOnly) };
   const order = { weights: held!.weights, shard: shard!.shard, round, optimizerState, overrides };
-  requestTraining(localStep(turn), key, order);
+  requestTraining(step, key, order);
 }
 
-function seek(turn: Turn): void {
-  const { peer } = turn;
+function seekGroup(step: PeerStep): void {
+  const peer = step.state;
   const {
     self,
     held,
@@ -70,23 +67,27 @@ function seek(turn: Turn): void {
   const charged = countsSteps && knownSpending(peer);
   const weight = countedSites && { weight: update!.rows! };
   const profile = { bitsPerSecond, speed, samples: update!.samples, digest: held!.state.blob, ...charged, ...weight };
-  enter(turn, 'grouping');
-  peer.candidates = candidatesOf(peer);
-  match(turn, { type: 'seek', step: held!.round + 1, profile, candidates: peer.candidates });
+  enterPhase(step, 'grouping');
+  step.set({ candidates: candidatesOf(peer) });
+  driveMatchmaking(step, { type: 'seek', step: held!.round + 1, profile, candidates: peer.candidates });
 }
 
 /**
  * Seeks again if the leader changes, or if this peer leads and has other peers to wait for. The first candidate leads.
  */
-export function reviseSearch(turn: Turn): void {
-  const { peer } = turn;
+export function reviseSearch(step: PeerStep): void {
+  const peer = step.state;
   if (peer.phase !== 'grouping') return;
   const before = peer.candidates;
-  const now = candidatesOf(peer);
-  if (before[0] !== now[0] || (now[0] === peer.self && before.join() !== now.join())) seek(turn);
+  const current = candidatesOf(peer);
+  const hasOtherLeader = before[0] !== current[0];
+  if (hasOtherLeader || (current[0] === peer.self && before.join() !== current.join())) seekGroup(step);
 }
 
-/** The first request of a run can arrive before any heartbeat has named a speed. */
+/**
+ * How long a leader waits for the members of a group. The first request of a run can arrive before any heartbeat has
+ * named a speed, and then the asker's speed counts.
+ */
 function groupWaitUs({ options, heard, speed }: Peer, input: MatchmakingInput): number {
   const samples = options.localSteps * options.batch;
   const ofAsker = input.type === 'message' && input.message.kind === 'GroupAsked' ? [input.message.profile.speed] : [];
@@ -94,30 +95,31 @@ function groupWaitUs({ options, heard, speed }: Peer, input: MatchmakingInput): 
   return Math.max(trainingUs, doubled(options.groupWait, Math.max(0, ...heard.map(({ misses }) => misses))));
 }
 
-export function match(turn: Turn, input: MatchmakingInput): void {
-  const { peer, now } = turn;
-  const setup = { ...peer.setup, groupWait: groupWaitUs(peer, input) + 2 * reducingTimeUs(turn) };
-  const { state, commands, outcome } = stepMatchmaking(setup, peer.matchmaking, input, now);
-  peer.matchmaking = state;
-  turn.commands.push(...commands);
+/** Passes an input to matchmaking, and acts on the outcome if the search has ended. */
+export function driveMatchmaking(step: PeerStep, input: MatchmakingInput): void {
+  const peer = step.state;
+  const setup = { ...peer.setup, groupWait: groupWaitUs(peer, input) + 2 * reducingTimeUs(step) };
+  const { state, commands, outcome } = stepMatchmaking(setup, peer.matchmaking, input, step.mono);
+  step.set({ matchmaking: state });
+  step.issue(...commands);
   if (outcome === null) return;
-  if (outcome.type === 'formed') return beginReducing(turn, outcome.group);
+  if (outcome.type === 'formed') return beginReducing(step, outcome.group);
   const donors = outcome.peers.filter((other) => other !== peer.self);
-  if (outcome.type === 'behind' && donors.length > 0) catchUp(turn, donors, outcome.step - 1);
-  else proceed(turn);
+  if (outcome.type === 'behind' && donors.length > 0) catchUp(step, donors, outcome.step - 1);
+  else proceed(step);
 }
 
-function beginReducing(turn: Turn, group: Group): void {
-  const { peer, dice } = turn;
+function beginReducing(step: PeerStep, group: Group): void {
+  const peer = step.state;
   const { vector, samples, rows: weight = samples } = peer.update!;
-  if (group.step !== peer.group?.step) peer.retreats = 0;
-  Object.assign(peer, { group, catchUps: 0, asked: [] });
-  enter(turn, 'reducing');
+  if (group.step !== peer.group?.step) step.set({ retreats: 0 });
+  step.set({ group, catchUps: 0, asked: [] });
+  enterPhase(step, 'reducing');
 
   // Even a group of one releases its update, since any peer may take the state that follows from it.
-  releaseUpdate(localStep(turn), { round: group.step, to: othersOf(peer), update: vector, samples: weight });
-  const hasGrace = beginGrace(turn);
-  reduce(turn, {
+  releaseUpdate(step, { round: group.step, to: othersOf(peer), update: vector, samples: weight });
+  const hasGrace = beginGrace(step);
+  driveAllReduce(step, {
     type: 'begin',
     group: group.id,
     members: group.members.map(({ peer: node, bitsPerSecond }) => ({ node, bitsPerSecond })),
@@ -125,25 +127,26 @@ function beginReducing(turn: Turn, group: Group): void {
     weight,
     residual: peer.residual,
     seed: (peer.options.seed + group.step) % Number.MAX_SAFE_INTEGER,
-    secret: Math.floor(uniform(dice, 'secret') * Number.MAX_SAFE_INTEGER),
+    secret: Math.floor(uniform(step.dice, 'secret') * Number.MAX_SAFE_INTEGER),
   });
-  if (hasGrace) announce(turn);
+  if (hasGrace) sendStatus(step);
 }
 
-export function reduce(turn: Turn, input: AllReduceInput): void {
-  const { peer, now } = turn;
-  extendIfAllWork(turn);
+/** Passes an input to all-reduce, and acts on the outcome if the group has ended. */
+export function driveAllReduce(step: PeerStep, input: AllReduceInput): void {
+  const peer = step.state;
+  extendIfAllWork(step);
   const extendedUs = peer.grace?.extendedUs ?? 0;
-  const context = { self: peer.self, settings: peer.options.allReduce, nowUs: now - extendedUs, extendedUs };
+  const context = { self: peer.self, settings: peer.options.allReduce, nowUs: step.mono - extendedUs, extendedUs };
   const { state, commands, outcome } = stepAllReduce(peer.allReduce, input, context);
-  peer.allReduce = state;
-  turn.commands.push(...commands);
+  step.set({ allReduce: state });
+  step.issue(...commands);
   if (outcome === null) return;
-  endGrace(turn);
-  if (outcome.kind === 'refused') return rest(turn, outcome.words);
-  if (outcome.weight === 0) return proceed(turn);
-  peer.residual = outcome.residual;
-  step(turn, outcome, outcome.lost.length + outcome.corrupt.length === 0);
+  endGrace(step);
+  if (outcome.kind === 'refused') return restAfterFailure(step, outcome.words);
+  if (outcome.weight === 0) return proceed(step);
+  step.set({ residual: outcome.residual });
+  takeOptimizerStep(step, outcome, outcome.lost.length + outcome.corrupt.length === 0);
 }
 
 function sharedOptimizerOf(options: SwarmOptions, round: number) {
@@ -153,7 +156,10 @@ function sharedOptimizerOf(options: SwarmOptions, round: number) {
   return { optimizer: options.optimizer, rate, momentum, weightDecay };
 }
 
-/** A Byzantine reducer could tell each member of other contributors, and so split their states. */
+/**
+ * The sites that count in this round under `result: full`. With `byzantine` these are all members, because a Byzantine
+ * reducer could name other contributors to each member, and so split their states.
+ */
 function listCounted({ options, group }: Peer, contributors: readonly NodeId[]): { counted?: WeighedSite[] } {
   const { countedSites, byzantine } = options;
   if (countedSites === undefined) return {};
@@ -162,17 +168,20 @@ function listCounted({ options, group }: Peer, contributors: readonly NodeId[]):
   return { counted: counted.map(({ peer, weight = 0 }) => ({ site: peer, weight })) };
 }
 
-/** Lost parts lower the samples of the new state, so that the member that got most has the best one. */
-function step(turn: Turn, { mean, lostLength, contributors }: Reduced, isWhole: boolean): void {
-  const { options, held, group } = turn.peer;
+/**
+ * Starts the task that applies the group's mean. Lost parts lower the samples of the new state, so the member that
+ * received most parts has the state of the highest rank.
+ */
+function takeOptimizerStep(step: PeerStep, { mean, lostLength, contributors }: Reduced, isWhole: boolean): void {
+  const { options, held, group } = step.state;
   const mostOfOne = stepsFactorMax * options.localSteps * options.batch;
   const offered = group!.members.reduce((sum, member) => sum + Math.min(member.samples, mostOfOne), 0);
   const samples = Math.max(1, Math.floor(offered * (1 - lostLength / options.allReduce.length)));
-  enter(turn, 'stepping');
+  enterPhase(step, 'stepping');
   const charged = options.countsSteps && joinSpending(group!.members);
-  const counts = { samples, ...charged, ...listCounted(turn.peer, contributors) };
+  const counts = { samples, ...charged, ...listCounted(step.state, contributors) };
   const input = { state: held!.state, mean, ...counts, ...sharedOptimizerOf(options, group!.step) };
-  awaitTask(turn, { purpose: 'step', isWhole }, stateCommand(options, 'step', input));
+  awaitTask(step, { purpose: 'step', isWhole }, stateCommand(options, 'step', input));
 }
 
 const failuresMax = 12;
@@ -181,22 +190,22 @@ const failuresMax = 12;
  * After a failed task the peer tells the others not to wait, and tries again later. It joins no group before one step
  * has succeeded. A site keeps an update that it has, because sending it again costs no budget.
  */
-export function rest(turn: Turn, reason: string): void {
-  const { peer, commands } = turn;
-  peer.failures += 1;
-  if (peer.local === undefined) Object.assign(peer, { update: null, steps: 1 });
+export function restAfterFailure(step: PeerStep, reason: string): void {
+  const peer = step.state;
+  step.set({ failures: peer.failures + 1 });
+  if (peer.local === undefined) step.set({ update: null, steps: 1 });
   else if (peer.failures >= failuresMax && peer.hasRecovered && !isLeftOut(peer)) {
-    warnAndLeaveOut(turn, `it failed ${failuresMax} times since its last round`);
-    return proceed(turn);
+    warnAndLeaveOut(step, `it failed ${failuresMax} times since its last round`);
+    return proceed(step);
   }
 
   if (peer.failures < failuresMax) {
-    enter(turn, 'resting', doubled(peer.options.requestTimeout, peer.failures - 1));
-    commands.push(observe('swarm-peer-rested', { reason }));
+    enterPhase(step, 'resting', doubled(peer.options.requestTimeout, peer.failures - 1));
+    step.observe('swarm-peer-rested', { reason });
   } else {
-    enter(turn, 'done');
+    enterPhase(step, 'done');
     const words = `${peer.self} leaves the swarm: ${failuresMax} of its tasks failed since its last round, the last with "${reason}"`;
-    commands.push(observe('swarm-peer-left', { words }));
+    step.observe('swarm-peer-left', { words });
   }
-  announce(turn);
+  sendStatus(step);
 }

@@ -3,16 +3,15 @@ import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { siteRefused } from '../../../protocols/learning/learner/delivery.ts';
-import type { LocalStep } from '../../../protocols/learning/learner/local-learner.ts';
 import { addReport } from '../../../protocols/learning/learner/pooling.ts';
 import { joinCounts, replaceSpending } from '../../../protocols/learning/private-training/spending.ts';
 import { addReasons, failingReason, type Lineage } from '../../../protocols/learning/training/contributions.ts';
 import { hasFullResult, sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
 import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
-import type { SiteStanding } from '../../../protocols/swarm/messages.ts';
-import type { Peer, SiteState, Turn } from './turn.ts';
+import type { PeerSiteStatus } from '../../../protocols/swarm/messages.ts';
+import type { Peer, SiteState, PeerStep } from './step.ts';
 
-/** Of a peer that has just started. */
+/** What a peer knows of the sites when it has just started. */
 export const firstSiteState: SiteState = {
   leftOut: {},
   stepsCharged: 0,
@@ -23,12 +22,9 @@ export const firstSiteState: SiteState = {
   stopped: null,
 };
 
-/** A turn as the local learner takes it. */
-export const localStep = ({ peer, commands, at }: Turn): LocalStep => ({ state: peer, commands, at });
-
 /** Replaces some fields of `peer.site`. */
-export function changeSite({ peer }: Turn, changes: Partial<SiteState>): void {
-  peer.site = { ...present(peer.site, 'the state of a site'), ...changes };
+export function changeSite(step: PeerStep, changes: Partial<SiteState>): void {
+  step.set({ site: { ...present(step.state.site, 'the state of a site'), ...changes } });
 }
 
 /** Whether a peer, by default this one, has said that it trains no more. */
@@ -41,7 +37,10 @@ export const ablePeersOf = (peer: Peer): NodeId[] => peer.setup.peers.filter((no
 export const areTooFewAble = (peer: Peer): boolean =>
   peer.site !== undefined && ablePeersOf(peer).length < leastMembers(peer.setup);
 
-/** A peer that has stopped may still have taken the state of the last round from another. */
+/**
+ * Why the training ended early, if it did. A peer that has stopped may still have taken the state of the last round
+ * from another peer, and then reports no early end.
+ */
 export function stoppedField({ site, held, options }: Peer): { readonly stopped?: string } {
   return typeof site?.stopped === 'string' && held!.round < options.rounds ? { stopped: site.stopped } : {};
 }
@@ -64,7 +63,7 @@ export const owesFigures = ({ options, evaluations }: Peer): boolean =>
   options.sites !== undefined && sharesMetrics(options) && Object.keys(evaluations).length > 0;
 
 /** What a site adds to its heartbeats. */
-export function siteStandingOf(peer: Peer, { leftOut, reports, chargedFailures }: SiteState): SiteStanding {
+export function siteStatusOf(peer: Peer, { leftOut, reports, chargedFailures }: SiteState): PeerSiteStatus {
   const reason = leftOut[peer.self];
   const evaluated = reports[peer.self]?.at(-1);
   return {
@@ -76,24 +75,24 @@ export function siteStandingOf(peer: Peer, { leftOut, reports, chargedFailures }
 }
 
 /** Notes what another site says of itself. No peer can leave another one out. */
-export function noteSiteStanding(turn: Turn, from: NodeId, standing: SiteStanding): void {
-  const { site, options } = turn.peer;
+export function noteSiteStatus(step: PeerStep, from: NodeId, status: PeerSiteStatus): void {
+  const { site, options } = step.state;
   if (site === undefined) return;
-  turn.peer.site = replaceSpending(site, joinCounts([site, standing]));
-  if (standing.evaluated !== undefined && options.sites !== undefined) {
-    changeSite(turn, { reports: addReport(site.reports, from, standing.evaluated, options.sites) });
+  step.set({ site: replaceSpending(site, joinCounts([site, status])) });
+  if (status.evaluated !== undefined && options.sites !== undefined) {
+    changeSite(step, { reports: addReport(site.reports, from, status.evaluated, options.sites) });
   }
 
   if (hasFullResult(options)) {
     const failing = (site.failing ?? []).filter((node) => node !== from);
-    changeSite(turn, { failing: standing.isFailing === true ? [...failing, from] : failing });
+    changeSite(step, { failing: status.isFailing === true ? [...failing, from] : failing });
   }
 
   const { [from]: known, ...others } = site.leftOut;
-  if (standing.leftOut === undefined) return changeSite(turn, { leftOut: others });
+  if (status.leftOut === undefined) return changeSite(step, { leftOut: others });
   if (known !== undefined) return;
 
-  const reason = printable(standing.leftOut);
-  changeSite(turn, { leftOut: { ...others, [from]: reason } });
-  turn.commands.push(siteRefused(from, reason));
+  const reason = printable(status.leftOut);
+  changeSite(step, { leftOut: { ...others, [from]: reason } });
+  step.issue(siteRefused(from, reason));
 }

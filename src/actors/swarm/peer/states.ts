@@ -1,7 +1,7 @@
 /**
- * How a peer comes by a state: it makes the first one, recovers one from the shares, steps, or takes that of another.
+ * How a peer gets its state: it makes the first one, recovers one from the shared checkpoints, computes the next one
+ * after a round, or takes that of another peer.
  */
-import { observe, save } from '../../../authoring/actors/define.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { isBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -18,13 +18,22 @@ import { hasFullResult } from '../../../protocols/learning/training/site-metrics
 import { compareRanks, stepsBySpeed } from '../../../protocols/swarm/rules.ts';
 import { stepCheckpoints, type CheckpointInput } from '../../../protocols/swarm/shared-checkpoints/checkpoints.ts';
 import type { Held } from '../../../protocols/swarm/state.ts';
-import { evaluate, openPool } from './evaluation.ts';
+import { evaluateHeldModel, openPool } from './evaluation.ts';
 import { leaveOut } from './leaving.ts';
-import { announce, isCredible, othersOf, yieldsTo } from './presence.ts';
+import { sendStatus, isCredible, othersOf, yieldsTo } from './presence.ts';
 import { proceed } from './rounds.ts';
-import { changeSite, isLeftOut, localStep, knownSpending, stoppedField } from './site.ts';
-import { openState, serveWanted } from './transfers.ts';
-import { awaitTask, enter, isLast, rankOf, stateCommand, type Awaited, type SiteState, type Turn } from './turn.ts';
+import { changeSite, isLeftOut, knownSpending, stoppedField } from './site.ts';
+import {
+  awaitTask,
+  enterPhase,
+  holdsLastState,
+  rankOf,
+  stateCommand,
+  type Awaited,
+  type SiteState,
+  type PeerStep,
+} from './step.ts';
+import { openState, serveStateRequests } from './transfers.ts';
 import { finishTraining } from './updates.ts';
 
 /** The others may have left when a peer restarts after the last round, so it keeps that one state on its own disk. */
@@ -36,169 +45,161 @@ type LastState = Held & { readonly stopped?: string };
 const lastReportsKey = 'swarm/last-reports/1';
 type LastReports = Pick<SiteState, 'stepsCharged' | 'isByPerson' | 'reports'>;
 
-export function restore(turn: Turn, records: ValueMap): void {
-  const { peer } = turn;
+export function restorePeer(step: PeerStep, records: ValueMap): void {
   const record = records[lastStateKey] as LastState | undefined;
-  if (record !== undefined && peer.site !== undefined) {
-    changeSite(turn, { ...(records[lastReportsKey] as LastReports | undefined), stopped: record.stopped ?? null });
+  if (record !== undefined && step.state.site !== undefined) {
+    changeSite(step, { ...(records[lastReportsKey] as LastReports | undefined), stopped: record.stopped ?? null });
   }
-  if (record !== undefined && isLast({ ...peer, held: record })) peer.saved = record.state;
+  if (record !== undefined && holdsLastState({ ...step.state, held: record })) step.set({ saved: record.state });
 
-  const refusal = checkSiteFits(localStep(turn));
-  if (refusal !== undefined) leaveOut(turn, refusal.reason);
-  resume(turn);
+  const refusal = checkSiteFits(step);
+  if (refusal !== undefined) leaveOut(step, refusal.reason);
+  prepareOrProceed(step);
 }
 
 /** Gets what the peer still lacks, and then joins the rounds. */
-export function resume(turn: Turn): void {
-  const { self, options, shard, held, hasRecovered, saved } = turn.peer;
-  if (hasRecovered) return proceed(turn);
-  enter(turn, held === null ? 'preparing' : 'recovering');
-  if (shard === null) awaitTask(turn, { purpose: 'shard' }, (key) => shardCommand(options, key, self));
-  else if (held === null) awaitTask(turn, { purpose: 'weights' }, (key) => firstWeightsCommand(options, key));
-  else if (saved !== null) openState(turn, saved, 'disk');
-  else stepShares(turn, { type: 'fetch', stepMin: 1 });
+export function prepareOrProceed(step: PeerStep): void {
+  const { self, options, shard, held, hasRecovered, saved } = step.state;
+  if (hasRecovered) return proceed(step);
+  enterPhase(step, held === null ? 'preparing' : 'recovering');
+  if (shard === null) awaitTask(step, { purpose: 'shard' }, (key) => shardCommand(options, key, self));
+  else if (held === null) awaitTask(step, { purpose: 'weights' }, (key) => firstWeightsCommand(options, key));
+  else if (saved !== null) openState(step, saved, 'disk');
+  else driveCheckpoints(step, { type: 'fetch', stepMin: 1 });
 }
 
-export function stepShares(turn: Turn, input: CheckpointInput): void {
-  const { peer } = turn;
+/** Passes an input to the shared checkpoints, and acts on the outcome if a fetch has ended. */
+export function driveCheckpoints(step: PeerStep, input: CheckpointInput): void {
+  const peer = step.state;
   const { state, commands, fetched } = stepCheckpoints(peer.checkpoints, input);
-  peer.checkpoints = state;
-  turn.commands.push(...commands);
+  step.set({ checkpoints: state });
+  step.issue(...commands);
   if (fetched === null) return;
-  if (fetched.type === 'taken' && isBlobRef(fetched.state)) return openState(turn, fetched.state, 'shares');
+  if (fetched.type === 'taken' && isBlobRef(fetched.state)) return openState(step, fetched.state, 'shares');
   // A swarm must not start again from the first weights while the holders of its checkpoint are only away.
-  peer.hasRecovered = fetched.type !== 'lost' || peer.heard.some((one) => one.round > 0 && isCredible(peer, one));
-  if (peer.hasRecovered) proceed(turn);
-  else enter(turn, 'recovering', peer.options.heartbeatEvery);
+  step.set({
+    hasRecovered: fetched.type !== 'lost' || peer.heard.some((one) => one.round > 0 && isCredible(peer, one)),
+  });
+  if (peer.hasRecovered) proceed(step);
+  else enterPhase(step, 'recovering', peer.options.heartbeatEvery);
 }
 
-function hold(turn: Turn, held: Held, steps: number): void {
-  const { peer } = turn;
-  Object.assign(peer, { held, steps, update: null, unheard: [], strandedSince: null });
-  serveWanted(turn);
-  keepIfLast(turn);
-  if (peer.options.byzantine > 0) announce(turn);
+function holdState(step: PeerStep, held: Held, steps: number): void {
+  step.set({ held, steps, update: null, unheard: [], strandedSince: null });
+  serveStateRequests(step);
+  keepIfLast(step);
+  if (step.state.options.byzantine > 0) sendStatus(step);
 }
 
 /** A site evaluates its last state at once, so that the others have its figures before they leave. */
-export function keepIfLast(turn: Turn): void {
-  saveIfLast(turn);
-  if (turn.peer.options.sites !== undefined && isLast(turn.peer)) evaluate(turn);
+export function keepIfLast(step: PeerStep): void {
+  saveIfLast(step);
+  if (step.state.options.sites !== undefined && holdsLastState(step.state)) evaluateHeldModel(step);
 }
 
-export function saveIfLast({ peer, commands }: Turn): void {
+export function saveIfLast(step: PeerStep): void {
+  const peer = step.state;
   const { held, site } = peer;
-  if (peer.mustSave === true) peer.mustSave = false;
-  if (held === null || !isLast(peer)) return;
+  if (peer.mustSave === true) step.set({ mustSave: false });
+  if (held === null || !holdsLastState(peer)) return;
   // Writing it again could tear the only copy.
   if (site !== undefined && peer.saved?.blob === held.state.blob) return;
 
-  commands.push(save(lastStateKey, { ...held, ...stoppedField(peer) } satisfies LastState, held.state.blob));
+  step.save(lastStateKey, { ...held, ...stoppedField(peer) } satisfies LastState, held.state.blob);
 }
 
 /** Saves the others' last figures and charges, which a site could not get again after a restart. */
-export function saveLastReports({ peer, commands }: Turn): void {
-  if (peer.site === undefined) return;
-  const record: LastReports = { ...knownSpending(peer), reports: peer.site.reports };
-  commands.push(save(lastReportsKey, record, 'reports'));
+export function saveLastReports(step: PeerStep): void {
+  if (step.state.site === undefined) return;
+  const record: LastReports = { ...knownSpending(step.state), reports: step.state.site.reports };
+  step.save(lastReportsKey, record, 'reports');
 }
 
 /**
  * The others leave once all say that they have finished, so a peer gives a failing disk the time of one `linger` before
  * it says so.
  */
-export function finishSaving(turn: Turn, ticket: string, hasFailed: boolean): void {
-  const { peer } = turn;
-  if (ticket !== peer.held?.state.blob || !isLast(peer)) return;
-  if (hasFailed && peer.lingers === 0) return void (peer.mustSave = true);
-  peer.saved = peer.held.state;
-  announce(turn, othersOf(peer));
+export function finishSaving(step: PeerStep, ticket: string, hasFailed: boolean): void {
+  const peer = step.state;
+  if (ticket !== peer.held?.state.blob || !holdsLastState(peer)) return;
+  if (hasFailed && peer.lingers === 0) return step.set({ mustSave: true });
+  step.set({ saved: peer.held.state });
+  sendStatus(step, othersOf(peer));
 }
 
-function finishStep(turn: Turn, held: Held, isWhole: boolean): void {
-  const { peer, commands } = turn;
+function finishOptimizerStep(step: PeerStep, held: Held, isWhole: boolean): void {
+  const peer = step.state;
   const { options, speed, self } = peer;
   const { id: group, members } = peer.group!;
   const { round } = held;
-  commands.push(
-    observe('swarm-stepped', { round, group, before: peer.held!.state.blob, isWhole, ...rankOf(held) }),
-    roundFinished(round),
-  );
+  step.observe('swarm-stepped', { round, group, before: peer.held!.state.blob, isWhole, ...rankOf(held) });
+  step.issue(roundFinished(round));
   const { localSteps, divideBySpeed } = options;
-  Object.assign(peer, { failures: 0, base: options.byzantine > 0 ? peer.held : null });
-  hold(
-    turn,
-    held,
-    divideBySpeed
-      ? stepsBySpeed(
-          localSteps,
-          speed,
-          members.map((member) => member.speed),
-        )
-      : localSteps,
-  );
+  step.set({ failures: 0, base: options.byzantine > 0 ? peer.held : null });
+  const speeds = members.map((member) => member.speed);
+  holdState(step, held, divideBySpeed ? stepsBySpeed(localSteps, speed, speeds) : localSteps);
   const holders = members.map((member) => member.peer);
   if (isEvaluated(options, round)) {
-    if (options.sites !== undefined) openPool(turn, holders);
+    if (options.sites !== undefined) openPool(step, holders);
     // On a common test set, it is enough that one of the members that evaluate is honest.
-    if (options.sites !== undefined || holders.indexOf(self) <= options.byzantine) evaluate(turn);
+    if (options.sites !== undefined || holders.indexOf(self) <= options.byzantine) evaluateHeldModel(step);
   }
-  stepShares(turn, { type: 'keep', step: round, state: held.state, holders });
-  proceed(turn);
+  driveCheckpoints(step, { type: 'keep', step: round, state: held.state, holders });
+  proceed(step);
 }
 
 /**
- * The others are in the middle of their round, so the peer joins it with one step. A site takes all steps, because its
- * update counts by its rows.
+ * Takes a state from elsewhere, if it is better. The others are in the middle of their round, so the peer joins that
+ * round with one local step. A site takes all steps, because its update counts by its rows.
  */
-function takeState(turn: Turn, offered: Held, from: NodeId): void {
-  const { peer, commands } = turn;
-  peer.hasRecovered = true;
+function takeState(step: PeerStep, offered: Held, from: NodeId): void {
+  const peer = step.state;
+  step.set({ hasRecovered: true });
   const yields = yieldsTo(peer, offered.state.blob);
   if (!yields && compareRanks(rankOf(offered), rankOf(peer.held!)) <= 0) {
-    return missState(turn, from, 'its state is no better');
+    return abandonCatchUp(step, from, 'its state is no better');
   }
-  commands.push(
-    observe('swarm-state-taken', { round: offered.round, from, ...rankOf(offered), ...(yields && { yields }) }),
-  );
-  peer.base = null;
-  if (isLeftOut(peer)) peer.catchUps = 0;
-  hold(turn, offered, peer.local === undefined ? 1 : peer.options.localSteps);
-  proceed(turn);
+  step.observe('swarm-state-taken', { round: offered.round, from, ...rankOf(offered), ...(yields && { yields }) });
+  step.set({ base: null });
+  if (isLeftOut(peer)) step.set({ catchUps: 0 });
+  holdState(step, offered, peer.local === undefined ? 1 : peer.options.localSteps);
+  proceed(step);
 }
 
-export function missState(turn: Turn, from: NodeId, why: string): void {
-  const { peer, commands, now } = turn;
-  commands.push(observe('swarm-state-missed', { from, words: `${peer.self} took no state from ${from}: ${why}` }));
-  peer.hasRecovered = true;
-  peer.trustsFrom = now + peer.options.heartbeatEvery;
-  proceed(turn);
+/** Goes on with the state that the peer has, and ignores claims of better ones for one heartbeat. */
+export function abandonCatchUp(step: PeerStep, from: NodeId, why: string): void {
+  step.observe('swarm-state-missed', { from, words: `${step.state.self} took no state from ${from}: ${why}` });
+  step.set({ hasRecovered: true, trustsFrom: step.mono + step.state.options.heartbeatEvery });
+  proceed(step);
 }
 
-export function finishTask(turn: Turn, awaited: Awaited, result: Value): void {
-  const { peer, commands } = turn;
+/** Takes the result of the task for which the phase waits. */
+export function finishTask(step: PeerStep, awaited: Awaited, result: Value): void {
   switch (awaited.purpose) {
     case 'train':
-      return finishTraining(turn, result as Trained, awaited);
+      return finishTraining(step, result as Trained, awaited);
     case 'step':
-      return finishStep(turn, result as Held, awaited.isWhole);
+      return finishOptimizerStep(step, result as Held, awaited.isWhole);
     case 'open':
-      return takeState(turn, result as Held, awaited.from);
+      return takeState(step, result as Held, awaited.from);
     case 'weights':
       return awaitTask(
-        turn,
+        step,
         { purpose: 'first state' },
-        stateCommand(peer.options, 'first', result as { weights: BlobRef }),
+        stateCommand(step.state.options, 'first', result as { weights: BlobRef }),
       );
     case 'shard':
-      peer.shard = result as OwnShard;
-      return resume(turn);
+      step.set({ shard: result as OwnShard });
+      return prepareOrProceed(step);
     case 'first state':
-      peer.held = result as Held;
-      if (hasFullResult(peer.options)) changeSite(turn, { firstDigest: peer.held.weights.blob });
-      commands.push(observe('swarm-started', rankOf(peer.held)));
-      announce(turn, othersOf(peer), true);
-      resume(turn);
+      return takeFirstState(step, result as Held);
   }
+}
+
+function takeFirstState(step: PeerStep, held: Held): void {
+  step.set({ held });
+  if (hasFullResult(step.state.options)) changeSite(step, { firstDigest: held.weights.blob });
+  step.observe('swarm-started', rankOf(held));
+  sendStatus(step, othersOf(step.state), true);
+  prepareOrProceed(step);
 }

@@ -2,67 +2,62 @@
  * A swarm of sites stops before its last round if too few can train. Each peer decides that by itself, and then ends as
  * after the last round. Until it closes, it goes on if enough sites return.
  */
-import { observe, save } from '../../../authoring/actors/define.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { describeMissingSites } from '../../../protocols/learning/learner/attendance.ts';
 import { judgeSilence } from '../../../protocols/learning/learner/silence.ts';
 import { toShortText } from '../../../protocols/learning/training/messages.ts';
 import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
-import { announce } from './presence.ts';
+import { sendStatus } from './presence.ts';
 import { proceed } from './rounds.ts';
 import { ablePeersOf, areTooFewAble, changeSite } from './site.ts';
 import { keepIfLast, lastStateKey } from './states.ts';
-import { isIdle, type Peer, type Turn } from './turn.ts';
+import { isIdle, type Peer, type PeerStep } from './step.ts';
 
 /** The default of `awaitSites`, in times of `linger`. */
 const absenceLingers = 8;
 
 /** Stops or resumes the training, if what the peer knows of the others calls for it. */
-export function reviseStop(turn: Turn): void {
-  const { peer, now } = turn;
+export function reviseStop(step: PeerStep): void {
+  const peer = step.state;
   const { site, setup, options, held } = peer;
   if (site === undefined || !isIdle(peer) || held!.round >= options.rounds) return;
 
   const able = ablePeersOf(peer);
   const present = able.filter((node) => node === peer.self || peer.heard.some((one) => one.peer === node));
-  if (present.length >= leastMembers(setup)) return resumeIfStopped(turn);
+  if (present.length >= leastMembers(setup)) return resumeIfStopped(step);
   if (site.stopped !== null) return;
 
   // While no site has ended its training, the absent ones are awaited without a limit, as in any swarm.
   const hasAnyEnded = able.length < setup.peers.length || Object.keys(peer.finishers).length > 0;
-  if (!hasAnyEnded) return changeSite(turn, { tooFewSince: null });
+  if (!hasAnyEnded) return changeSite(step, { tooFewSince: null });
 
-  const tooFewSince = site.tooFewSince ?? now;
-  changeSite(turn, { tooFewSince });
+  const tooFewSince = site.tooFewSince ?? step.mono;
+  changeSite(step, { tooFewSince });
   const rule = { absentFrom: options.awaitSites ?? absenceLingers * options.linger };
-  if (areTooFewAble(peer)) stop(turn, able);
-  else if (judgeSilence(rule, now - tooFewSince) === 'absent') stop(turn, present);
+  if (areTooFewAble(peer)) stop(step, able);
+  else if (judgeSilence(rule, step.mono - tooFewSince) === 'absent') stop(step, present);
 }
 
-function stop(turn: Turn, remaining: readonly NodeId[]): void {
-  const { peer, commands } = turn;
-  const { round } = peer.held!;
-  const reason = describeShortage(peer, remaining);
-  changeSite(turn, { stopped: reason });
-  commands.push(
-    observe('swarm-stopped', { round, reason, warning: `the swarm stops after round ${round}: ${reason}` }),
-  );
+function stop(step: PeerStep, remaining: readonly NodeId[]): void {
+  const { round } = step.state.held!;
+  const reason = describeShortage(step.state, remaining);
+  changeSite(step, { stopped: reason });
+  step.observe('swarm-stopped', { round, reason, warning: `the swarm stops after round ${round}: ${reason}` });
 
-  keepIfLast(turn);
-  proceed(turn);
+  keepIfLast(step);
+  proceed(step);
 }
 
-function resumeIfStopped(turn: Turn): void {
-  const { peer } = turn;
-  const hasStopped = peer.site!.stopped !== null;
-  changeSite(turn, { stopped: null, tooFewSince: null });
+function resumeIfStopped(step: PeerStep): void {
+  const hasStopped = step.state.site!.stopped !== null;
+  changeSite(step, { stopped: null, tooFewSince: null });
   if (!hasStopped) return;
 
-  Object.assign(peer, { saved: null, lingers: 0 });
+  step.set({ saved: null, lingers: 0 });
   // A later start must take the newest checkpoint, and not the state at which the peer had stopped.
-  turn.commands.push(save(lastStateKey, null, 'resumed'));
-  proceed(turn);
-  announce(turn);
+  step.save(lastStateKey, null, 'resumed');
+  proceed(step);
+  sendStatus(step);
 }
 
 function describeShortage({ setup, site }: Peer, remaining: readonly NodeId[]): string {

@@ -13,9 +13,15 @@ import { blobBytesIn } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { membersMax, partBytesMax, type AllReduceMessage } from './messages.ts';
 import type { AllReduceSettings } from './options.ts';
-import { advance, finishJob, open, refuse, sessionOf } from './phases.ts';
-import { receive } from './receiving.ts';
-import type { AllReduceCommand, AllReduceOutcome, Beginning, Session, Turn } from './session.ts';
+import { advanceSession, finishJob, cutVector, refuseGroup, sessionOf } from './phases.ts';
+import { receiveInGroup } from './receiving.ts';
+import {
+  AllReduceStep,
+  type AllReduceCommand,
+  type AllReduceOutcome,
+  type Beginning,
+  type Session,
+} from './session.ts';
 
 export type AllReduceInput =
   | ({ readonly type: 'begin' } & Beginning)
@@ -44,7 +50,7 @@ export type AllReduceState = {
   readonly wary: number;
 };
 
-export type AllReduceStep = {
+export type AllReduceResult = {
   readonly state: AllReduceState;
   readonly commands: readonly AllReduceCommand[];
   readonly outcome: AllReduceOutcome | null;
@@ -79,50 +85,51 @@ export function allReduceWakeUs({ sessions: [session] }: AllReduceState): Micros
   return earliest === Infinity ? null : earliest;
 }
 
-/** A `begin` abandons the group that is under way. */
-export function stepAllReduce(state: AllReduceState, input: AllReduceInput, context: AllReduceContext): AllReduceStep {
+/** Handles one input. A `begin` abandons the group that is under way. */
+export function stepAllReduce(
+  state: AllReduceState,
+  input: AllReduceInput,
+  context: AllReduceContext,
+): AllReduceResult {
   switch (input.type) {
     case 'begin':
-      return begin(abandoned(state), input, context);
+      return begin(withGroupsEnded(state), input, context);
     case 'abandon':
-      return unchanged(abandoned(state));
+      return unchanged(withGroupsEnded(state));
     case 'wake':
-      return within(state, 0, context, () => undefined);
+      return stepSession(state, 0, context, () => undefined);
     case 'message':
       return deliver(state, input.from, input.message, context);
     default:
-      return conclude(state, input, context);
+      return takeTaskResult(state, input, context);
   }
 }
 
-const unchanged = (state: AllReduceState): AllReduceStep => ({ state, commands: [], outcome: null });
+const unchanged = (state: AllReduceState): AllReduceResult => ({ state, commands: [], outcome: null });
 
-const abandoned = (state: AllReduceState): AllReduceState => ({
+const withGroupsEnded = (state: AllReduceState): AllReduceState => ({
   ...state,
   sessions: state.sessions.map((session) => (session.phase === 'ended' ? session : { ...session, phase: 'ended' })),
 });
 
-/**
- * Lets `act` work on a copy of one session, if there is one at that index, and then takes every step that has become
- * due.
- */
-function within(
+/** Runs `act` on a copy of the session at that index, if there is one, and then does all that has become due. */
+function stepSession(
   state: AllReduceState,
   index: number,
-  { settings, nowUs, extendedUs = 0 }: AllReduceContext,
-  act: (turn: Turn) => void,
-): AllReduceStep {
+  context: AllReduceContext,
+  act: (step: AllReduceStep) => void,
+): AllReduceResult {
   const before = state.sessions[index];
   if (before === undefined) return unchanged(state);
-  const turn: Turn = { settings, nowUs, extendedUs, commands: [], session: { ...before }, outcome: null };
-  act(turn);
-  advance(turn);
-  const { session, commands, outcome } = turn;
-  const wary = session.corrupt.length > before.corrupt.length ? waryGroups : state.wary;
-  return { state: { ...state, sessions: state.sessions.with(index, session), wary }, commands, outcome };
+  const step = new AllReduceStep({ ...before }, context);
+  act(step);
+  advanceSession(step);
+  const wary = step.state.corrupt.length > before.corrupt.length ? waryGroups : state.wary;
+  const sessions = state.sessions.with(index, step.state);
+  return { state: { ...state, sessions, wary }, commands: step.commands, outcome: step.outcome };
 }
 
-function begin(state: AllReduceState, input: Beginning, context: AllReduceContext): AllReduceStep {
+function begin(state: AllReduceState, input: Beginning, context: AllReduceContext): AllReduceResult {
   const { group, members, vector, weight, residual, seed, secret } = input;
   assert(
     members.some(({ node }) => node === context.self),
@@ -137,34 +144,32 @@ function begin(state: AllReduceState, input: Beginning, context: AllReduceContex
   );
   const sessions = [session, ...state.sessions].slice(0, sessionsMax);
   const early = state.early.filter((kept) => kept.serial >= serial - 2);
-  return within({ sessions, early, wary: Math.max(0, state.wary - 1) }, 0, context, open);
+  return stepSession({ sessions, early, wary: Math.max(0, state.wary - 1) }, 0, context, cutVector);
 }
 
+/** Gives a message to its session. If this member is not ready for that group yet, it keeps the message for later. */
 function deliver(
   state: AllReduceState,
   from: NodeId,
   message: AllReduceMessage,
   context: AllReduceContext,
-): AllReduceStep {
+): AllReduceResult {
   const index = state.sessions.findIndex(({ beginning }) => beginning.group === message.group);
   const isReady = index >= 0 && state.sessions[index]!.phase !== 'cutting';
-  if (isReady) return within(state, index, context, (turn) => receive(turn, from, message));
+  if (isReady) return stepSession(state, index, context, (step) => receiveInGroup(step, from, message));
   const early = [...state.early, { from, message, serial: state.sessions[0]?.serial ?? 0 }];
   const commands: AllReduceCommand[] = [];
   for (let excess = oldestExcess(early, from, context); excess >= 0; excess = oldestExcess(early, from, context)) {
-    const [dropped] = early.splice(excess, 1);
-    commands.push({
-      type: 'reject',
-      reason: 'tooManyEarlyParts',
-      data: { group: dropped!.message.group, from: dropped!.from },
-    });
+    const dropped = early.splice(excess, 1)[0]!;
+    const data = { group: dropped.message.group, from: dropped.from };
+    commands.push({ type: 'reject', reason: 'tooManyEarlyParts', data });
   }
   return { state: { ...state, early }, commands, outcome: null };
 }
 
 /**
- * The index of the message to drop, or −1: the oldest of a sender past its limit or, past a limit of all, of the one
- * that holds most.
+ * The index of the early message to drop, or −1. Past a sender's limit or the limit of all senders, that is the oldest
+ * message of the sender with the largest total.
  */
 function oldestExcess(early: readonly EarlyMessage[], from: NodeId, { settings }: AllReduceContext): number {
   const vectorBytes = partBytesMax(settings.length + 2 * membersMax);
@@ -187,29 +192,29 @@ function oldestExcess(early: readonly EarlyMessage[], from: NodeId, { settings }
   return -1;
 }
 
-function conclude(
+function takeTaskResult(
   state: AllReduceState,
   input: Extract<AllReduceInput, { key: string }>,
   context: AllReduceContext,
-): AllReduceStep {
+): AllReduceResult {
   const index = state.sessions.findIndex(({ jobs }) => jobs.some(({ command }) => command.key === input.key));
   let { early } = state;
-  const step = within(state, index, context, (turn) => {
-    const { session } = turn;
+  const result = stepSession(state, index, context, (step) => {
+    const session = step.state;
     const job = session.jobs.find(({ command }) => command.key === input.key)!;
-    session.jobs = session.jobs.filter((other) => other !== job);
+    step.set({ jobs: session.jobs.filter((other) => other !== job) });
     if (session.phase === 'ended' && job.purpose.what !== 'sketch') return;
     if (input.type === 'computed') {
-      finishJob(turn, job.purpose, input.result);
+      finishJob(step, job.purpose, input.result);
       if (job.purpose.what !== 'cut') return;
       for (const { from, message } of early) {
-        if (message.group === session.beginning.group) receive(turn, from, message);
+        if (message.group === session.beginning.group) receiveInGroup(step, from, message);
       }
       early = early.filter(({ message }) => message.group !== session.beginning.group);
     } else if (input.reason === deviceFailed && job.failures < taskFailuresMax) {
-      session.jobs = [...session.jobs, { ...job, failures: job.failures + 1 }];
-      turn.commands.push(job.command);
-    } else if (session.phase !== 'ended') refuse(turn, `${job.command.task} failed: ${input.reason}`);
+      step.set({ jobs: [...session.jobs, { ...job, failures: job.failures + 1 }] });
+      step.issue(job.command);
+    } else if (session.phase !== 'ended') refuseGroup(step, `${job.command.task} failed: ${input.reason}`);
   });
-  return { ...step, state: { ...step.state, early } };
+  return { ...result, state: { ...result.state, early } };
 }

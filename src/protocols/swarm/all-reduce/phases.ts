@@ -8,7 +8,7 @@ import type { AllReduceContext } from './all-reduce.ts';
 import { weightMax } from './messages.ts';
 import { refusalOfGroup } from './options.ts';
 import { bytesOfSpan, planOf, transferUs } from './plan.ts';
-import { finishInspection, offer, requestResult } from './receiving.ts';
+import { finishInspection, offerPart, requestResult } from './receiving.ts';
 import { advanceCollection, collectDirectly, finishReduction } from './reducer.ts';
 import { finishAddition, passOn, skipSilentSuccessor } from './ring.ts';
 import {
@@ -22,12 +22,12 @@ import {
   othersOf,
   seedFor,
   startJob,
-  tell,
+  sendToMember,
   type Beginning,
   type Purpose,
   type Reduced,
   type Session,
-  type Turn,
+  type AllReduceStep,
 } from './session.ts';
 import type {
   AddResult,
@@ -77,26 +77,24 @@ export function sessionOf(
   };
 }
 
-export function refuse(turn: Turn, words: string): void {
-  const { group } = turn.session.beginning;
-  turn.session.phase = 'ended';
-  turn.outcome = { kind: 'refused', group, words };
-  turn.commands.push({ type: 'record', kind: 'all-reduce-refused', data: { group, words } });
+export function refuseGroup(step: AllReduceStep, words: string): void {
+  const { group } = step.state.beginning;
+  step.set({ phase: 'ended' });
+  step.outcome = { kind: 'refused', group, words };
+  step.observe('all-reduce-refused', { group, words });
 }
 
-export function open(turn: Turn): void {
+export function cutVector(step: AllReduceStep): void {
   const {
-    session: {
-      beginning: { members, vector, residual, weight },
-      plan: { spans },
-      me,
-    },
-    settings: { rule, compression },
-  } = turn;
+    beginning: { members, vector, residual, weight },
+    plan: { spans },
+    me,
+  } = step.state;
+  const { rule, compression } = step.settings;
   const refusal = refusalOfGroup(rule, members.length);
-  if (refusal !== undefined) return refuse(turn, refusal);
+  if (refusal !== undefined) return refuseGroup(step, refusal);
   if (!Number.isInteger(weight) || weight < 1 || weight > weightMax) {
-    return refuse(turn, `the weight is ${weight}, but must be a whole number from 1 to ${weightMax}`);
+    return refuseGroup(step, `the weight is ${weight}, but must be a whole number from 1 to ${weightMax}`);
   }
   const input: CutInput = {
     compression,
@@ -104,111 +102,110 @@ export function open(turn: Turn): void {
     me,
     vector,
     residual,
-    isRobust: isRobust(turn),
-    seed: seedFor(turn, 'cut', me),
+    isRobust: isRobust(step),
+    seed: seedFor(step, 'cut', me),
   };
-  return startJob(turn, { what: 'cut' }, 'all', input);
+  startJob(step, { what: 'cut' }, 'all', input);
 }
 
-function scatter(turn: Turn, { pieces, owed }: CutResult): void {
-  const { session } = turn;
-  const { me, plan, beganUs, usesRing } = session;
-  const isRing = turn.settings.topology === 'ring';
-  session.parts = session.parts.map((part, place) => ({ ...part, piece: pieces[place] ?? null }));
-  session.owed = owed;
-  session.phase = 'reducing';
-  session.dueUs = beganUs + (isRing ? plan.ringUs : plan.reducersUs);
+function scatter(step: AllReduceStep, { pieces, owed }: CutResult): void {
+  const { me, plan, beganUs, usesRing } = step.state;
+  const isRing = step.settings.topology === 'ring';
+  step.set({
+    parts: step.state.parts.map((part, place) => ({ ...part, piece: pieces[place] ?? null })),
+    owed,
+    phase: 'reducing',
+    dueUs: beganUs + (isRing ? plan.ringUs : plan.reducersUs),
+  });
   // Each member starts with its successor, so that no reducer gets all offers at once.
   if (!isRing) {
-    for (const member of [...othersOf(turn).slice(me), ...othersOf(turn).slice(0, me)]) offer(turn, member, member);
+    for (const member of [...othersOf(step).slice(me), ...othersOf(step).slice(0, me)]) offerPart(step, member, member);
   }
   if (pieces[me] === null) return;
-  if (isRing && !usesRing) return collectDirectly(turn, me, null, plan.stepUs);
-  changePart(turn, me, {
+  if (isRing && !usesRing) return collectDirectly(step, me, null, plan.stepUs);
+  changePart(step, me, {
     collection: { passed: null, offers: [], awaitsRing: usesRing, dueUs: beganUs + plan.sendersUs },
   });
-  if (usesRing) passOn(turn, { kind: 'PartPassed', group: session.beginning.group, part: me, ...noMean });
+  if (usesRing) passOn(step, { kind: 'PartPassed', group: step.state.beginning.group, part: me, ...noMean });
 }
 
-export function finishJob(turn: Turn, purpose: Purpose, result: Value): void {
-  const { group } = turn.session.beginning;
+export function finishJob(step: AllReduceStep, purpose: Purpose, result: Value): void {
+  const { group } = step.state.beginning;
   switch (purpose.what) {
     case 'cut':
-      return scatter(turn, result as CutResult);
+      return scatter(step, result as CutResult);
     case 'add':
-      return finishAddition(turn, purpose.from, purpose.message, result as AddResult);
+      return finishAddition(step, purpose.from, purpose.message, result as AddResult);
     case 'inspect':
-      return finishInspection(turn, purpose.from, purpose.message, result as string | null);
+      return finishInspection(step, purpose.from, purpose.message, result as string | null);
     case 'reduce':
-      return finishReduction(turn, purpose, result as ReduceResult);
+      return finishReduction(step, purpose, result as ReduceResult);
     case 'sketch':
-      return tell(turn, purpose.from, { kind: 'SketchOffered', group, sketches: result as BlobRef });
+      return sendToMember(step, purpose.from, { kind: 'SketchOffered', group, sketches: result as BlobRef });
     case 'check':
-      return replaceCorrupt(turn, result as CheckResult);
+      return replaceCorrupt(step, result as CheckResult);
     case 'join':
-      return end(turn, result as JoinResult);
+      return endSession(step, result as JoinResult);
   }
 }
 
-/** Takes every step whose condition holds or whose deadline has passed. */
-export function advance(turn: Turn): void {
-  const { session } = turn;
+/** Moves the session through every phase whose condition holds or whose deadline has passed. */
+export function advanceSession(step: AllReduceStep): void {
+  const session = step.state;
   if (session.phase === 'ended') return;
-  skipSilentSuccessor(turn);
-  for (const part of session.parts.keys()) advanceCollection(turn, part);
-  if (session.phase === 'reducing' && isDue(turn)) stopWaitingForReducers(turn);
+  skipSilentSuccessor(step);
+  for (const part of session.parts.keys()) advanceCollection(step, part);
+  if (session.phase === 'reducing' && isDue(step)) stopWaitingForReducers(step);
   const isSettled = session.parts.every(({ result }) => result !== null);
-  if (session.phase === 'reducing' && isSettled && turn.settings.tolerance !== null) requestSketches(turn);
-  if (session.phase === 'sketching' && (isDue(turn) || hasExchangedSketches(turn))) check(turn);
-  if ((session.phase === 'reducing' || session.phase === 'replacing') && isSettled) join(turn);
+  if (session.phase === 'reducing' && isSettled && step.settings.tolerance !== null) requestSketches(step);
+  if (session.phase === 'sketching' && (isDue(step) || hasExchangedSketches(step))) crossCheck(step);
+  if ((session.phase === 'reducing' || session.phase === 'replacing') && isSettled) joinParts(step);
 }
 
-const isDue = ({ session: { dueUs }, nowUs }: Turn): boolean => dueUs !== null && nowUs >= dueUs;
+const isDue = ({ state: { dueUs }, mono }: AllReduceStep): boolean => dueUs !== null && mono >= dueUs;
 
-function stopWaitingForReducers(turn: Turn): void {
-  const { session } = turn;
-  const awaited = othersOf(turn).filter((part) => session.parts[part]!.result === null);
+function stopWaitingForReducers(step: AllReduceStep): void {
+  const session = step.state;
+  const awaited = othersOf(step).filter((part) => session.parts[part]!.result === null);
   const lastUs = session.beganUs + session.plan.reducersUs;
-  session.dueUs = turn.nowUs < lastUs ? lastUs : null;
+  step.set({ dueUs: step.mono < lastUs ? lastUs : null });
   for (const part of awaited) {
-    if (session.dueUs === null) changePart(turn, part, { result: noResult });
-    else requestResult(turn, part);
+    if (session.dueUs === null) changePart(step, part, { result: noResult });
+    else requestResult(step, part);
   }
-  if (session.dueUs === null) noteSilent(turn, awaited);
+  if (session.dueUs === null) noteSilent(step, awaited);
 }
 
 /** The secret is revealed only now, when no member can change this one's results any more. */
-function requestSketches(turn: Turn): void {
-  const { session } = turn;
-  const { group, secret: seed } = session.beginning;
-  session.phase = 'sketching';
-  session.dueUs = turn.nowUs + session.plan.stepUs;
-  for (const member of othersOf(turn)) tell(turn, member, { kind: 'SketchRequested', group, seed });
+function requestSketches(step: AllReduceStep): void {
+  const { group, secret: seed } = step.state.beginning;
+  step.set({ phase: 'sketching', dueUs: step.mono + step.state.plan.stepUs });
+  for (const member of othersOf(step)) sendToMember(step, member, { kind: 'SketchRequested', group, seed });
 }
 
-/** It also waits for the others' requests: once the role trains again, their answers would queue behind that task. */
-function hasExchangedSketches(turn: Turn): boolean {
-  const { silent, sketches, seen } = turn.session;
-  const awaited = othersOf(turn).filter((member) => !silent.includes(member));
+/**
+ * Whether the others' sketches and requests have come. The member also waits for the requests, because once the role
+ * trains again, its answers would queue behind that task.
+ */
+function hasExchangedSketches(step: AllReduceStep): boolean {
+  const { silent, sketches, seen } = step.state;
+  const awaited = othersOf(step).filter((member) => !silent.includes(member));
   return (
-    awaited.length + 1 > 2 * byzantineOf(turn) &&
+    awaited.length + 1 > 2 * byzantineOf(step) &&
     awaited.every(
       (other) => sketches.some(({ member }) => member === other) && seen.includes(`SketchRequested ${other}`),
     )
   );
 }
 
-const byzantineOf = ({ settings: { rule } }: Turn): number => (rule.name === 'mean' ? 0 : rule.byzantine);
+const byzantineOf = ({ settings: { rule } }: AllReduceStep): number => (rule.name === 'mean' ? 0 : rule.byzantine);
 
-function check(turn: Turn): void {
-  const {
-    session,
-    settings: { compression, rule, tolerance },
-  } = turn;
+function crossCheck(step: AllReduceStep): void {
+  const session = step.state;
+  const { compression, rule, tolerance } = step.settings;
   const { vector, secret: seed } = session.beginning;
-  session.phase = 'checking';
-  session.dueUs = null;
-  startJob(turn, { what: 'check' }, 'all', {
+  step.set({ phase: 'checking', dueUs: null });
+  startJob(step, { what: 'check' }, 'all', {
     compression,
     rule,
     tolerance: tolerance!,
@@ -225,45 +222,39 @@ function check(turn: Turn): void {
 }
 
 /** This member reduces each part that failed for itself, by the robust rule, from the members' own values. */
-function replaceCorrupt(turn: Turn, { failed, refusal }: CheckResult): void {
-  const { session, settings } = turn;
+function replaceCorrupt(step: AllReduceStep, { failed, refusal }: CheckResult): void {
+  const session = step.state;
+  const { settings } = step;
   const {
     plan,
     beginning: { group },
   } = session;
-  session.phase = 'replacing';
+  step.set({ phase: 'replacing' });
   if (refusal !== null) {
-    turn.commands.push({ type: 'reject', reason: 'tooFewSketches', data: { group, words: refusal } });
-    for (const part of session.parts.keys()) changePart(turn, part, { result: noResult });
+    step.reject('tooFewSketches', { group, words: refusal });
+    for (const part of session.parts.keys()) changePart(step, part, { result: noResult });
   }
-  session.corrupt = failed.map(({ index }) => index);
+  step.set({ corrupt: failed.map(({ index }) => index) });
   const bytes = session.corrupt.reduce((sum, part) => sum + bytesOfSpan(settings, plan.spans[part]!), 0);
+  const waitUs = plan.stepUs + transferUs(session.parts.length * bytes, plan.slowestBitsPerSecond);
   for (const { index: part, words } of failed) {
-    if (session.parts[part]!.result!.isDirect) blame(turn, part, 'failedCrossCheck', `part ${part}: ${words}`);
-    changePart(turn, part, { result: null });
-    collectDirectly(
-      turn,
-      part,
-      null,
-      plan.stepUs + transferUs(session.parts.length * bytes, plan.slowestBitsPerSecond),
-    );
+    if (session.parts[part]!.result!.isDirect) blame(step, part, 'failedCrossCheck', `part ${part}: ${words}`);
+    changePart(step, part, { result: null });
+    collectDirectly(step, part, null, waitUs);
   }
 }
 
-function join(turn: Turn): void {
-  const {
-    session,
-    settings: { compression, lostParts },
-  } = turn;
+function joinParts(step: AllReduceStep): void {
+  const session = step.state;
+  const { compression, lostParts } = step.settings;
   const {
     me,
     owed,
     plan: { spans },
     beginning: { vector },
   } = session;
-  session.phase = 'joining';
-  session.dueUs = null;
-  startJob(turn, { what: 'join' }, 'all', {
+  step.set({ phase: 'joining', dueUs: null });
+  startJob(step, { what: 'join' }, 'all', {
     compression,
     lostParts,
     spans,
@@ -281,16 +272,16 @@ function join(turn: Turn): void {
   } satisfies JoinInput);
 }
 
-function end(turn: Turn, { mean, residual, unfit }: JoinResult): void {
-  const { session } = turn;
+function endSession(step: AllReduceStep, { mean, residual, unfit }: JoinResult): void {
+  const session = step.state;
   const {
     plan: { spans },
     beginning: { group },
     corrupt,
   } = session;
   for (const { index, words } of unfit) {
-    blame(turn, index, 'unfitPart', `part ${index}: ${words}`);
-    changePart(turn, index, { result: noResult });
+    blame(step, index, 'unfitPart', `part ${index}: ${words}`);
+    changePart(step, index, { result: noResult });
   }
   const lost = [...spans.keys()].filter(
     (part) => spans[part]!.length > 0 && session.parts[part]!.result!.values === null,
@@ -305,26 +296,26 @@ function end(turn: Turn, { mean, residual, unfit }: JoinResult): void {
     lost,
     corrupt,
     lostLength: lost.reduce((sum, part) => sum + spans[part]!.length, 0),
-    silent: session.silent.map((member) => nodeAt(turn, member)),
+    silent: session.silent.map((member) => nodeAt(step, member)),
     invalid: session.invalid.toSorted((a, b) => compareNodeIds(a.node, b.node)),
   };
-  session.phase = 'ended';
-  turn.outcome = { kind: 'reduced', ...facts, mean, residual, contributors: listContributors(turn) } satisfies Reduced;
+  step.set({ phase: 'ended' });
+  step.outcome = { kind: 'reduced', ...facts, mean, residual, contributors: listContributors(step) } satisfies Reduced;
   const course = {
-    tookUs: turn.nowUs + (turn.extendedUs ?? 0) - session.beganUs,
+    tookUs: step.mono + step.extendedUs - session.beganUs,
     members: spans.length,
     skipped: session.ring.stride - 1,
-    lostReducers: lost.map((part) => nodeAt(turn, part)),
+    lostReducers: lost.map((part) => nodeAt(step, part)),
   };
-  turn.commands.push({ type: 'record', kind: 'all-reduce-ended', data: { ...facts, ...course } });
+  step.observe('all-reduce-ended', { ...facts, ...course });
 }
 
-function listContributors(turn: Turn): NodeId[] {
-  const { parts } = turn.session;
+function listContributors(step: AllReduceStep): NodeId[] {
+  const { parts } = step.state;
   const results = parts.map(({ result }) => result!).filter(({ values }) => values !== null);
   const counts = parts.map(() => 0);
   for (const { contributors } of results) for (const member of contributors) counts[member]! += 1;
   return [...parts.keys()]
     .filter((member) => 2 * counts[member]! > results.length)
-    .map((member) => nodeAt(turn, member));
+    .map((member) => nodeAt(step, member));
 }

@@ -1,10 +1,12 @@
-/** The state of one member in one group, and the small moves that all phases share. */
+/** The session of one member in one group, the step that changes it, and the helpers that all phases share. */
 import type { Value } from '../../../kernel/codec.ts';
 import type { ComputeCommand, RecordCommand, RejectCommand, SendCommand } from '../../../kernel/contract.ts';
 import { childKey, numberedKey, seedKey } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { Step } from '../../../kernel/step.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import type { AllReduceContext } from './all-reduce.ts';
 import type { AllReduceMessage, Mean, PartPassed, PartReduced } from './messages.ts';
 import type { AllReduceSettings } from './options.ts';
 import type { Member, Plan } from './plan.ts';
@@ -139,67 +141,72 @@ export type Session = {
   readonly invalid: readonly Offence[];
 };
 
-/** One step's working copy. Its fields are replaced, and their values never changed. */
-export type Turn = {
+/** One step of a session. `set` changes `state` in place, so the step needs a copy of the session. */
+export class AllReduceStep extends Step<Session, AllReduceMessage> {
+  declare readonly commands: AllReduceCommand[];
   readonly settings: AllReduceSettings;
-  readonly nowUs: Micros;
-  /** As in `AllReduceContext`. */
-  readonly extendedUs?: Micros;
-  readonly commands: AllReduceCommand[];
-  readonly session: { -readonly [Key in keyof Session]: Session[Key] };
-  outcome: AllReduceOutcome | null;
-};
+  /** How far `mono` is behind the role's clock, which the role holds to extend the deadlines. */
+  readonly extendedUs: Micros;
+  /** Set by the step in which the group ends. */
+  outcome: AllReduceOutcome | null = null;
+
+  constructor(session: Session, context: Omit<AllReduceContext, 'self'>, commands: AllReduceCommand[] = []) {
+    super(session, { mono: context.nowUs }, commands);
+    this.settings = context.settings;
+    this.extendedUs = context.extendedUs ?? 0;
+  }
+}
 
 export const noMean: Mean = { values: null, weight: 0, contributors: [] };
 export const noResult: Result = { ...noMean, isDirect: false, isRingMean: false, isPlain: false };
 
-export const nodeAt = ({ session }: Turn, member: number): NodeId => session.beginning.members[member]!.node;
+export const nodeAt = ({ state }: AllReduceStep, member: number): NodeId => state.beginning.members[member]!.node;
 
-export const othersOf = ({ session }: Turn): number[] =>
-  [...session.parts.keys()].filter((member) => member !== session.me);
+export const othersOf = ({ state }: AllReduceStep): number[] =>
+  [...state.parts.keys()].filter((member) => member !== state.me);
 
-export const isRobust = ({ settings }: Turn): boolean => settings.rule.name !== 'mean';
+export const isRobust = ({ settings }: AllReduceStep): boolean => settings.rule.name !== 'mean';
 
-export const ownWeight = (turn: Turn): number => (isRobust(turn) ? 1 : turn.session.beginning.weight);
+export const ownWeight = (step: AllReduceStep): number => (isRobust(step) ? 1 : step.state.beginning.weight);
 
-export function tell(turn: Turn, member: number, message: AllReduceMessage): void {
-  turn.commands.push({ type: 'send', to: nodeAt(turn, member), message });
+export function sendToMember(step: AllReduceStep, member: number, message: AllReduceMessage): void {
+  step.send(nodeAt(step, member), message);
 }
 
-export function changePart({ session }: Turn, part: number, changes: Partial<Part>): void {
-  session.parts = session.parts.with(part, { ...session.parts[part]!, ...changes });
+export function changePart(step: AllReduceStep, part: number, changes: Partial<Part>): void {
+  step.set({ parts: step.state.parts.with(part, { ...step.state.parts[part]!, ...changes }) });
 }
 
-/** True only the first time that it is asked about a name. */
-export function isFirst({ session }: Turn, name: string): boolean {
-  if (session.seen.includes(name)) return false;
-  session.seen = [...session.seen, name];
+/** Records that something with this name has happened, and returns whether that was the first time. */
+export function markFirstTime(step: AllReduceStep, name: string): boolean {
+  if (step.state.seen.includes(name)) return false;
+  step.set({ seen: [...step.state.seen, name] });
   return true;
 }
 
-export function noteSilent({ session }: Turn, members: readonly number[]): void {
-  session.silent = [...new Set([...session.silent, ...members])].toSorted((a, b) => a - b);
+export function noteSilent(step: AllReduceStep, members: readonly number[]): void {
+  step.set({ silent: [...new Set([...step.state.silent, ...members])].toSorted((a, b) => a - b) });
 }
 
 /** Counts a refusal, and keeps the first offence of each member for the outcome. */
-export function blame(turn: Turn, member: number, reason: string, words: string): void {
-  const { session } = turn;
-  const node = nodeAt(turn, member);
-  turn.commands.push({ type: 'reject', reason, data: { group: session.beginning.group, from: node, words } });
-  if (!session.invalid.some((offence) => offence.node === node)) {
-    session.invalid = [...session.invalid, { node, reason, words }];
+export function blame(step: AllReduceStep, member: number, reason: string, words: string): void {
+  const node = nodeAt(step, member);
+  step.reject(reason, { group: step.state.beginning.group, from: node, words });
+  if (!step.state.invalid.some((offence) => offence.node === node)) {
+    step.set({ invalid: [...step.state.invalid, { node, reason, words }] });
   }
 }
 
-export function startJob(turn: Turn, purpose: Purpose, name: string, input: Value): void {
-  const { session } = turn;
-  const key = `all-reduce/${session.serial}/${purpose.what}/${name}`;
+/** Starts a task, and keeps its command so that it can run again if the device fails. */
+export function startJob(step: AllReduceStep, purpose: Purpose, name: string, input: Value): void {
+  const key = `all-reduce/${step.state.serial}/${purpose.what}/${name}`;
   const command: ComputeCommand = { type: 'compute', task: `all-reduce/${purpose.what}`, key, input };
-  session.jobs = [...session.jobs, { command, purpose, failures: 0 }];
-  turn.commands.push(command);
+  step.set({ jobs: [...step.state.jobs, { command, purpose, failures: 0 }] });
+  step.issue(command);
 }
 
 /** A seed of its own for each group, use and number. */
-export function seedFor({ session: { beginning } }: Turn, use: string, number: number): number {
+export function seedFor(step: AllReduceStep, use: string, number: number): number {
+  const { beginning } = step.state;
   return numberedKey(childKey(childKey(seedKey(beginning.seed, 0), beginning.group), use), number).low >>> 0;
 }

@@ -10,9 +10,10 @@
 import { blindWaitUsMax } from '../../../authoring/protocols/sections/carried-timeouts.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import type { ComputeCommand, RecordCommand, SaveCommand, SendCommand } from '../../../kernel/contract.ts';
+import type { ComputeCommand, SaveCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
+import type { Step } from '../../../kernel/step.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import {
   compressCommand,
@@ -29,16 +30,15 @@ import {
   requestEvaluation,
   requestTraining,
   type LocalState,
-  type LocalStep,
 } from '../../learning/learner/local-learner.ts';
 import { roundEvaluated, roundFinished, roundOpened, taskFailed } from '../../learning/learner/observations.ts';
 import { isEvaluated, modelLengthOf } from '../../learning/learner/options.ts';
 import { countOwnUpdate, holdCounts, mixCounts } from './contributions.ts';
 import { gossipDifferenceTask } from './differences.ts';
-import { firstLink, hearModel, heededOf, refused, roundOfNeighbours, type Link } from './links.ts';
+import { firstLink, hearModel, heededOf, refuseModel, roundOfNeighbours, type Link } from './links.ts';
 import { gossipMixTask, type Mixed, type MixInput } from './mixing.ts';
 import type { GossipOptions } from './options.ts';
-import type { GossipAveragingMessage } from './protocol.ts';
+import type { GossipAveragingMessage, ScoringMessage, SiteStatusSent } from './protocol.ts';
 import { lacksCompany, rowsOf, siteFieldsOf, type SiteState } from './site-state.ts';
 import { neighboursOf } from './topology.ts';
 
@@ -76,40 +76,29 @@ export type Learner = {
   readonly site?: SiteState;
 };
 
-type Command = Parameters<LocalStep['commands']['push']>[number];
-
-export interface LearnerStep {
-  readonly learner: Learner;
-  readonly commands: readonly Command[];
-}
+/** The step of a gossip learner. `set` changes `state` in place. */
+export type GossipStep = Step<Learner, GossipAveragingMessage | SiteStatusSent | ScoringMessage>;
 
 /** The key of the saved model. */
 export const recordName = 'gossip-model/1';
 /** Failures of its device in a row after which a node stops. */
 export const failuresMax = 100;
 
-const record = (kind: string, data: ValueMap): RecordCommand => ({ type: 'record', kind, data });
-const after = (earlier: readonly Command[], step: LearnerStep): LearnerStep => ({
-  ...step,
-  commands: [...earlier, ...step.commands],
-});
-const run = (learner: Learner, task: ComputeCommand): LearnerStep => ({
-  learner: { ...learner, phase: task.key as Working, task, failures: 0 },
-  commands: [task],
-});
-
-/** The commands of a call to the local learner that changes no state, and reads no clock. */
-function commandsOf(learner: Learner, call: (step: LocalStep) => unknown): Command[] {
-  const commands: Command[] = [];
-  call({ state: learner, commands, at: 0 });
-  return commands;
+/** Enters the phase of a task that has been started, and keeps its command for a retry. */
+function awaitTask(step: GossipStep, task: ComputeCommand): void {
+  step.set({ phase: task.key as Working, task, failures: 0 });
 }
 
-/** Runs the task of such a call. Without sites, noise and consents the local learner gives nothing else. */
-function runLocally(learner: Learner, call: (step: LocalStep) => unknown): LearnerStep {
-  const [task] = commandsOf(learner, call);
+function startTask(step: GossipStep, task: ComputeCommand): void {
+  step.issue(task);
+  awaitTask(step, task);
+}
+
+/** Awaits the task that the local learner has just started. Without sites, noise and consents it does nothing else. */
+function awaitLocalTask(step: GossipStep): void {
+  const task = step.commands.at(-1);
   assert(task?.type === 'compute', 'a learner without a vault begins its task at once');
-  return run(learner, task);
+  awaitTask(step, task);
 }
 
 export function firstLearner(options: GossipOptions, self: NodeId, incarnation: number): Learner {
@@ -142,75 +131,72 @@ export const republished = (learner: Learner): Learner => ({
   links: learner.links.map((link) => ({ ...link, wantsWhole: true })),
 });
 
-/** A saved model of another size is that of another training, and is left alone. */
-export function restore(learner: Learner, records: ValueMap): LearnerStep {
+/** Goes on from the saved model. A saved model of another size is that of another training, and is left alone. */
+export function restoreLearner(step: GossipStep, records: ValueMap): void {
+  const { options, site } = step.state;
   const saved = records[recordName] as { readonly round: number; readonly weights: BlobRef } | undefined;
-  const fits = saved !== undefined && saved.weights.bytes === 4 * modelLengthOf(learner.options);
-  // A site does not repeat its last round, which would be charged again.
-  const roundMax = learner.options.rounds - (learner.site === undefined ? 1 : 0);
-  const round = fits ? Math.min(saved.round, roundMax) : 0;
-  return run(
-    fits ? republished({ ...learner, round, weights: saved.weights }) : learner,
-    firstWeightsCommand(learner.options, 'begin'),
-  );
+  if (saved !== undefined && saved.weights.bytes === 4 * modelLengthOf(options)) {
+    // A site does not repeat its last round, which would be charged again.
+    const roundMax = options.rounds - (site === undefined ? 1 : 0);
+    step.set({ round: Math.min(saved.round, roundMax), weights: saved.weights });
+    step.set(republished(step.state));
+  }
+  startTask(step, firstWeightsCommand(options, 'begin'));
 }
 
-function openRound(before: Learner): LearnerStep {
-  const { options, shard, optimizerState } = before;
-  if (before.site !== undefined) return { learner: { ...before, phase: 'ready', task: null }, commands: [] };
-  if (before.round >= options.rounds) return { learner: { ...before, phase: 'done', task: null }, commands: [] };
-  const learner = { ...before, round: before.round + 1 };
-  const order = { weights: learner.weights!, shard: shard!.shard, round: learner.round, optimizerState };
+function openRound(step: GossipStep): void {
+  const { options, site, shard, weights, optimizerState } = step.state;
+  if (site !== undefined) return step.set({ phase: 'ready', task: null });
+  if (step.state.round >= options.rounds) return step.set({ phase: 'done', task: null });
+
+  const round = step.state.round + 1;
+  step.set({ round });
+  step.issue(roundOpened(round));
   // A node without samples still passes on what it hears.
-  return after(
-    [roundOpened(learner.round)],
-    shard!.samples === 0 ? sum(learner) : runLocally(learner, (step) => requestTraining(step, 'train', order)),
-  );
+  if (shard!.samples === 0) return computePublicModel(step);
+  requestTraining(step, 'train', { weights: weights!, shard: shard!.shard, round, optimizerState });
+  awaitLocalTask(step);
 }
 
+/** The vectors whose sum is the node's model. */
 const termsOf = ({ weights, update }: Learner): BlobRef[] => (update === null ? [weights!] : [weights!, update]);
 
 /** Computes the model, or with compression what the public model lacks of it. */
-export function sum(learner: Learner): LearnerStep {
-  const {
-    options: { model, compression },
-    round,
-    copy,
-  } = learner;
-  const input: object = { model, round, terms: termsOf(learner), ...(compression && { compression, copy }) };
-  return run(learner, { type: 'compute', task: gossipDifferenceTask.name, key: 'sum', input: input as ValueMap });
+export function computePublicModel(step: GossipStep): void {
+  const { options, round, copy } = step.state;
+  const { model, compression } = options;
+  const input: object = { model, round, terms: termsOf(step.state), ...(compression && { compression, copy }) };
+  startTask(step, { type: 'compute', task: gossipDifferenceTask.name, key: 'sum', input: input as ValueMap });
 }
 
-function publish(trained: Learner): LearnerStep {
-  const learner = countOwnUpdate(trained);
-  const { round, copy, difference, links, update, site } = learner;
-  const name = `${learner.incarnation}.${round}`;
+/** Sends the public model of this round to the neighbours, and waits for theirs. */
+function publish(step: GossipStep): void {
+  step.set(countOwnUpdate(step.state));
+  const { incarnation, round, copy, difference, links, update, site } = step.state;
+  const name = `${incarnation}.${round}`;
   const common = {
     kind: 'ModelGossiped',
     round,
-    base: learner.name,
+    base: step.state.name,
     name,
-    ...(links.every(({ isLate }) => isLate) && { alone: true }),
-    ...siteFieldsOf(learner),
-  };
-  const sends = links.map(({ node, wantsWhole }): SendCommand => ({
-    type: 'send',
-    to: node,
-    message: { ...common, whole: wantsWhole || difference === null ? copy : null, difference },
-  }));
-  const served = links.map((link) => ({ ...link, wantsWhole: false }));
+    ...(links.every(({ isLate }) => isLate) && { alone: true as const }),
+    ...siteFieldsOf(step.state),
+  } as const;
   const release = { round, to: links.map(({ node }) => node), samples: site?.samples ?? 0 };
-  const logged = update === null ? [] : commandsOf(learner, (step) => releaseUpdate(step, { ...release, update }));
-  return after([...logged, ...sends], mixIfComplete({ ...learner, name, phase: 'wait', task: null, links: served }));
+  if (update !== null) releaseUpdate(step, { ...release, update });
+  for (const { node, wantsWhole } of links) {
+    step.send(node, { ...common, whole: wantsWhole || difference === null ? copy : null, difference });
+  }
+  step.set({ name, phase: 'wait', task: null, links: links.map((link) => ({ ...link, wantsWhole: false })) });
+  mixIfComplete(step);
 }
 
 const awaited = ({ links, round }: Learner): Link[] => links.filter((link) => !link.isLate && link.round < round);
 
 /** Begins the mix, unless a neighbour is still awaited. */
-export function mixIfComplete(learner: Learner): LearnerStep {
-  if (learner.phase !== 'wait' || awaited(learner).length > 0 || lacksCompany(learner)) {
-    return { learner, commands: [] };
-  }
+export function mixIfComplete(step: GossipStep): void {
+  const learner = step.state;
+  if (learner.phase !== 'wait' || awaited(learner).length > 0 || lacksCompany(learner)) return;
   const { options, self, links, difference } = learner;
   const { model, compression, rule, mixing, staleness } = options;
   const heeded = heededOf(links);
@@ -238,13 +224,8 @@ export function mixIfComplete(learner: Learner): LearnerStep {
     })),
   };
   const taken = links.map((link) => (mixed.includes(link) ? { ...link, differences: [], isInMix: true } : link));
-  const task: ComputeCommand = {
-    type: 'compute',
-    task: gossipMixTask.name,
-    key: 'mix',
-    input: input as ValueMap & MixInput,
-  };
-  return run({ ...holdCounts(learner), links: taken, mixed: mixed.map(({ node }) => node), catchesUp }, task);
+  step.set({ ...holdCounts(learner), links: taken, mixed: mixed.map(({ node }) => node), catchesUp });
+  startTask(step, { type: 'compute', task: gossipMixTask.name, key: 'mix', input: input as ValueMap & MixInput });
 }
 
 /** Saves the model. A site adds its counts, and at the end the pooled figures. */
@@ -259,66 +240,69 @@ export function saveCommand(learner: Learner): SaveCommand {
   };
 }
 
-function closeRound(before: Learner, { weights, own, copies, skipped }: Mixed): LearnerStep {
-  const { options, mixed, catchesUp } = before;
-  const commands: Command[] = [];
-  const links = before.links.map((link) => {
+function closeRound(step: GossipStep, { weights, own, copies, skipped }: Mixed): void {
+  const { options, mixed, catchesUp, site } = step.state;
+  const links = step.state.links.map((link) => {
     const copy = copies[mixed.indexOf(link.node)];
     if (copy === undefined) return link;
     if (typeof copy !== 'string') return link.isInMix ? { ...link, copy, isInMix: false, isSuspect: false } : link;
-    const step = refused(link, 'gossipMalformed', copy);
-    commands.push(...step.commands);
-    return link.isInMix ? step.link : { ...link, isSuspect: true };
+    const refused = refuseModel(step, link, 'gossipMalformed', copy);
+    return link.isInMix ? refused : { ...link, isSuspect: true };
   });
-  let learner: Learner = { ...before, links, weights, copy: own, update: null, difference: null };
+  step.set({ links, weights, copy: own, update: null, difference: null });
   if (skipped !== null && links.length > 0) {
-    const words = `round ${learner.round} keeps the node's own model: ${skipped}`;
-    commands.push(record('gossip-skipped', { round: learner.round, words }));
+    const words = `round ${step.state.round} keeps the node's own model: ${skipped}`;
+    step.observe('gossip-skipped', { round: step.state.round, words });
   } else if (catchesUp !== null) {
-    commands.push(record('gossip-caught-up', { from: learner.round, round: catchesUp }));
-    learner = republished({ ...learner, round: catchesUp, optimizerState: null });
+    step.observe('gossip-caught-up', { from: step.state.round, round: catchesUp });
+    step.set({ ...republished(step.state), round: catchesUp, optimizerState: null });
   }
-  const { round } = learner;
-  commands.push(roundFinished(round));
-  if (round % options.saveEvery === 0 || round === options.rounds) commands.push(saveCommand(learner));
-  if (learner.site !== undefined) return { learner: { ...learner, phase: 'mixed', task: null }, commands };
-  if (!isEvaluated(options, round)) return after(commands, openRound(learner));
-  return after(
-    commands,
-    runLocally(learner, (step) => requestEvaluation(step, 'evaluate', { round, weights })),
-  );
+
+  const { round } = step.state;
+  step.issue(roundFinished(round));
+  if (round % options.saveEvery === 0 || round === options.rounds) step.issue(saveCommand(step.state));
+  if (site !== undefined) return step.set({ phase: 'mixed', task: null });
+  if (!isEvaluated(options, round)) return openRound(step);
+  requestEvaluation(step, 'evaluate', { round, weights });
+  awaitLocalTask(step);
 }
 
-/** The result of the task of the phase. */
-export function computed(learner: Learner, result: Value): LearnerStep {
-  const { options, self, round } = learner;
-  switch (learner.phase) {
+/** Takes the result of the phase's task, and begins the next phase. */
+export function takeTaskResult(step: GossipStep, result: Value): void {
+  const { options, self, round, phase, weights, copy } = step.state;
+  switch (phase) {
     case 'begin': {
       const { weights: first } = result as { readonly weights: BlobRef };
       const shard = ownShardOf(options);
-      const begun = { ...learner, first, shard, weights: learner.weights ?? first, copy: learner.copy ?? first };
-      return shard === null ? run(begun, shardCommand(options, 'cut', self)) : openRound(begun);
+      step.set({ first, shard, weights: weights ?? first, copy: copy ?? first });
+      return shard === null ? startTask(step, shardCommand(options, 'cut', self)) : openRound(step);
     }
     case 'cut':
-      return openRound({ ...learner, shard: result as OwnShard });
+      step.set({ shard: result as OwnShard });
+      return openRound(step);
     case 'train': {
       const { update, optimizerState = null } = result as Trained;
-      return sum({ ...learner, update, optimizerState });
+      step.set({ update, optimizerState });
+      return computePublicModel(step);
     }
     case 'sum': {
       const { vector } = result as { readonly vector: BlobRef };
-      if (options.compression === null) return publish({ ...learner, copy: vector });
-      return run(
-        learner,
-        compressCommand(options, 'compress', { update: vector, residual: null, worker: self, round }),
-      );
+      if (options.compression !== null) {
+        const input = { update: vector, residual: null, worker: self, round };
+        return startTask(step, compressCommand(options, 'compress', input));
+      }
+      step.set({ copy: vector });
+      return publish(step);
     }
     case 'compress':
-      return publish({ ...learner, difference: (result as Compressed).update });
+      step.set({ difference: (result as Compressed).update });
+      return publish(step);
     case 'mix':
-      return closeRound(mixCounts(learner, result as Mixed), result as Mixed);
+      step.set(mixCounts(step.state, result as Mixed));
+      return closeRound(step, result as Mixed);
     default:
-      return after([roundEvaluated(round, learner.weights!, result)], openRound(learner));
+      step.issue(roundEvaluated(round, weights!, result));
+      return openRound(step);
   }
 }
 
@@ -326,36 +310,36 @@ export function computed(learner: Learner, result: Value): LearnerStep {
  * The task of the phase refused its input. Training that diverged costs its round; a node whose own model is unusable
  * stops.
  */
-export function taskRefused(learner: Learner, reason: string): LearnerStep {
-  const { phase, update } = learner;
-  const told = [taskFailed(learner.task!.task, reason, learner.round)];
-  if (phase === 'evaluate') return after(told, openRound(learner));
+export function takeTaskRefusal(step: GossipStep, reason: string): void {
+  const { phase, update, task, round } = step.state;
+  step.issue(taskFailed(task!.task, reason, round));
+  if (phase === 'evaluate') return openRound(step);
   const isOfTraining = phase === 'train' || (update !== null && phase !== 'mix');
-  if (isOfTraining) return after(told, sum({ ...learner, update: null, optimizerState: null }));
-  return { learner: { ...learner, phase: 'done', task: null }, commands: told };
+  if (!isOfTraining) return step.set({ phase: 'done', task: null });
+  step.set({ update: null, optimizerState: null });
+  computePublicModel(step);
 }
 
 /** The device failed, and the role asks for the same task again later. The neighbours go on meanwhile. */
-export function deviceFails(learner: Learner): LearnerStep {
-  const failures = learner.failures + 1;
-  const reason =
-    failures < failuresMax ? deviceFailed : `the device failed ${failuresMax} times in a row, so the node stops`;
-  const phase = failures < failuresMax ? learner.phase : 'done';
-  return {
-    learner: { ...learner, failures, phase },
-    commands: [taskFailed(learner.task!.task, reason, learner.round)],
-  };
+export function takeDeviceFailure(step: GossipStep): void {
+  const { task, round } = step.state;
+  const failures = step.state.failures + 1;
+  const givesUp = failures >= failuresMax;
+  const reason = givesUp ? `the device failed ${failuresMax} times in a row, so the node stops` : deviceFailed;
+  step.set({ failures });
+  if (givesUp) step.set({ phase: 'done' });
+  step.issue(taskFailed(task!.task, reason, round));
 }
 
-export function hear(learner: Learner, from: NodeId, message: GossipAveragingMessage): LearnerStep {
-  const index = learner.links.findIndex(({ node }) => node === from);
-  if (index < 0) return { learner, commands: [{ type: 'reject', reason: 'gossipNotNeighbour', data: { from } }] };
-  const before = learner.links[index]!;
-  const { link, commands } =
-    message.kind === 'WholeModelWanted'
-      ? { link: { ...before, wantsWhole: true }, commands: [] }
-      : hearModel(learner.options, learner.round, before, message);
-  return after(commands, mixIfComplete({ ...learner, links: learner.links.with(index, link) }));
+/** Takes a neighbour's model, or its request for the whole model. */
+export function hearNeighbour(step: GossipStep, from: NodeId, message: GossipAveragingMessage): void {
+  const { links } = step.state;
+  const index = links.findIndex(({ node }) => node === from);
+  if (index < 0) return step.reject('gossipNotNeighbour', from);
+  const before = links[index]!;
+  const link = message.kind === 'WholeModelWanted' ? { ...before, wantsWhole: true } : hearModel(step, before, message);
+  step.set({ links: links.with(index, link) });
+  mixIfComplete(step);
 }
 
 /** How long beyond `wait` the node waits for models that may still come. A silent site is no neighbour any more. */
@@ -369,9 +353,11 @@ export function graceUsOf(learner: Learner): number {
   return site === undefined ? Math.min(graceUs, blindWaitUsMax) : graceUs;
 }
 
-export function endWait(learner: Learner): LearnerStep {
-  const late = awaited(learner);
-  const links = learner.links.map((link) => (late.includes(link) ? { ...link, isLate: true } : link));
-  const told = late.map(({ node }) => record('gossip-neighbour-late', { neighbour: node, round: learner.round }));
-  return after(told, mixIfComplete({ ...learner, links }));
+/** Marks the neighbours that are still awaited as late, and mixes without them. */
+export function endWait(step: GossipStep): void {
+  const { links, round } = step.state;
+  const late = awaited(step.state);
+  step.set({ links: links.map((link) => (late.includes(link) ? { ...link, isLate: true } : link)) });
+  for (const { node } of late) step.observe('gossip-neighbour-late', { neighbour: node, round });
+  mixIfComplete(step);
 }

@@ -1,13 +1,13 @@
 /** What a node knows of each neighbour, and how a message changes it. */
-import type { RecordCommand, RejectCommand, SendCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { Step } from '../../../kernel/step.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { updateBytes } from '../../../ml/tasks/compressed-updates.ts';
 import type { Contributions } from '../../learning/training/contributions.ts';
 import { faultOfCount } from '../../learning/training/site-options.ts';
 import type { Difference } from './mixing.ts';
 import type { GossipOptions } from './options.ts';
-import type { ModelGossiped } from './protocol.ts';
+import type { ModelGossiped, WholeModelWanted } from './protocol.ts';
 
 /** Differences that wait for the next mix. A neighbour that sends more is asked for its whole model. */
 const differencesMax = 32;
@@ -35,10 +35,8 @@ export type Link = {
   readonly contributions?: Contributions;
 };
 
-export interface LinkStep {
-  readonly link: Link;
-  readonly commands: readonly (SendCommand | RecordCommand | RejectCommand)[];
-}
+/** The part of a learner's step that these functions use. They return the changed link, and the learner stores it. */
+type ReceiverStep = Step<{ readonly options: GossipOptions; readonly round: number }, WholeModelWanted>;
 
 export const firstLink = (node: NodeId): Link => ({
   node,
@@ -55,18 +53,17 @@ export const firstLink = (node: NodeId): Link => ({
 
 const withoutCopy = (link: Link): Link => ({ ...link, name: null, copy: null, differences: [], isInMix: false });
 
-function refusal(node: NodeId, round: number, reason: string, words: string): LinkStep['commands'] {
+function reportRefusal(step: Step<object>, { node, round }: Link, reason: string, words: string): void {
   const data = { from: node, round, words };
-  return [
-    { type: 'reject', reason, data },
-    { type: 'record', kind: 'gossip-model-refused', data: { ...data, reason } },
-  ];
+  step.reject(reason, data);
+  step.observe('gossip-model-refused', { ...data, reason });
 }
 
-export const refused = (link: Link, reason: string, words: string): LinkStep => ({
-  link: { ...withoutCopy(link), isSuspect: true },
-  commands: refusal(link.node, link.round, reason, words),
-});
+/** Rejects a neighbour's malformed model, drops the copy of it, and makes the neighbour a suspect. */
+export function refuseModel(step: Step<object>, link: Link, reason: string, words: string): Link {
+  reportRefusal(step, link, reason, words);
+  return { ...withoutCopy(link), isSuspect: true };
+}
 
 function faultOfLengths(
   { model, compression }: GossipOptions,
@@ -83,8 +80,9 @@ function faultOfLengths(
     : `its difference has ${difference.bytes} bytes, not ${packed}`;
 }
 
-/** `round` is the receiver's. Even a refused message ends the wait for its sender. */
-export function hearModel(options: GossipOptions, round: number, before: Link, message: ModelGossiped): LinkStep {
+/** Takes a neighbour's model into its link. Even a refused message ends the wait for its sender. */
+export function hearModel(step: ReceiverStep, before: Link, message: ModelGossiped): Link {
+  const { options, round } = step.state;
   const { sites } = options;
   const { samples, contributions } = message;
   const link = {
@@ -96,26 +94,24 @@ export function hearModel(options: GossipOptions, round: number, before: Link, m
     isAlone: message.alone === true,
   };
   const fault = faultOfLengths(options, message);
-  if (fault !== undefined) return refused(link, 'gossipWrongLength', fault);
+  if (fault !== undefined) return refuseModel(step, link, 'gossipWrongLength', fault);
   const ofCount = sites && link.samples !== undefined ? faultOfCount(link.samples, sites) : undefined;
-  if (ofCount !== undefined) return refused(link, 'gossipMalformed', ofCount);
+  if (ofCount !== undefined) return refuseModel(step, link, 'gossipMalformed', ofCount);
   const { name, whole, difference } = message;
   const differences = difference === null ? [] : [{ packed: difference, round: message.round }];
   const age = round - message.round;
   const words = `its model is ${age} rounds old, and staleness is ${options.staleness}`;
-  // A stale model does not count, but later differences build on it.
-  const commands = age > options.staleness ? refusal(link.node, link.round, 'gossipStale', words) : [];
-  if (whole !== null) return { link: { ...link, name, copy: whole, differences, isInMix: false }, commands };
-  if (link.name === message.base && link.differences.length < differencesMax) {
-    return { link: { ...link, name, differences: [...link.differences, ...differences] }, commands };
+  const isUsable = whole !== null || (link.name === message.base && link.differences.length < differencesMax);
+  if (!isUsable) {
+    step.observe('gossip-copy-lost', { neighbour: link.node, round: message.round });
+    step.send(link.node, { kind: 'WholeModelWanted' });
+    return withoutCopy(link);
   }
-  return {
-    link: withoutCopy(link),
-    commands: [
-      { type: 'record', kind: 'gossip-copy-lost', data: { neighbour: link.node, round: message.round } },
-      { type: 'send', to: link.node, message: { kind: 'WholeModelWanted' } },
-    ],
-  };
+
+  // A stale model does not count, but later differences build on it.
+  if (age > options.staleness) reportRefusal(step, link, 'gossipStale', words);
+  if (whole !== null) return { ...link, name, copy: whole, differences, isInMix: false };
+  return { ...link, name, differences: [...link.differences, ...differences] };
 }
 
 /**

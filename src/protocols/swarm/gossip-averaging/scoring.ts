@@ -14,17 +14,8 @@ import { taskFailed } from '../../learning/learner/observations.ts';
 import { addReport, poolReports, type ModelReport, type Reports } from '../../learning/learner/pooling.ts';
 import { logRelease, updateEntry } from '../../learning/learner/releases.ts';
 import { asOwnFigures, type PooledEvaluation, type SiteReport } from '../../learning/training/site-figures.ts';
-import type { Learner } from './learner.ts';
-import {
-  changeSite,
-  hasSafelyEnded,
-  isAbsent,
-  isExcluded,
-  isSilent,
-  siteOf,
-  type OtherSite,
-  type SiteStep,
-} from './site-state.ts';
+import type { Learner, GossipStep } from './learner.ts';
+import { changeSite, hasSafelyEnded, isAbsent, isExcluded, isSilent, siteOf, type OtherSite } from './site-state.ts';
 
 type LastModel = { readonly round: number; readonly weights: BlobRef };
 
@@ -42,7 +33,7 @@ const keyPrefix = 'score ';
 /** Whether a task scores the model of another site. */
 export const isScoringKey = (key: string): boolean => key.startsWith(keyPrefix);
 
-function change(step: SiteStep, changes: Partial<Scoring>): void {
+function change(step: GossipStep, changes: Partial<Scoring>): void {
   changeSite(step, { scoring: { ...siteOf(step.state).scoring!, ...changes } });
 }
 
@@ -72,7 +63,7 @@ export function awaitsScores(learner: Learner): boolean {
 }
 
 /** Sends the last model to a site that has none of so many copies. */
-export function offerModel(step: SiteStep, to: NodeId, copies: number): void {
+export function offerModel(step: GossipStep, to: NodeId, copies: number): void {
   const { state } = step;
   if (askForScore(state, to).copiesToScore !== copies) return;
 
@@ -84,7 +75,7 @@ export function offerModel(step: SiteStep, to: NodeId, copies: number): void {
 }
 
 /** Keeps another site's figures of this site's last model. */
-export function takeScore(step: SiteStep, from: NodeId, { round, weights, report }: ModelReport): void {
+export function takeScore(step: GossipStep, from: NodeId, { round, weights, report }: ModelReport): void {
   const { state } = step;
   if (!lacksScore(state, from) || round !== state.round || weights !== state.weights?.blob) return;
   change(step, { scores: addReport(siteOf(state).scoring!.scores, from, { round, report }, state.options.sites!) });
@@ -111,13 +102,13 @@ export function poolScores(learner: Learner): PooledEvaluation | undefined {
 
 // The scorer
 
-function sendScore(step: SiteStep, owner: NodeId, { round, weights }: LastModel, report: SiteReport): void {
+function sendScore(step: GossipStep, owner: NodeId, { round, weights }: LastModel, report: SiteReport): void {
   change(step, { taken: { ...siteOf(step.state).scoring!.taken, [owner]: { round, weights, report } } });
   step.send(owner, { kind: 'LastModelScored', figures: { round, weights: weights.blob, report } });
 }
 
 /** Answers a status that asks for a score of its sender's model of this round. */
-export function answerOwner(step: SiteStep, owner: NodeId, round: number, copies: number): void {
+export function answerOwner(step: GossipStep, owner: NodeId, round: number, copies: number): void {
   const site = siteOf(step.state);
   if (site.scoring === undefined || !canScore(site)) return;
 
@@ -127,7 +118,7 @@ export function answerOwner(step: SiteStep, owner: NodeId, round: number, copies
 }
 
 /** Scores at most one model of a site for each round, since every score is a release. */
-export function scoreModel(step: SiteStep, owner: NodeId, { round, weights }: LastModel): void {
+export function scoreModel(step: GossipStep, owner: NodeId, { round, weights }: LastModel): void {
   const site = siteOf(step.state);
   const isAsked = site.others.some((other) => other.site === owner && other.wantsScore === true);
   if (site.scoring === undefined || !canScore(site) || !isAsked || round > step.state.options.rounds) return;
@@ -142,7 +133,7 @@ export function scoreModel(step: SiteStep, owner: NodeId, { round, weights }: La
 type Ended = { readonly key: string; readonly task: string } & ({ result: Value } | { reason: string });
 
 /** Sends the figures that may leave. After a failure of the device, the owner's next status begins it all again. */
-export function finishScoring(step: SiteStep, ended: Ended): void {
+export function finishScoring(step: GossipStep, ended: Ended): void {
   const owner = ended.key.slice(keyPrefix.length);
   const { [owner]: model, ...others } = siteOf(step.state).scoring!.taken;
   if ('result' in ended) {

@@ -37,24 +37,24 @@ import { addReasons, type Lineage } from '../../learning/training/contributions.
 import { asOwnFigures, type PooledEvaluation, type SiteReport } from '../../learning/training/site-figures.ts';
 import { hasFullResult } from '../../learning/training/site-metrics.ts';
 import {
-  computed,
-  deviceFails,
+  takeTaskResult,
+  takeDeviceFailure,
   failuresMax,
-  hear,
+  hearNeighbour,
   mixIfComplete,
   recordName,
   republished,
-  restore,
+  restoreLearner,
   saveCommand,
-  sum,
-  taskRefused,
+  computePublicModel,
+  takeTaskRefusal,
   type Learner,
+  type GossipStep,
 } from './learner.ts';
 import { mixesToOneModel } from './options.ts';
 import type { ModelGossiped } from './protocol.ts';
 import { awaitsScores, canScore, poolScores } from './scoring.ts';
 import {
-  adopt,
   beatsAwaited,
   changeSite,
   hasSafelyEnded,
@@ -66,7 +66,6 @@ import {
   siteFieldsOf,
   siteOf,
   type OtherSite,
-  type SiteStep,
 } from './site-state.ts';
 import { announceStatus, keepFigures, publicRoundOf, relink, sendHeartbeats } from './site-statuses.ts';
 
@@ -74,19 +73,19 @@ const otherSitesOf = (learner: Learner): NodeId[] => siteOf(learner).others.map(
 
 type Saved = ReturnType<typeof siteFieldsOf> & { readonly evaluation?: PooledEvaluation };
 
-function hearSpending(step: SiteStep, stated: Spending): void {
+function hearSpending(step: GossipStep, stated: Spending): void {
   if (!stated.stepsCharged) return;
   const { stepsCharged, isByPerson = false } = joinCounts([heardSpending(siteOf(step.state)), stated]);
   changeSite(step, { stepsHeard: stepsCharged, isHeardByPerson: isByPerson });
 }
 
 /** Goes on from the saved model, and tells the others whether this site takes part. */
-export function restoreSite(step: SiteStep, event: Extract<LearnerEvent, { type: 'restored' }>): void {
+export function restoreSite(step: GossipStep, event: Extract<LearnerEvent, { type: 'restored' }>): void {
   handleLearnerEvent(step, event);
   const refusal = checkSiteFits(step);
   if (refusal !== undefined) return leave(step, refusal);
 
-  adopt(step, restore(step.state, event.records));
+  restoreLearner(step, event.records);
   const saved: Saved = step.state.round === 0 ? {} : (event.records[recordName] as ValueMap & Saved);
   const { samples = null, figures = null, evaluation = null } = saved;
   hearSpending(step, saved);
@@ -100,29 +99,29 @@ export function restoreSite(step: SiteStep, event: Extract<LearnerEvent, { type:
 // Training
 
 /** Every call is charged, and draws new noise. A site that cannot train passes on what it hears. */
-function train(step: SiteStep): void {
+function train(step: GossipStep): void {
   const { weights, shard, round, optimizerState } = step.state;
-  if (siteOf(step.state).leftOut !== null || shard!.samples === 0) return adopt(step, sum(step.state));
+  if (siteOf(step.state).leftOut !== null || shard!.samples === 0) return computePublicModel(step);
   step.set({ phase: 'train', task: null });
   const furthestRound = Math.max(round, ...siteOf(step.state).others.map((one) => one.round + (one.hasEnded ? 1 : 0)));
   requestTraining(step, 'train', { weights: weights!, shard: shard!.shard, round, furthestRound, optimizerState });
 }
 
 /** The site trains no more. It goes on mixing if it has trained before. */
-function leave(step: SiteStep, { reason }: Refusal): void {
+function leave(step: GossipStep, { reason }: Refusal): void {
   const { state } = step;
   const hasTrained = siteOf(state).samples !== null;
   const leftOut = leaveTraining(step, { round: state.round, to: otherSitesOf(state), reason, hasTrained });
   changeSite(step, { leftOut, idleBeats: 0 });
   step.issue(siteRefused(state.self, leftOut.reason));
 
-  if (leftOut.wantsModel) adopt(step, sum(state));
+  if (leftOut.wantsModel) computePublicModel(step);
   else step.set({ phase: 'ended', round: 0, links: [] });
   announceStatus(step);
 }
 
 /** The next beat begins the training again, unless it has failed too often. */
-function restOrLeave(step: SiteStep): void {
+function restOrLeave(step: GossipStep): void {
   const failures = step.state.failures + 1;
   step.set({ phase: 'rest', failures });
   if (siteOf(step.state).failedTrainings >= failedTrainingsMax) leave(step, leaveFor(step, failedTrainingsReason));
@@ -132,7 +131,7 @@ function restOrLeave(step: SiteStep): void {
 }
 
 /** Hands an event to the local learner. */
-export function passToLearner(step: SiteStep, event: LearnerEvent): void {
+export function passToLearner(step: GossipStep, event: LearnerEvent): void {
   const refusal = handleLearnerEvent(step, event);
   if (refusal === undefined) return;
   if (refusal.isFinal) leave(step, refusal);
@@ -140,7 +139,7 @@ export function passToLearner(step: SiteStep, event: LearnerEvent): void {
 }
 
 /** Takes the result of the task of the phase. */
-export function takeResult(step: SiteStep, result: Value): void {
+export function takeResult(step: GossipStep, result: Value): void {
   const { state } = step;
   if (state.phase === 'evaluate') {
     const model = { round: state.round, weights: state.weights!, to: otherSitesOf(state) };
@@ -153,12 +152,12 @@ export function takeResult(step: SiteStep, result: Value): void {
     const samples = state.options.sites === undefined ? 1 : (result as Trained).samples;
     changeSite(step, { samples, failedTrainings: 0 });
   }
-  adopt(step, computed(state, result));
+  takeTaskResult(step, result);
 }
 
 /** Takes the failure of that task. Its reason may quote rows, and stays in the site's log. */
 export function takeFailure(
-  step: SiteStep,
+  step: GossipStep,
   { task, reason }: { readonly task: string; readonly reason: string },
 ): void {
   const { state } = step;
@@ -175,22 +174,23 @@ export function takeFailure(
     else endEvaluation(step, {});
   } else {
     changeSite(step, { isTaskLost: isOfDevice });
-    adopt(step, isOfDevice ? deviceFails(state) : taskRefused(state, reason));
+    if (isOfDevice) takeDeviceFailure(step);
+    else takeTaskRefusal(step, reason);
   }
 }
 
 // Exchanging
 
 /** Hears the early models of one neighbour, or of all. */
-function hearEarlyModels(step: SiteStep, neighbour?: NodeId): void {
+function hearEarlyModels(step: GossipStep, neighbour?: NodeId): void {
   const { early } = siteOf(step.state);
   const due = early.filter(({ from }) => from === (neighbour ?? from));
   changeSite(step, { early: early.filter((model) => !due.includes(model)) });
-  for (const { from, message } of due) adopt(step, hear(step.state, from, message));
+  for (const { from, message } of due) hearNeighbour(step, from, message);
 }
 
 /** Takes a neighbour's model. Sites may disagree on the graph for a moment, so that of another site is no fault. */
-export function takeModel(step: SiteStep, from: NodeId, message: ModelGossiped): void {
+export function takeModel(step: GossipStep, from: NodeId, message: ModelGossiped): void {
   hearEarlyModels(step, from);
   const { links, phase, round } = step.state;
   const link = links.find(({ node }) => node === from);
@@ -201,11 +201,11 @@ export function takeModel(step: SiteStep, from: NodeId, message: ModelGossiped):
   keepFigures(step, from, message.figures);
   const isEarly = phase === 'wait' && link.round === round && message.round === round + 1;
   if (isEarly) changeSite(step, { early: [...early, { from, message }] });
-  else adopt(step, hear(step.state, from, message));
+  else hearNeighbour(step, from, message);
 }
 
 /** Sends the public model again, which costs no budget. During a round's own work, its next message brings it. */
-export function resendModel(step: SiteStep, to: NodeId): void {
+export function resendModel(step: GossipStep, to: NodeId): void {
   const { options, links, round, name, copy, difference } = step.state;
   if (!links.some(({ node }) => node === to)) return;
   step.set({ links: links.map((link) => (link.node === to ? { ...link, wantsWhole: true } : link)) });
@@ -219,13 +219,13 @@ export function resendModel(step: SiteStep, to: NodeId): void {
 
 // Evaluating
 
-function evaluate(step: SiteStep): void {
+function evaluate(step: GossipStep): void {
   const { round, weights } = step.state;
   step.set({ phase: 'evaluate' });
   if (!requestEvaluation(step, 'evaluate', { round, weights: weights! })) endEvaluation(step, {});
 }
 
-function endEvaluation(step: SiteStep, report: SiteReport): void {
+function endEvaluation(step: GossipStep, report: SiteReport): void {
   const { options, self, round, weights } = step.state;
   const unpooled = options.sites === undefined ? null : { round, weights: weights! };
   step.set({ phase: 'ready', failures: 0 });
@@ -234,7 +234,7 @@ function endEvaluation(step: SiteStep, report: SiteReport): void {
 }
 
 /** The neighbours' figures of a round come with their next models, so they are pooled after the next mix. */
-function poolWithNeighbours(step: SiteStep): void {
+function poolWithNeighbours(step: GossipStep): void {
   const { unpooled, reports } = siteOf(step.state);
   if (unpooled === null) return;
   const { round, weights } = unpooled;
@@ -275,7 +275,7 @@ function describeStop(learner: Learner): string {
 }
 
 /** Opens the next round, ends the training, or waits for a silent site without which it cannot go on. */
-function openRoundOrEnd(step: SiteStep): void {
+function openRoundOrEnd(step: GossipStep): void {
   const { state } = step;
   const { options, round } = state;
   const { others, stopped } = siteOf(state);
@@ -296,7 +296,7 @@ function openRoundOrEnd(step: SiteStep): void {
 // Ending
 
 /** Evaluates the last model if that is still to do, and then offers it to neighbours that are behind. */
-function end(step: SiteStep): void {
+function end(step: GossipStep): void {
   const { state } = step;
   if (state.round > 0 && siteOf(state).figures?.round !== state.round) evaluate(step);
   if (state.phase === 'evaluate') return;
@@ -307,13 +307,13 @@ function end(step: SiteStep): void {
 }
 
 /** Notes that the model of a round is on the disk. */
-export function noteSaved(step: SiteStep, round: number): void {
+export function noteSaved(step: GossipStep, round: number): void {
   if (round <= siteOf(step.state).savedRound) return;
   changeSite(step, { savedRound: round });
   if (hasSafelyEnded(step.state)) announceStatus(step);
 }
 
-function observeStop(step: SiteStep, reason: string): void {
+function observeStop(step: GossipStep, reason: string): void {
   const { self, round } = step.state;
   step.observe('gossip-stopped', { round, words: `${self} stopped after round ${round}: ${reason}` });
 }
@@ -327,7 +327,7 @@ function lineageField(learner: Learner): { readonly lineage?: Lineage } {
 }
 
 /** Observes the site's last model with the figures of all sites, once those that are alive have ended too. */
-function deliverIfDue(step: SiteStep): void {
+function deliverIfDue(step: GossipStep): void {
   const { state } = step;
   const { options, round, weights } = state;
   const site = siteOf(state);
@@ -354,7 +354,7 @@ function deliverIfDue(step: SiteStep): void {
 }
 
 /** A site that has ended stays for `awaitSites`, unless its model is saved and no other site can need it. */
-function exitIfUnneeded(step: SiteStep): void {
+function exitIfUnneeded(step: GossipStep): void {
   const { options } = step.state;
   const site = siteOf(step.state);
   const isNeeded = site.others.some((other) => (!other.hasEnded || other.wantsScore) && !isAbsent(options, other));
@@ -375,7 +375,7 @@ function waitsToScore(learner: Learner): boolean {
 }
 
 /** Once in every `wait`: sends the status, gives up silent neighbours, and repeats failed work. */
-export function beat(step: SiteStep): void {
+export function beat(step: GossipStep): void {
   const { state } = step;
   const site = siteOf(state);
   const others = site.others.map((other) => ({ ...other, silentBeats: other.silentBeats + 1 }));
@@ -395,8 +395,8 @@ export function beat(step: SiteStep): void {
 }
 
 /** Takes the steps that the last event has made possible. */
-export function proceed(step: SiteStep): void {
-  adopt(step, mixIfComplete(step.state));
+export function proceed(step: GossipStep): void {
+  mixIfComplete(step);
   if (step.state.phase !== 'wait') hearEarlyModels(step);
 
   if (step.state.phase === 'mixed') {

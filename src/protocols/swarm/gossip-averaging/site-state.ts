@@ -3,7 +3,6 @@ import type { Spending } from '../../../authoring/protocols/results/artifacts.ts
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Step } from '../../../kernel/step.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { isExpected, type LeftOut } from '../../learning/learner/attendance.ts';
 import { startLearner } from '../../learning/learner/local-learner.ts';
@@ -14,10 +13,10 @@ import { joinSpending } from '../../learning/private-training/spending.ts';
 import { listedSitesMax, type Contributions } from '../../learning/training/contributions.ts';
 import type { PooledEvaluation } from '../../learning/training/site-figures.ts';
 import { hasFullResult, sharesMetrics } from '../../learning/training/site-metrics.ts';
-import type { Learner, LearnerStep } from './learner.ts';
+import type { GossipStep, Learner } from './learner.ts';
 import type { MixInput } from './mixing.ts';
 import type { GossipOptions } from './options.ts';
-import type { GossipAveragingMessage, ModelGossiped, ScoringMessage, SiteStatusSent } from './protocol.ts';
+import type { ModelGossiped } from './protocol.ts';
 import type { Scoring } from './scoring.ts';
 
 /** Another site, by its latest status. */
@@ -69,8 +68,6 @@ export type SiteState = {
   readonly scoring?: Scoring;
 };
 
-export type SiteStep = Step<Learner, GossipAveragingMessage | SiteStatusSent | ScoringMessage>;
-
 const ruleOf = ({ wait, awaitSites }: GossipOptions) => ruleInPeriods(silentBeatsMax, wait, awaitSites);
 
 /** `awaitSites` in beats. */
@@ -112,14 +109,8 @@ export function startSite(learner: Learner, config: ValueMap): Learner {
 
 export const siteOf = ({ site }: Learner): SiteState => present(site, 'the state of a site');
 
-export function changeSite(step: SiteStep, changes: Partial<SiteState>): void {
+export function changeSite(step: GossipStep, changes: Partial<SiteState>): void {
   step.set({ site: { ...siteOf(step.state), ...changes } });
-}
-
-/** Makes a step of learner.ts part of this one. */
-export function adopt(step: SiteStep, { learner, commands }: LearnerStep): void {
-  step.set(learner);
-  step.issue(...commands);
 }
 
 /** Whether a site neither sends nor gets models. One that has only spent its budget goes on mixing. */

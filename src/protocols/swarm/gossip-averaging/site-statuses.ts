@@ -5,18 +5,18 @@
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { siteRefused } from '../../learning/learner/delivery.ts';
 import { addReport, type ModelReport } from '../../learning/learner/pooling.ts';
-import type { Learner } from './learner.ts';
+import type { Learner, GossipStep } from './learner.ts';
 import { firstLink, type Link } from './links.ts';
 import type { SiteStatusSent } from './protocol.ts';
 import { answerOwner, askForScore } from './scoring.ts';
-import { changeSite, hasSafelyEnded, isExcluded, isSilent, membersOf, siteOf, type SiteStep } from './site-state.ts';
+import { changeSite, hasSafelyEnded, isExcluded, isSilent, membersOf, siteOf } from './site-state.ts';
 import { neighboursOf } from './topology.ts';
 
 /** The round of the model that the site has last sent. */
 export const publicRoundOf = ({ phase, round }: Learner): number =>
   ['train', 'rest', 'sum', 'compress'].includes(phase) ? round - 1 : round;
 
-function sendStatus(step: SiteStep, to: NodeId, wantsAnswer: boolean): void {
+function sendStatus(step: GossipStep, to: NodeId, wantsAnswer: boolean): void {
   const { leftOut, figures } = siteOf(step.state);
   const hasEnded = hasSafelyEnded(step.state);
   const round = publicRoundOf(step.state);
@@ -32,14 +32,14 @@ function sendStatus(step: SiteStep, to: NodeId, wantsAnswer: boolean): void {
 }
 
 /** Sends the site's status to all others. */
-export function announceStatus(step: SiteStep): void {
+export function announceStatus(step: GossipStep): void {
   for (const other of siteOf(step.state).others) {
     sendStatus(step, other.site, !other.hasSpoken || isSilent(step.state.options, other));
   }
 }
 
 /** Lays the graph over the sites that take part now. New neighbours exchange their whole models. */
-export function relink(step: SiteStep): void {
+export function relink(step: GossipStep): void {
   const { options, self, links, round, phase } = step.state;
   if (isExcluded(siteOf(step.state))) return step.set({ links: [] });
   const members = inIdOrder([self, ...membersOf(step.state).map(({ site }) => site)]);
@@ -56,14 +56,14 @@ export function relink(step: SiteStep): void {
 }
 
 /** Keeps a site's figures for pooling. */
-export function keepFigures(step: SiteStep, site: NodeId, figures: ModelReport | undefined): void {
+export function keepFigures(step: GossipStep, site: NodeId, figures: ModelReport | undefined): void {
   const { sites } = step.state.options;
   if (sites === undefined || figures === undefined) return;
   changeSite(step, { reports: addReport(siteOf(step.state).reports, site, figures, sites) });
 }
 
 /** Takes the status of another site, and asks a neighbour for a model that was lost. */
-export function takeStatus(step: SiteStep, from: NodeId, status: SiteStatusSent): void {
+export function takeStatus(step: GossipStep, from: NodeId, status: SiteStatusSent): void {
   const { others } = siteOf(step.state);
   const index = others.findIndex(({ site }) => site === from);
   if (index < 0) return step.reject('gossipNotNeighbour', from);
@@ -93,7 +93,7 @@ function lacksModel(learner: Learner, neighbour: NodeId, round: number): boolean
 }
 
 /** On a slow line, statuses wait behind models for longer than a site may be silent. */
-export function sendHeartbeats(step: SiteStep): void {
+export function sendHeartbeats(step: GossipStep): void {
   const { options, round } = step.state;
   if (options.waitGraceUs === undefined) return;
   const unread = { round, leftOut: null, hasEnded: false, wantsAnswer: false };

@@ -6,104 +6,105 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { GroupAsked } from './messages.ts';
 import { byzantineOf } from './options.ts';
 import { answerOf, behindAnswer, peersOf, readyOf, type Request } from './rules.ts';
-import type { Turn } from './state.ts';
+import type { MatchmakingStep } from './state.ts';
 
-export function hearRequest(turn: Turn, peer: NodeId, { ticket, step, profile, silent, again }: GroupAsked): void {
-  const { leader, decision, latest, expected, late, requests } = turn.state;
+export function hearRequest(
+  step: MatchmakingStep,
+  peer: NodeId,
+  { ticket, step: round, profile, silent, again }: GroupAsked,
+): void {
+  const { leader, decision, latest, expected, late, requests } = step.state;
   const answered = decision?.requests.find((request) => request.peer === peer && request.ticket === ticket);
-  if (decision !== null && answered !== undefined) return turn.send(peer, answerOf(turn.setup, decision, answered));
+  if (decision !== null && answered !== undefined) return step.send(peer, answerOf(step.setup, decision, answered));
   const isHeld = requests.some((request) => request.peer === peer && request.ticket === ticket);
-  if (!isHeld && leader !== turn.setup.self && !silent.includes(leader)) {
-    return turn.send(peer, { kind: 'GroupRedirected', ticket, leader });
+  if (!isHeld && leader !== step.setup.self && !silent.includes(leader)) {
+    return step.send(peer, { kind: 'GroupRedirected', ticket, leader });
   }
   if (!expected.includes(peer)) {
-    turn.set({ expected: turn.ordered([...expected, peer]) });
+    step.set({ expected: step.ordered([...expected, peer]) });
     // A newcomer learns at once where the others are, and the next group waits for it.
-    if (latest !== null && step <= latest.step) {
-      turn.set({ late: turn.ordered([...late, peer]) });
-      return turn.send(peer, behindAnswer(ticket, latest));
+    if (latest !== null && round <= latest.step) {
+      step.set({ late: step.ordered([...late, peer]) });
+      return step.send(peer, behindAnswer(ticket, latest));
     }
   }
-  if (again) turn.send(peer, { kind: 'GroupPending', ticket });
-  hold(turn, { peer, ticket, step, profile, silent });
+  if (again) step.send(peer, { kind: 'GroupPending', ticket });
+  holdRequest(step, { peer, ticket, step: round, profile, silent });
 }
 
-function hold(turn: Turn, request: Request): void {
-  const before = turn.state.requests;
+function holdRequest(step: MatchmakingStep, request: Request): void {
+  const before = step.state.requests;
   const others = before.filter(({ peer }) => peer !== request.peer);
-  const requests = [...others, request].sort((a, b) => (turn.precedes(a.peer, b.peer) ? -1 : 1));
-  turn.set({ requests });
+  const requests = [...others, request].sort((a, b) => (step.precedes(a.peer, b.peer) ? -1 : 1));
+  step.set({ requests });
   // Requests for other steps, and false ones, must not use up the wait of this step. But nothing puts off a group that
   // can form.
-  const alike = peersOf(before.filter(({ step }) => step === request.step));
+  const alike = peersOf(before.filter((other) => other.step === request.step));
   const waitsAgain =
-    alike.length <= byzantineOf(turn.setup) &&
+    alike.length <= byzantineOf(step.setup) &&
     !alike.includes(request.peer) &&
-    readyOf(turn.setup, before) === undefined;
-  if (waitsAgain) turn.set({ closeAt: turn.mono + turn.setup.groupWait });
-  if (before.length === 0) offer(turn);
-  closeIfComplete(turn);
+    readyOf(step.setup, before) === undefined;
+  if (waitsAgain) step.set({ closeAt: step.mono + step.setup.groupWait });
+  if (before.length === 0) offerToLead(step);
+  closeIfComplete(step);
 }
 
 /** Looks for peers that may follow another leader, as they do after a partition or a restart of this one. */
-function offer(turn: Turn): void {
-  const {
-    setup,
-    mono,
-    state: { expected, latest, decision, requests, offerAt },
-  } = turn;
-  if (mono < offerAt) return;
+function offerToLead(step: MatchmakingStep): void {
+  const { setup } = step;
+  const { expected, latest, decision, requests, offerAt } = step.state;
+  if (step.mono < offerAt) return;
   const isSettled = latest !== null && (decision === null || readyOf(setup, decision.requests) !== undefined);
   const found = isSettled ? expected : peersOf(requests);
-  const missed = setup.peers.filter((peer) => turn.precedes(setup.self, peer) && !found.includes(peer));
-  for (const peer of missed) turn.send(peer, { kind: 'GroupOffered' });
-  if (missed.length > 0) turn.set({ offerAt: mono + setup.groupWait });
+  const missed = setup.peers.filter((peer) => step.precedes(setup.self, peer) && !found.includes(peer));
+  for (const peer of missed) step.send(peer, { kind: 'GroupOffered' });
+  if (missed.length > 0) step.set({ offerAt: step.mono + setup.groupWait });
 }
 
 /** The earlier of two leaders takes over. Only the leader releases a request, so no peer is left in its list. */
-export function hearOffer(turn: Turn, leader: NodeId): void {
-  if (!turn.precedes(leader, turn.state.leader)) return;
-  turn.set({ leader });
-  const released = turn.state.requests.filter(({ silent }) => !silent.includes(leader));
+export function hearOffer(step: MatchmakingStep, leader: NodeId): void {
+  if (!step.precedes(leader, step.state.leader)) return;
+  step.set({ leader });
+  const released = step.state.requests.filter(({ silent }) => !silent.includes(leader));
   for (const { peer, ticket } of released) {
-    release(turn, peer, ticket);
-    turn.send(peer, { kind: 'GroupRedirected', ticket, leader });
+    releaseRequest(step, peer, ticket);
+    step.send(peer, { kind: 'GroupRedirected', ticket, leader });
   }
 }
 
-export function release(turn: Turn, peer: NodeId, ticket: string): void {
-  const requests = turn.state.requests.filter((request) => request.peer !== peer || request.ticket !== ticket);
-  turn.set({ requests, closeAt: requests.length === 0 ? null : turn.state.closeAt });
+export function releaseRequest(step: MatchmakingStep, peer: NodeId, ticket: string): void {
+  const requests = step.state.requests.filter((request) => request.peer !== peer || request.ticket !== ticket);
+  step.set({ requests, closeAt: requests.length === 0 ? null : step.state.closeAt });
 }
 
-function missingOf({ state: { expected, requests } }: Turn): NodeId[] {
+function missingOf(step: MatchmakingStep): NodeId[] {
+  const { expected, requests } = step.state;
   const asked = new Set(peersOf(requests));
   return expected.filter((peer) => !asked.has(peer));
 }
 
 /** Too few peers of one step wait for more, so that they do not search in a tight loop. */
-function closeIfComplete(turn: Turn): void {
-  const { requests } = turn.state;
-  if (missingOf(turn).length > 0) return;
-  if (readyOf(turn.setup, requests) !== undefined) close(turn);
+function closeIfComplete(step: MatchmakingStep): void {
+  const { requests } = step.state;
+  if (missingOf(step).length > 0) return;
+  if (readyOf(step.setup, requests) !== undefined) decideGroups(step);
 }
 
-export function close(turn: Turn): void {
-  const {
-    setup,
-    state: { requests, late, latest, decisions },
-  } = turn;
+/** Ends the wait for requests: forms the groups that can form, and answers every request. */
+export function decideGroups(step: MatchmakingStep): void {
+  const { setup } = step;
+  const { requests, late, latest, decisions } = step.state;
   const decision = {
     id: `${setup.self}.${setup.incarnation}.${decisions}`,
     requests,
     late,
-    missing: missingOf(turn),
+    missing: missingOf(step),
     latest,
   };
-  turn.set({ requests: [], closeAt: null, decision, decisions: decisions + 1 });
-  for (const request of requests) turn.send(request.peer, answerOf(setup, decision, request));
+  step.set({ requests: [], closeAt: null, decision, decisions: decisions + 1 });
+  for (const request of requests) step.send(request.peer, answerOf(setup, decision, request));
   const ready = readyOf(setup, requests);
   if (ready === undefined) return;
-  const expected = turn.ordered([...peersOf(requests), ...late]);
-  turn.set({ leader: setup.self, latest: { step: ready[0]!.step, members: peersOf(ready) }, late: [], expected });
+  const expected = step.ordered([...peersOf(requests), ...late]);
+  step.set({ leader: setup.self, latest: { step: ready[0]!.step, members: peersOf(ready) }, late: [], expected });
 }

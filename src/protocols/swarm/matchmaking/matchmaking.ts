@@ -8,11 +8,18 @@
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { close, hearOffer, hearRequest, release } from './leading.ts';
+import { decideGroups, hearOffer, hearRequest, releaseRequest } from './leading.ts';
 import type { MatchmakingMessage, Profile } from './messages.ts';
-import { followRedirection, giveUp, join, repeatOrMoveOn, seek, withdraw } from './seeking.ts';
 import {
-  Turn,
+  followRedirection,
+  takeGroupRefusal,
+  joinGroup,
+  repeatOrMoveOn,
+  beginSearch,
+  withdrawRequest,
+} from './seeking.ts';
+import {
+  MatchmakingStep,
   type Matchmaking,
   type MatchmakingCommand,
   type MatchmakingOutcome,
@@ -21,7 +28,7 @@ import {
 
 export type MatchmakingInput =
   /**
-   * The peer is ready for `step`. The search ends with exactly one outcome, unless `seek` or `stop` ends it first. A
+   * The peer is ready for `step`. The search ends with exactly one outcome, unless `beginSearch` or `stop` ends it first. A
    * role that knows which peers are present names them as `candidates`; otherwise those of the last step are expected.
    */
   | { readonly type: 'seek'; readonly step: number; readonly profile: Profile; readonly candidates?: readonly NodeId[] }
@@ -31,7 +38,7 @@ export type MatchmakingInput =
   /** The time `wakeAt` has come. An early one does nothing. */
   | { readonly type: 'wake' };
 
-export interface MatchmakingStep {
+export interface MatchmakingResult {
   readonly state: Matchmaking;
   readonly commands: readonly MatchmakingCommand[];
   readonly outcome: MatchmakingOutcome | null;
@@ -60,38 +67,38 @@ export function wakeAt({ search, closeAt }: Matchmaking): Micros | null {
   return repeatAt === null || closeAt === null ? (repeatAt ?? closeAt) : Math.min(repeatAt, closeAt);
 }
 
-function hear(turn: Turn, from: NodeId, message: MatchmakingMessage): void {
-  if (!turn.setup.peers.includes(from)) return turn.reject('groupPeerUnknown', from);
-  if (message.kind === 'GroupOffered') return hearOffer(turn, from);
-  if (message.kind === 'GroupAsked') return hearRequest(turn, from, message);
-  if (message.kind === 'GroupWithdrawn') return release(turn, from, message.ticket);
-  const { search } = turn.state;
+function handleMessage(step: MatchmakingStep, from: NodeId, message: MatchmakingMessage): void {
+  if (!step.setup.peers.includes(from)) return step.reject('groupPeerUnknown', from);
+  if (message.kind === 'GroupOffered') return hearOffer(step, from);
+  if (message.kind === 'GroupAsked') return hearRequest(step, from, message);
+  if (message.kind === 'GroupWithdrawn') return releaseRequest(step, from, message.ticket);
+  const { search } = step.state;
   if (search === null || search.asked !== from || search.ticket !== message.ticket) return;
-  if (message.kind === 'GroupPending') turn.set({ search: { ...search, repeats: 0 } });
-  else if (message.kind === 'GroupRedirected') followRedirection(turn, search, message.leader);
-  else if (message.kind === 'GroupFormed') join(turn, search, message);
-  else giveUp(turn, search, message);
+  if (message.kind === 'GroupPending') step.set({ search: { ...search, repeats: 0 } });
+  else if (message.kind === 'GroupRedirected') followRedirection(step, search, message.leader);
+  else if (message.kind === 'GroupFormed') joinGroup(step, search, message);
+  else takeGroupRefusal(step, search, message);
 }
 
-function wake(turn: Turn): void {
-  const { search, closeAt } = turn.state;
-  if (closeAt !== null && closeAt <= turn.mono) close(turn);
-  if (search !== null && search.repeatAt !== null && search.repeatAt <= turn.mono) repeatOrMoveOn(turn, search);
+function wake(step: MatchmakingStep): void {
+  const { search, closeAt } = step.state;
+  if (closeAt !== null && closeAt <= step.mono) decideGroups(step);
+  if (search !== null && search.repeatAt !== null && search.repeatAt <= step.mono) repeatOrMoveOn(step, search);
 }
 
-/** `now` is the input's `mono`. */
+/** Handles one input, and then the messages that the peer has sent to itself. `now` is the input's `mono`. */
 export function stepMatchmaking(
   setup: MatchmakingSetup,
   state: Matchmaking,
   input: MatchmakingInput,
   now: Micros,
-): MatchmakingStep {
-  const turn = new Turn(setup, state, now);
-  if (input.type === 'seek') seek(turn, input.step, input.profile, input.candidates);
-  else if (input.type === 'stop') withdraw(turn);
-  else if (input.type === 'message') hear(turn, input.from, input.message);
-  else wake(turn);
+): MatchmakingResult {
+  const step = new MatchmakingStep(setup, state, now);
+  if (input.type === 'seek') beginSearch(step, input.step, input.profile, input.candidates);
+  else if (input.type === 'stop') withdrawRequest(step);
+  else if (input.type === 'message') handleMessage(step, input.from, input.message);
+  else wake(step);
   // The list grows while it is read.
-  for (const message of turn.own) hear(turn, setup.self, message);
-  return { state: turn.state, commands: turn.commands, outcome: turn.outcome };
+  for (const message of step.own) handleMessage(step, setup.self, message);
+  return { state: step.state, commands: step.commands, outcome: step.outcome };
 }

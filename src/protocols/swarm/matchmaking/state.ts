@@ -61,8 +61,8 @@ export type MatchmakingOutcome =
 
 export type MatchmakingCommand = SendCommand | RecordCommand | RejectCommand;
 
-/** One input's work. `state` is replaced, never changed. */
-export class Turn extends CopyingStep<Matchmaking, MatchmakingMessage> {
+/** One step of matchmaking. Its messages to the peer itself go to `own`, and never reach the network. */
+export class MatchmakingStep extends CopyingStep<Matchmaking, MatchmakingMessage> {
   declare readonly commands: MatchmakingCommand[];
   readonly setup: MatchmakingSetup;
   outcome: MatchmakingOutcome | null = null;
@@ -72,11 +72,6 @@ export class Turn extends CopyingStep<Matchmaking, MatchmakingMessage> {
   constructor(setup: MatchmakingSetup, state: Matchmaking, mono: Micros) {
     super(state, { mono });
     this.setup = setup;
-  }
-
-  /** The former name of `mono`. */
-  get now(): Micros {
-    return this.mono;
   }
 
   override send(to: NodeId, message: MatchmakingMessage): void {

@@ -14,20 +14,20 @@ import {
   giveShare,
   hearSaved,
   keepState,
-  lend,
+  lendShares,
   recordPrefix,
-  restore,
+  restoreShares,
   tickHolder,
 } from './holding.ts';
 import type { CheckpointMessage } from './messages.ts';
 import type { CheckpointOptions } from './options.ts';
-import { refuse, say, without, type Checkpoints, type Turn } from './state.ts';
+import { without, type Checkpoints, CheckpointStep, type CheckpointResult } from './state.ts';
 import { cutTask, joinTask, type Cut, type Joined } from './tasks.ts';
 
 export type CheckpointInput =
   /** After each step. All of `holders` must give the same values. */
   | { readonly type: 'keep'; readonly step: number; readonly state: Value; readonly holders: readonly NodeId[] }
-  /** Takes the newest checkpoint from `stepMin` on. It ends with `fetched`, in this turn or a later one. */
+  /** Takes the newest checkpoint from `stepMin` on. It ends with `fetched`, in this step or a later one. */
   | { readonly type: 'fetch'; readonly stepMin: number }
   /** Every `retryAfter`, while `needsTicks`. */
   | { readonly type: 'tick' }
@@ -58,58 +58,59 @@ export const needsTicks = ({ search, lent, served, held }: Checkpoints): boolean
   Object.keys(served).length > 0 ||
   held.some(({ isSaved, ticksLeft }) => isSaved && ticksLeft > 0);
 
-function hear(turn: Turn, from: NodeId, message: CheckpointMessage): void {
-  if (!turn.state.peers.includes(from)) {
-    return refuse(turn, 'notAPeer', `${from} sent a ${message.kind}, and is not a peer`);
+function handleMessage(step: CheckpointStep, from: NodeId, message: CheckpointMessage): void {
+  if (!step.state.peers.includes(from)) {
+    return step.reject('notAPeer', { words: `${from} sent a ${message.kind}, and is not a peer` });
   }
   switch (message.kind) {
     case 'CheckpointShareSaved':
-      return hearSaved(turn, from, message);
+      return hearSaved(step, from, message);
     case 'CheckpointsWanted':
-      return say(turn, [from], { kind: 'CheckpointsOffered', request: message.request, offers: lend(turn) });
+      return step.send(from, { kind: 'CheckpointsOffered', request: message.request, offers: lendShares(step) });
     case 'CheckpointsOffered':
-      return hearOffers(turn, from, message);
+      return hearOffers(step, from, message);
     case 'CheckpointShareWanted':
-      return giveShare(turn, from, message.id);
+      return giveShare(step, from, message.id);
     case 'CheckpointShareGiven':
-      return hearShare(turn, from, message.id, message);
+      return hearShare(step, from, message.id, message);
     case 'CheckpointShareGone':
-      return hearShare(turn, from, message.id, null);
+      return hearShare(step, from, message.id, null);
   }
 }
 
-function take(turn: Turn, input: CheckpointInput): void {
+function handleInput(step: CheckpointStep, input: CheckpointInput): void {
   switch (input.type) {
     case 'keep':
-      return keepState(turn, input);
+      return keepState(step, input);
     case 'fetch':
-      return beginFetch(turn, input.stepMin);
+      return beginFetch(step, input.stepMin);
     case 'message':
-      return hear(turn, input.from, input.message);
+      return handleMessage(step, input.from, input.message);
     case 'restored':
-      return restore(turn, input.records, input.damaged);
+      return restoreShares(step, input.records, input.damaged);
     case 'tick':
-      tickHolder(turn);
-      return tickFetch(turn);
+      tickHolder(step);
+      return tickFetch(step);
     case 'saved':
     case 'saveFailed':
       if (input.key === recordPrefix + input.ticket) {
-        finishSave(turn, input.ticket, input.type === 'saved' ? null : input.reason);
+        finishSave(step, input.ticket, input.type === 'saved' ? null : input.reason);
       }
       return;
     case 'computed':
     case 'computeFailed':
       if (input.task === cutTask.name) {
-        finishCut(turn, input.type === 'computed' ? (input.result as Cut) : input.reason);
+        finishCut(step, input.type === 'computed' ? (input.result as Cut) : input.reason);
       }
       if (input.task === joinTask.name) {
-        finishJoin(turn, input.type === 'computed' ? (input.result as Joined) : input.reason);
+        finishJoin(step, input.type === 'computed' ? (input.result as Joined) : input.reason);
       }
   }
 }
 
-export function stepCheckpoints(state: Checkpoints, input: CheckpointInput): Readonly<Turn> {
-  const turn: Turn = { state, commands: [], fetched: null };
-  take(turn, input);
-  return turn;
+/** Handles one input. Shared checkpoints count ticks, so the step needs no clock. */
+export function stepCheckpoints(state: Checkpoints, input: CheckpointInput): CheckpointResult {
+  const step = new CheckpointStep(state, {});
+  handleInput(step, input);
+  return { state: step.state, commands: step.commands, fetched: step.fetched };
 }

@@ -1,5 +1,10 @@
-/** What a peer knows of shared checkpoints, and the turn that collects the consequences of one input. */
-import type { Value, ValueMap } from '../../../kernel/codec.ts';
+/**
+ * What a peer knows of shared checkpoints, and the step that handles one input.
+ *
+ * Messages and records name a checkpoint by the `step` of the shared optimiser. Handlers call that number `round`,
+ * since `step` is their `CheckpointStep`.
+ */
+import type { Value } from '../../../kernel/codec.ts';
 import type {
   ComputeCommand,
   RecordCommand,
@@ -8,6 +13,7 @@ import type {
   SendCommand,
 } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { CopyingStep } from '../../../kernel/step.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { CheckpointMessage, Offer } from './messages.ts';
 import type { CheckpointOptions } from './options.ts';
@@ -84,26 +90,17 @@ export type Fetched =
   | { readonly type: 'none' }
   | { readonly type: 'lost'; readonly step: number; readonly words: string };
 
-export type Turn = {
-  state: Checkpoints;
-  readonly commands: (SendCommand | ComputeCommand | SaveCommand | RecordCommand | RejectCommand)[];
-  fetched: Fetched | null;
-};
+/** The next state and the commands after one input. `fetched` is set if a fetch has ended. */
+export type CheckpointResult = Pick<CheckpointStep, 'state' | 'commands' | 'fetched'>;
 
-export function change(turn: Turn, fields: Partial<Checkpoints>): void {
-  turn.state = { ...turn.state, ...fields };
-}
+/** One step of shared checkpoints. Read `state` again after a `set`. */
+export class CheckpointStep extends CopyingStep<Checkpoints, CheckpointMessage> {
+  declare readonly commands: (SendCommand | ComputeCommand | SaveCommand | RecordCommand | RejectCommand)[];
+  fetched: Fetched | null = null;
 
-export function say(turn: Turn, receivers: readonly NodeId[], message: CheckpointMessage): void {
-  for (const to of receivers) turn.commands.push({ type: 'send', to, message });
-}
-
-export function note(turn: Turn, kind: string, data: ValueMap): void {
-  turn.commands.push({ type: 'record', kind, data });
-}
-
-export function refuse(turn: Turn, reason: string, words: string): void {
-  turn.commands.push({ type: 'reject', reason, data: { words } });
+  sendToAll(receivers: readonly NodeId[], message: CheckpointMessage): void {
+    for (const to of receivers) this.send(to, message);
+  }
 }
 
 export const without = (nodes: readonly NodeId[], ...others: readonly NodeId[]): NodeId[] =>

@@ -1,22 +1,22 @@
-/** Learners with the real tasks, stepped by a test: consensus under compression and loss, and bad input. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { gossipLearner } from '../../../../src/actors/swarm/gossip-learner.ts';
 import { runTask } from '../../../../src/compute/inline-runner.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
+/** Learners with the real tasks, stepped by a test: consensus under compression and loss, and bad input. */
+import { Step } from '../../../../src/kernel/step.ts';
 import { BlobStore, type BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../../src/ml/floats.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import {
-  computed,
+  takeTaskResult,
   endWait,
   firstLearner,
-  hear,
-  restore,
-  taskRefused,
+  hearNeighbour,
+  restoreLearner,
+  takeTaskRefusal,
   type Learner,
-  type LearnerStep,
 } from '../../../../src/protocols/swarm/gossip-averaging/learner.ts';
 import type { Mixed } from '../../../../src/protocols/swarm/gossip-averaging/mixing.ts';
 import { gossipAveragingSection, gossipOptionsOf } from '../../../../src/protocols/swarm/gossip-averaging/options.ts';
@@ -30,6 +30,12 @@ import { decodeSection } from '../../../support/simulations/simulate.ts';
 const role = 'gossip-learner';
 const dimensions = 20;
 type Sent = { readonly from: string; readonly to: string; readonly message: GossipAveragingMessage };
+
+function stepped(handle, learner: Learner, ...rest) {
+  const step = new Step({ ...learner }, {});
+  handle(step, ...rest);
+  return step;
+}
 
 /** Four nodes in a ring. Training is replaced by `updateOf`, and the nodes begin with different models. */
 class Ring {
@@ -52,7 +58,7 @@ class Ring {
     return this.blobs.put(bytesOfFloats(Float32Array.from(values)));
   }
 
-  #take({ learner, commands }: LearnerStep): void {
+  #take({ state: learner, commands }: ReturnType<typeof stepped>): void {
     const { self, round } = learner;
     this.learners.set(self, learner);
     for (const command of commands) {
@@ -72,7 +78,11 @@ class Ring {
           ? { result: { update: this.vector(update) } }
           : runTask(task, command.input, this.blobs);
       if (command.key === 'mix' && 'result' in answer) this.#noteCopies(learner, answer.result as Mixed);
-      this.#take('result' in answer ? computed(learner, answer.result) : taskRefused(learner, answer.refused));
+      this.#take(
+        'result' in answer
+          ? stepped(takeTaskResult, learner, answer.result)
+          : stepped(takeTaskRefusal, learner, answer.refused),
+      );
     }
   }
 
@@ -80,23 +90,25 @@ class Ring {
     const all = { model: 'bowl', dimensions, evaluateEvery: 1_000, ...words };
     const section = decodeSection(gossipAveragingSection, all, { [role]: 4 }, this.blobs);
     const options = gossipOptionsOf({ 'gossip-averaging': section });
-    for (const index of [0, 1, 2, 3]) this.#take(restore(firstLearner(options, makeNodeId(role, index), 0), {}));
+    for (const index of [0, 1, 2, 3]) {
+      this.#take(stepped(restoreLearner, firstLearner(options, makeNodeId(role, index), 0), {}));
+    }
     for (;;) {
       for (let sent = this.#queue.shift(); sent !== undefined; sent = this.#queue.shift()) {
         const message = this.change(sent);
-        if (message !== null) this.#take(hear(this.learners.get(sent.to)!, sent.from, message));
+        if (message !== null) this.#take(stepped(hearNeighbour, this.learners.get(sent.to)!, sent.from, message));
       }
       const waiting = [...this.learners.values()]
         .filter(({ phase }) => phase === 'wait')
         .sort((a, b) => a.round - b.round)[0];
       if (waiting === undefined) return this;
-      this.#take(endWait(waiting));
+      this.#take(stepped(endWait, waiting));
     }
   }
 
   restart(node: string): void {
     const { options, incarnation } = this.learners.get(node)!;
-    this.#take(restore(firstLearner(options, node, incarnation + 1), this.#saved.get(node) ?? {}));
+    this.#take(stepped(restoreLearner, firstLearner(options, node, incarnation + 1), this.#saved.get(node) ?? {}));
   }
 
   #noteCopies({ self, name, mixed, links }: Learner, { own, copies }: Mixed): void {
@@ -208,7 +220,7 @@ it('one neighbour that claims a far round moves no node that tolerates one', () 
     from.endsWith('0') && 'round' in message ? { ...message, round: 900 } : message;
   const { told, learners } = ring.run({ rounds: 20, aggregate: 'median', byzantine: 1 });
   expect(told.filter((line) => line.startsWith('round-finished'))).toHaveLength(80);
-  const stranger = hear(learners.get(`${role}-00`)!, `${role}-02`, { kind: 'WholeModelWanted' });
+  const stranger = stepped(hearNeighbour, learners.get(`${role}-00`)!, `${role}-02`, { kind: 'WholeModelWanted' });
   expect(stranger.commands).toMatchObject([{ type: 'reject', reason: 'gossipNotNeighbour' }]);
 });
 

@@ -1,7 +1,7 @@
 /** The checker passes the real module, and finds the faults of hivemind's rules. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import matchmaking from '../../../../examples/matchmaking.ts';
-import { Turn } from '../../../../src/protocols/swarm/matchmaking/state.ts';
+import { MatchmakingStep } from '../../../../src/protocols/swarm/matchmaking/state.ts';
 import { checkedWith } from '../../../checker/intruder/attacks.ts';
 
 const calm = { waits: 0, timeouts: 0, losses: 0 };
@@ -18,7 +18,7 @@ it.each([2, 3])('stale times let %i peers wait for each other', (length) => {
 });
 
 it('the module itself waits in a cycle once it stops comparing the places of peers', () => {
-  const precedes = vi.spyOn(Turn.prototype, 'precedes').mockImplementation((a, b) => a !== b);
+  const precedes = vi.spyOn(MatchmakingStep.prototype, 'precedes').mockImplementation((a, b) => a !== b);
   onTestFinished(() => precedes.mockRestore());
   expect(checkedWith(matchmaking, { ...calm, timeouts: 1 }).failed).toContain(cycle);
 });

@@ -12,10 +12,14 @@ import {
 } from '../../../../src/protocols/swarm/shared-checkpoints/checkpoints.ts';
 import type { CheckpointMessage } from '../../../../src/protocols/swarm/shared-checkpoints/messages.ts';
 import type { CheckpointOptions } from '../../../../src/protocols/swarm/shared-checkpoints/options.ts';
-import type { Checkpoints, Fetched, Turn } from '../../../../src/protocols/swarm/shared-checkpoints/state.ts';
+import type {
+  Checkpoints,
+  Fetched,
+  CheckpointResult,
+} from '../../../../src/protocols/swarm/shared-checkpoints/state.ts';
 import { cutTask, joinTask } from '../../../../src/protocols/swarm/shared-checkpoints/tasks.ts';
 
-export type Command = Turn['commands'][number];
+export type Command = CheckpointResult['commands'][number];
 export const idOf = (index: number): string => makeNodeId('swarm-peer', index);
 const defaults: CheckpointOptions = { every: 1, keep: 4, retryAfter: 1e6, shareTimeout: 2e6, attempts: 3 };
 
