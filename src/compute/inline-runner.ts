@@ -5,7 +5,7 @@
  * A task is computed when its result is asked for, so the task of a node that has died meanwhile costs
  * nothing.
  */
-import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
+import type { TaskJob, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import type { Value } from '../kernel/codec.ts';
 import { TaskRefused, type OwnThread, type TaskContext, type TaskDefinition } from '../kernel/node/tasks.ts';
 import type { BlobStore } from '../kernel/storage/blobs.ts';
@@ -37,7 +37,7 @@ export class InlineRunner implements TaskRunner {
     this.#ownThread = ownThread;
   }
 
-  begin(task: TaskDefinition, input: Value): Job {
+  begin(task: TaskDefinition, input: Value): TaskJob {
     let answer: TaskAnswer | undefined;
     return {
       answer: () => (answer ??= runTask(task, input, this.#blobs, this.#ownThread)),

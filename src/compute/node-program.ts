@@ -1,5 +1,5 @@
 /** The calls of one simulated node to a process of its own, from a start until the node stops or erases data. */
-import type { Caller } from '../host/task-runner.ts';
+import type { TaskCaller } from '../host/task-runner.ts';
 import { encode } from '../kernel/codec.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
 import type { ProgramAnswer, ProgramRequest } from '../kernel/user-code/programs.ts';
@@ -12,7 +12,7 @@ const skippedMax = 256;
 
 /** A program with the variables that this caller's calls, and no others, have left in it. */
 export class NodeProgram {
-  readonly caller: Caller;
+  readonly caller: TaskCaller;
   readonly #pool: ProgramPool | undefined;
   readonly #processes: OwnProcesses = new Map();
   readonly #keys = new Map<string, string>();
@@ -23,7 +23,7 @@ export class NodeProgram {
   #last: Promise<unknown> = Promise.resolve();
   #hasEnded = false;
 
-  constructor(caller: Caller, pool: ProgramPool | string) {
+  constructor(caller: TaskCaller, pool: ProgramPool | string) {
     this.caller = caller;
     this.#pool = typeof pool === 'string' ? undefined : pool;
   }

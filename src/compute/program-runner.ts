@@ -6,7 +6,7 @@
  * program's processes and answers until a stop or an erasure clears their variables (node-program.ts).
  * The task's own arithmetic around the call is done on this thread.
  */
-import type { Caller, Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
+import type { TaskCaller, TaskJob, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import { present } from '../kernel/assert.ts';
 import { encode, type Value } from '../kernel/codec.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
@@ -129,7 +129,7 @@ export class ProgramRunner {
   }
 
   /** Undefined for a caller that uses the pool's shared processes. A live node has such a pool to itself. */
-  #ownProgramOf(caller: Caller): NodeProgram | undefined {
+  #ownProgramOf(caller: TaskCaller): NodeProgram | undefined {
     const { definition, pool } = this.#program!;
     const { key, isRepeatable = false, isOfEachNode = false } = definition;
     if (isRepeatable || (typeof pool === 'object' && pool.isLive)) return undefined;
@@ -146,7 +146,7 @@ export class ProgramRunner {
     return this.#own.set(caller.node, new NodeProgram(caller, pool)).get(caller.node);
   }
 
-  #begin(task: TaskDefinition, input: Value, blobs: BlobStore, caller: Caller | undefined): Job {
+  #begin(task: TaskDefinition, input: Value, blobs: BlobStore, caller: TaskCaller | undefined): TaskJob {
     const origin = { own: caller && this.#ownProgramOf(caller), signal: caller?.signal };
     // The node may die, and the store drop these, before the task is computed.
     const given = new Map<string, Uint8Array>();

@@ -4,7 +4,7 @@
  * The key is the task's name, version and function, and the input, whose blobs are named by their hashes. A cache hit
  * does not change the trace. The size is bounded; the least recently used answers go first.
  */
-import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
+import type { TaskJob, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import { assert } from '../kernel/assert.ts';
 import { encode } from '../kernel/codec.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
@@ -22,7 +22,7 @@ interface Remembered {
 
 /** A job that several nodes may wait for. */
 interface SharedJob {
-  readonly ready: Job['ready'];
+  readonly ready: TaskJob['ready'];
   readonly result: () => Remembered | undefined;
   /** The nodes that have not taken the result yet. Until then the job holds the memory of its blobs. */
   waiters: number;
@@ -115,7 +115,7 @@ export class TaskCache {
   }
 }
 
-function sharedJob(job: Job, blobs: BlobStore, onResult: (result: Remembered) => void): SharedJob {
+function sharedJob(job: TaskJob, blobs: BlobStore, onResult: (result: Remembered) => void): SharedJob {
   let result: Remembered | undefined;
   return {
     waiters: 0,

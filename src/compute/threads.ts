@@ -6,7 +6,7 @@
  * rejected and the run ends as `crash` instead of hanging. Resident tasks all go to the first thread.
  */
 import type { Worker } from 'node:worker_threads';
-import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
+import type { TaskJob, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import type { Value } from '../kernel/codec.ts';
 import { stockTasks, type TaskDefinition } from '../kernel/node/tasks.ts';
 import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/storage/blobs.ts';
@@ -117,7 +117,7 @@ export class ThreadPool {
     return roleFiles.length === 0 || (stockTasks.has(task) && !roleFiles.some(({ name }) => isModulePath(name)));
   }
 
-  #begin(task: TaskDefinition, input: Value, blobs: BlobStore, signal: AbortSignal | undefined): Job {
+  #begin(task: TaskDefinition, input: Value, blobs: BlobStore, signal: AbortSignal | undefined): TaskJob {
     signal?.addEventListener('abort', this.#dropAborted);
     this.#number += 1;
     const inputBlobs: [BlobRef, Uint8Array][] = [];

@@ -2,7 +2,7 @@
 import { keyFieldsOf, inputWords } from '../analysis/explain/step-words.ts';
 import { sentBy, type SentMessage } from '../analysis/time-travel/frame-of-event.ts';
 import { activeStates, shownState } from '../analysis/time-travel/node-states.ts';
-import { chartsOf, type ActorState } from '../host/actor.ts';
+import { snapshotsOfActor, type ActorState } from '../host/actor.ts';
 import { readFrameIdentity } from '../host/frames.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { InputEvent } from '../kernel/contract.ts';
@@ -127,7 +127,7 @@ function payloadsOf(holders: readonly object[], traffic: Traffic | undefined): P
 
 function stateOf(state: ActorState | undefined, traffic: Traffic | undefined): NodeState | null {
   if (state === undefined) return null;
-  const labels = [...new Set(chartsOf(state).flatMap(labelsOf))];
+  const labels = [...new Set(snapshotsOfActor(state).flatMap(labelsOf))];
   return {
     active: activeStates(state),
     ...(labels.length > 0 && { labels }),

@@ -1,6 +1,6 @@
 /** Which nodes a selector such as `{ store: leader }` meant at some time. The trace does not say. */
 import type { Selection } from '../faults/faults.ts';
-import { chartsOf } from '../host/actor.ts';
+import { snapshotsOfActor } from '../host/actor.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { EventReader, StoredEvent } from '../run/folder/event-reader.ts';
@@ -37,7 +37,7 @@ export async function selectedByState(
   const selected: NodeId[] = [];
   for (const event of latestInputs(run.events, living, atUs)) {
     const { after } = await states.at(event);
-    const charts = after === undefined ? [] : chartsOf(after);
+    const charts = after === undefined ? [] : snapshotsOfActor(after);
     const isIn = charts.some((chart) => chart.hasTag(state) || chart._nodes.some(({ key }) => key === state));
     if (isIn) selected.push(event.node);
   }

@@ -1,8 +1,6 @@
 /**
- * How a node folds its inputs: by the chart of its role, or as an adversary that hosts copies of it.
- *
- * The callers that step a node (a world's host, a fold of its journal) use an `Actor` and need not
- * know which of the two it is.
+ * One interface for stepping the two kinds of actors: the chart of an honest role, and an adversary that runs copies of
+ * that chart. A hosted node and the replay of a journal need not know which kind they have.
  */
 import type { Wrapping } from '../authoring/actors/adversaries/define.ts';
 import type { RoleDefinition } from '../authoring/actors/define.ts';
@@ -11,7 +9,7 @@ import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Input, StartInput } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { AdversaryActor, type AdversaryState } from './adversary.ts';
-import type { NodeSpecification } from './node-types.ts';
+import type { NodeSpecification } from './node-specification.ts';
 import { persistSnapshot, prepareMachine, reviveSnapshot, RoleSteps, stampedEvent } from './step.ts';
 import type { Snapshot, StepCommand } from './stepper/stepper.ts';
 
@@ -26,14 +24,14 @@ export interface ActorStep {
 export interface Actor {
   /** The first step of an incarnation. */
   start(input: StartInput): ActorStep;
-  /** Folds one input. */
+  /** Returns the state and the commands that follow from one input. */
   step(node: NodeId, state: ActorState, input: Input): ActorStep;
   /** Converts a state to a plain value and back without changing its behaviour. */
   persist(state: ActorState): Value;
   revive(persisted: Value): ActorState;
 }
 
-/** The actor of a role, wrapped where a scenario says so. */
+/** The actor of a role. With a `wrapping`, it is an adversary. */
 export function actorOf(role: RoleDefinition, wrapping: Wrapping | undefined): Actor {
   return wrapping === undefined ? new ChartActor(role) : (new AdversaryActor(role, wrapping) as Actor);
 }
@@ -68,29 +66,29 @@ class ChartActor implements Actor {
 }
 
 /** The charts of an actor: one, or those of an adversary's copies. */
-export function chartsOf(state: ActorState): readonly Snapshot[] {
+export function snapshotsOfActor(state: ActorState): readonly Snapshot[] {
   return 'copies' in state ? state.copies : [state];
 }
 
 /** Whether every chart of an actor has come to an end. */
-export function isFinished(state: ActorState): boolean {
+export function isActorFinished(state: ActorState): boolean {
   return 'copies' in state ? state.copies.every(({ status }) => status === 'done') : state.status === 'done';
 }
 
-/** What an actor holds in memory: the blobs that it names are alive. */
-export function valuesOf(state: ActorState): readonly Value[] {
-  const contexts = chartsOf(state).map((chart) => (chart as { context: Value }).context);
+/** The values in an actor's memory. The world keeps the blobs that they name. */
+export function memoryOfActor(state: ActorState): readonly Value[] {
+  const contexts = snapshotsOfActor(state).map((chart) => (chart as { context: Value }).context);
   return 'copies' in state ? [...contexts, state.memory] : contexts;
 }
 
-/** A node in the version of its role that a start names; in the first one where it names none. */
+/** The specification of a node in the given version of its role; undefined means the first version. */
 export function inVersion(node: NodeSpecification, version: Value | undefined): NodeSpecification {
   if (version === undefined) return node;
   const found = node.versions?.find(({ role }) => role.versionFile === version);
   return present(found, `the version ${JSON.stringify(version)} of ${node.id}`);
 }
 
-/** A node with the assignment, and in the version, that a start names. */
+/** The specification of a node with the assignment and the version that its event `start` names. */
 export function asStarted(
   node: NodeSpecification,
   start: { readonly [field: string]: Value | undefined },

@@ -1,9 +1,9 @@
 /**
- * Steps an adversary: its memory, and the charts of the copies that it hosts.
+ * Steps an adversary. It runs one or two copies of its role's honest chart, and may change their inputs and commands.
  *
- * The fold is that of any actor, (state, Input) → (state, commands), so that the trace or journal
- * of an adversary folds offline like any other. The second copy has timers, tasks and records of
- * its own under a prefix, and its own dice; both have one identity on the wire, and one vault.
+ * Like any actor it is a pure function, (state, input) → (state, commands), so its journal can be replayed. The second
+ * copy, its twin, has its own dice, and its own timers, tasks and records under a prefix. Both copies share one
+ * identity on the network, and one vault.
  */
 import { ownPrefix, type Given, type Turn, type Wrapping } from '../authoring/actors/adversaries/define.ts';
 import type { IssuedCommand, RoleDefinition } from '../authoring/actors/define.ts';
@@ -11,7 +11,7 @@ import { assert } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Input, InputEvent, StartInput } from '../kernel/contract.ts';
 import { expand, type Dice } from '../kernel/draws.ts';
-import { persistSnapshot, prepareMachine, reviveSnapshot, startStep, step, type StepResult } from './step.ts';
+import { persistSnapshot, prepareMachine, reviveSnapshot, startStep, step, type ChartStepResult } from './step.ts';
 import type { Snapshot, StepCommand } from './stepper/stepper.ts';
 
 export interface AdversaryState {
@@ -51,52 +51,54 @@ export class AdversaryActor {
     let memory = definition.start({ ...input, options, liars, honest });
     const copies = Array.from({ length: definition.copies }, (_, copy) => {
       const { snapshot, commands: wanted } = startStep(this.#role, { ...input, dice: diceOf(input.dice, copy) });
-      memory = this.#pass(memory, wanted, copy, input, commands);
+      memory = this.#interceptCommands(memory, wanted, copy, input, commands);
       return snapshot;
     });
     return { state: { copies, memory }, commands };
   }
 
-  /** Folds one input: what concerns the adversary alone, or what its copies learn of it. */
+  /**
+   * Handles one input. It either concerns the adversary alone, or goes to the copies after the adversary has seen it.
+   */
   step(node: string, state: AdversaryState, input: Input): AdversaryStep {
     const { definition } = this.#wrapping;
     const turn = new AdversaryTurn(state);
-    if (isItsOwn(input.event)) {
+    if (concernsAdversaryAlone(input.event)) {
       const noticed = definition.notice?.(state.memory, input.event, input) ?? {};
       turn.take(noticed);
-      for (const given of noticed.give ?? []) this.#give(node, turn, given, input);
+      for (const given of noticed.give ?? []) this.#stepCopy(node, turn, given, input);
     } else {
-      for (const given of routed(input.event, definition.copies)) {
+      for (const given of routeToCopies(input.event, definition.copies)) {
         const heard: Turn<Value> = definition.hear?.(turn.memory, given, input) ?? {};
         turn.take(heard);
-        for (const one of heard.give ?? [given]) this.#give(node, turn, one, input);
+        for (const one of heard.give ?? [given]) this.#stepCopy(node, turn, one, input);
       }
     }
     return { state: { copies: turn.copies, memory: turn.memory }, commands: turn.commands };
   }
 
-  #give(node: string, turn: AdversaryTurn, { copy, event }: Given, input: Input): void {
+  #stepCopy(node: string, turn: AdversaryTurn, { copy, event }: Given, input: Input): void {
     const before = turn.copies[copy];
     assert(before !== undefined, () => `the adversary ${this.#wrapping.definition.name} has no copy ${copy}`);
-    const result: StepResult = step(this.#role, node, before, { ...input, dice: diceOf(input.dice, copy), event });
+    const result: ChartStepResult = step(this.#role, node, before, { ...input, dice: diceOf(input.dice, copy), event });
     turn.copies[copy] = result.snapshot;
-    turn.memory = this.#pass(turn.memory, result.commands, copy, input, turn.commands);
+    turn.memory = this.#interceptCommands(turn.memory, result.commands, copy, input, turn.commands);
   }
 
-  /** Appends what the adversary makes of a copy's commands; gives its memory after them. */
-  #pass(
+  /** Lets the adversary replace each command of a copy, and appends the results to `issued`. Returns its new memory. */
+  #interceptCommands(
     memory: Value,
     wanted: readonly StepCommand[],
     copy: number,
     stamp: StartInput | Input,
-    said: StepCommand[],
+    issued: StepCommand[],
   ): Value {
     const { speak } = this.#wrapping.definition;
     let after = memory;
     for (const command of wanted) {
       const turn = isIssued(command) ? speak?.(after, command, copy, stamp) : undefined;
       if (turn?.memory !== undefined) after = turn.memory;
-      for (const one of turn?.say ?? [command]) said.push(copy === 0 ? one : underTwin(one));
+      for (const one of turn?.say ?? [command]) issued.push(copy === 0 ? one : withTwinNames(one));
     }
     return after;
   }
@@ -137,7 +139,7 @@ const isOfVault = ({ type }: InputEvent): boolean => type === 'vaultDone' || typ
 const isOwnTicket = (ticket: Value | undefined): boolean => typeof ticket === 'string' && ticket.startsWith(ownPrefix);
 
 /** Whether an event concerns the adversary alone. */
-function isItsOwn(event: InputEvent): boolean {
+function concernsAdversaryAlone(event: InputEvent): boolean {
   if (event.type === 'overheard' || event.type.startsWith(ownPrefix)) return true;
   if (isOfVault(event)) return isOwnTicket(event['ticket']);
   return (event.type === 'computed' || event.type === 'computeFailed') && String(event['key']).startsWith(ownPrefix);
@@ -149,7 +151,7 @@ function twinName(name: string): string {
 }
 
 /** A command of the second copy, with its names prefixed. */
-function underTwin(command: StepCommand): StepCommand {
+function withTwinNames(command: StepCommand): StepCommand {
   switch (command.type) {
     case 'arm':
       return { ...command, id: twinName(command.id), event: twinName(command.event) };
@@ -172,7 +174,7 @@ function underTwin(command: StepCommand): StepCommand {
 const answers: ReadonlySet<string> = new Set(['computed', 'computeFailed', 'saved', 'saveFailed']);
 
 /** Which copies an event is for, in the form that each of them knows. */
-function routed(event: InputEvent, copies: 1 | 2): readonly Given[] {
+function routeToCopies(event: InputEvent, copies: 1 | 2): readonly Given[] {
   if (copies === 1) return [{ copy: 0, event }];
   if (event.type.startsWith(twinPrefix)) {
     return [{ copy: 1, event: { ...event, type: event.type.slice(twinPrefix.length) } }];

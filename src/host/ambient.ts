@@ -7,7 +7,7 @@
  */
 
 /** One function or getter that no actor may use. */
-export interface Wire {
+export interface AmbientApi {
   /** The object that has it, itself or by its prototypes. */
   readonly owner: object;
   readonly name: string;
@@ -60,13 +60,13 @@ function ownCalls(owner: object): string[] {
 }
 
 /** Tripwires on every function and getter of an object; none if the engine lacks the object. */
-function wiresOnAll(owner: unknown, title: string, advice: string): Wire[] {
+function wiresOnAll(owner: unknown, title: string, advice: string): AmbientApi[] {
   if (owner === null || (typeof owner !== 'object' && typeof owner !== 'function')) return [];
   return ownCalls(owner).map((name) => ({ owner, name, api: `${title}.${name}`, advice }));
 }
 
 /** Tripwires on the named functions or getters, anywhere in the prototype chain. */
-function wiresOn(owner: unknown, title: string, names: readonly string[], advice: string): Wire[] {
+function wiresOn(owner: unknown, title: string, names: readonly string[], advice: string): AmbientApi[] {
   if (owner === null || (typeof owner !== 'object' && typeof owner !== 'function')) return [];
   return names.map((name) => ({ owner, name, api: title === '' ? name : `${title}.${name}`, advice }));
 }
@@ -86,18 +86,18 @@ function localDateMethods(): string[] {
   return ownCalls(Date.prototype).filter((name) => !exact.test(name));
 }
 
-function intlWires(): Wire[] {
+function intlWires(): AmbientApi[] {
   const intl = globalAt('Intl');
   if (typeof intl !== 'object' || intl === null) return [];
   return Object.getOwnPropertyNames(intl).flatMap((name) => {
     const found: unknown = Reflect.get(intl, name);
     if (typeof found !== 'function') return [];
-    const wire: Wire = { owner: intl, name, api: `Intl.${name}`, advice: placeAdvice };
+    const wire: AmbientApi = { owner: intl, name, api: `Intl.${name}`, advice: placeAdvice };
     return [wire, ...wiresOnAll(found.prototype, `Intl.${name}`, placeAdvice)];
   });
 }
 
-function localeWires(): Wire[] {
+function localeWires(): AmbientApi[] {
   const local = ['toLocaleString', 'toLocaleLowerCase', 'toLocaleUpperCase', 'localeCompare'];
   return ['String', 'Number', 'BigInt', 'Array'].flatMap((type) => {
     const owner = globalAt(type, 'prototype') as object;
@@ -111,7 +111,7 @@ function localeWires(): Wire[] {
 }
 
 /** All tripwires on globals except those on Date itself, which is constructed as well as called. */
-export function ambientWires(): Wire[] {
+export function listAmbientApis(): AmbientApi[] {
   const mathematics = globalAt('Math') as object;
   const inexact = ownCalls(mathematics).filter((name) => name !== 'random' && !exactMath.has(name));
   return [

@@ -1,6 +1,6 @@
 /**
- * Per receiver and message kind, the occurrence counts and draw keys of one sender's incarnation. Implements both
- * editions.
+ * Counts the frames that one incarnation has sent, by receiver and kind, and derives the key of each frame's random
+ * draws. The edition decides how the key is derived (`numberedFrameKeys`).
  */
 import { rememberedByText } from '../authoring/protocols/remembered.ts';
 import type { Value } from '../kernel/codec.ts';
@@ -12,20 +12,19 @@ import { isStrangerId, parseNodeId, type NodeId } from '../kernel/ids.ts';
 import type { DeclaredKey } from './frames.ts';
 import { KeyCounts, type SavedCounts } from './occurrences.ts';
 
-/**
- * The frames of one kind to one receiver. Counts and key are one object, since a large network has few of them in
- * cache.
- */
+/** The frames of one kind to one receiver. Counts and key share one object, to spare a large network cache misses. */
 export class Destination extends KeyCounts {
   readonly to: NodeId;
   readonly kind: string;
-  /** Another kind to the same receiver. */
+  /** The next entry in the list of all kinds that go to this receiver. */
   other: Destination | undefined;
   /** The receiver's index in its world, −1 where it has none; undefined until the world has been asked. */
   receiver: number | undefined;
   /** Whether the receiver checks this kind by the sender's definition. */
   checksAlike = false;
-  /** The root under which `low` and `high` were made. */
+  /**
+   * `low` and `high` cache the common prefix of the frames' draw keys. They are valid while this is the run's root key.
+   */
   root: DrawKey | undefined;
   low = 0;
   high = 0;
@@ -51,7 +50,7 @@ export class Destinations {
   #root: DrawKey;
   #incarnation = -1;
   #sweepAt = linksMax;
-  /** Version 2: the key of sender and incarnation. */
+  /** With numbered keys: the cached key of the sender and its incarnation. */
   #life: DrawKey | undefined;
   #byReceiver = new NameTable<Destination>();
 

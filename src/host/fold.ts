@@ -1,7 +1,6 @@
 /**
- * Folds a journal offline: the same inputs must give the same commands and snapshots, bit for bit.
- *
- * This is what "runs identically" means, and it is how a journal is checked away from its world.
+ * Replays a node's journal without a world. An actor is a fold over its inputs, so the same inputs must give the same
+ * commands and snapshots, bit for bit. This is how the journal of a live node is checked.
  */
 import type { Wrapping } from '../authoring/actors/adversaries/define.ts';
 import type { RoleDefinition } from '../authoring/actors/define.ts';

@@ -1,9 +1,9 @@
 /**
- * Frames and their identity.
+ * A frame is one message on its way from one node to another. This file defines frames, the vocabulary against which
+ * they are checked, and the events that they become at their receiver.
  *
- * A frame's identity is (from, incarnation, to, kind, declared key, occurrence of that tuple).
- * Contents, times and sizes are not part of it, so that a run in which one frame is dropped keeps
- * the draws of every other frame that both runs have.
+ * A frame's identity is (from, incarnation, to, kind, declared key, occurrence of that tuple). Contents, times and
+ * sizes are not part of it, so a run in which one frame is dropped keeps the draws of every other frame.
  */
 import type { RoleDefinition } from '../authoring/actors/define.ts';
 import { declaredKey, type MessageDefinition, type ProtocolDefinition } from '../authoring/protocols/define.ts';
@@ -38,7 +38,7 @@ export interface Frame {
   readonly signature?: string;
   /** Message, blobs, envelope, and a signature if there is one. */
   readonly sizeBytes: number;
-  /** Of these the blobs that the message names, and `bulkBytes`. */
+  /** The part of `sizeBytes` that travels like a blob: the blobs that the message names, and `bulkBytes`. */
   readonly blobBytes: number;
   /** The length of `bytes`, if the message is larger than a frame and its kind allows that (large-messages.ts). */
   readonly bulkBytes?: number;
@@ -61,8 +61,8 @@ export interface Frame {
    */
   readonly isChecked?: boolean;
   /**
-   * Of a sealed frame, whose `message` is a `Sealed`: what the actor sent, for traces and journals. `kind` and `key`
-   * are of this.
+   * For a sealed frame, whose `message` is encrypted: what the actor sent, for traces and journals. The frame's `kind`
+   * and `key` are those of this plain message.
    */
   plain?: Plain;
 }
@@ -104,7 +104,7 @@ const keyHash = new ShortHash();
 const countMax = 999_999_999_999_999;
 const recentKeys = 256;
 
-/** A key field as it counts: `5` and `'5'` make the same identity, which scenarios write as text. */
+/** Normalizes a key field, so that `5` and `'5'` give the same identity. Scenarios write identities as text. */
 function keyField(value: Value | undefined): Value | undefined {
   if (typeof value === 'object') return keyField(digitsOf(value));
   const mayBeNumber = typeof value === 'string' && value !== '' && value.charCodeAt(0) <= 0x39;
@@ -115,7 +115,10 @@ function keyField(value: Value | undefined): Value | undefined {
 export class MessageType {
   readonly definition: MessageDefinition;
   readonly protocol: ProtocolDefinition;
-  /** By the lowest bits of their numbers: many nodes send the same round, whose text is put together once. */
+  /**
+   * A cache of keys, indexed by the lowest bits of their numbers. Many nodes send the same round at about the same
+   * time.
+   */
   readonly #recent: DeclaredKey[] = Array.from({ length: recentKeys }, () => noKey);
 
   constructor(definition: MessageDefinition, protocol: ProtocolDefinition) {
@@ -153,15 +156,16 @@ export interface BlobBounds {
 
 const vocabularies = new WeakMap<RoleDefinition, Vocabulary>();
 
+/** The kinds of messages that a role's protocols declare, with the checks of each. */
 export class Vocabulary {
   readonly #role: string;
-  readonly #words = new Map<string, MessageType>();
+  readonly #messageTypes = new Map<string, MessageType>();
 
   constructor(role: RoleDefinition) {
     this.#role = role.name;
     for (const protocol of role.protocols) {
       for (const definition of protocol.messages) {
-        this.#words.set(definition.kind, new MessageType(definition, protocol));
+        this.#messageTypes.set(definition.kind, new MessageType(definition, protocol));
       }
     }
   }
@@ -175,43 +179,43 @@ export class Vocabulary {
 
   /** Whether it checks a kind by this very definition. */
   has(definition: MessageDefinition): boolean {
-    return this.#words.get(definition.kind)?.definition === definition;
+    return this.#messageTypes.get(definition.kind)?.definition === definition;
   }
 
   /** The type of a message that this role sends. Throws for an undeclared kind, which is a bug of the role. */
   requireMessageType(message: Message): MessageType {
-    const word = this.#words.get(message.kind);
-    if (word === undefined) {
+    const messageType = this.#messageTypes.get(message.kind);
+    if (messageType === undefined) {
       throw new InvariantViolation(`role ${this.#role} sent a ${message.kind}, which none of its protocols has`);
     }
-    return word;
+    return messageType;
   }
 
-  keyOf(word: MessageType, message: Message): string {
-    return word.keyOf(message).text;
+  keyOf(messageType: MessageType, message: Message): string {
+    return messageType.keyOf(message).text;
   }
 
   /** Whether frames of a kind carry a signature; false for a kind that is unknown here. */
   isSigned(kind: string): boolean {
-    return this.#words.get(kind)?.definition.signed === true;
+    return this.#messageTypes.get(kind)?.definition.signed === true;
   }
 
   isLarge(kind: string): boolean {
-    return this.#words.get(kind)?.definition.large === true;
+    return this.#messageTypes.get(kind)?.definition.large === true;
   }
 
   /** Whether a frame of a kind may say `isData`. */
   mayBeData(kind: string): boolean {
-    return this.isLarge(kind) && this.#words.get(kind)?.definition.largestBlob === undefined;
+    return this.isLarge(kind) && this.#messageTypes.get(kind)?.definition.largestBlob === undefined;
   }
 
   privateFieldOf(kind: string): string | undefined {
-    return this.#words.get(kind)?.definition.private;
+    return this.#messageTypes.get(kind)?.definition.private;
   }
 
   /** Whether a kind is refused in the clear. */
   isSealed(kind: string): boolean {
-    return this.#words.get(kind)?.definition.sealed === true;
+    return this.#messageTypes.get(kind)?.definition.sealed === true;
   }
 
   /**
@@ -219,7 +223,7 @@ export class Vocabulary {
    * first.
    */
   isUrgent(message: Message): boolean {
-    const definition = this.#words.get(message.kind)?.definition;
+    const definition = this.#messageTypes.get(message.kind)?.definition;
     return (
       definition !== undefined && definition.accepts(message) && !namesBlobs(message) && definition.isUrgent(message)
     );
@@ -230,23 +234,27 @@ export class Vocabulary {
    * have.
    */
   blobsOf(kind: string, config: ValueMap): BlobBounds {
-    const { blobsMax = Infinity, largestBlob } = this.#words.get(kind)?.definition ?? {};
+    const { blobsMax = Infinity, largestBlob } = this.#messageTypes.get(kind)?.definition ?? {};
     return { blobsMax, bytesMax: largestBlob?.(config) ?? limits.blobBytesMax };
   }
 
   /** Whether a message names a blob of another size than its kind requires of it at a node of this configuration. */
   hasWrongSize(message: Message, config: ValueMap): boolean {
-    const expected = this.#words.get(message.kind)?.definition.blobBytes?.(config);
+    const expected = this.#messageTypes.get(message.kind)?.definition.blobBytes?.(config);
+    if (expected === undefined) return false;
+
     let isWrong = false;
-    if (expected !== undefined) forEachBlobRef(message, ({ bytes }) => void (isWrong ||= bytes !== expected));
+    forEachBlobRef(message, ({ bytes }) => {
+      if (bytes !== expected) isWrong = true;
+    });
     return isWrong;
   }
 
   /** Why an incoming message is rejected; undefined if it is valid. */
   refusalOf(kind: string, message: unknown): 'unknownKind' | 'schema' | undefined {
-    const word = this.#words.get(kind);
-    if (word === undefined) return 'unknownKind';
-    return word.definition.accepts(message) ? undefined : 'schema';
+    const messageType = this.#messageTypes.get(kind);
+    if (messageType === undefined) return 'unknownKind';
+    return messageType.definition.accepts(message) ? undefined : 'schema';
   }
 }
 
@@ -264,7 +272,7 @@ export function decodeMessage(bytes: Uint8Array): Message | undefined {
   return isMap && 'kind' in value && typeof value.kind === 'string' ? (value as Message) : undefined;
 }
 
-/** The frame as it comes out of its bytes; one whose bytes hold no message was altered, and stays what it is. */
+/** The frame with its message decoded from its bytes. If corruption has left no message there, the old one stays. */
 export function readAgain(frame: Frame): Frame {
   const { plain: _, ...onWire } = frame;
   return { ...onWire, message: decodeMessage(frame.bytes) ?? frame.message, isChecked: false };
@@ -273,7 +281,7 @@ export function readAgain(frame: Frame): Frame {
 /** What the actor sees of a frame; with a signature it can show the frame to others. */
 export function messageEvent(
   frame: Omit<ReceivedFrame, 'bytes'>,
-  signed = 'signature' in frame ? proofOf(frame) : undefined,
+  signed = 'signature' in frame ? proofOfFrame(frame) : undefined,
 ): InputEvent {
   const { from, message } = frame;
   return signed === undefined ? { type: message.kind, from, message } : { type: message.kind, from, message, signed };
@@ -332,7 +340,7 @@ export type SignStatement = (statement: FrameStatement) => string;
 const late = ['signature'] as const;
 
 /** Adds a signature to an object that no other code holds yet. */
-export function signedLate<Statement extends FrameStatement>(
+export function signLazily<Statement extends FrameStatement>(
   statement: Statement,
   sign: SignStatement,
 ): Statement & SignedFrame {
@@ -345,9 +353,9 @@ export function isAsSigned(frame: ReceivedFrame): boolean {
 }
 
 /** The transferable proof of a signed frame, without its other fields, because actors keep it for a long time. */
-export function proofOf(frame: Omit<ReceivedFrame, 'bytes'>): SignedFrame {
+export function proofOfFrame(frame: Omit<ReceivedFrame, 'bytes'>): SignedFrame {
   const { from, incarnation, to, message } = frame;
   const sign = makerOf<FrameStatement>(frame) as SignStatement | undefined;
   if (sign === undefined) return { from, incarnation, to, message, signature: frame.signature! };
-  return signedLate({ from, incarnation, to, message }, sign);
+  return signLazily({ from, incarnation, to, message }, sign);
 }

@@ -1,9 +1,10 @@
 /**
- * The abuse controls of a node with a roster. Live transports and the simulator run this same code.
+ * Protects a node with a roster against floods of connections. Live transports and the simulator run this same code.
  *
- * A key answers only for what arrives on a connection that has proved it, so forged or replayed bytes cannot count
- * against it. An address answers for failed handshakes. It may be shared, so its greylisting closes no connection, and
- * only moves its handshakes to a smaller budget. A handshake that proves a key of the roster uses up no budget.
+ * A peer's key is only blamed for what arrives on a connection that has proved the key, so forged or replayed bytes
+ * cannot count against it. An IP address is blamed for failed handshakes. Many peers may share an address, so putting
+ * it on the greylist closes no connection, and only gives its handshakes a smaller budget. A handshake that proves a
+ * key of the roster uses up no budget.
  */
 import type { NodeId } from '../kernel/ids.ts';
 import { Gate, addressPrefixOf, type GateRequest, type GateState } from '../kernel/network/admission.ts';
@@ -16,9 +17,9 @@ import { PeerAllowance, type AllowanceLimits, type AllowanceState } from './peer
  * nevertheless. Other addresses are `unknown`, or `greylisted` if they are on the list or their network has had its
  * share of handshakes.
  */
-const standings = ['known', 'suspect', 'unknown', 'greylisted'] as const;
-type Standing = (typeof standings)[number];
-type Budgeted = Exclude<Standing, 'known'>;
+const reputations = ['known', 'suspect', 'unknown', 'greylisted'] as const;
+type Reputation = (typeof reputations)[number];
+type Budgeted = Exclude<Reputation, 'known'>;
 const budgeted: readonly Budgeted[] = ['suspect', 'unknown', 'greylisted'];
 
 export interface GuardLimits extends AllowanceLimits {
@@ -70,7 +71,7 @@ export const addressesMax = 4_096;
 export type GuardRefusal = 'flood' | 'greylisted';
 
 /** A handshake may go on under its `ticket`. The connection of the ticket `evicted` must be closed. */
-export interface Begun {
+export interface AdmittedHandshake {
   readonly ticket: number;
   readonly evicted?: number;
 }
@@ -79,7 +80,7 @@ type Handshake = {
   readonly ticket: number;
   readonly address: string;
   readonly network: string;
-  readonly standing: Standing;
+  readonly standing: Reputation;
 };
 
 export type GuardState = {
@@ -93,7 +94,7 @@ export type GuardState = {
 
 const trusted = (identity: string): GateRequest => ({ address: '', identity, isTrusted: true, isForgiven: true });
 
-export class Guard {
+export class AbuseGuard {
   readonly #limits: GuardLimits;
   readonly #now: Clock;
   readonly #gates: Readonly<Record<'addresses' | 'networks' | 'peers' | 'peerRates', Gate>>;
@@ -102,16 +103,14 @@ export class Guard {
   #handshakes: Handshake[] = [];
   #tickets = 0;
   /** The latest address of each peer, and the number of peers at each of these. */
-  readonly #homes = new Map<NodeId, string>();
-  readonly #residents = new Map<string, number>();
+  readonly #addressOfPeer = new Map<NodeId, string>();
+  readonly #peersAtAddress = new Map<string, number>();
   readonly #allowances = new Map<NodeId, PeerAllowance>();
 
   /** `peers` is the size of the roster. */
   constructor(limits: GuardLimits, peers: number, now: Clock) {
-    const {
-      greylistMs,
-      handshakeBudgets: { suspect, unknown, greylisted },
-    } = limits;
+    const { greylistMs } = limits;
+    const { suspect, unknown, greylisted } = limits.handshakeBudgets;
     const gate = (rate: Rate | null, offences: Rate | null, callersMax: number): Gate =>
       new Gate({
         perAddress: rate,
@@ -137,14 +136,14 @@ export class Guard {
   }
 
   /** Decides about a new connection from an IP address, before any cryptography. */
-  begin(from: string): Begun | GuardRefusal {
+  begin(from: string): AdmittedHandshake | GuardRefusal {
     const address = addressPrefixOf(from);
     const network = networkOf(address);
-    const standing = this.#standingOf(address, network);
+    const standing = this.#reputationOf(address, network);
     if (standing === undefined) return 'flood';
     const budget = standing === 'known' ? undefined : this.#budgets[standing];
     if (budget !== undefined && budget.waitMs > 0) return standing === 'unknown' ? 'flood' : 'greylisted';
-    const evicted = this.#placeFor(address, standing);
+    const evicted = this.#chooseEvicted(address, standing);
     if (evicted === 'none') return 'flood';
     budget?.take();
     if (evicted !== undefined) this.fail(evicted.ticket);
@@ -156,8 +155,8 @@ export class Guard {
   /**
    * Undefined if the address exceeds its rate. Known addresses have a table of their own, which strangers cannot fill.
    */
-  #standingOf(address: string, network: string): Standing | undefined {
-    const isKnown = this.#residents.has(address);
+  #reputationOf(address: string, network: string): Reputation | undefined {
+    const isKnown = this.#peersAtAddress.has(address);
     const verdict = this.#gates.addresses.admit(
       isKnown ? trusted(address) : { address, isForgiven: true },
       this.#now(),
@@ -173,11 +172,11 @@ export class Guard {
   }
 
   /** The handshake that must make room, if any; `none` if all have a better standing. */
-  #placeFor(address: string, standing: Standing): Handshake | 'none' | undefined {
+  #chooseEvicted(address: string, standing: Reputation): Handshake | 'none' | undefined {
     const own = this.#handshakes.filter((one) => one.address === address);
     if (own.length >= this.#limits.handshakesOfAddressMax) return own[0];
     if (this.#handshakes.length < this.#limits.handshakesMax) return undefined;
-    for (const worst of standings.slice(standings.indexOf(standing)).toReversed()) {
+    for (const worst of reputations.slice(reputations.indexOf(standing)).toReversed()) {
       const evicted = mostCrowded(
         this.#handshakes.filter((one) => one.standing === worst),
         ({ network }) => network,
@@ -197,38 +196,45 @@ export class Guard {
     const handshake = this.#end(ticket);
     if (handshake === undefined) return false;
     const { address } = handshake;
-    this.#gates.addresses.offend(this.#residents.has(address) ? trusted(address) : { address }, this.#now());
+    this.#gates.addresses.offend(this.#peersAtAddress.has(address) ? trusted(address) : { address }, this.#now());
     return true;
   }
 
   /** Decides about a connection that has proved the key of a peer. One without an IP address has no ticket. */
   prove(peer: NodeId, ticket: number | undefined): GuardRefusal | undefined {
-    const isTooOften = (): boolean => this.#gates.peerRates.admit(trusted(peer), this.#now()).kind === 'refused';
-    const refusal = this.isGreylisted(peer) ? 'greylisted' : isTooOften() ? 'flood' : undefined;
+    const refusal = this.#admitPeer(peer);
     if (ticket === undefined) return refusal;
     if (refusal !== undefined) this.fail(ticket);
     const handshake = this.#end(ticket);
     if (handshake === undefined) return refusal;
     if (handshake.standing !== 'known') this.#budgets[handshake.standing].borrow(-1);
-    this.#settle(peer, handshake.address);
+    this.#setAddress(peer, handshake.address);
     return undefined;
+  }
+
+  #admitPeer(peer: NodeId): GuardRefusal | undefined {
+    if (this.isGreylisted(peer)) return 'greylisted';
+    return this.#gates.peerRates.admit(trusted(peer), this.#now()).kind === 'refused' ? 'flood' : undefined;
   }
 
   /** Notes the IP address of a peer, from the roster or from a dial. */
   locate(peer: NodeId, address: string): void {
-    this.#settle(peer, addressPrefixOf(address));
+    this.#setAddress(peer, addressPrefixOf(address));
   }
 
-  #settle(peer: NodeId, address: string | undefined): void {
-    const before = this.#homes.get(peer);
+  #setAddress(peer: NodeId, address: string | undefined): void {
+    const before = this.#addressOfPeer.get(peer);
     if (before !== undefined) {
-      const left = this.#residents.get(before)! - 1;
-      if (left === 0) this.#residents.delete(before);
-      else this.#residents.set(before, left);
+      const left = this.#peersAtAddress.get(before)! - 1;
+      if (left === 0) this.#peersAtAddress.delete(before);
+      else this.#peersAtAddress.set(before, left);
     }
-    if (address === undefined) return void this.#homes.delete(peer);
-    this.#homes.set(peer, address);
-    this.#residents.set(address, (this.#residents.get(address) ?? 0) + 1);
+    if (address === undefined) {
+      this.#addressOfPeer.delete(peer);
+      return;
+    }
+    this.#addressOfPeer.set(peer, address);
+    this.#peersAtAddress.set(address, (this.#peersAtAddress.get(address) ?? 0) + 1);
   }
 
   /**
@@ -237,7 +243,7 @@ export class Guard {
    */
   offend(peer: NodeId): boolean {
     if (this.isGreylisted(peer) || this.#gates.peers.offend(trusted(peer), this.#now()) === undefined) return false;
-    this.#settle(peer, undefined);
+    this.#setAddress(peer, undefined);
     return true;
   }
 
@@ -245,7 +251,7 @@ export class Guard {
     return this.#gates.peers.admit(trusted(peer), this.#now()).kind === 'refused';
   }
 
-  /** It outlives connections, so that reconnecting does not reset it. */
+  /** The rate limits of a peer. They outlive its connections, so that reconnecting does not reset them. */
   allowanceOf(peer: NodeId): PeerAllowance {
     let allowance = this.#allowances.get(peer);
     if (allowance === undefined) this.#allowances.set(peer, (allowance = new PeerAllowance(this.#limits, this.#now)));
@@ -258,7 +264,7 @@ export class Guard {
       budgets: budgeted.map((standing) => this.#budgets[standing].save()),
       handshakes: [...this.#handshakes],
       tickets: this.#tickets,
-      homes: [...this.#homes],
+      homes: [...this.#addressOfPeer],
       allowances: Array.from(this.#allowances, ([peer, allowance]) => [peer, allowance.save()]),
     };
   }
@@ -269,7 +275,7 @@ export class Guard {
     for (const [index, standing] of budgeted.entries()) this.#budgets[standing].load(budgets[index]!);
     this.#handshakes = [...handshakes];
     this.#tickets = tickets;
-    for (const [peer, address] of homes) this.#settle(peer, address);
+    for (const [peer, address] of homes) this.#setAddress(peer, address);
     for (const [peer, state] of allowances) this.allowanceOf(peer).load(state);
   }
 }

@@ -1,10 +1,9 @@
 /**
- * Coverage of intent: which states, transitions and guards of each role's chart a run took, by name.
+ * Measures the coverage of charts: which states, transitions and guards of each role a run has exercised.
  *
- * A run gives one small plain value (`IntentSeen`); a `IntentTally` adds up the values of many runs, in any
- * order and in any parts, and answers with a table. Adversaries' copies are not seen: only nodes that run
- * a watched role are (authoring/actors/chart/watched.ts). How often a step took something within one run is not
- * counted, only in how many runs.
+ * A run gives one small plain value, an `IntentSeen`. An `IntentTally` adds up the values of many runs, in any order.
+ * It counts in how many runs something was taken, and not how often within a run. Only honest nodes count, because only
+ * they run a watched role (authoring/actors/chart/watched.ts).
  */
 import type { ChartPlaces } from '../authoring/actors/chart/places.ts';
 import { watchedRole, type ChartMarks, type WatchedRole } from '../authoring/actors/chart/watched.ts';
@@ -12,7 +11,7 @@ import type { RoleDefinition } from '../authoring/actors/define.ts';
 import { fromHex, toHex } from '../kernel/encoding/bytes.ts';
 import { titleOf } from '../kernel/user-code/modules.ts';
 
-/** What one run took of one role's chart: marks in the order of the chart, in hexadecimal. */
+/** What one run covered of one role's chart. The bits follow the order of the chart, and are written in hexadecimal. */
 export interface RoleSeen {
   /** One bit per transition. */
   readonly taken: string;
@@ -27,8 +26,11 @@ export interface RoleSeen {
 /** By role; roles that no honest node of the run had are left out. */
 export type IntentSeen = Readonly<Record<string, RoleSeen>>;
 
-/** Copies of the marks of a run that is not over. */
-export type SavedMarks = ReadonlyMap<ChartMarks, Pick<ChartMarks, 'taken' | 'answers' | 'starts' | 'points' | 'saves'>>;
+/** A copy of the coverage of a run that is not over, from which other runs can continue. */
+export type SavedCoverage = ReadonlyMap<
+  ChartMarks,
+  Pick<ChartMarks, 'taken' | 'answers' | 'starts' | 'points' | 'saves'>
+>;
 
 /** Watches the roles of runs that are made one after another. */
 export class IntentWatch {
@@ -41,7 +43,7 @@ export class IntentWatch {
     return watched;
   };
 
-  save(): SavedMarks {
+  save(): SavedCoverage {
     return new Map(
       Array.from(this.#watched.values(), ({ watch }) => {
         const { taken, answers, starts, points, saves } = watch;
@@ -54,7 +56,7 @@ export class IntentWatch {
   }
 
   /** Begins a run with the marks that this watch saved in another. */
-  load(saved: SavedMarks): void {
+  load(saved: SavedCoverage): void {
     for (const { watch } of this.#watched.values()) watch.clear();
     for (const [watch, { taken, answers, starts, points, saves }] of saved) {
       watch.taken.set(taken);
@@ -65,7 +67,7 @@ export class IntentWatch {
     }
   }
 
-  /** What was seen since this was asked last. */
+  /** Returns the coverage since the last call, and clears it. */
   take(): IntentSeen {
     const seen: Record<string, RoleSeen> = {};
     for (const [role, { watch }] of this.#watched) {
@@ -78,15 +80,15 @@ export class IntentWatch {
 
 function seenOf({ taken, answers, points, saves }: ChartMarks): RoleSeen {
   return {
-    taken: packed(taken, 1),
-    answers: packed(answers, 2),
+    taken: packBits(taken, 1),
+    answers: packBits(answers, 2),
     points: Object.fromEntries(points),
     saves: [...saves].sort(),
   };
 }
 
 /** Small numbers side by side, the first in the lowest bits of the first byte. */
-function packed(values: Uint8Array, bitsEach: 1 | 2): string {
+function packBits(values: Uint8Array, bitsEach: 1 | 2): string {
   const bytes = new Uint8Array(Math.ceil((values.length * bitsEach) / 8));
   for (let index = 0; index < values.length; index += 1) {
     const bit = index * bitsEach;
@@ -96,7 +98,7 @@ function packed(values: Uint8Array, bitsEach: 1 | 2): string {
 }
 
 /** One of the small numbers; 0 past the end. */
-function unpacked(bytes: Uint8Array, bitsEach: 1 | 2, index: number): number {
+function unpackBits(bytes: Uint8Array, bitsEach: 1 | 2, index: number): number {
   const bit = index * bitsEach;
   return ((bytes[bit >> 3] ?? 0) >> (bit & 7)) & (bitsEach === 1 ? 1 : 3);
 }
@@ -141,7 +143,9 @@ class RoleCounts {
     this.#places = watchedRole(role).watch.places;
     const { transitions, states } = this.#places;
     for (const name of Object.keys(role.buggifyPoints ?? {})) this.#points.set(name, { runs: 0, fired: 0 });
-    [this.#taken, this.#seenTrue, this.#seenFalse] = [zeros(transitions), zeros(transitions), zeros(transitions)];
+    this.#taken = zeros(transitions);
+    this.#seenTrue = zeros(transitions);
+    this.#seenFalse = zeros(transitions);
     this.#entered = zeros(states);
   }
 
@@ -152,10 +156,10 @@ class RoleCounts {
     this.#runs += 1;
     const entered = new Set(first);
     for (const [index, { enters }] of transitions.entries()) {
-      const answer = unpacked(answerBits, 2, index);
+      const answer = unpackBits(answerBits, 2, index);
       if ((answer & 1) !== 0) this.#seenTrue[index]! += 1;
       if ((answer & 2) !== 0) this.#seenFalse[index]! += 1;
-      if (unpacked(takenBits, 1, index) === 0) continue;
+      if (unpackBits(takenBits, 1, index) === 0) continue;
       this.#taken[index]! += 1;
       for (const state of enters) entered.add(state);
     }

@@ -28,7 +28,11 @@ const mebibytes = (bytes: number): string => `${bytes / 1_048_576} MiB`;
 const shown = (text: string, lengthMax: number): string => printable(abridged(text, lengthMax).toWellFormed());
 
 /** `problem` continues a sentence whose subject is the field. */
-export function refusalAt(path: Path, problem: string, declined: InputRefusal['declined'] = 'badInput'): InputRefusal {
+export function inputRefusalAt(
+  path: Path,
+  problem: string,
+  declined: InputRefusal['declined'] = 'badInput',
+): InputRefusal {
   const steps = path.map((step) => (typeof step === 'number' ? `[${step}]` : `.${shown(String(step), 60)}`));
   const field = steps.join('').replace(/^\./u, '');
   return { declined, field, message: `${path.length === 0 ? 'the input' : `the field "${field}"`} ${problem}` };
@@ -43,13 +47,13 @@ export function judgeInput(operations: OperationDefinitions | undefined, name: s
     const message = `there is no operation ${valueWords(name)}: the role has ${names}`;
     return { declined: 'unknownOperation', field: '', message };
   }
-  if (!isRecord(given)) return refusalAt([], `is ${valueWords(given)}: give an object with the fields`);
+  if (!isRecord(given)) return inputRefusalAt([], `is ${valueWords(given)}: give an object with the fields`);
   const { input: schema, isTyped = false } = operations[name]!;
   try {
     const fields = withDefaults(schema, given);
     return new InputWalk(isTyped).refusalOf(fields) ?? bySchema(schema, fields, isTyped);
   } catch (error) {
-    return refusalAt([], `could not be checked: ${shown(String(error), 200)}`);
+    return inputRefusalAt([], `could not be checked: ${shown(String(error), 200)}`);
   }
 }
 
@@ -67,10 +71,10 @@ function withDefaults(schema: InputSchema, given: object): Readonly<Record<strin
 const depthMaxOf = (isTyped: boolean): number => (isTyped ? limits.inputDepthMax : limits.untypedInputDepthMax);
 
 export const tooDeep = (path: Path, levels: number): InputRefusal =>
-  refusalAt(path.slice(0, 1), `nests deeper than ${levels} levels: flatten it`);
+  inputRefusalAt(path.slice(0, 1), `nests deeper than ${levels} levels: flatten it`);
 
 export const tooManyItems = (path: Path): InputRefusal =>
-  refusalAt(path.slice(0, 1), `goes past the ${grouped(limits.inputItemsMax)} values of one input`, 'tooLarge');
+  inputRefusalAt(path.slice(0, 1), `goes past the ${grouped(limits.inputItemsMax)} values of one input`, 'tooLarge');
 
 /** Finds what no message, record or state could hold, even if the schema allows it. */
 class InputWalk {
@@ -92,12 +96,12 @@ class InputWalk {
     if (typeof value === 'string') return this.#ofText(value);
     if (value instanceof Float32Array || value instanceof Float64Array) return this.#ofFloats(value);
     if (isTypedArray(value)) return this.#ofSize(value.byteLength);
-    if (typeof value === 'number') return refusalAt(this.#path, `is ${value}: give a finite number`);
+    if (typeof value === 'number') return inputRefusalAt(this.#path, `is ${value}: give a finite number`);
     if (typeof value === 'bigint') return this.#ofDigits(String(value).length);
     if (isMap(value) || isSet(value)) return this.#ofParts([...value].entries());
     if (Array.isArray(value)) return this.#ofParts(value.entries());
     if (isRecord(value)) return this.#ofParts(Object.entries(value));
-    return refusalAt(this.#path, `is ${valueWords(value)}, which cannot be stored`);
+    return inputRefusalAt(this.#path, `is ${valueWords(value)}, which cannot be stored`);
   }
 
   #ofParts(parts: Iterable<readonly [string | number, unknown]>): InputRefusal | undefined {
@@ -114,33 +118,33 @@ class InputWalk {
   #ofFloats(floats: Float32Array | Float64Array): InputRefusal | undefined {
     const index = floats.findIndex((float) => !Number.isFinite(float));
     if (index === -1) return this.#ofSize(floats.byteLength);
-    return refusalAt([...this.#path, index], `is ${floats[index]}: give a finite number`);
+    return inputRefusalAt([...this.#path, index], `is ${floats[index]}: give a finite number`);
   }
 
   #ofKey(key: string | number): InputRefusal | undefined {
-    if (key === '__proto__') return refusalAt(this.#path, 'has a name that JavaScript reserves: rename it');
+    if (key === '__proto__') return inputRefusalAt(this.#path, 'has a name that JavaScript reserves: rename it');
     return typeof key === 'string' ? this.#ofText(key) : undefined;
   }
 
   #ofDigits(digits: number): InputRefusal | undefined {
     if (digits <= limits.bigIntDigitsMax) return this.#ofSize(digits);
-    return refusalAt(this.#path, `has more than ${grouped(limits.bigIntDigitsMax)} digits`, 'tooLarge');
+    return inputRefusalAt(this.#path, `has more than ${grouped(limits.bigIntDigitsMax)} digits`, 'tooLarge');
   }
 
   #ofText(text: string): InputRefusal | undefined {
     if (text.isWellFormed()) return this.#ofSize(utf8Length(text));
-    return refusalAt(this.#path, 'holds half a surrogate pair, which has no form in UTF-8');
+    return inputRefusalAt(this.#path, 'holds half a surrogate pair, which has no form in UTF-8');
   }
 
   #ofSize(bytes: number): InputRefusal | undefined {
     const { inputValueBytesMax, inputBytesMax } = limits;
     if (bytes > inputValueBytesMax) {
       const problem = `has ${grouped(bytes)} bytes, and may have ${mebibytes(inputValueBytesMax)}: split it`;
-      return refusalAt(this.#path, problem, 'tooLarge');
+      return inputRefusalAt(this.#path, problem, 'tooLarge');
     }
     this.#bytes += bytes;
     if (this.#bytes <= inputBytesMax) return undefined;
-    return refusalAt(this.#path, `goes past the ${mebibytes(inputBytesMax)} of one input`, 'tooLarge');
+    return inputRefusalAt(this.#path, `goes past the ${mebibytes(inputBytesMax)} of one input`, 'tooLarge');
   }
 }
 
@@ -172,12 +176,18 @@ function nestsDeeper(value: unknown, levels: number): boolean {
 function whyRefused(schema: InputSchema, input: object): InputRefusal {
   const other = Object.keys(input).find((field) => !Object.hasOwn(schema.fields, field));
   if (other !== undefined) {
-    return refusalAt([other], `is unknown: the operation has ${Object.keys(schema.fields).join(', ') || 'no field'}`);
+    return inputRefusalAt(
+      [other],
+      `is unknown: the operation has ${Object.keys(schema.fields).join(', ') || 'no field'}`,
+    );
   }
   const decoded = Schema.decodeUnknownResult(Schema.toType(schema), { onExcessProperty: 'error' })(input);
   const [issue] = Result.isFailure(decoded) ? formatMisfits(decoded.failure.issue).issues : [];
-  if (issue === undefined) return refusalAt([], 'does not follow the schema');
+  if (issue === undefined) return inputRefusalAt([], 'does not follow the schema');
   const path = (issue.path ?? []).map((step) => (typeof step === 'object' ? step.key : step));
-  if (issue.message === 'Missing key') return refusalAt(path, 'is missing');
-  return refusalAt(path, `does not follow the schema: ${shown(issue.message, 200)}${jsonFormRemedy(issue.message)}`);
+  if (issue.message === 'Missing key') return inputRefusalAt(path, 'is missing');
+  return inputRefusalAt(
+    path,
+    `does not follow the schema: ${shown(issue.message, 200)}${jsonFormRemedy(issue.message)}`,
+  );
 }

@@ -1,4 +1,9 @@
-/** Private content on its way between a node's owner and its vault. The actor between them sees references. */
+/**
+ * Begins and ends operations, which are the requests of a node's owner to its actor.
+ *
+ * Private fields travel between the owner and the node's vault. The actor, and so the trace, only sees references to
+ * them.
+ */
 import { ActRefused } from '../crypto/acts.ts';
 import type { Vault } from '../crypto/vault.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
@@ -58,7 +63,7 @@ export function endOperation(vault: Vault | undefined, command: AnswerCommand | 
   const outcome =
     command.type === 'decline'
       ? { declined: command.reason, ...(command.message !== undefined && { message: command.message }) }
-      : { result: revealed(vault, command.result, command.reveals) };
+      : { result: revealPrivateContent(vault, command.result, command.reveals) };
   vault?.transact((context) => {
     for (const handle of context.list(prefixOf(command.id))) {
       if (vault.keepOf(handle) === 'memory') context.forget(handle);
@@ -70,11 +75,13 @@ export function endOperation(vault: Vault | undefined, command: AnswerCommand | 
 export const shownResult = (command: AnswerCommand | DeclineCommand): Value | undefined =>
   command.type === 'answer' ? command.result : undefined;
 
-function revealed(vault: Vault | undefined, value: Value, handles: AnswerCommand['reveals']): Value {
+function revealPrivateContent(vault: Vault | undefined, value: Value, handles: AnswerCommand['reveals']): Value {
   // Without a vault, a value that looks like a reference is a user's data.
   if (vault === undefined) return value;
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
-  if (Array.isArray(value)) return value.map((item) => revealed(vault, item, handles));
+  if (Array.isArray(value)) return value.map((item) => revealPrivateContent(vault, item, handles));
   if (isPrivateRef(value) && handles?.includes(value.private) !== false) return vault.get(value.private) ?? null;
-  return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, revealed(vault, part, handles)]));
+  return Object.fromEntries(
+    Object.entries(value).map(([key, part]) => [key, revealPrivateContent(vault, part, handles)]),
+  );
 }

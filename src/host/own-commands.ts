@@ -1,4 +1,6 @@
-/** The commands of a user's role: copies of their data, and messages about what is wrong in them. */
+/**
+ * Checks the commands of a user's role, explains mistakes in them, and copies their data, which the role might change.
+ */
 import * as Schema from 'effect/Schema';
 import * as SchemaAST from 'effect/SchemaAST';
 import type { RoleDefinition } from '../authoring/actors/define.ts';
@@ -13,10 +15,10 @@ import { fromPlain } from '../kernel/values/rich-values.ts';
 import type { StepCommand } from './stepper/stepper.ts';
 
 /**
- * The same commands with data that the role cannot change any more. Warns of fields that no schema declares.
- * `isTrusted` leaves messages and saves as they are.
+ * Returns the commands with data that the role cannot change any more, and warns of fields that no schema declares.
+ * With `isTrusted`, messages and saves are not copied.
  */
-export function ownCommands(
+export function isolateCommands(
   role: RoleDefinition,
   commands: readonly StepCommand[],
   isTrusted = false,
@@ -26,24 +28,24 @@ export function ownCommands(
   return commands.map((command) => {
     if (command.type === 'arm' || command.type === 'cancel' || command.type === 'vault') return command;
     if (isTrusted && (command.type === 'send' || command.type === 'save')) return command;
-    if (command.type === 'save') return ownSave(command);
+    if (command.type === 'save') return isolateSave(command);
     if (command.type === 'record') warnOfUndeclared(role, 'observation', command.kind, fromPlain(command.data));
     if (command.type !== 'send') return copyOf(command);
     if (sent?.original !== command.message) {
-      sent = { original: command.message, copy: ownMessage(role, command.message) };
+      sent = { original: command.message, copy: isolateMessage(role, command.message) };
     }
     return sent.copy === sent.original ? command : { ...command, message: sent.copy };
   });
 }
 
 /** Each receiver still gets a copy, so that `===` finds no object that has crossed the network, as in a live run. */
-function ownMessage(role: RoleDefinition, message: Message): Message {
+function isolateMessage(role: RoleDefinition, message: Message): Message {
   const needsCopy = !isConstant(message);
   warnOfUndeclared(role, 'message', message.kind, needsCopy ? fromPlain(message) : message);
   return needsCopy ? copyOf(message) : message;
 }
 
-function ownSave(save: SaveCommand): SaveCommand {
+function isolateSave(save: SaveCommand): SaveCommand {
   if (!savesConstants(save)) return copyOf(save);
   const own = { ...save };
   if (own.changes !== undefined) own.changes = own.changes.map(([key, value]) => [key, value]);
@@ -194,7 +196,7 @@ function fits(schema: SchemaAST.AST, value: unknown): boolean {
 
 /** What is wrong in commands that could not be carried out; undefined if the cause lies elsewhere. */
 export function mistakeInCommands(node: NodeId, commands: readonly StepCommand[]): UserMistake | undefined {
-  const mistake = commands.map(mistakeIn).find((words) => words !== undefined);
+  const mistake = commands.map(mistakeIn).find((text) => text !== undefined);
   return mistake === undefined ? undefined : new UserMistake(`${mistake} (node ${node})`, { node });
 }
 
@@ -207,7 +209,7 @@ function mistakeIn(command: StepCommand | undefined): string | undefined {
     case 'save':
       return changesOf(command)
         .map(([key, value]) => unencodableIn(value, key))
-        .find((words) => words !== undefined);
+        .find((text) => text !== undefined);
     case 'compute':
       return unencodableIn(command.input, command.task);
     case 'reject':

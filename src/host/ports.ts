@@ -1,6 +1,6 @@
 /**
- * What a host asks of its world. Simulator and live worlds implement the same ports; an actor never
- * sees them.
+ * The ports: the interfaces through which a hosted node reaches its world's network, timers, disk and processors. The
+ * simulator and live nodes implement the same ports. An actor never sees them.
  */
 import type { Vault } from '../crypto/vault.ts';
 import type { Value } from '../kernel/codec.ts';
@@ -14,7 +14,7 @@ import type { StepCommand } from './stepper/stepper.ts';
 import type { Timer } from './timers.ts';
 
 /** A node of a world that has all its nodes in one process. */
-export interface Peer {
+export interface LocalPeer {
   /** Its place among the nodes, in id order. */
   readonly index: number;
   readonly vocabulary: Vocabulary;
@@ -23,7 +23,7 @@ export interface Peer {
 /** Carries frames. A frame that the transport will not take comes back as `sendRefused`. */
 export interface TransportPort {
   /** Asked once for each receiver and kind; undefined where there is no such node. */
-  peerOf?(node: NodeId): Peer | undefined;
+  peerOf?(node: NodeId): LocalPeer | undefined;
   send(frame: Frame): void;
   /** Tells the sending actor, as an input of its own, why its frame was not taken. */
   refuse(frame: Frame, reason: string): void;
@@ -36,7 +36,7 @@ export interface TimerPort {
   cancel(node: NodeId, id: string): void;
 }
 
-/** Keeps keyed records; acknowledges in order. */
+/** Stores records by key, and acknowledges saves in order. */
 export interface StorePort {
   save(node: NodeId, command: SaveCommand): void;
 }
@@ -48,16 +48,20 @@ export interface ComputePort {
   clear?(node: NodeId): void;
 }
 
-/** Receives the nodes' observations. */
+/** Is told of every input, command and observation, to write the trace and to judge the run. */
 export interface ObserverPort {
   /** Returns false when the observation triggered a fault that stopped this very node. */
   record(node: NodeId, command: RecordCommand): boolean;
   reject(node: NodeId, command: RejectCommand): void;
-  /** An adversary lied; `wrapping` is the id of what made it one. */
+  /**
+   * An adversary has deviated from its role. `wrapping` is the id of the scenario's entry that made it an adversary.
+   */
   acted(node: NodeId, wrapping: string, what: string): void;
-  /** Each input as it is given to the actor; `bytes` are those of a message, if it is one. */
+  /**
+   * Records an input before the actor gets it, and returns its number in the trace. `bytes` encode its message, if any.
+   */
   input(node: NodeId, input: Input, bytes: Uint8Array | undefined): number;
-  /** Each command except `record`, as it leaves; `frame` is that of a send. */
+  /** Records a command before it is carried out. `generation` belongs to an `arm`, and `frame` to a `send`. */
   command(node: NodeId, command: StepCommand, generation: number, frame: Frame | undefined): void;
 }
 
@@ -81,7 +85,7 @@ export interface HostPorts {
   readonly observer: ObserverPort;
   readonly blobs: BlobPort;
   readonly signer: SignerPort;
-  /** Absent if the role has none, and in a fold, where the vault's answers are among the recorded inputs. */
+  /** Absent if the role has no vault, and in the replay of a journal, whose inputs include the vault's answers. */
   readonly vault?: Vault | undefined;
   /** Receives the outcomes of operations. `shown` is a result with its references to private content. */
   readonly owner?: { answered(id: string, outcome: OperationOutcome, shown?: Value): void };

@@ -1,16 +1,16 @@
 /**
- * Steps an input twice and compares: an actor is a fold, so both answers must be the same.
+ * Checks that an actor is a pure function, by taking each step twice and comparing the results.
  *
- * A counter outside the snapshot, a cache that shows, a context that was changed in place: no
- * tripwire detects them, and all of them make runs differ. This check finds them at the first step
- * that they touch, for twice the price; `--twice` and `run --pure` switch it on.
+ * A counter outside the snapshot, a cache that affects results and a context that is changed in place all make runs
+ * differ, and no tripwire detects them. This check finds them at the first step that they affect, and doubles the cost
+ * of steps. `--twice` and `run --pure` switch it on.
  */
 import type { RoleDefinition } from '../authoring/actors/define.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import { encode, type Value, type ValueMap } from '../kernel/codec.ts';
 import { equalBytes } from '../kernel/encoding/bytes.ts';
 import { withJournalDigest } from '../kernel/user-code/program-chart.ts';
-import { valuesOf, type Actor, type ActorState, type ActorStep } from './actor.ts';
+import { memoryOfActor, type Actor, type ActorState, type ActorStep } from './actor.ts';
 
 /** The node that takes the step, for error messages. */
 export interface PuritySubject {
@@ -21,7 +21,7 @@ export interface PuritySubject {
 }
 
 function comparable({ actor, role }: PuritySubject, state: ActorState): Value {
-  return role.isProgram === true ? withJournalDigest(valuesOf(state)[0] as ValueMap) : actor.persist(state);
+  return role.isProgram === true ? withJournalDigest(memoryOfActor(state)[0] as ValueMap) : actor.persist(state);
 }
 
 function fingerprint(subject: PuritySubject, { state, commands }: ActorStep): Uint8Array {

@@ -4,15 +4,21 @@ import { bytesToSign, isSignatureText } from '../authoring/protocols/signed-fram
 import { ActRefused } from '../crypto/acts.ts';
 import { tagBytes } from '../crypto/primitives.ts';
 import type { ValueMap } from '../kernel/codec.ts';
-import type { Message } from '../kernel/contract.ts';
+import type { InputEvent, Message } from '../kernel/contract.ts';
 import { fromHex } from '../kernel/encoding/bytes.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { forEachBlobRef, namesBlobs } from '../kernel/storage/blobs.ts';
 import type { SealedMessage } from '../kernel/vault.ts';
 import { isAsSigned, openedEvent, Vocabulary, type BlobBounds, type Frame, type ReceivedFrame } from './frames.ts';
-import type { Opened } from './node-types.ts';
 import type { HostPorts } from './ports.ts';
-import { isSealedMessage, openMessage } from './sealing.ts';
+import { isSealedMessage, openMessage, type CheckOpened } from './sealing.ts';
+
+/** An opened frame: the event of its message with that message's bytes, or the event `openFailed` with its reason. */
+export interface OpenedFrame {
+  readonly event: InputEvent;
+  readonly bytes?: Uint8Array;
+  readonly refusal?: string;
+}
 
 /** What these checks need of a node. */
 interface Receiver {
@@ -36,7 +42,7 @@ export function refusalOfFrame(node: Receiver, ports: HostPorts, frame: Received
   if (node.vocabulary.isSigned(message.kind) !== hasSignature) return 'badSignature';
   if (node.vocabulary.hasWrongSize(message, node.config)) return 'wrongSize';
   if (frame.isData === true) return node.vocabulary.mayBeData(message.kind) ? undefined : 'malformed';
-  return namesBlobs(message) && !blobsIn(ports, message).areThere ? 'missingBlob' : undefined;
+  return namesBlobs(message) && !surveyBlobs(ports, message).areThere ? 'missingBlob' : undefined;
 }
 
 /** Opens a sealed message, and checks what was inside. */
@@ -46,25 +52,22 @@ export function openSealed(
   from: NodeId,
   sealed: SealedMessage,
   sent: Frame['plain'],
-): Opened {
+): OpenedFrame {
+  const check: CheckOpened = (message, blobs) => {
+    const { kind } = message;
+    const refusal = node.vocabulary.refusalOf(kind, message);
+    if (refusal !== undefined) return refusal;
+    if (node.vocabulary.isSigned(kind)) return 'badSignature';
+    if (blobs.length === 0) return undefined;
+
+    if (node.vocabulary.hasWrongSize(message, node.config)) return 'wrongSize';
+    const { blobsMax, bytesMax } = node.blobsOf(kind);
+    if (blobs.length > blobsMax || blobs.some(({ bytes }) => bytes > bytesMax)) return 'tooLarge';
+    return surveyBlobs(ports, sealed).areThere ? undefined : 'missingBlob';
+  };
+
   try {
-    const plain = openMessage(
-      ports.vault!,
-      from,
-      sealed,
-      (message, blobs) => {
-        const { kind } = message;
-        const refusal =
-          node.vocabulary.refusalOf(kind, message) ?? (node.vocabulary.isSigned(kind) ? 'badSignature' : undefined);
-        if (refusal !== undefined || blobs.length === 0) return refusal;
-        if (node.vocabulary.hasWrongSize(message, node.config)) return 'wrongSize';
-        const { blobsMax, bytesMax } = node.blobsOf(kind);
-        if (blobs.length > blobsMax || blobs.some(({ bytes }) => bytes > bytesMax)) return 'tooLarge';
-        return blobsIn(ports, sealed).areThere ? undefined : 'missingBlob';
-      },
-      node.vocabulary,
-      sent,
-    );
+    const plain = openMessage(ports.vault!, from, sealed, check, node.vocabulary, sent);
     return { event: openedEvent(from, plain), bytes: plain.bytes };
   } catch (error) {
     if (!(error instanceof ActRefused)) throw error;
@@ -76,7 +79,7 @@ export function openSealed(
 }
 
 /** The size of the blobs that a message names, and whether the node has them all. */
-export function blobsIn(ports: HostPorts, message: Message): { blobBytes: number; areThere: boolean } {
+export function surveyBlobs(ports: HostPorts, message: Message): { blobBytes: number; areThere: boolean } {
   const found = { blobBytes: 0, areThere: true };
   forEachBlobRef(message, (ref) => {
     found.blobBytes += ref.bytes;

@@ -1,9 +1,9 @@
 /**
- * One step of one actor: the only way to a chart.
+ * Takes one step of a role's state machine, its chart. No other file outside stepper/ runs a chart.
  *
- * A step is taken by one of two steppers (stepper/stepper.ts); this file has what holds under both:
- * the name of the stepped node, tripwires, the words of errors, and what the role's chart and
- * context have agreed on.
+ * Either of two steppers does the work (stepper/stepper.ts). This file adds what both need: it arms the tripwires
+ * against ambient time and randomness, names the node in errors, and checks the role's agreements, which are invariants
+ * between the chart's states and its context.
  */
 import type { AnyStateMachine } from 'xstate';
 import type { ChartMarks, WatchedRole } from '../authoring/actors/chart/watched.ts';
@@ -17,70 +17,73 @@ import { listenToBuggify } from '../kernel/node/buggify.ts';
 import { refuseStrayViolation } from '../kernel/properties.ts';
 import { asyncMistake, isChangeOfFrozen, isObject, isPromise } from '../kernel/user-code/user-calls.ts';
 import { copyOf } from '../kernel/values/plain-values.ts';
+import { locateThrown, describeThrown, type StackFilter } from './describe-thrown.ts';
 import { CompiledStepper } from './stepper/compiled.ts';
-import type { Configuration } from './stepper/configuration.ts';
+import type { StateConfiguration } from './stepper/configuration.ts';
 import { StepOutput } from './stepper/output.ts';
-import type { Progress } from './stepper/progress.ts';
+import type { StepProgress } from './stepper/progress.ts';
 import { scopeOf } from './stepper/reference.ts';
 import type { Snapshot, StampedEvent, StepCommand, Stepper, StepperName } from './stepper/stepper.ts';
 import { Steppers } from './stepper/steppers.ts';
-import { placeOfThrown, wordsOfThrown, type FrameChoice } from './thrown-words.ts';
-import { armTripwires, disarmTripwires, guarded, type StepSubject } from './tripwires.ts';
+import { armTripwires, disarmTripwires, runWithTripwires, type StepSubject } from './tripwires.ts';
 
-export interface StepResult {
+/** The chart's snapshot after a step, and the commands that the step has issued. */
+export interface ChartStepResult {
   readonly snapshot: Snapshot;
   readonly commands: readonly StepCommand[];
 }
 
+// Steps are synchronous and never nested, so all of them share these objects.
 const output = new StepOutput();
 const steppers = new Steppers(output);
 
-let chosen: StepperName = 'compiled';
+let chosenStepper: StepperName = 'compiled';
 
 /** Selects the stepper of this process. The choice does not affect results. */
 export function useStepper(name: StepperName): void {
-  chosen = name;
+  chosenStepper = name;
 }
 
 listenToBuggify((point, fires) => output.passed(point, fires));
 
-/** Sets the bound on microsteps, past which a cycle of `always` ends. */
+/** Limits the microsteps of one step, so that a cycle of `always` transitions ends with an error. */
 export function prepareMachine(machine: AnyStateMachine): void {
   (machine.options as { maxIterations?: number }).maxIterations = limits.microstepsPerStepMax;
 }
 
-/** Why a role is stepped by the reference although its chart was to be compiled, as the end of a sentence. */
+/** Why a role's chart cannot be compiled, as the end of a sentence; undefined if it can. */
 export function reasonForReference({ machine }: RoleDefinition): string | undefined {
   return steppers.of(machine, 'compiled').reason;
 }
 
+/** The node, role and event of the step that is under way, for error messages. */
 const subject: StepSubject = { node: '', role: '', event: '' };
 
-/** This module's path as stacks have it; a bundle without an address of its own has none. */
+/** This module's path as it appears in stack traces. It is empty in a bundle that has no URL. */
 const ownPath = (import.meta.url ?? '').replace(/^file:\/\//u, '');
 /** The folder of Orrery's sources, whose frames say nothing about the error of a user's role. */
 const ownFolder = ownPath.replace(/host\/[^/]*$/u, '');
 
-/** A role's own lines: those above the step that are neither of Orrery nor of a package. */
-const linesOfRole: FrameChoice = {
+/** Selects the stack frames of a user's role: those above the step that belong neither to Orrery nor to a package. */
+const framesOfRole: StackFilter = {
   admits: (file) => (ownFolder === '' || !file.includes(ownFolder)) && !file.includes('/node_modules/'),
   until: ownPath,
 };
 
 /**
- * An error that a step throws names the node that was stepped. An error of the role's own says its kind, its message
- * and the role's first line on the stack; the error itself is the cause.
+ * Returns the error of a step with the node, role and event added. If the role's code threw it, the message also has
+ * the error's name and the role's first line on the stack. The original error becomes the cause.
  */
-function named(error: unknown): unknown {
-  const violation = error instanceof InvariantViolation;
-  if (violation && 'node' in error.context) return error;
+function attributeToNode(error: unknown): unknown {
+  const isViolation = error instanceof InvariantViolation;
+  if (isViolation && 'node' in error.context) return error;
   const { node, role, event } = subject;
   const isUnexplained = isChangeOfFrozen(error) && !error.message.includes('in place');
   const advice = isUnexplained ? 'a step changed its context or event in place: return new values; ' : '';
-  const words = violation ? error.message : `${advice}${wordsOfThrown(error)}`;
-  const place = violation ? '' : placeOfThrown(error, linesOfRole);
+  const description = isViolation ? error.message : `${advice}${describeThrown(error)}`;
+  const place = isViolation ? '' : locateThrown(error, framesOfRole);
   const context = { node, role, event };
-  return new InvariantViolation(`${words} (node ${node}, role ${role}, event ${event})${place}`, context, {
+  return new InvariantViolation(`${description} (node ${node}, role ${role}, event ${event})${place}`, context, {
     cause: error,
   });
 }
@@ -90,69 +93,71 @@ function checkAgreements(agreements: readonly ChartAgreement[], states: unknown,
     const { name, holds } = agreements[index]!;
     const answer = holds(states as ChartStates, context as never);
     if (answer === true) continue;
-    if (isPromise(answer)) throw named(asyncMistake(`the agreement "${name}"`));
+    if (isPromise(answer)) throw attributeToNode(asyncMistake(`the agreement "${name}"`));
     if (!answer) {
-      throw named(new InvariantViolation(`"${name}" does not hold after the step`));
+      throw attributeToNode(new InvariantViolation(`"${name}" does not hold after the step`));
     }
   }
   try {
     refuseStrayViolation('an agreement', 'return false');
   } catch (error) {
-    throw named(error);
+    throw attributeToNode(error);
   }
 }
 
-/** The path to an async function in a chart. xstate takes its promise for true, or for an empty context. */
-function asyncPartOf(part: unknown, seen: Set<unknown>): string[] | undefined {
+/**
+ * The path to an async function in a chart. xstate would silently take its promise for true, or for an empty context.
+ */
+function findAsyncPart(part: unknown, seen: Set<unknown>): string[] | undefined {
   if (typeof part === 'function' && part.constructor.name === 'AsyncFunction') return [];
   if ((typeof part !== 'function' && !isObject(part)) || ArrayBuffer.isView(part) || seen.has(part)) return undefined;
   seen.add(part);
   for (const [key, inner] of Object.entries(part)) {
-    const path = key === 'meta' || key === 'invoke' ? undefined : asyncPartOf(inner, seen);
+    const path = key === 'meta' || key === 'invoke' ? undefined : findAsyncPart(inner, seen);
     if (path !== undefined) return [key, ...path];
   }
   return undefined;
 }
 
-let stopping = false;
+let stopsAtNextStep = false;
 
 /** Stops a debugger, where one is attached, at the beginning of the next step. */
 export function stopAtNextStep(): void {
-  stopping = true;
+  stopsAtNextStep = true;
 }
 
-/** Its parameters are what the user sees in the debugger; they are returned so that the engine keeps them. */
+/** Stops the debugger. The user inspects the parameters there, so they are returned, or V8 would optimize them away. */
 function stopBefore(
   role: RoleDefinition,
   node: string,
   snapshot: Snapshot | undefined,
   event: StampedEvent | StartInput,
 ): unknown {
-  stopping = false;
+  stopsAtNextStep = false;
   if (role.stopInside !== undefined) return role.stopInside(node);
   debugger; // `replay --break-at` stops here: step out, and then into the role's chart.
   return [role, node, snapshot, event];
 }
 
 /**
- * Where a compiled chart is, which `RoleSteps.advance` changes in place. It stands for a snapshot, whose fifteen fields
- * each step would otherwise allocate. The ring takes 0.94 of the time.
+ * The active states and the context of a compiled chart, which `RoleSteps.advance` changes in place. This replaces a
+ * snapshot, whose fifteen fields each step would allocate, and saves 6 % of the time of the ring benchmark.
  */
 export interface ChartPosition {
-  configuration: Configuration | undefined;
+  configuration: StateConfiguration | undefined;
   context: object | undefined;
 }
 
-/** The steps of one role, with what each of them needs of its definition. All nodes of the role share it. */
+/** Steps the chart of one role. All nodes of the role share this object, which holds no state of theirs. */
 export class RoleSteps {
-  static readonly #made = new WeakMap<RoleDefinition, RoleSteps>();
+  static readonly #byRole = new WeakMap<RoleDefinition, RoleSteps>();
   readonly #role: RoleDefinition;
   readonly #name: string;
   readonly #machine: AnyStateMachine;
   readonly #watch: ChartMarks | undefined;
   readonly #agreements: readonly ChartAgreement[] | undefined;
   readonly #asyncPart: string | undefined;
-  #chosen: StepperName | undefined;
+  #stepperName: StepperName | undefined;
   #stepper: Stepper | undefined;
   #compiled: CompiledStepper | undefined;
 
@@ -162,24 +167,26 @@ export class RoleSteps {
     this.#machine = role.machine;
     this.#watch = (role as Partial<WatchedRole>).watch;
     this.#agreements = role.agreements;
-    const {
-      config,
-      implementations: { guards, delays, actions },
-    } = role.machine;
-    this.#asyncPart = asyncPartOf({ ...config, guards, delays, actions }, new Set())?.join('.');
+    const { config, implementations } = role.machine;
+    const { guards, delays, actions } = implementations;
+    this.#asyncPart = findAsyncPart({ ...config, guards, delays, actions }, new Set())?.join('.');
   }
 
   static of(role: RoleDefinition): RoleSteps {
-    let steps = RoleSteps.#made.get(role);
-    if (steps === undefined) RoleSteps.#made.set(role, (steps = new RoleSteps(role)));
+    let steps = RoleSteps.#byRole.get(role);
+    if (steps === undefined) {
+      steps = new RoleSteps(role);
+      RoleSteps.#byRole.set(role, steps);
+    }
     return steps;
   }
 
-  start(input: StartInput): StepResult {
-    this.#begin(input.self, 'start');
-    if (stopping) stopBefore(this.#role, input.self, undefined, input);
+  /** Takes the first step of an incarnation, into the initial states. */
+  start(input: StartInput): ChartStepResult {
+    this.#beginStep(input.self, 'start');
+    if (stopsAtNextStep) stopBefore(this.#role, input.self, undefined, input);
     this.#watch?.started();
-    const { snapshot, commands } = this.#take((stepper) => {
+    const { snapshot, commands } = this.#runStepper((stepper) => {
       if (this.#asyncPart !== undefined) throw asyncMistake(`\`${this.#asyncPart}\` of the chart`);
       return stepper.start(input);
     });
@@ -188,23 +195,24 @@ export class RoleSteps {
     return { snapshot: isShared ? { ...snapshot, context: copyOf(snapshot.context) } : snapshot, commands };
   }
 
-  step(node: string, snapshot: Snapshot, event: StampedEvent): StepResult {
-    this.#begin(node, event.type);
-    if (stopping) stopBefore(this.#role, node, snapshot, event);
+  /** Takes one step. A chart that has reached its final state ignores the event. */
+  step(node: string, snapshot: Snapshot, event: StampedEvent): ChartStepResult {
+    this.#beginStep(node, event.type);
+    if (stopsAtNextStep) stopBefore(this.#role, node, snapshot, event);
     return snapshot.status === 'active'
-      ? this.#take((stepper) => stepper.step(snapshot, event))
+      ? this.#runStepper((stepper) => stepper.step(snapshot, event))
       : { snapshot, commands: [] };
   }
 
   /** The compiled stepper, if that is the one in use and no debugger waits. */
   get compiled(): CompiledStepper | undefined {
-    return this.#chosen === chosen && !stopping ? this.#compiled : undefined;
+    return this.#stepperName === chosenStepper && !stopsAtNextStep ? this.#compiled : undefined;
   }
 
-  /** `step` by the `compiled` stepper, from an active position. `type` is the event's. */
+  /** Like `step`, but with the `compiled` stepper, and in place. The position must be active. `type` is the event's. */
   advance(node: string, position: ChartPosition, event: StampedEvent, type: string): readonly StepCommand[] {
-    this.#begin(node, type);
-    let progress: Progress;
+    this.#beginStep(node, type);
+    let progress: StepProgress;
     try {
       armTripwires(subject);
       try {
@@ -213,36 +221,35 @@ export class RoleSteps {
         disarmTripwires();
       }
     } catch (error) {
-      throw named(error);
+      throw attributeToNode(error);
     }
-    const {
-      configuration,
-      given: { context },
-    } = progress;
+
+    const { configuration } = progress;
+    const { context } = progress.given;
     if (this.#agreements !== undefined) checkAgreements(this.#agreements, configuration.states.value, context);
     position.configuration = configuration;
     position.context = context;
     return output.take();
   }
 
-  #begin(node: string, event: string): void {
+  #beginStep(node: string, event: string): void {
     subject.node = node;
     subject.role = this.#name;
     subject.event = event;
     output.begin(this.#watch);
   }
 
-  #take(take: (stepper: Stepper) => Snapshot): StepResult {
-    if (this.#chosen !== chosen) {
-      this.#stepper = steppers.of(this.#machine, chosen).stepper;
+  #runStepper(take: (stepper: Stepper) => Snapshot): ChartStepResult {
+    if (this.#stepperName !== chosenStepper) {
+      this.#stepper = steppers.of(this.#machine, chosenStepper).stepper;
       this.#compiled = this.#stepper instanceof CompiledStepper ? this.#stepper : undefined;
-      this.#chosen = chosen;
+      this.#stepperName = chosenStepper;
     }
     let snapshot: Snapshot;
     try {
-      snapshot = guarded(subject, () => take(this.#stepper!));
+      snapshot = runWithTripwires(subject, () => take(this.#stepper!));
     } catch (error) {
-      throw named(error);
+      throw attributeToNode(error);
     }
     if (this.#agreements !== undefined) checkAgreements(this.#agreements, snapshot.value, snapshot.context);
     return { snapshot, commands: output.take() };
@@ -250,16 +257,18 @@ export class RoleSteps {
 }
 
 /** The first step of an incarnation: enters the initial states. */
-export function startStep(role: RoleDefinition, input: StartInput): StepResult {
+export function startStep(role: RoleDefinition, input: StartInput): ChartStepResult {
   return RoleSteps.of(role).start(input);
 }
 
-/** Folds one input. An event that the chart does not await gives the same snapshot and no command. */
-export function step(role: RoleDefinition, node: string, snapshot: Snapshot, input: Input): StepResult {
+/** Takes the step for one input. An event that the chart does not await gives the same snapshot and no command. */
+export function step(role: RoleDefinition, node: string, snapshot: Snapshot, input: Input): ChartStepResult {
   return stepStamped(role, node, snapshot, stampedEvent(input));
 }
 
-/** An input as one object, as charts see it. Most are messages, which need no copy of unknown fields. */
+/**
+ * Merges an input's event and stamp into the one object that a chart gets. Messages have known fields, and go faster.
+ */
 export function stampedEvent({ event, at, mono, dice }: Input): StampedEvent {
   const { type, message } = event;
   if (message === undefined) {
@@ -277,8 +286,15 @@ export function stampedEvent({ event, at, mono, dice }: Input): StampedEvent {
   return stamped as StampedEvent;
 }
 
-/** Folds one event under its stamp; that of a checker has clocks that throw when they are read. */
-export function stepStamped(role: RoleDefinition, node: string, snapshot: Snapshot, event: StampedEvent): StepResult {
+/**
+ * Like `step`, for an event that has its stamp already. The model checker's stamps throw when their clocks are read.
+ */
+export function stepStamped(
+  role: RoleDefinition,
+  node: string,
+  snapshot: Snapshot,
+  event: StampedEvent,
+): ChartStepResult {
   return RoleSteps.of(role).step(node, snapshot, event);
 }
 
@@ -297,10 +313,10 @@ export function persistSnapshot(role: RoleDefinition, snapshot: Snapshot): Value
   return plain;
 }
 
-/** Many worlds may begin with one saved value, and snapshots never change. */
+/** Caches `reviveSnapshot`, because many runs may begin with one saved value, and snapshots never change. */
 const revived = new WeakMap<object, Snapshot>();
 
-/** The snapshot of a persisted value; its next steps are those of the original. */
+/** The inverse of `persistSnapshot`. The result takes the same steps as the original. */
 export function reviveSnapshot({ machine }: RoleDefinition, persisted: Value): Snapshot {
   const known = revived.get(persisted as object);
   if (known?.machine === machine) return known;

@@ -1,7 +1,7 @@
 /**
- * The port that runs tasks for a world: in threads, in the loop's own thread, or from a cache before either.
+ * The interface through which a world runs tasks: on other threads, on its own thread, or from a cache.
  *
- * An answer is a pure function of the task and its input, so it does not show where and when it was computed.
+ * A task's answer is a pure function of its input, so a run does not depend on where and when it was computed.
  */
 import type { Value } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
@@ -12,7 +12,7 @@ import { titleOf } from '../kernel/user-code/modules.ts';
 export type TaskAnswer = { readonly result: Value } | { readonly refused: string };
 
 /** One task under way somewhere. */
-export interface Job {
+export interface TaskJob {
   /** The answer once it is there. Large results are in the world's blob store by then. */
   answer(): TaskAnswer | undefined;
   /** Resolves when `answer` has one, or rejects when the pool has failed. */
@@ -20,7 +20,7 @@ export interface Job {
 }
 
 /** The node that asks for tasks. It is one object from a start or an erasure until the next. */
-export interface Caller {
+export interface TaskCaller {
   readonly node: NodeId;
   /** How often a stop or an erasure has cleared the variables of the node's program. */
   readonly clears: number;
@@ -30,15 +30,15 @@ export interface Caller {
 
 /** Runs tasks: in threads, in this thread, or from a cache. */
 export interface TaskRunner {
-  begin(task: TaskDefinition, input: Value, caller?: Caller): Job;
+  begin(task: TaskDefinition, input: Value, caller?: TaskCaller): TaskJob;
   /** After an erasure at a live node: ends the processes of its program, also those of earlier incarnations. */
   clear?(): void;
 }
 
-/** Where tasks are listed by name: one that nodes of a role alone know by this name. */
+/** The key of a task that only one role knows by this name, in the table of all tasks. */
 export const taskNameOf = (role: string, name: string): string => `${role} ${name}`;
 
-/** The task that a node means by a name: that of its role, where roles or versions mean different ones by it. */
+/** Looks up the task that a node asks for. A task of its own role and version hides a general one of the same name. */
 export function taskAskedFor(
   tasks: ReadonlyMap<string, TaskDefinition>,
   node: NodeId,

@@ -25,7 +25,7 @@ interface Entry {
   generation: number;
   /** Undefined while none is armed. */
   timer: Timer | undefined;
-  /** Which arming of the node it was. */
+  /** The timer's position in the order of arming. */
   place: number;
 }
 
@@ -51,7 +51,12 @@ export class TimerTable {
 
   /** A timer that replaces another one keeps its place. */
   #set(entry: Entry, timer: Timer): void {
-    if (isComputedTimer(timer)) return void (this.#computed ??= new Map()).set(timer.id, timer);
+    if (isComputedTimer(timer)) {
+      this.#computed ??= new Map();
+      this.#computed.set(timer.id, timer);
+      return;
+    }
+
     if (entry.timer === undefined) {
       this.#armings += 1;
       this.#armedCount += 1;

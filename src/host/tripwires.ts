@@ -8,7 +8,7 @@
  */
 import { InvariantViolation } from '../kernel/assert.ts';
 import { forgetStrayViolation, refuseStrayViolation } from '../kernel/properties.ts';
-import { ambientWires, placeAdvice, timeAdvice, type Wire } from './ambient.ts';
+import { listAmbientApis, placeAdvice, timeAdvice, type AmbientApi } from './ambient.ts';
 
 /** The node being stepped. */
 export interface StepSubject {
@@ -21,7 +21,7 @@ let subject: StepSubject | undefined;
 let tripped: InvariantViolation | undefined;
 let installed = false;
 /** Functions that already have a tripwire. */
-const wired = new WeakSet<object>();
+const wrapped = new WeakSet<object>();
 
 function trip(api: string, advice: string): void {
   if (subject === undefined) return;
@@ -38,8 +38,8 @@ function trip(api: string, advice: string): void {
 type AnyFunction = (this: unknown, ...parameters: unknown[]) => unknown;
 
 /** A wrapper that checks the tripwire first; a proxy, so that the function keeps its properties. */
-function wiredFunction(original: AnyFunction, { api, advice }: Wire): AnyFunction {
-  if (wired.has(original)) return original;
+function wrapWithTripwire(original: AnyFunction, { api, advice }: AmbientApi): AnyFunction {
+  if (wrapped.has(original)) return original;
   const proxy: AnyFunction = new Proxy(original, {
     apply(target, self, parameters) {
       trip(api, advice);
@@ -50,29 +50,32 @@ function wiredFunction(original: AnyFunction, { api, advice }: Wire): AnyFunctio
       return Reflect.construct(target, parameters, newTarget === proxy ? target : newTarget) as object;
     },
   });
-  wired.add(proxy);
+  wrapped.add(proxy);
   return proxy;
 }
 
 /** Installs one tripwire; does nothing if the function is missing or cannot be replaced. */
-function lay(wire: Wire): void {
-  let owner: object | null = wire.owner;
-  while (owner !== null && !Object.hasOwn(owner, wire.name)) owner = Reflect.getPrototypeOf(owner);
+function installTripwire(ambient: AmbientApi): void {
+  let owner: object | null = ambient.owner;
+  while (owner !== null && !Object.hasOwn(owner, ambient.name)) owner = Reflect.getPrototypeOf(owner);
   if (owner === null) return;
-  const descriptor = Reflect.getOwnPropertyDescriptor(owner, wire.name)!;
+  const descriptor = Reflect.getOwnPropertyDescriptor(owner, ambient.name)!;
   if (descriptor.configurable !== true) return;
   if (descriptor.get !== undefined) {
-    Object.defineProperty(owner, wire.name, { ...descriptor, get: wiredFunction(descriptor.get as AnyFunction, wire) });
+    Object.defineProperty(owner, ambient.name, {
+      ...descriptor,
+      get: wrapWithTripwire(descriptor.get as AnyFunction, ambient),
+    });
   } else if (typeof descriptor.value === 'function') {
     const original = descriptor.value as AnyFunction & { prototype?: object };
-    const replacement = wiredFunction(original, wire);
-    Object.defineProperty(owner, wire.name, { ...descriptor, value: replacement });
-    leadBack(original.prototype, original, replacement);
+    const replacement = wrapWithTripwire(original, ambient);
+    Object.defineProperty(owner, ambient.name, { ...descriptor, value: replacement });
+    repointConstructor(original.prototype, original, replacement);
   }
 }
 
-/** An instance leads to its constructor, which must be the wired one as well. */
-function leadBack(prototype: object | undefined, original: unknown, replacement: unknown): void {
+/** Points `prototype.constructor` to the wrapper, or an instance would give access to the unguarded constructor. */
+function repointConstructor(prototype: object | undefined, original: unknown, replacement: unknown): void {
   if (prototype === undefined || Reflect.get(prototype, 'constructor') !== original) return;
   Object.defineProperty(prototype, 'constructor', { value: replacement, configurable: true, writable: true });
 }
@@ -84,8 +87,10 @@ function tripUnlessZoned(text: unknown, api: string): void {
   if (typeof text === 'string' && !zonedDate.test(text)) trip(api, placeAdvice);
 }
 
-/** Dates of a given moment are plain values and pass; what reads a clock or a time zone does not. */
-function wireDate(): void {
+/**
+ * Guards `Date`. A date of a given moment is a plain value and is allowed; reading the clock or the time zone is not.
+ */
+function installDateTripwires(): void {
   const RealDate = globalThis.Date;
   const parse = RealDate.parse;
   RealDate.parse = (text) => {
@@ -105,20 +110,20 @@ function wireDate(): void {
     },
   });
   globalThis.Date = wiredDate;
-  leadBack(RealDate.prototype, RealDate, wiredDate);
+  repointConstructor(RealDate.prototype, RealDate, wiredDate);
 }
 
 /**
  * Installs tripwires on the globals, once per process, and on module functions that the caller passes. Functions that
  * are already wrapped are skipped.
  */
-export function installTripwires(further: readonly Wire[] = []): void {
+export function installTripwires(further: readonly AmbientApi[] = []): void {
   if (!installed) {
     installed = true;
-    for (const wire of ambientWires()) lay(wire);
-    wireDate();
+    for (const ambient of listAmbientApis()) installTripwire(ambient);
+    installDateTripwires();
   }
-  for (const wire of further) lay(wire);
+  for (const ambient of further) installTripwire(ambient);
 }
 
 /**
@@ -154,7 +159,7 @@ export function stepUnderWay(): { readonly node: string | undefined; readonly cl
 }
 
 /** Runs Orrery's own input or output, which may read clocks, in the middle of a step. */
-export function outsideOfStep<Result>(work: () => Result): Result {
+export function runOutsideStep<Result>(work: () => Result): Result {
   const interrupted = subject;
   subject = undefined;
   try {
@@ -165,7 +170,7 @@ export function outsideOfStep<Result>(work: () => Result): Result {
 }
 
 /** Runs `step` with the tripwires armed for `who`. A trip is thrown even if the actor caught it. */
-export function guarded<T>(who: StepSubject, step: () => T): T {
+export function runWithTripwires<T>(who: StepSubject, step: () => T): T {
   armTripwires(who);
   try {
     return step();

@@ -11,7 +11,7 @@ import os from 'node:os';
 import performanceHooks from 'node:perf_hooks';
 import timers from 'node:timers';
 import timersPromises from 'node:timers/promises';
-import { chanceAdvice, machineAdvice, timeAdvice, timerAdvice, type Wire } from '../host/ambient.ts';
+import { chanceAdvice, machineAdvice, timeAdvice, timerAdvice, type AmbientApi } from '../host/ambient.ts';
 import { installTripwires } from '../host/tripwires.ts';
 import { labelUserLogs } from './user-logs.ts';
 
@@ -46,7 +46,7 @@ const machineFunctions = [
 const timerFunctions = ['setTimeout', 'setInterval', 'setImmediate'];
 const performanceFunctions = ['monitorEventLoopDelay', 'createHistogram', 'eventLoopUtilization'];
 
-function wiresOf(owner: object, title: string, names: readonly string[], advice: string): Wire[] {
+function wiresOf(owner: object, title: string, names: readonly string[], advice: string): AmbientApi[] {
   return names.map((name) => ({ owner, name, api: `${title}.${name}`, advice }));
 }
 

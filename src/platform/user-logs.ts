@@ -2,7 +2,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { Console } from 'node:console';
 import { Writable } from 'node:stream';
-import { outsideOfStep, stepUnderWay } from '../host/tripwires.ts';
+import { runOutsideStep, stepUnderWay } from '../host/tripwires.ts';
 import { grouped, printableLines } from '../kernel/text/plain-words.ts';
 import { toSecondsText } from '../kernel/time.ts';
 import { readSourcesWith } from '../kernel/user-code/dropped-violations.ts';
@@ -50,7 +50,7 @@ export function hidingUserLogs<Result>(repeat: () => Promise<Result>): Promise<R
 function writeLines(text: string): void {
   if (hidingCount > 0) return;
   const { node, clock } = stepUnderWay();
-  outsideOfStep(() => {
+  runOutsideStep(() => {
     const seed = namesSeeds && clock?.seed !== undefined ? [`seed ${clock.seed}`] : [];
     const time = clock === undefined ? [] : [`${toSecondsText(clock.nowUs())} s`];
     const label = [...seed, ...time, ...(node === undefined ? [] : [node])].join(' ');
@@ -78,7 +78,7 @@ export function showProgramLog(lines: () => readonly string[]): void {
   for (const line of shown) writeLines(withoutColours(line));
   if (programLinesLeft > 0) return;
   const notice = `After ${grouped(programLinesMax)} lines of programs no more are shown: "orrery ui" has all.\n`;
-  outsideOfStep(() => output(notice));
+  runOutsideStep(() => output(notice));
 }
 
 function isUserCode(): boolean {
@@ -106,8 +106,8 @@ export function labelUserLogs(): void {
     writeLines(Buffer.from(chunk).toString());
     return true;
   };
-  readSourcesWith((file) => outsideOfStep(() => readStackSource(file)), isOwnSource);
-  writeWarningsTo((line) => hidingCount === 0 && outsideOfStep(() => output(`${maskKnown(line)}\n`)));
+  readSourcesWith((file) => runOutsideStep(() => readStackSource(file)), isOwnSource);
+  writeWarningsTo((line) => hidingCount === 0 && runOutsideStep(() => output(`${maskKnown(line)}\n`)));
 }
 
 function labellingConsole(): Console {

@@ -12,10 +12,10 @@ import { primitivesPure } from '../crypto/primitives-pure.ts';
 import type { Primitives } from '../crypto/primitives.ts';
 import { SimulatedIdentities } from '../crypto/simulated-identities.ts';
 import type { CallPlan } from '../faults/calls/plan.ts';
+import { locateThrown, describeThrown } from '../host/describe-thrown.ts';
 import type { IntentWatch } from '../host/intent.ts';
 import type { SignerPort } from '../host/ports.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
-import { placeOfThrown, wordsOfThrown } from '../host/thrown-words.ts';
 import { withRunClock } from '../host/tripwires.ts';
 import { calledWords, concludedWords, type Finding } from '../judge/verdict.ts';
 import { InvariantViolation, present } from '../kernel/assert.ts';
@@ -33,12 +33,12 @@ import { listFinalReads, loadJudges } from '../scenario/properties/ready-propert
 import type { Registry } from '../scenario/registry.ts';
 import { startSeedOf, type ResolvedScenario } from '../scenario/resolved.ts';
 import { hasAttacker } from '../simulator/faults/attackers.ts';
-import { RememberingSigner } from '../simulator/node/signing.ts';
+import { CachingSigner } from '../simulator/node/signing.ts';
 import { decodeRecording, recordingName, type Recording } from '../simulator/playback/recording.ts';
 import type { WaitingNode } from '../simulator/watching/chart-states.ts';
 import type { Witness } from '../simulator/watching/recorder.ts';
 import type { SimWorldOptions, WireForm } from '../simulator/world-options.ts';
-import { SimWorld, type Progress } from '../simulator/world.ts';
+import { SimWorld, type AdvanceResult } from '../simulator/world.ts';
 import { withCookieRemark, withCorruptionRemark, withInterruptionRemark } from './fault-remarks.ts';
 import { JudgedRun, type FinishedRun, type JudgedRunPorts } from './judged-run.ts';
 import { requireMemory } from './machine-memory.ts';
@@ -174,7 +174,7 @@ export function worldOptionsOf(
 /** The parts of a world that call operations of its nodes. They are loaded on demand. */
 type Owners = Pick<SimWorldOptions, 'calls' | 'carriage'>;
 
-type EndReason = Extract<Progress, { kind: 'done' }>['why'];
+type EndReason = Extract<AdvanceResult, { kind: 'done' }>['why'];
 
 /** Why a run ended, as the end of a sentence. */
 const endWords: Readonly<Record<EndReason, string>> = {
@@ -239,7 +239,7 @@ class RunningScenario {
         watch?.observe(one, this.#world.counters);
       },
     });
-    this.#signer = saved?.signer ?? new RememberingSigner(identities, sha256);
+    this.#signer = saved?.signer ?? new CachingSigner(identities, sha256);
     this.#world = this.#makeWorld(registry, this.#signer, owners);
   }
 
@@ -322,7 +322,7 @@ class RunningScenario {
     for (;;) {
       if (signal.aborted) return this.#interrupted();
       if (this.#ports.taskTrouble?.() !== undefined) this.#taskTroubleUs ??= this.#world.now;
-      let progress: Progress;
+      let progress: AdvanceResult;
       try {
         progress = withRunClock(clock, () => watched(() => this.#slice()));
         if (progress.kind === 'waiting') await orAborted(progress.job.ready(), signal);
@@ -352,7 +352,7 @@ class RunningScenario {
   /**
    * Advances for the time of a slice. Each slice costs the watchdog a thread, so a short run should be a single one.
    */
-  #slice(): Progress {
+  #slice(): AdvanceResult {
     const { wallSeconds, sliceSecondsMax = 0.02 } = this.#ports;
     const end = wallSeconds() + sliceSecondsMax;
     this.#sliceEvents = Math.min(sliceEventsMax, this.#sliceEvents + sliceSecondsMax * sliceEventsPerSecond);
@@ -364,7 +364,7 @@ class RunningScenario {
   }
 
   /** Handles some events, and saves the warm start once the run reaches the end of that start. */
-  #advance(events: number): Progress {
+  #advance(events: number): AdvanceResult {
     const world = this.#world;
     if (this.#saving === undefined) return world.advance(events);
     const { slot, untilUs, observations } = this.#saving;
@@ -397,7 +397,7 @@ class RunningScenario {
     const known = error instanceof InvariantViolation;
     const node = known ? String(error.context['node'] ?? '') : '';
     const unavailable = error instanceof Error && (error as { kind?: unknown }).kind === 'unavailable';
-    const words = known || unavailable ? error.message : `${wordsOfThrown(error)}${placeOfThrown(error)}`;
+    const words = known || unavailable ? error.message : `${describeThrown(error)}${locateThrown(error)}`;
     this.#finding(unavailable ? 'invalid' : 'crash', words, node);
     return { complete: false, because: 'it crashed' };
   }
@@ -416,7 +416,7 @@ class RunningScenario {
   #wordsOf(why: EndReason): string {
     const { stalledAfterUs } = this.#scenario;
     if (why !== 'stalled' || stalledAfterUs === null) return endWords[why];
-    const since = ((this.#world.newsAt ?? 0) / microsPerSecond).toFixed(1);
+    const since = ((this.#world.lastProgressAt ?? 0) / microsPerSecond).toFixed(1);
     return `nothing new had happened for ${writeQuantity(stalledAfterUs, dimensions.duration)} (limits.stalledAfter), since ${since} s`;
   }
 

@@ -10,7 +10,7 @@ import { bytesToSign } from '../authoring/protocols/signed-frames.ts';
 import { sha256Pure } from '../crypto/digest.ts';
 import { ed25519Pure } from '../crypto/ed25519.ts';
 import { SimulatedIdentities } from '../crypto/simulated-identities.ts';
-import { signedLate, messageEvent, openedEvent, type SignStatement } from '../host/frames.ts';
+import { signLazily, messageEvent, openedEvent, type SignStatement } from '../host/frames.ts';
 import type { TraceRecord } from '../judge/trace-reader.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { Input, InputEvent, Message } from '../kernel/contract.ts';
@@ -42,7 +42,7 @@ export class TracedInputs {
     if (typeof rest[1] === 'string') return openedEvent(from, { session: rest[1], message });
     const statement = { from, incarnation: rest[1] as number, to, message };
     if (rest.length === 4) return messageEvent({ ...statement, signature: rest[2] as string });
-    return messageEvent(signedLate(statement, this.#sign));
+    return messageEvent(signLazily(statement, this.#sign));
   }
 
   readonly #sign: SignStatement = (statement) =>

@@ -6,7 +6,7 @@
  */
 import { lateNodes } from '../faults/members.ts';
 import { faultKindOf } from '../faults/registry.ts';
-import type { SavedMarks } from '../host/intent.ts';
+import type { SavedCoverage } from '../host/intent.ts';
 import type { SignerPort } from '../host/ports.ts';
 import { encode, type Value } from '../kernel/codec.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
@@ -23,7 +23,7 @@ export interface SavedStart {
   readonly signer: SignerPort;
   readonly world: Value;
   readonly judged: JudgedStart;
-  readonly coverage: SavedMarks | undefined;
+  readonly coverage: SavedCoverage | undefined;
 }
 
 /** The place of one start in the cache. */

@@ -1,5 +1,9 @@
 /**
- * The keys from which the simulator's draws begin, and the salt that a reseed changes.
+ * Derives the keys of the simulator's random draws from the run's seed.
+ *
+ * The simulator has no stream of random numbers. Each draw is a hash of a key that names its subject, such as one save
+ * of one node, so removing an event changes no unrelated draw. A reseed changes the root of all later keys, except for
+ * the *standing* ones, which describe what stays the same for a whole run.
  */
 import type { Value } from '../kernel/codec.ts';
 import {
@@ -69,7 +73,7 @@ export class Chance {
     this.#buggify &&= buggifyRunFrom(seedKey(seed, this.#firstSalt), this.#buggify.share);
   }
 
-  /** The key of a name. */
+  /** The key of something that has a unique name, under the present root. */
   named(name: string): DrawKey {
     return childKey(this.#root, name);
   }

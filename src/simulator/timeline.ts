@@ -1,4 +1,4 @@
-/** Virtual time: what the clock says and what is yet to happen. */
+/** The simulator's virtual clock, its queue of future events, and the kinds of those events. */
 import type { Frame } from '../host/frames.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import type { Value } from '../kernel/codec.ts';
@@ -32,7 +32,9 @@ export class Timeline {
     return this.#queue.peek();
   }
 
-  /** Queues an event; ties at one moment are broken by a draw about `key`, its identity. Returns its slot. */
+  /**
+   * Queues an event, and returns its slot in the queue. A draw with `key` orders events that are due at the same time.
+   */
   push(at: Micros, key: DrawKey, event: SimEvent): number {
     if (at < this.#now) {
       throw new InvariantViolation(`an event is queued for ${at} µs, which is before ${this.#now} µs`);
@@ -40,7 +42,7 @@ export class Timeline {
     return this.#queue.push(at, key, event);
   }
 
-  /** Takes an event out that is not to happen any more. */
+  /** Removes the event in this slot from the queue. */
   take(slot: number): void {
     this.#queue.take(slot);
   }
@@ -68,7 +70,7 @@ export class Timeline {
     return this.#queue.sequence;
   }
 
-  /** The identity of the next event, from which its draws begin. */
+  /** The draw key with which the next event was queued. */
   get nextKey(): DrawKey | undefined {
     return this.#queue.nextKey;
   }
@@ -84,6 +86,7 @@ export class Timeline {
     this.#now = Math.max(this.#now, at);
   }
 
+  /** The messages and inputs in the queue. The world keeps the blobs that they name. */
   *values(): Generator<Value> {
     for (const [, value] of this.#queue.waiting()) {
       if (value.kind === 'frame') yield value.frame.message;
@@ -107,7 +110,7 @@ export class Timeline {
   }
 }
 
-// What waits in the simulator's queue: plain data, so that a checkpoint can hold it.
+// The events are plain data, so that a checkpoint can hold them. `SimWorld` hands each kind to its part.
 
 export interface FrameEvent {
   readonly kind: 'frame';
@@ -126,7 +129,7 @@ export interface FrameEvent {
 
 export interface TimerEvent {
   readonly kind: 'timer';
-  /** By its index. */
+  /** The node's index. */
   readonly node: number;
   readonly id: string;
   readonly generation: number;
@@ -234,7 +237,7 @@ export type SimEvent =
   | { readonly kind: 'overheard'; readonly node: NodeId; readonly event: InputEvent };
 
 /** An input that a node has yet to handle. */
-export type Pending =
+export type PendingInput =
   | { readonly kind: 'message'; readonly frame: Frame }
   | {
       readonly kind: 'timer';

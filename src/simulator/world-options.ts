@@ -1,4 +1,4 @@
-/** What a simulated world is made of. */
+/** The options from which a simulated world is built. */
 import type { RoleDefinition } from '../authoring/actors/define.ts';
 import type { Primitives } from '../crypto/primitives.ts';
 import type { Environment } from '../faults/environment.ts';
@@ -8,18 +8,18 @@ import type { NodeSpecification } from '../host/node.ts';
 import type { SignerPort } from '../host/ports.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
 import type { Value } from '../kernel/codec.ts';
-import type { NodeId } from '../kernel/ids.ts';
 import type { Machine, Placing } from '../kernel/network/machines.ts';
 import type { TaskDefinition } from '../kernel/node/tasks.ts';
 import type { BlobStore } from '../kernel/storage/blobs.ts';
 import type { Micros } from '../kernel/time.ts';
+import type { WorldExtension } from './extension.ts';
 import type { CallParts, SimCalls } from './faults/calls.ts';
 import type { SteeredParts } from './faults/steering.ts';
 import type { CarriageParts, SimCarriage } from './network/carriage.ts';
 import type { Lifecycle, LifecycleParts } from './node/lifecycle.ts';
 import type { Recording } from './playback/recording.ts';
 import type { SupervisorParts } from './supervisor/invited-network.ts';
-import type { Supervisor } from './supervisor/supervisor.ts';
+import type { SimSupervisor } from './supervisor/supervisor.ts';
 import type { SimEvent } from './timeline.ts';
 import type { Watcher } from './watching/recorder.ts';
 
@@ -27,18 +27,18 @@ import type { Watcher } from './watching/recorder.ts';
 export type WireForm = 'objects' | 'bytes';
 
 /**
- * Where a run leaves a start that it shares with others. From `atUs` on new draws come from this seed, faults are
- * scheduled, and observations trigger faults. Only faults that are timed earlier or name a frame belong to the start;
- * worlds that agree in those may load what another one saved before `atUs`.
+ * The point at which a run leaves a start that it shares with other runs. From `atUs` on, new draws come from this
+ * seed, faults are scheduled, and observations trigger faults. Only faults that are timed earlier, or that name a
+ * frame, belong to the start. Worlds that agree in those faults may load what another one saved before `atUs`.
  */
-export interface Branch {
+export interface RunBranch {
   readonly atUs: Micros;
   readonly seed: number;
 }
 
 export interface SimWorldOptions {
   readonly seed: number;
-  readonly branch?: Branch | undefined;
+  readonly branch?: RunBranch | undefined;
   readonly salt: number;
   /** Whether a dial goes on when the fault that blocks it ends, as with `edition: 3`, or only at its time-out. */
   readonly retriesDials?: boolean | undefined;
@@ -51,13 +51,15 @@ export interface SimWorldOptions {
   readonly faults: readonly Fault[];
   /** When all faults end, in a run with `finally`. */
   readonly healAtUs?: Micros | undefined;
-  /** Makes the owner of the nodes, in a run that calls operations. */
+  /**
+   * Makes the extension that calls operations. A caller passes it only if needed, so that other runs do not load it.
+   */
   readonly calls?: ((parts: CallParts) => SimCalls) | undefined;
-  /** Makes the carriages, in a run with `carry`. */
+  /** Makes the extension that sends frames over carriers, in a run with `carry`. */
   readonly carriage?: ((parts: CarriageParts) => SimCarriage) | undefined;
   /** In a run with `invite`: the machines and passengers with their stewards, and what makes the supervisor. */
   readonly invited?:
-    | { readonly placing: Placing; readonly supervise: (parts: SupervisorParts) => Supervisor }
+    | { readonly placing: Placing; readonly supervise: (parts: SupervisorParts) => SimSupervisor }
     | undefined;
   /** Is given the parts through which a search changes the faults of a running world. */
   readonly steer?: ((parts: SteeredParts) => void) | undefined;
@@ -69,13 +71,13 @@ export interface SimWorldOptions {
   readonly signer: SignerPort;
   /** What vaults compute with; stand-ins by default. A run with an attacker among its faults needs real ones. */
   readonly primitives?: Primitives | undefined;
-  /** Blobs that stay although no actor names them: the data set. */
+  /** Values whose blobs are kept although no actor names them, such as the data set. */
   readonly pinned: readonly Value[];
   readonly watcher: Watcher;
   readonly virtualTimeMaxUs: Micros;
   readonly eventsMax: number;
   /**
-   * How long a run that waits for nodes to finish may make no progress (standstill.ts); null or omitted for no limit.
+   * How long a run that waits for nodes to finish may make no progress (stall-detector.ts); null or omitted for no limit.
    */
   readonly stalledAfterUs?: Micros | null | undefined;
   /** Names of user-defined roles; their state changes count as progress. */
@@ -84,7 +86,7 @@ export interface SimWorldOptions {
   readonly pure: boolean;
   /** With `bytes` a receiver reads its own copy of each message, as live nodes do; else it is given the sender's. */
   readonly wire?: WireForm | undefined;
-  /** Of a live run that is to be re-created. */
+  /** The recording of a live run that this world is to re-create. */
   readonly recording?: Recording | undefined;
 }
 
@@ -95,14 +97,10 @@ export interface RestartParts extends Pick<LifecycleParts, 'timeline' | 'chance'
 }
 
 /** Restarts the programs of a world by their policies (programs/restarts). */
-export interface Restarts {
-  /** A node has made an observation of this kind. */
-  recorded(kind: string, node: NodeId): void;
+export interface Restarts extends WorldExtension {
   /** The world is about to carry out an event. */
-  before(event: SimEvent): void;
+  noteEvent(event: SimEvent): void;
   restart(event: Extract<SimEvent, { kind: 'restart' }>): void;
-  save(): Value;
-  load(saved: Value): void;
 }
 
 /** A role with a `restartPolicy` brings the code for it, so that other runs do not load that. */

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { TaskCache } from '../../src/compute/task-cache.ts';
 import { storeMade } from '../../src/compute/thread-messages.ts';
-import type { Job, TaskAnswer, TaskRunner } from '../../src/host/task-runner.ts';
+import type { TaskJob, TaskAnswer, TaskRunner } from '../../src/host/task-runner.ts';
 import type { TaskDefinition } from '../../src/kernel/node/tasks.ts';
 import { BlobStore, type BlobRef } from '../../src/kernel/storage/blobs.ts';
 import {
@@ -38,7 +38,7 @@ test('no blob changes while a store, a cache, a job or a reader has it, and memo
   const property = fc.property(fc.array(step, { minLength: 150, maxLength: 200 }), fc.nat(2), (steps, cached) => {
     const blobs = new BlobStore(sha256Node);
     const runner = new TaskCache({ sha256: sha256Node, bytesMax: cached * 600 }).over(fillerOf(blobs), blobs);
-    const jobs: Job[] = [];
+    const jobs: TaskJob[] = [];
     const borrowed: [BlobRef, Uint8Array][] = [];
     const read: typeof borrowed = [];
     let roots: BlobRef[] = [];

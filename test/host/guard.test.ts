@@ -1,22 +1,28 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Guard, addressesMax, guardLimits, type Begun, type GuardLimits } from '../../src/host/guard.ts';
+import {
+  AbuseGuard,
+  addressesMax,
+  guardLimits,
+  type AdmittedHandshake,
+  type GuardLimits,
+} from '../../src/host/guard.ts';
 import { decode, encode } from '../../src/kernel/codec.ts';
 import { mostCrowded, networkOf } from '../../src/kernel/network/crowding.ts';
 
 function guarded(changes: Partial<GuardLimits> = {}) {
   const clock = { ms: 0 };
-  const make = (): Guard => new Guard({ ...guardLimits, ...changes }, 8, () => clock.ms);
+  const make = (): AbuseGuard => new AbuseGuard({ ...guardLimits, ...changes }, 8, () => clock.ms);
   return { clock, make, guard: make() };
 }
 
-function connect(guard: Guard, peer: string, address: string): string {
+function connect(guard: AbuseGuard, peer: string, address: string): string {
   const begun = guard.begin(address);
   return typeof begun === 'string' ? begun : (guard.prove(peer, begun.ticket) ?? 'in');
 }
 
 /** Returns whether the handshake was allowed to begin. */
-function failFrom(guard: Guard, address: string): boolean {
+function failFrom(guard: AbuseGuard, address: string): boolean {
   const begun = guard.begin(address);
   return typeof begun !== 'string' && guard.fail(begun.ticket);
 }
@@ -34,7 +40,7 @@ describe('the guard of a node', () => {
       fc.property(calls, (all) => {
         const { guard, clock } = guarded(narrow);
         guard.locate('peer-00', '192.0.2.1');
-        const { ticket } = guard.begin('192.0.2.1') as Begun;
+        const { ticket } = guard.begin('192.0.2.1') as AdmittedHandshake;
         for (const { from, fails, afterMs } of all) {
           clock.ms += afterMs;
           if (fails) failFrom(guard, stranger(from));
@@ -94,12 +100,14 @@ describe('the guard of a node', () => {
   it('lets fifty peers of one address in at once, after the dials that they gave up while it was paused', () => {
     fc.assert(
       fc.property(fc.nat(450), (givenUp) => {
-        const guard = new Guard(guardLimits, 50, () => 0);
+        const guard = new AbuseGuard(guardLimits, 50, () => 0);
         guard.locate('peer-0', '192.0.2.1');
         for (let dial = 0; dial < givenUp; dial += 1) failFrom(guard, '192.0.2.1');
         const all = Array.from({ length: 50 }, () => guard.begin('192.0.2.1'));
         expect(all.filter((begun) => typeof begun === 'string' || begun.evicted !== undefined)).toEqual([]);
-        expect(all.flatMap((begun, index) => guard.prove(`peer-${index}`, (begun as Begun).ticket) ?? [])).toEqual([]);
+        expect(
+          all.flatMap((begun, index) => guard.prove(`peer-${index}`, (begun as AdmittedHandshake).ticket) ?? []),
+        ).toEqual([]);
       }),
       { numRuns: 10, examples: [[450]] },
     );
@@ -123,7 +131,7 @@ describe('the guard of a node', () => {
         let copy = make();
         for (const [index, { from, fails, afterMs }] of all.entries()) {
           clock.ms += afterMs;
-          const act = (one: Guard): unknown =>
+          const act = (one: AbuseGuard): unknown =>
             from < 4
               ? [
                   connect(one, `peer-0${from}`, stranger(from)),

@@ -2,7 +2,7 @@ import { Console } from 'node:console';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { chanceAdvice } from '../../src/host/ambient.ts';
 import { step } from '../../src/host/step.ts';
-import { guarded, installTripwires, takeSubject } from '../../src/host/tripwires.ts';
+import { runWithTripwires, installTripwires, takeSubject } from '../../src/host/tripwires.ts';
 import { InvariantViolation } from '../../src/kernel/assert.ts';
 import { inputOf, reactingRole, startedSnapshot } from '../support/actors/planted-role.ts';
 
@@ -189,7 +189,7 @@ describe('during a step', () => {
 
   it('a watchdog can take out who was stepped, which disarms the wires', () => {
     const who = { node: 'worker-00', role: 'worker', event: 'start' };
-    const taken = guarded(who, () => {
+    const taken = runWithTripwires(who, () => {
       const subject = takeSubject();
       Math.random();
       return subject;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { guarded, installTripwires } from '../../src/host/tripwires.ts';
+import { runWithTripwires, installTripwires } from '../../src/host/tripwires.ts';
 import { computeLargeTask, requireProcessorShare, watched } from '../../src/platform/watchdog.ts';
 
 function endless(): never {
@@ -28,7 +28,7 @@ describe('the watchdog', () => {
 
   test('a step that never ends is named by node, role and event, and the wires are free again', () => {
     installTripwires();
-    const stuck = (): unknown => guarded({ node: 'worker-03', role: 'worker', event: 'RoundOpened' }, endless);
+    const stuck = (): unknown => runWithTripwires({ node: 'worker-03', role: 'worker', event: 'RoundOpened' }, endless);
     expect(() => watched(stuck, 0.05)).toThrow(
       /did not end within 0.05 s: worker-03 \(role worker\) on the event RoundOpened/u,
     );

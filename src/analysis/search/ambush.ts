@@ -11,7 +11,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { microsPerMs, type Micros } from '../../kernel/time.ts';
 import { stopsNodes } from '../../scenario/chaos/read.ts';
 import type { ChaosKind } from '../../scenario/chaos/words.ts';
-import { delayOf, endOf } from '../../simulator/faults/steering.ts';
+import { delayOf, endOfFault } from '../../simulator/faults/steering.ts';
 import type { SimNode } from '../../simulator/node/sim-node.ts';
 import { Choices, hashOfName } from './choices.ts';
 import { cutOff, Links } from './links.ts';
@@ -56,7 +56,7 @@ function easeFaults({ choices, schedule, timeoutUs }: MoverParts): void {
   const endChance = choices.pick(tuning.endChances);
   const releaseChance = choices.pick(tuning.releaseChances);
   for (const move of schedule.inForce()) {
-    const onlyDelays = delayOf(move.fault) > 0 && endOf(move.fault) < schedule.soonUs;
+    const onlyDelays = delayOf(move.fault) > 0 && endOfFault(move.fault) < schedule.soonUs;
     if (!choices.chance(onlyDelays ? releaseChance : endChance)) continue;
     schedule.endAt(move, schedule.soonUs + (onlyDelays ? choices.between(0, timeoutUs) : 0));
   }

@@ -11,7 +11,7 @@ import { logKind, shapeOf } from '../../kernel/user-code/program-lines.ts';
 import { shapeOfPayload } from '../../kernel/user-code/program-payloads.ts';
 import type { ChaosKind } from '../../scenario/chaos/words.ts';
 import type { Witness } from '../../simulator/watching/recorder.ts';
-import type { Progress } from '../../simulator/world.ts';
+import type { AdvanceResult } from '../../simulator/world.ts';
 import { Ambush } from './ambush.ts';
 import type { Archive, Situation } from './archive.ts';
 import type { Bounds } from './bounds.ts';
@@ -263,7 +263,7 @@ export class Brancher {
   }
 
   /** Returns undefined at the end of the run. */
-  #batch(eventsMax: number): Progress | undefined {
+  #batch(eventsMax: number): AdvanceResult | undefined {
     const { world } = this.#stage!;
     for (let count = 0; count < batchEvents; count += 1) {
       const isDue = this.#endUs === Infinity || (world.nextAt ?? Infinity) < this.#endUs;

@@ -7,7 +7,7 @@ import type { Reseed } from '../../faults/faults.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { delayOf, endOf, type TimedFault } from '../../simulator/faults/steering.ts';
+import { delayOf, endOfFault, type TimedFault } from '../../simulator/faults/steering.ts';
 
 /** How a move came about, so that it can be made again: "whenever a node is elected, cut it off". */
 export interface Origin {
@@ -46,7 +46,7 @@ export interface Point {
 export const beginOf = ({ fault }: Move): Micros => fault.trigger.atUs;
 
 /** When a move has no more effect: it has ended, and what it delayed has been passed on. */
-export const healedAt = ({ fault }: Move): Micros => endOf(fault) + delayOf(fault);
+export const healedAt = ({ fault }: Move): Micros => endOfFault(fault) + delayOf(fault);
 
 /** A point, and those at which its path and the ones before it left their parents. */
 function* lineOf(last: Point): Generator<Point> {

@@ -12,10 +12,10 @@ import {
   addReseed,
   changeFault,
   delayOf,
-  endOf,
+  endOfFault,
   type TimedFault,
 } from '../../simulator/faults/steering.ts';
-import type { NodeStatus } from '../../simulator/node/sim-node.ts';
+import type { SimNodeStatus } from '../../simulator/node/sim-node.ts';
 import type { Bounds } from './bounds.ts';
 import { beginOf, healedAt, movesBefore, type Move, type Origin, type Path } from './paths.ts';
 import type { Stage } from './stage.ts';
@@ -136,7 +136,7 @@ export class Schedule {
   }
 
   /** A node that is idle between two trainings is up as long as its steward is. */
-  #statusOf(node: NodeId): NodeStatus {
+  #statusOf(node: NodeId): SimNodeStatus {
     const [steward = node] = [...(this.#bounds.stewards ?? [])].find(([, beside]) => beside === node) ?? [];
     return this.#stage.nodes.get(steward)!.status;
   }
@@ -164,7 +164,7 @@ export class Schedule {
   #isInForce(move: Move): boolean {
     const { fault } = move;
     if (waitsForWrite(fault.effect)) return false; // The time of its restart is not known.
-    const lastUs = Math.max(endOf(fault), beginOf(move) + delayOf(fault));
+    const lastUs = Math.max(endOfFault(fault), beginOf(move) + delayOf(fault));
     return beginOf(move) < this.soonUs - 1 && lastUs >= this.soonUs && movable.has(fault.effect.kind);
   }
 

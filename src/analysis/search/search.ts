@@ -6,7 +6,7 @@
  */
 import { ProgramRunner } from '../../compute/program-runner.ts';
 import type { Fault } from '../../faults/faults.ts';
-import { wordsOfThrown } from '../../host/thrown-words.ts';
+import { describeThrown } from '../../host/describe-thrown.ts';
 import type { Finding } from '../../judge/verdict.ts';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import { findAbort, RunAborted } from '../../kernel/verdicts/aborts.ts';
@@ -201,7 +201,7 @@ export class GuidedSearch {
     if (point === undefined) throw error;
     // Restoring programs takes all their inputs again, which may exceed a limit that the run itself stays within.
     const isPastLimit = error instanceof InvariantViolation && 'limit' in error.context;
-    const message = wordsOfThrown(error);
+    const message = describeThrown(error);
     if (isPastLimit && programsAmong(this.#written.roles).length > 0) await this.#runToEnd(point);
     else await this.#confirm(point, { class: 'crash', property: '', at: 0, node: '', event: 0, message, facts: [] });
     this.#endRun();

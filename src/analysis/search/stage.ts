@@ -17,11 +17,11 @@ import { evaluationOptions } from '../../scenario/properties/evaluation-options.
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { SteeredParts } from '../../simulator/faults/steering.ts';
-import { RememberingSigner } from '../../simulator/node/signing.ts';
+import { CachingSigner } from '../../simulator/node/signing.ts';
 import type { SimNode } from '../../simulator/node/sim-node.ts';
 import type { TraceSink, Witness } from '../../simulator/watching/recorder.ts';
 import type { SimWorldOptions } from '../../simulator/world-options.ts';
-import { SimWorld, type Progress } from '../../simulator/world.ts';
+import { SimWorld, type AdvanceResult } from '../../simulator/world.ts';
 import { PartialJudge } from './partial-judge.ts';
 
 export interface SavedStage {
@@ -32,7 +32,7 @@ export interface SavedStage {
 }
 
 /** Why a world has ended. */
-export type EndReason = Extract<Progress, { kind: 'done' }>['why'];
+export type EndReason = Extract<AdvanceResult, { kind: 'done' }>['why'];
 
 export interface StageSupplies {
   readonly registry: Registry;
@@ -104,7 +104,7 @@ export class Stage {
       carriage,
       blobs,
       runner: machine.runnerFor(blobs),
-      signer: new RememberingSigner(identities, sha256),
+      signer: new CachingSigner(identities, sha256),
       steer: (given) => (parts = given),
       watcher: {
         trace: this.#trace,

@@ -5,7 +5,7 @@
  * runs. States are immutable values and are cached without copying: one every `stepsBetweenKept` steps, and the last of
  * each query.
  */
-import { actorOf, chartsOf, asStarted, type Actor, type ActorState, type ActorStep } from '../../host/actor.ts';
+import { actorOf, snapshotsOfActor, asStarted, type Actor, type ActorState, type ActorStep } from '../../host/actor.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import { firstDifferingPath } from '../../judge/first-difference.ts';
@@ -194,7 +194,7 @@ interface ShownChart {
 
 /** A node's state for display; for an adversary, the charts of all its copies and its own memory. */
 export function shownState(state: ActorState): Value {
-  const charts = chartsOf(state).map((chart) => {
+  const charts = snapshotsOfActor(state).map((chart) => {
     const { value, context } = chart as unknown as ShownChart;
     return { value: value as Value, context: (isRecord(context) ? summaryIn(context) : undefined) ?? context };
   });
@@ -203,7 +203,7 @@ export function shownState(state: ActorState): Value {
 
 /** Active states, named as in authoring/actors/chart/places, outermost first; for an adversary, those of all its copies. */
 export function activeStates(state: ActorState): string[] {
-  const names = chartsOf(state).flatMap((chart) => namesIn((chart as unknown as ShownChart).value, ''));
+  const names = snapshotsOfActor(state).flatMap((chart) => namesIn((chart as unknown as ShownChart).value, ''));
   return [...new Set(names)];
 }
 

@@ -4,7 +4,7 @@ import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { wordsOfThrown } from '../../host/thrown-words.ts';
+import { describeThrown } from '../../host/describe-thrown.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { TransportOptions } from '../../live/node/transport/options.ts';
 import type { Peer } from '../../live/node/transport/transport.ts';
@@ -67,7 +67,7 @@ export async function udpSocket(
     socket.close();
     const { code } = error as NodeJS.ErrnoException;
     const known = refusalOf(new Error(`listen ${code}: UDP ${own.host}:${own.port}`, { cause: error }));
-    throw known ?? new NodeRefused(`cannot listen on port ${own.port} of ${own.host}: ${wordsOfThrown(error)}`);
+    throw known ?? new NodeRefused(`cannot listen on port ${own.port} of ${own.host}: ${describeThrown(error)}`);
   }
   return new UdpSocket(socket, family, places, log ?? (() => {}));
 }
@@ -131,7 +131,7 @@ class UdpSocket implements DatagramSocket {
   #warn(neighbour: NodeId, error: unknown): void {
     if (this.#troubled.has(neighbour)) return;
     this.#troubled.add(neighbour);
-    this.#log(`cannot reach the neighbour ${neighbour}, and keeps trying: ${wordsOfThrown(error)}`);
+    this.#log(`cannot reach the neighbour ${neighbour}, and keeps trying: ${describeThrown(error)}`);
   }
 
   async close(): Promise<void> {

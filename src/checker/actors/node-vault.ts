@@ -7,10 +7,10 @@ import { scenarioSignatures } from '../../crypto/scenario-keys.ts';
 import type { SymbolicPrimitives } from '../../crypto/symbolic/primitives.ts';
 import { NotSymbolic } from '../../crypto/symbolic/terms.ts';
 import { Vault, type VaultEntry } from '../../crypto/vault.ts';
+import { describeThrown } from '../../host/describe-thrown.ts';
 import { Vocabulary, openedEvent } from '../../host/frames.ts';
 import { forgetReceived, openMessage, sealMessage } from '../../host/sealing.ts';
 import type { StepCommand } from '../../host/stepper/stepper.ts';
-import { wordsOfThrown } from '../../host/thrown-words.ts';
 import { assert } from '../../kernel/assert.ts';
 import { encode } from '../../kernel/codec.ts';
 import type { InputEvent, SendCommand } from '../../kernel/contract.ts';
@@ -108,7 +108,7 @@ export class NodeVault {
           ...outcome,
           vault,
           snapshot: undefined,
-          failure: `the vault of ${this.#node.id} failed: ${wordsOfThrown(error)}`,
+          failure: `the vault of ${this.#node.id} failed: ${describeThrown(error)}`,
         },
       ];
     }

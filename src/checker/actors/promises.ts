@@ -4,7 +4,7 @@
  * A property is settled once an `always` is violated, or a `sometimes` or `eventually` is fulfilled: it
  * then remembers nothing more, which keeps apart only states that differ for what may still come.
  */
-import { placeOfThrown, wordsOfThrown } from '../../host/thrown-words.ts';
+import { locateThrown, describeThrown } from '../../host/describe-thrown.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import {
   outcomeOf,
@@ -143,7 +143,7 @@ export class Promises {
       return outcomeOf(property, state, observation);
     } catch (error) {
       if (!(error instanceof PropertyFailed)) throw error;
-      const thrown = error.cause === undefined ? '' : `: ${wordsOfThrown(error.cause)}${placeOfThrown(error.cause)}`;
+      const thrown = error.cause === undefined ? '' : `: ${describeThrown(error.cause)}${locateThrown(error.cause)}`;
       throw new CheckRefused(`the expectation "${property.name}" is wrong: ${error.message}${thrown}`);
     }
   }

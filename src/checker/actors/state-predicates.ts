@@ -1,5 +1,5 @@
 /** Properties over the states of nodes, as predicates of the checker. They add nothing to its states. */
-import { placeOfThrown, wordsOfThrown } from '../../host/thrown-words.ts';
+import { locateThrown, describeThrown } from '../../host/describe-thrown.ts';
 import { irrelevant, outcomeOf, PropertyFailed, type Outcome, type Property } from '../../kernel/properties.ts';
 import { toPlain } from '../../kernel/values/rich-values.ts';
 import { readNodeState, stateKindOf, type StateData } from '../../kernel/verdicts/node-states.ts';
@@ -44,7 +44,7 @@ function judgeView(property: Property, nodes: readonly CheckedNode[], view: Syst
     }
   } catch (error) {
     if (!(error instanceof PropertyFailed)) throw error;
-    const reason = error.cause === undefined ? error.message : wordsOfThrown(error.cause) + placeOfThrown(error.cause);
+    const reason = error.cause === undefined ? error.message : describeThrown(error.cause) + locateThrown(error.cause);
     throw new CheckRefused(`the expectation "${property.name}" cannot be checked: ${reason}`);
   }
   return outcome;

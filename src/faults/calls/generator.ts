@@ -1,6 +1,6 @@
 /** Asks a user's generator for the calls of a workload. It is guarded like a step, and works on copies. */
 import { SectionRefused, withoutModules } from '../../authoring/protocols/define.ts';
-import { guarded, installTripwires } from '../../host/tripwires.ts';
+import { runWithTripwires, installTripwires } from '../../host/tripwires.ts';
 import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -69,7 +69,7 @@ export class Generator {
     const last = fromPlain(copyOf(turn.last)) ?? undefined;
     const given = Object.freeze({ ...turn, nodes: [...turn.nodes], last, memory, random, pick });
     const subject = { node: this.#title, role: 'workload', event: `the call ${turn.call}` };
-    const answer = guarded(subject, () => callUser(this.#title, () => this.#generate(given), aCall));
+    const answer = runWithTripwires(subject, () => callUser(this.#title, () => this.#generate(given), aCall));
     if (!isObject(answer)) return { call: null, memory: {} };
     const { name, input = {}, node = pick(this.#nodesWith(String(name), turn.nodes, world)), ...others } = answer;
     const [other] = Object.keys(others);

@@ -1,15 +1,16 @@
 /**
- * The carriage: it owns one carrier node, and gives the passengers on that machine links to those on others. A link
- * behaves like a stream: parcels arrive once and in order, and when it ends, an unknown number of the last ones is lost.
+ * A reliable transport on top of an unreliable carrier, such as a mixnet or a mesh.
  *
- * It is the same in all worlds, and has no clock. A world calls it, asks for the next piece whenever the carrier has
- * room, and takes its events.
+ * A *carrier* is a node that moves small *pieces* of bytes between machines. The other nodes on its machine are its
+ * *passengers*. The *carriage* gives them links to the passengers of other machines. A link behaves like a TCP stream:
+ * frames, packed as *parcels*, arrive once and in order, and when it ends, some of the last ones may be lost. The
+ * carriage repairs loss from end to end, so a carrier may drop pieces.
+ *
+ * The same code runs in all worlds, and has no clock. A world calls it, asks for the next piece whenever the carrier
+ * has room, and takes its events.
  *
  * Each end of a link has a fresh token. A dial sends its token alone, and the answer has both. A piece with the token
- * that an end has not used yet opens the link there, and replaces the one before. So no recorded piece can open a link.
- *
- * Loss is repaired from end to end. So a carrier only has to move pieces, and a server that forwards them may drop
- * some.
+ * that an end has not used yet opens the link there, and replaces the one before. So no replayed piece can open a link.
  */
 import type { CarrierFigures } from '../../authoring/actors/carrier.ts';
 import type { Value } from '../../kernel/codec.ts';
@@ -19,7 +20,7 @@ import { blobBytesIn } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { BlobBounds } from '../frames.ts';
 import type { SignerPort } from '../ports.ts';
-import { enqueue, takeSegments, unpack } from './lanes.ts';
+import { enqueueParcel, takeSegments, unpack } from './lanes.ts';
 import { newPacing, pacedPieceBytes } from './pacing.ts';
 import {
   copyOfPairs,
@@ -29,11 +30,17 @@ import {
   mayLaunch,
   newLink,
   newPair,
-  type Link,
+  type CarriedLink,
   type Pair,
 } from './pairs.ts';
-import type { Head, Parcel } from './parcels.ts';
-import { isSignedBy, pieceOverheadBytes, readPiece, writePiece, type Piece } from './pieces.ts';
+import type { ParcelHead, Parcel } from './parcels.ts';
+import {
+  isPieceSignedBy,
+  pieceOverheadBytes,
+  readCarriedPiece,
+  writeCarriedPiece,
+  type CarriedPiece,
+} from './pieces.ts';
 import * as window from './window.ts';
 
 export interface CarriagePorts {
@@ -70,7 +77,7 @@ export type CarriageEvent =
   | { readonly kind: 'counted'; readonly node: NodeId | null; readonly mishap: PieceMishap };
 
 /** The input of `carry.send`. */
-export type Handover = { readonly to: NodeId; readonly content: Uint8Array };
+export type OutgoingPiece = { readonly to: NodeId; readonly content: Uint8Array };
 
 /** So many pieces are acknowledged at once; fewer wait a quarter of a round trip for a piece that goes back. */
 const piecesOfReceipt = 8;
@@ -78,7 +85,7 @@ const piecesOfReceipt = 8;
 /** An idle link is tested so many times within the carrier's patience. */
 const probesOfPatience = 4;
 
-const probe: Piece['segments'] = [[0, new Uint8Array(0)]];
+const probe: CarriedPiece['segments'] = [[0, new Uint8Array(0)]];
 const noReceipt = { expected: 0, early: new Uint8Array(0) };
 const noSegments = { number: 0, segments: [] };
 
@@ -127,27 +134,27 @@ export class Carriage {
     if (pair.link?.isClosing === true) this.#forget(pair, 'reset');
     const link = pair.link ?? newLink(pair.unused, 0, now);
     if (!isWaiting(link)) link.heardAt = now;
-    const refusal = enqueue(link.outgoing, parcel);
+    const refusal = enqueueParcel(link.outgoing, parcel);
     if (refusal === undefined) pair.link = link;
-    this.#settle(pair, now);
+    this.#reschedule(pair, now);
     return refusal;
   }
 
   /** Takes what the carrier has received. Nothing about it is trusted. */
   receive(content: Uint8Array, now: Micros): void {
-    const piece = content.length > this.#figures.pieceBytesMax ? undefined : readPiece(content);
+    const piece = content.length > this.#figures.pieceBytesMax ? undefined : readCarriedPiece(content);
     if (piece === undefined) return this.#count(null, 'pieceMalformed');
     const { from, to } = piece;
     if (this.#ports.exitTo(to, from) === undefined) return this.#count(null, 'pieceStray');
     const verifier = this.#ports.verifierOf?.(to) ?? this.#ports.signer;
-    if (!isSignedBy(from, content, verifier)) return this.#count(to, 'pieceForged');
+    if (!isPieceSignedBy(from, content, verifier)) return this.#count(to, 'pieceForged');
     if (!this.#ports.isAboard(to) && this.#pairs.get(to)?.get(from)?.link?.isClosing !== true) return;
     const pair = this.#pair(to, from);
-    this.#hear(pair, piece, now);
-    this.#settle(pair, now);
+    this.#handlePiece(pair, piece, now);
+    this.#reschedule(pair, now);
   }
 
-  #hear(pair: Pair, piece: Piece, now: Micros): void {
+  #handlePiece(pair: Pair, piece: CarriedPiece, now: Micros): void {
     const { mine, yours, ending } = piece;
     if (ending === '' && yours === pair.unused) this.#open(pair, mine, now);
     const { link } = pair;
@@ -158,7 +165,7 @@ export class Carriage {
       if (yours === 0) pair.caller = mine;
       else pair.farewell = { mine: yours, yours: mine, ending: 'reset' };
     } else if (yours === 0) link.receiptAt = now;
-    else this.#take(pair, link, piece, now);
+    else this.#handlePieceOfLink(pair, link, piece, now);
   }
 
   #open(pair: Pair, theirs: number, now: Micros): void {
@@ -173,12 +180,12 @@ export class Carriage {
     if (!pair.link.isClosing) this.#events.push({ kind: 'linkUp', node: pair.node, peer: pair.peer });
   }
 
-  #take(pair: Pair, link: Link, piece: Piece, now: Micros): void {
+  #handlePieceOfLink(pair: Pair, link: CarriedLink, piece: CarriedPiece, now: Micros): void {
     const { node, peer } = pair;
     if (this.#ports.hearsOfLinks(node)) link.probeAt = now + Math.ceil(this.#figures.patienceUs / probesOfPatience);
-    if (window.acknowledge(link.sending, piece, now)) link.heardAt = now;
+    if (window.acknowledgePieces(link.sending, piece, now)) link.heardAt = now;
     if (piece.segments.length === 0) return;
-    const accepted = window.accept(link.receiving, piece);
+    const accepted = window.acceptPiece(link.receiving, piece);
     if (accepted === 'beyondWindow') return this.#count(node, 'pieceMalformed');
     link.unreceipted += 1;
     const isPressing = accepted === 'repeated' || link.unreceipted >= piecesOfReceipt;
@@ -193,7 +200,7 @@ export class Carriage {
     }
   }
 
-  #admits(node: NodeId, { kind, pushed }: Head): boolean {
+  #admits(node: NodeId, { kind, pushed }: ParcelHead): boolean {
     if (pushed.length === 0) return true;
     const { blobsMax, bytesMax } = this.#ports.blobsOf(node, kind);
     const fits = pushed.length <= blobsMax && pushed.every(({ bytes }) => bytes <= bytesMax);
@@ -201,17 +208,17 @@ export class Carriage {
   }
 
   /** The next piece for the carrier. Pairs take turns. */
-  nextPiece(now: Micros): Handover | undefined {
+  nextPiece(now: Micros): OutgoingPiece | undefined {
     const [pair] = this.#ready;
     if (pair === undefined) return undefined;
     const { node: from, peer: to } = pair;
-    const piece = { from, to, ending: '', ...noReceipt, ...noSegments, ...this.#nextOf(pair, now) } as const;
+    const piece = { from, to, ending: '', ...noReceipt, ...noSegments, ...this.#takeNextFields(pair, now) } as const;
     this.#ready.delete(pair);
-    this.#settle(pair, now);
-    return { to: this.#ports.exitTo(from, to)!, content: writePiece(piece, this.#ports.signer) };
+    this.#reschedule(pair, now);
+    return { to: this.#ports.exitTo(from, to)!, content: writeCarriedPiece(piece, this.#ports.signer) };
   }
 
-  #nextOf(pair: Pair, now: Micros): Pick<Piece, 'mine' | 'yours'> & Partial<Piece> {
+  #takeNextFields(pair: Pair, now: Micros): Pick<CarriedPiece, 'mine' | 'yours'> & Partial<CarriedPiece> {
     const { farewell, caller, link } = pair;
     if (farewell !== null) {
       pair.farewell = null;
@@ -231,13 +238,13 @@ export class Carriage {
     const roomBytes = sending.pacing === undefined ? bytesMax : Math.min(bytesMax, pacedPieceBytes(sending.pacing));
     let flight = window.takeRepeat(sending, now);
     if (flight === undefined && mayLaunch(link!)) {
-      flight = window.launch(sending, outgoing.parcels > 0 ? takeSegments(outgoing, roomBytes) : probe, now);
+      flight = window.launchPiece(sending, outgoing.parcels > 0 ? takeSegments(outgoing, roomBytes) : probe, now);
       link!.isProbing = false;
     }
     link!.receiptAt = null;
     link!.unreceipted = 0;
     const { number, segments } = flight ?? noSegments;
-    return { mine: own, yours: theirs, ...window.receiptOf(receiving), number, segments };
+    return { mine: own, yours: theirs, ...window.receiptForPieces(receiving), number, segments };
   }
 
   /** A time that a `wake` event asked for has come. A call at any other time does no harm. */
@@ -251,24 +258,24 @@ export class Carriage {
     } else if (link !== null && !isWaiting(link) && now >= (link.probeAt ?? Infinity)) {
       Object.assign(link, { isProbing: true, heardAt: now });
     } else if (link !== null) {
-      const lost = window.expire(link.sending, this.#figures, now);
+      const lost = window.expirePieces(link.sending, this.#figures, now);
       for (let count = 0; count < lost; count += 1) this.#count(node, 'pieceLost');
     }
-    this.#settle(pair, now);
+    this.#reschedule(pair, now);
   }
 
   /** Aborts a link, as a fault does. */
   disconnect(node: NodeId, peer: NodeId, now: Micros): void {
     const pair = this.#pair(node, peer);
     if (pair.link !== null) this.#end(pair, 'broken', 'reset');
-    this.#settle(pair, now);
+    this.#reschedule(pair, now);
   }
 
   /** A node shuts down gracefully: its links close when their parcels have arrived. It gets no more events. */
   leave(node: NodeId, now: Micros): void {
     for (const pair of this.#pairsOf(node)) {
       if (pair.link !== null) pair.link.isClosing = true;
-      this.#settle(pair, now);
+      this.#reschedule(pair, now);
     }
   }
 
@@ -292,7 +299,7 @@ export class Carriage {
   }
 
   /** Puts a pair that has changed into the right queues. */
-  #settle(pair: Pair, now: Micros): void {
+  #reschedule(pair: Pair, now: Micros): void {
     if (pair.link?.isClosing === true && !isWaiting(pair.link)) this.#forget(pair, 'closed');
     if (hasPiece(pair, now)) this.#ready.add(pair);
     else this.#ready.delete(pair);
@@ -307,10 +314,10 @@ export class Carriage {
   }
 
   #pair(node: NodeId, peer: NodeId): Pair {
-    return this.#pairs.get(node)?.get(peer) ?? this.#keep(newPair(node, peer, this.#ports.freshToken()));
+    return this.#pairs.get(node)?.get(peer) ?? this.#addPair(newPair(node, peer, this.#ports.freshToken()));
   }
 
-  #keep(pair: Pair): Pair {
+  #addPair(pair: Pair): Pair {
     if (!this.#pairs.has(pair.node)) this.#pairs.set(pair.node, new Map());
     this.#pairs.get(pair.node)!.set(pair.peer, pair);
     return pair;
@@ -329,7 +336,7 @@ export class Carriage {
   load(saved: Value): void {
     const { pairs, ready } = saved as { pairs: Pair[]; ready: [NodeId, NodeId][] };
     this.#pairs.clear();
-    for (const pair of copyOfPairs(pairs)) this.#keep(pair);
+    for (const pair of copyOfPairs(pairs)) this.#addPair(pair);
     this.#ready = new Set(ready.map(([node, peer]) => this.#pair(node, peer)));
     this.#events = [];
   }

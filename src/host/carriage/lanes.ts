@@ -7,8 +7,16 @@
  */
 import { limits } from '../../kernel/limits.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
-import { namedBy, readHead, sizeOf, writeHead, type Cargo, type Head, type Parcel } from './parcels.ts';
-import { segmentOverheadBytes, type Segment } from './pieces.ts';
+import {
+  namedBy,
+  readParcelHead,
+  sizeOfParcel,
+  writeParcelHead,
+  type ParcelBlob,
+  type ParcelHead,
+  type Parcel,
+} from './parcels.ts';
+import { segmentOverheadBytes, type LaneSegment } from './pieces.ts';
 
 const protocolsOfLinkMax = 16;
 const recentBlobsMax = 8;
@@ -16,7 +24,7 @@ const recentBytesMax = 16 * 1024 * 1024;
 const lengthBytes = 4;
 
 /** The latest blobs after a parcel with these, newest last. */
-function remembered<Entry extends { readonly ref: BlobRef }>(
+function updateRecentBlobs<Entry extends { readonly ref: BlobRef }>(
   recent: readonly Entry[],
   used: readonly Entry[],
 ): Entry[] {
@@ -38,17 +46,17 @@ type Channel = {
   readonly fast: Writing;
 };
 
-export type Outgoing = { readonly channels: Channel[]; parcels: number; sizeBytes: number; turn: number };
+export type OutgoingLanes = { readonly channels: Channel[]; parcels: number; sizeBytes: number; turn: number };
 
-export const newOutgoing = (): Outgoing => ({ channels: [], parcels: 0, sizeBytes: 0, turn: 0 });
+export const newOutgoing = (): OutgoingLanes => ({ channels: [], parcels: 0, sizeBytes: 0, turn: 0 });
 
 const newWriting = (): Writing => ({ parts: [], sizeBytes: 0, hasBlobs: false, recent: [] });
 
 /** Queues a parcel, or says why it is refused. */
-export function enqueue(outgoing: Outgoing, parcel: Parcel): 'tooLarge' | 'queueFull' | undefined {
+export function enqueueParcel(outgoing: OutgoingLanes, parcel: Parcel): 'tooLarge' | 'queueFull' | undefined {
   const { channels } = outgoing;
   const { protocol } = parcel.label;
-  const sizeBytes = sizeOf(parcel);
+  const sizeBytes = sizeOfParcel(parcel);
   if (sizeBytes > limits.carriedBytesMax) return 'tooLarge';
   if (outgoing.parcels >= limits.sendQueueFramesMax) return 'queueFull';
   if (outgoing.sizeBytes + sizeBytes > limits.carriedBytesMax) return 'queueFull';
@@ -63,7 +71,7 @@ export function enqueue(outgoing: Outgoing, parcel: Parcel): 'tooLarge' | 'queue
   return undefined;
 }
 
-function begin(writing: Writing, parcel: Parcel): void {
+function beginParcel(writing: Writing, parcel: Parcel): void {
   const { recent } = writing;
   const named = parcel.blobs.length + recent.length === 0 ? [] : namedBy(parcel.label);
   const isRecent = (ref: BlobRef): boolean => recent.some((one) => isSame(one.ref, ref));
@@ -71,13 +79,13 @@ function begin(writing: Writing, parcel: Parcel): void {
   // The receiver also uses a recent blob that the sender no longer holds.
   const used = named.filter((ref) => isRecent(ref) || held.has(ref.blob));
   const pushed = used.flatMap((ref) => (isRecent(ref) ? [] : held.get(ref.blob)!));
-  const head = writeHead(parcel.label, pushed);
+  const head = writeParcelHead(parcel.label, pushed);
   const length = new Uint8Array(lengthBytes);
   new DataView(length.buffer).setUint32(0, head.length);
   writing.parts = [length, head, ...pushed.map(({ content }) => content)];
-  writing.sizeBytes = sizeOf(parcel);
+  writing.sizeBytes = sizeOfParcel(parcel);
   writing.hasBlobs = pushed.length > 0;
-  writing.recent = remembered(
+  writing.recent = updateRecentBlobs(
     recent,
     used.map((ref) => ({ ref })),
   );
@@ -88,12 +96,12 @@ function nextWriting({ waiting, usual, fast }: Channel): Writing | undefined {
   if (fast.parts.length > 0) return fast;
   if (usual.parts.length === 0) {
     if (waiting.length === 0) return undefined;
-    begin(usual, waiting.shift()!);
+    beginParcel(usual, waiting.shift()!);
     return usual;
   }
   const urgent = usual.hasBlobs ? waiting.findIndex(({ isUrgent }) => isUrgent) : -1;
   if (urgent < 0) return usual;
-  begin(fast, waiting.splice(urgent, 1)[0]!);
+  beginParcel(fast, waiting.splice(urgent, 1)[0]!);
   return fast;
 }
 
@@ -125,8 +133,8 @@ function takeView(parts: Uint8Array[], bytesMax: number): Uint8Array {
 }
 
 /** The segments of one piece, of so many bytes at most. Channels take turns. */
-export function takeSegments(outgoing: Outgoing, bytesMax: number): Segment[] {
-  const segments: Segment[] = [];
+export function takeSegments(outgoing: OutgoingLanes, bytesMax: number): LaneSegment[] {
+  const segments: LaneSegment[] = [];
   let room = bytesMax;
   while (outgoing.parcels > 0 && room > segmentOverheadBytes) {
     const index = (outgoing.turn = (outgoing.turn + 1) % outgoing.channels.length);
@@ -149,13 +157,13 @@ type Reading = {
   heldBytes: number;
   /** Null until its four bytes have come. */
   headBytes: number | null;
-  head: Head | null;
-  recent: Cargo[];
+  head: ParcelHead | null;
+  recent: ParcelBlob[];
 };
 
-export type Incoming = { readonly lanes: Reading[] };
+export type IncomingLanes = { readonly lanes: Reading[] };
 
-export const newIncoming = (): Incoming => ({ lanes: [] });
+export const newIncoming = (): IncomingLanes => ({ lanes: [] });
 
 /** What a head adds to its message at most. */
 const headSlackBytes = limits.frameBytesMax;
@@ -166,7 +174,11 @@ const joinedBytesMax = 1_024;
 export type Unpacked = { readonly parcels: Parcel[]; readonly refusal?: 'malformed' | 'tooLarge' };
 
 /** Adds a segment. `admits` is asked before any blob of a parcel is kept. After a refusal, the link must end. */
-export function unpack({ lanes }: Incoming, [lane, bytes]: Segment, admits: (head: Head) => boolean): Unpacked {
+export function unpack(
+  { lanes }: IncomingLanes,
+  [lane, bytes]: LaneSegment,
+  admits: (head: ParcelHead) => boolean,
+): Unpacked {
   if (lane >= 2 * protocolsOfLinkMax) return { parcels: [], refusal: 'malformed' };
   const heldBytes = lanes.reduce((sum, one) => sum + one.heldBytes + (one.head?.label.bytes.length ?? 0), 0);
   if (heldBytes > limits.carriedBytesMax + lanes.length * headSlackBytes) return { parcels: [], refusal: 'tooLarge' };
@@ -187,7 +199,7 @@ export function unpack({ lanes }: Incoming, [lane, bytes]: Segment, admits: (hea
 }
 
 /** Undefined while bytes are missing. */
-function readParcel(reading: Reading, admits: (head: Head) => boolean): Parcel | Unpacked['refusal'] {
+function readParcel(reading: Reading, admits: (head: ParcelHead) => boolean): Parcel | Unpacked['refusal'] {
   const take = (bytes: number): Uint8Array => {
     reading.heldBytes -= bytes;
     return takeBytes(reading.parts, bytes);
@@ -199,7 +211,7 @@ function readParcel(reading: Reading, admits: (head: Head) => boolean): Parcel |
   }
   if (reading.head === null) {
     if (reading.heldBytes < reading.headBytes) return undefined;
-    reading.head = readHead(take(reading.headBytes)) ?? null;
+    reading.head = readParcelHead(take(reading.headBytes)) ?? null;
     if (reading.head === null) return 'malformed';
     if (reading.lane % 2 === 1 && reading.head.pushed.length > 0) return 'malformed';
     if (!admits(reading.head)) return 'tooLarge';
@@ -209,7 +221,8 @@ function readParcel(reading: Reading, admits: (head: Head) => boolean): Parcel |
   const fresh = new Map(pushed.map((ref) => [ref.blob, { ref, content: take(ref.bytes) }]));
   const { recent } = reading;
   const blobs = named.flatMap((ref) => fresh.get(ref.blob) ?? recent.find((one) => isSame(one.ref, ref)) ?? []);
-  reading.recent = remembered(recent, blobs);
-  reading.headBytes = reading.head = null;
+  reading.recent = updateRecentBlobs(recent, blobs);
+  reading.headBytes = null;
+  reading.head = null;
   return { label, isUrgent: reading.lane % 2 === 1, blobs };
 }

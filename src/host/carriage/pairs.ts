@@ -1,17 +1,25 @@
-/** What a carriage holds for one passenger and one peer, as plain data, and what follows from it. */
+/** The state of a carriage (carriage.ts) for one passenger and one peer, and when that state needs attention. */
 import type { CarrierFigures } from '../../authoring/actors/carrier.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { newIncoming, newOutgoing, type Incoming, type Outgoing } from './lanes.ts';
-import { hasRepeats, hasRoom, newReceiving, newSending, nextTimeOut, type Receiving, type Sending } from './window.ts';
+import { newIncoming, newOutgoing, type IncomingLanes, type OutgoingLanes } from './lanes.ts';
+import {
+  hasRepeats,
+  hasWindowRoom,
+  newReceiving,
+  newSending,
+  nextTimeOut,
+  type Receiving,
+  type Sending,
+} from './window.ts';
 
-export type Link = {
+export type CarriedLink = {
   readonly own: number;
   /** 0 while this end dials. */
   theirs: number;
-  readonly outgoing: Outgoing;
-  readonly incoming: Incoming;
+  readonly outgoing: OutgoingLanes;
+  readonly incoming: IncomingLanes;
   readonly sending: Sending;
   readonly receiving: Receiving;
   /** When the dial is sent next. */
@@ -34,7 +42,7 @@ export type Pair = {
   readonly peer: NodeId;
   /** The token of the next link, or of the one that this end dials. */
   unused: number;
-  link: Link | null;
+  link: CarriedLink | null;
   /** The token of a dial that awaits its answer. */
   caller: number | null;
   /** The end of a link, of which the peer is to be told. */
@@ -52,7 +60,7 @@ export const newPair = (node: NodeId, peer: NodeId, unused: number): Pair => ({
   wakeAt: null,
 });
 
-export const newLink = (own: number, theirs: number, now: Micros): Link => ({
+export const newLink = (own: number, theirs: number, now: Micros): CarriedLink => ({
   own,
   theirs,
   outgoing: newOutgoing(),
@@ -68,13 +76,13 @@ export const newLink = (own: number, theirs: number, now: Micros): Link => ({
   isClosing: false,
 });
 
-const hasUnsent = ({ outgoing, isProbing }: Link): boolean => outgoing.parcels > 0 || isProbing;
+const hasUnsent = ({ outgoing, isProbing }: CarriedLink): boolean => outgoing.parcels > 0 || isProbing;
 
 /** Whether parcels or a probe have yet to be acknowledged. */
-export const isWaiting = (link: Link): boolean => hasUnsent(link) || link.sending.flights.length > 0;
+export const isWaiting = (link: CarriedLink): boolean => hasUnsent(link) || link.sending.flights.length > 0;
 
 /** Whether a piece with a new number may be sent. */
-export const mayLaunch = (link: Link): boolean => hasUnsent(link) && hasRoom(link.sending);
+export const mayLaunch = (link: CarriedLink): boolean => hasUnsent(link) && hasWindowRoom(link.sending);
 
 export function hasPiece({ link, caller, farewell }: Pair, now: Micros): boolean {
   if (caller !== null || farewell !== null) return true;
@@ -85,7 +93,7 @@ export function hasPiece({ link, caller, farewell }: Pair, now: Micros): boolean
 }
 
 /** When a link next needs attention; null if only a parcel or a piece can change it. */
-export function deadlineOf(link: Link, figures: CarrierFigures, now: Micros): Micros | null {
+export function deadlineOf(link: CarriedLink, figures: CarrierFigures, now: Micros): Micros | null {
   // A dial or a receipt that is due waits for the carrier, and not for a time.
   const toSend = [link.dialAt, link.receiptAt].filter((at) => at !== null && at > now);
   const silenceEndsAt = isWaiting(link) ? link.heardAt + figures.patienceUs : link.probeAt;

@@ -4,31 +4,34 @@ import { fromHex, toHex } from '../../kernel/encoding/bytes.ts';
 import { forEachBlobRef, type BlobRef, type BlobStore } from '../../kernel/storage/blobs.ts';
 import { decodeMessage, type Frame } from '../frames.ts';
 
-export type Cargo = { readonly ref: BlobRef; readonly content: Uint8Array };
+export type ParcelBlob = { readonly ref: BlobRef; readonly content: Uint8Array };
 
 /** What a receiver learns about a frame. `serial` is the sender's own number for it. */
-export type Label = Pick<Frame, 'incarnation' | 'protocol' | 'key' | 'occurrence' | 'cause' | 'bytes'> & {
+export type ParcelLabel = Pick<Frame, 'incarnation' | 'protocol' | 'key' | 'occurrence' | 'cause' | 'bytes'> & {
   readonly serial: number;
   readonly signature: string | null;
   readonly isData: boolean;
 };
 
 export type Parcel = {
-  readonly label: Label;
+  readonly label: ParcelLabel;
   readonly isUrgent: boolean;
   /** Received ones are not yet checked against their names. */
-  readonly blobs: readonly Cargo[];
+  readonly blobs: readonly ParcelBlob[];
 };
 
 /** The blobs that a message names, each once. */
 function refsIn(message: Value): BlobRef[] {
   const refs = new Map<string, BlobRef>();
-  forEachBlobRef(message, (ref) => void (refs.has(ref.blob) || refs.set(ref.blob, ref)));
+  forEachBlobRef(message, (ref) => {
+    if (!refs.has(ref.blob)) refs.set(ref.blob, ref);
+  });
   return [...refs.values()];
 }
 
 /** The same, in the order in which a receiver finds them: encoding sorts the fields of a message. */
-export const namedBy = ({ bytes, isData }: Label): BlobRef[] => (isData ? [] : refsIn(decodeMessage(bytes) ?? null));
+export const namedBy = ({ bytes, isData }: ParcelLabel): BlobRef[] =>
+  isData ? [] : refsIn(decodeMessage(bytes) ?? null);
 
 /** A blob that the sender lacks is left out, so that the receiver refuses the frame. */
 export function parcelOf(frame: Frame, store: Pick<BlobStore, 'find'>, serial: number): Parcel {
@@ -43,11 +46,11 @@ export function parcelOf(frame: Frame, store: Pick<BlobStore, 'find'>, serial: n
   return { label, isUrgent: urgent, blobs };
 }
 
-export const sizeOf = ({ label, blobs }: Parcel): number =>
+export const sizeOfParcel = ({ label, blobs }: Parcel): number =>
   blobs.reduce((sum, { content }) => sum + content.length, label.bytes.length);
 
 /** `pushed` are the blobs that follow the head. The message names them already, so the head has their places in it. */
-export function writeHead(label: Label, pushed: readonly Cargo[]): Uint8Array {
+export function writeParcelHead(label: ParcelLabel, pushed: readonly ParcelBlob[]): Uint8Array {
   const { incarnation, protocol, key, occurrence, cause, serial, signature, isData, bytes } = label;
   const names = new Set(pushed.map(({ ref }) => ref.blob));
   const named = names.size === 0 ? [] : namedBy(label);
@@ -56,8 +59,8 @@ export function writeHead(label: Label, pushed: readonly Cargo[]): Uint8Array {
   return encode([incarnation, protocol, key, occurrence, cause, serial, signed, isData, bytes, places]);
 }
 
-export type Head = {
-  readonly label: Label;
+export type ParcelHead = {
+  readonly label: ParcelLabel;
   /** Empty if the bytes hold no message. */
   readonly kind: string;
   readonly named: readonly BlobRef[];
@@ -67,7 +70,7 @@ export type Head = {
 const isCount = (value: Value | undefined): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
 
 /** Undefined if the bytes have another form. */
-export function readHead(head: Uint8Array): Head | undefined {
+export function readParcelHead(head: Uint8Array): ParcelHead | undefined {
   const list = decode(head);
   if (!Array.isArray(list) || list.length !== 10) return undefined;
   const [incarnation, protocol, key, occurrence, cause, serial, signed, isData, bytes, places] = list as Value[];

@@ -1,9 +1,9 @@
-/** What all worlds do alike for passengers and their carriers. */
+/** Rules for passengers and their carriers (carriage.ts) that the simulator and live nodes share. */
 import { carrySend } from '../../authoring/actors/carrier.ts';
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { usesVault } from '../../crypto/vault.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import type { NodeSpecification } from '../node-types.ts';
+import type { NodeSpecification } from '../node-specification.ts';
 import type { OperationOutcome } from '../operations.ts';
 
 /** After a carrier has declined an operation, the next one of that name waits so long. */
@@ -17,7 +17,7 @@ export const privateFieldsOf = (carrier: NodeSpecification, name: string): strin
   name === carrySend && usesVault(carrier) ? ['content'] : [];
 
 /** The pieces in the outcome of `carry.receive`. */
-export function contentsOf(outcome: OperationOutcome): Uint8Array[] {
+export function piecesInOutcome(outcome: OperationOutcome): Uint8Array[] {
   const contents = 'result' in outcome ? (outcome.result as ValueMap | null)?.['contents'] : undefined;
   return Array.isArray(contents) ? contents.filter((content) => content instanceof Uint8Array) : [];
 }

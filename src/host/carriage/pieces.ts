@@ -12,9 +12,9 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { SignerPort } from '../ports.ts';
 
 /** The next bytes of a lane (lanes.ts). */
-export type Segment = readonly [lane: number, bytes: Uint8Array];
+export type LaneSegment = readonly [lane: number, bytes: Uint8Array];
 
-export interface Piece {
+export interface CarriedPiece {
   readonly from: NodeId;
   readonly to: NodeId;
   /** The sender's token for the link. */
@@ -29,7 +29,7 @@ export interface Piece {
   readonly early: Uint8Array;
   /** Counts the pieces with segments, from 0; 0 in all others. */
   readonly number: number;
-  readonly segments: readonly Segment[];
+  readonly segments: readonly LaneSegment[];
 }
 
 /** The most pieces that may be unacknowledged. */
@@ -48,7 +48,7 @@ const fixedOverheadBytes = signatureBytes + 2 * 9 + 2 * 5 + windowPiecesMax / 8 
 /** What a piece between two nodes adds to its segments at most. */
 export const pieceOverheadBytes = (from: NodeId, to: NodeId): number => fixedOverheadBytes + from.length + to.length;
 
-export function writePiece(piece: Piece, signer: SignerPort): Uint8Array {
+export function writeCarriedPiece(piece: CarriedPiece, signer: SignerPort): Uint8Array {
   const { from, to, mine, yours, ending, expected, early, number, segments } = piece;
   const body = encode([version, from, to, mine, yours, ending, expected, early, number, segments]);
   // The signed bytes and the piece overlap in one buffer, so the body is copied once.
@@ -60,11 +60,11 @@ export function writePiece(piece: Piece, signer: SignerPort): Uint8Array {
 
 const isCount = (value: Value | undefined): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
 
-const isSegment = (value: Value): value is Segment =>
+const isSegment = (value: Value): value is LaneSegment =>
   Array.isArray(value) && value.length === 2 && isCount(value[0]) && value[1] instanceof Uint8Array;
 
 /** The piece that bytes claim to be; undefined if they have another form. */
-export function readPiece(content: Uint8Array): Piece | undefined {
+export function readCarriedPiece(content: Uint8Array): CarriedPiece | undefined {
   const list = content.length > signatureBytes ? decode(content, 0, content.length - signatureBytes) : undefined;
   if (!Array.isArray(list) || list.length !== 10 || list[0] !== version) return undefined;
   const [, from, to, mine, yours, ending, expected, early, number, segments] = list as readonly Value[];
@@ -76,7 +76,7 @@ export function readPiece(content: Uint8Array): Piece | undefined {
   return { from, to, mine, yours, ending, expected, early, number, segments };
 }
 
-export function isSignedBy(from: NodeId, content: Uint8Array, signer: SignerPort): boolean {
+export function isPieceSignedBy(from: NodeId, content: Uint8Array, signer: SignerPort): boolean {
   const body = content.subarray(0, -signatureBytes);
   return signer.verify(from, concatBytes(domain, body), content.subarray(-signatureBytes));
 }

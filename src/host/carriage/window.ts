@@ -5,11 +5,11 @@
 import type { CarrierFigures } from '../../authoring/actors/carrier.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { adjustWindow, hasPacedRoom, type Pacing } from './pacing.ts';
-import { windowPiecesMax, type Piece, type Segment } from './pieces.ts';
+import { windowPiecesMax, type CarriedPiece, type LaneSegment } from './pieces.ts';
 
 type Flight = {
   readonly number: number;
-  readonly segments: readonly Segment[];
+  readonly segments: readonly LaneSegment[];
   sentAt: Micros;
   isRepeated: boolean;
   /** Whether it is taken for lost, and waits to be sent again. */
@@ -69,7 +69,7 @@ export function nextTimeOut(sending: Sending, figures: CarrierFigures): Micros |
 }
 
 /** Takes overdue pieces for lost, and returns their number. If nothing is heard at all, that is only the oldest. */
-export function expire(sending: Sending, figures: CarrierFigures, now: Micros): number {
+export function expirePieces(sending: Sending, figures: CarrierFigures, now: Micros): number {
   const before = now - timeOutUs(sending, figures);
   const overdue = sending.flights.filter((flight) => !flight.isDue && waitsSince(sending, flight) <= before);
   if (overdue.length === 0) return 0;
@@ -90,7 +90,7 @@ function bytesIn(flights: readonly Flight[]): number {
   return total;
 }
 
-export const hasRoom = ({ next, flights, allowed, pacing }: Sending): boolean =>
+export const hasWindowRoom = ({ next, flights, allowed, pacing }: Sending): boolean =>
   flights.length < allowed &&
   next - (flights[0]?.number ?? next) < windowPiecesMax &&
   (pacing === undefined || hasPacedRoom(pacing, bytesIn(flights)));
@@ -102,7 +102,7 @@ export function takeRepeat({ flights }: Sending, now: Micros): Flight | undefine
   return flight && Object.assign(flight, { sentAt: now, isRepeated: true, isDue: false });
 }
 
-export function launch(sending: Sending, segments: readonly Segment[], now: Micros): Flight {
+export function launchPiece(sending: Sending, segments: readonly LaneSegment[], now: Micros): Flight {
   const flight: Flight = { number: sending.next, segments, sentAt: now, isRepeated: false, isDue: false };
   sending.next += 1;
   sending.flights.push(flight);
@@ -110,7 +110,7 @@ export function launch(sending: Sending, segments: readonly Segment[], now: Micr
   return flight;
 }
 
-type Receipt = Pick<Piece, 'expected' | 'early'>;
+type Receipt = Pick<CarriedPiece, 'expected' | 'early'>;
 
 function covers({ expected, early }: Receipt, number: number): boolean {
   const bit = number - expected - 1;
@@ -118,7 +118,7 @@ function covers({ expected, early }: Receipt, number: number): boolean {
 }
 
 /** Returns whether the receipt covers a piece for the first time. */
-export function acknowledge(sending: Sending, receipt: Receipt, now: Micros): boolean {
+export function acknowledgePieces(sending: Sending, receipt: Receipt, now: Micros): boolean {
   const done = sending.flights.filter(({ number }) => covers(receipt, number));
   if (done.length === 0) return false;
   sending.flights = sending.flights.filter(({ number }) => !covers(receipt, number));
@@ -141,19 +141,22 @@ function measure(sending: Sending, roundTripUs: Micros): void {
   sending.smoothedUs = Math.round((7 * (smoothedUs ?? roundTripUs) + roundTripUs) / 8);
 }
 
-type Numbered = Pick<Piece, 'number' | 'segments'>;
+type Numbered = Pick<CarriedPiece, 'number' | 'segments'>;
 
 export type Receiving = { expected: number; early: Numbered[] };
 
 export const newReceiving = (): Receiving => ({ expected: 0, early: [] });
 
 /** The segments that are in order now, or why the piece is dropped. */
-export function accept(receiving: Receiving, { number, segments }: Numbered): Segment[] | 'repeated' | 'beyondWindow' {
+export function acceptPiece(
+  receiving: Receiving,
+  { number, segments }: Numbered,
+): LaneSegment[] | 'repeated' | 'beyondWindow' {
   if (number < receiving.expected || receiving.early.some((one) => one.number === number)) return 'repeated';
   if (number - receiving.expected >= windowPiecesMax) return 'beyondWindow';
   receiving.early.push({ number, segments });
   receiving.early.sort((a, b) => a.number - b.number);
-  const inOrder: Segment[] = [];
+  const inOrder: LaneSegment[] = [];
   while (receiving.early[0]?.number === receiving.expected) {
     inOrder.push(...receiving.early.shift()!.segments);
     receiving.expected += 1;
@@ -161,7 +164,7 @@ export function accept(receiving: Receiving, { number, segments }: Numbered): Se
   return inOrder;
 }
 
-export function receiptOf({ expected, early }: Receiving): Receipt {
+export function receiptForPieces({ expected, early }: Receiving): Receipt {
   const bits = early.map(({ number }) => number - expected - 1);
   const bytes = new Uint8Array(bits.length === 0 ? 0 : (bits.at(-1)! >> 3) + 1);
   for (const bit of bits) bytes[bit >> 3]! |= 1 << (bit & 7);

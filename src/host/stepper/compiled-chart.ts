@@ -5,39 +5,39 @@
  */
 import { StateMachine, type AnyStateMachine, type AnyStateNode, type AnyTransitionDefinition } from 'xstate';
 import { limits } from '../../kernel/limits.ts';
+import { compileAction, type CompiledAction, type StepperDependencies } from './actions.ts';
 import {
-  Configuration,
+  StateConfiguration,
   isInnermost,
-  madeBy,
-  type Candidate,
-  type ChartTables,
+  configurationBehind,
+  type CandidateTransition,
+  type TransitionTables,
   type Microstep,
 } from './configuration.ts';
 import { compileGuard, noGuard } from './guards.ts';
+import { MicrostepRecorder, type RecordedEffect, type RecordedMicrostep } from './microstep-recorder.ts';
 import { NotCompiled } from './not-compiled.ts';
-import { compileAction, type Operation, type Surroundings } from './operations.ts';
 import { raisedIn } from './progress.ts';
-import { Rehearsal, type Cue, type Script } from './rehearsal.ts';
 import type { Snapshot } from './stepper.ts';
 
-export class CompiledChart implements ChartTables {
+export class CompiledChart implements TransitionTables {
   readonly machine: AnyStateMachine;
-  readonly #rehearsal: Rehearsal;
-  readonly #operations = new Map<unknown, Operation>();
-  readonly #candidates = new Map<AnyTransitionDefinition, Candidate>();
-  #configurations = new Map<string, Configuration>();
+  readonly #rehearsal: MicrostepRecorder;
+  readonly #operations = new Map<unknown, CompiledAction>();
+  readonly #candidates = new Map<AnyTransitionDefinition, CandidateTransition>();
+  #configurations = new Map<string, StateConfiguration>();
   /** Configurations of snapshots that xstate or a forgotten configuration made, by the list of their states. */
-  #byNodes = new WeakMap<object, Configuration>();
+  #byNodes = new WeakMap<object, StateConfiguration>();
   #first: Microstep | undefined;
 
   /** Throws `NotCompiled` for a chart that is not covered. */
-  constructor(surroundings: Surroundings) {
+  constructor(surroundings: StepperDependencies) {
     this.machine = surroundings.machine;
     if (Object.getPrototypeOf(this.machine) !== StateMachine.prototype) {
       throw new NotCompiled('its steps were altered by hand');
     }
     this.#compile(this.machine.root, surroundings);
-    this.#rehearsal = new Rehearsal(this.machine);
+    this.#rehearsal = new MicrostepRecorder(this.machine);
   }
 
   /** The microstep that enters the initial states. */
@@ -45,12 +45,12 @@ export class CompiledChart implements ChartTables {
     return (this.#first ??= this.#played(this.#rehearsal.start()));
   }
 
-  configurationOf(snapshot: Snapshot): Configuration {
-    const maker = madeBy(snapshot);
+  configurationOf(snapshot: Snapshot): StateConfiguration {
+    const maker = configurationBehind(snapshot);
     return maker?.isKnownTo(this) === true ? maker : this.#configurationOfForeign(snapshot);
   }
 
-  #configurationOfForeign(snapshot: Snapshot): Configuration {
+  #configurationOfForeign(snapshot: Snapshot): StateConfiguration {
     const known = this.#byNodes.get(snapshot._nodes);
     if (known !== undefined) return known;
     const configuration = this.#found(snapshot);
@@ -58,11 +58,11 @@ export class CompiledChart implements ChartTables {
     return configuration;
   }
 
-  candidatesOn(node: AnyStateNode, type: string): readonly Candidate[] {
+  candidatesOn(node: AnyStateNode, type: string): readonly CandidateTransition[] {
     return this.#rehearsal.candidates(node, type).map((transition) => this.#candidates.get(transition)!);
   }
 
-  alwaysOf({ always = [] }: AnyStateNode): readonly Candidate[] {
+  alwaysOf({ always = [] }: AnyStateNode): readonly CandidateTransition[] {
     return always.map((transition) => this.#candidates.get(transition)!);
   }
 
@@ -70,7 +70,7 @@ export class CompiledChart implements ChartTables {
     return this.#played(this.#rehearsal.take(states, transitions));
   }
 
-  #played({ cues, taken, after }: Script): Microstep {
+  #played({ cues, taken, after }: RecordedMicrostep): Microstep {
     return {
       operations: cues.map(this.#operationOf),
       taken,
@@ -78,7 +78,7 @@ export class CompiledChart implements ChartTables {
     };
   }
 
-  readonly #operationOf = (cue: Cue): Operation => {
+  readonly #operationOf = (cue: RecordedEffect): CompiledAction => {
     if ('action' in cue) return this.#operations.get(cue.action)!;
     return (progress) => void raisedIn(progress).push(cue.raised);
   };
@@ -88,14 +88,14 @@ export class CompiledChart implements ChartTables {
    * regions answer an event, and the order in which innermost states are asked for transitions without one. Where the
    * other states are in the list of a snapshot decides nothing, and would make ten configurations of one.
    */
-  #found(snapshot: Snapshot): Configuration {
+  #found(snapshot: Snapshot): StateConfiguration {
     const asked = snapshot._nodes.filter((node: AnyStateNode) => isInnermost(node) && hasAlways(node));
     const key = [snapshot.status, JSON.stringify(snapshot.value), ...asked.map(({ order }) => order)].join(' ');
     let configuration = this.#configurations.get(key);
     if (configuration === undefined) {
       if (this.#configurations.size === limits.chartConfigurationsMax) this.#forget();
       // Without the context, which would otherwise be kept as long as the configuration is.
-      configuration = new Configuration({ ...snapshot, context: {} } as Snapshot, this);
+      configuration = new StateConfiguration({ ...snapshot, context: {} } as Snapshot, this);
       this.#configurations.set(key, configuration);
     }
     return configuration;
@@ -109,7 +109,7 @@ export class CompiledChart implements ChartTables {
     this.#first = undefined;
   }
 
-  #compile(node: AnyStateNode, surroundings: Surroundings): void {
+  #compile(node: AnyStateNode, surroundings: StepperDependencies): void {
     if (node.invoke.length > 0) throw new NotCompiled(`its state "${node.id}" invokes an actor`);
     if (node.type === 'history') throw new NotCompiled(`its state "${node.id}" is a history`);
     if (node.output !== undefined) throw new NotCompiled(`its state "${node.id}" has an output`);

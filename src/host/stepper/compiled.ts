@@ -7,19 +7,25 @@
  */
 import type { AnyTransitionDefinition } from 'xstate';
 import type { StartInput } from '../../kernel/contract.ts';
+import type { StepperDependencies } from './actions.ts';
 import { CompiledChart } from './compiled-chart.ts';
-import type { Candidate, Choice, Configuration, Microstep, Respondents } from './configuration.ts';
-import { holds } from './guards.ts';
-import type { Surroundings } from './operations.ts';
-import { firstProgress, snapshotOf, type Progress } from './progress.ts';
+import type {
+  CandidateTransition,
+  TransitionChoice,
+  StateConfiguration,
+  Microstep,
+  EventHandlers,
+} from './configuration.ts';
+import { evaluateGuard } from './guards.ts';
+import { firstProgress, snapshotOf, type StepProgress } from './progress.ts';
 import type { Snapshot, StampedEvent, Stepper } from './stepper.ts';
 
 export class CompiledStepper implements Stepper {
   readonly #chart: CompiledChart;
-  readonly #surroundings: Surroundings;
+  readonly #surroundings: StepperDependencies;
 
   /** Throws `NotCompiled` for a chart that is not covered. */
-  constructor(surroundings: Surroundings) {
+  constructor(surroundings: StepperDependencies) {
     this.#chart = new CompiledChart(surroundings);
     this.#surroundings = surroundings;
   }
@@ -38,12 +44,12 @@ export class CompiledStepper implements Stepper {
     return progress.changed ? snapshotOf(progress) : snapshot;
   }
 
-  configurationOf(snapshot: Snapshot): Configuration {
+  configurationOf(snapshot: Snapshot): StateConfiguration {
     return this.#chart.configurationOf(snapshot);
   }
 
   /** A step without snapshots. `type` is the event's, and `changed` of the result is about the whole step. */
-  advance(from: Configuration, context: object, event: StampedEvent, type: string): Progress {
+  advance(from: StateConfiguration, context: object, event: StampedEvent, type: string): StepProgress {
     const progress = firstProgress(
       from.isKnownTo(this.#chart) ? from : this.configurationOf(from.states),
       context,
@@ -64,7 +70,7 @@ export class CompiledStepper implements Stepper {
   }
 
   /** Takes microsteps until nothing more happens by itself; true when one of them changed anything. */
-  #settle(progress: Progress): boolean {
+  #settle(progress: StepProgress): boolean {
     const { maxIterations = Infinity } = this.#surroundings.machine.options as { maxIterations?: number };
     let changedAny = false;
     let mayGoOn = true;
@@ -91,7 +97,7 @@ export class CompiledStepper implements Stepper {
   }
 
   /** Takes the transitions that the event at hand enables; true when they changed anything. */
-  #answer(progress: Progress, type: string): boolean {
+  #answer(progress: StepProgress, type: string): boolean {
     const { configuration } = progress;
     const choice = choose(configuration.respondentsTo(type), progress, configuration.nothing);
     const changed = choice !== configuration.nothing && this.#take(configuration.microstep(choice), progress);
@@ -99,7 +105,7 @@ export class CompiledStepper implements Stepper {
     return changed;
   }
 
-  #take({ operations, next }: Microstep, progress: Progress): boolean {
+  #take({ operations, next }: Microstep, progress: StepProgress): boolean {
     progress.changed = next !== undefined;
     for (let index = 0; index < operations.length; index += 1) operations[index]!(progress);
     if (next !== undefined) progress.configuration = next;
@@ -108,7 +114,11 @@ export class CompiledStepper implements Stepper {
 }
 
 /** Adds the transitions that answer the event. */
-function choose({ inside, candidates }: Respondents, progress: Progress, before: Choice): Choice {
+function choose(
+  { inside, candidates }: EventHandlers,
+  progress: StepProgress,
+  before: TransitionChoice,
+): TransitionChoice {
   let choice = before;
   for (let index = 0; index < inside.length; index += 1) choice = choose(inside[index]!, progress, choice);
   if (choice !== before) return choice;
@@ -118,21 +128,21 @@ function choose({ inside, candidates }: Respondents, progress: Progress, before:
   return choice;
 }
 
-function agrees(candidate: Candidate, progress: Progress): boolean {
+function agrees(candidate: CandidateTransition, progress: StepProgress): boolean {
   try {
-    return holds(candidate, progress);
+    return evaluateGuard(candidate, progress);
   } catch (error) {
     throw guardFailed(candidate.transition, progress.given.event.type, error);
   }
 }
 
-function eventlessOf(progress: Progress): Choice {
+function eventlessOf(progress: StepProgress): TransitionChoice {
   const { eventless, nothing } = progress.configuration;
   let choice = nothing;
   for (let state = 0; state < eventless.length; state += 1) {
     const candidates = eventless[state]!;
     for (let index = 0; index < candidates.length; index += 1) {
-      if (!holds(candidates[index]!, progress)) continue;
+      if (!evaluateGuard(candidates[index]!, progress)) continue;
       const { transition } = candidates[index]!;
       if (choice === nothing || !choice.transitions.includes(transition)) choice = choice.and(transition);
       break;

@@ -1,58 +1,57 @@
 /**
- * A chart in certain active states: which transitions it could take from them, and what each of them does.
- *
- * All of this is computed when it is first asked for, and kept.
+ * A configuration is a set of active states of a chart. It knows which transitions can be taken from these states, and
+ * what each of them does. All of this is computed on first use, and cached.
  */
 import type { AnyStateNode, AnyTransitionDefinition, StateValue } from 'xstate';
 import { NameTable } from '../../kernel/collections/name-table.ts';
-import type { Guard } from './guards.ts';
-import type { Operation } from './operations.ts';
+import type { CompiledAction } from './actions.ts';
+import type { CompiledGuard } from './guards.ts';
 import type { Snapshot } from './stepper.ts';
 
 /** A transition that is taken if its guard agrees and no other comes first. */
-export interface Candidate extends Guard {
+export interface CandidateTransition extends CompiledGuard {
   readonly transition: AnyTransitionDefinition;
 }
 
 /** Handlers of an event: each inner region independently or, if none handles it, the first enabled candidate. */
-export interface Respondents {
-  readonly inside: readonly Respondents[];
-  readonly candidates: readonly Candidate[];
+export interface EventHandlers {
+  readonly inside: readonly EventHandlers[];
+  readonly candidates: readonly CandidateTransition[];
 }
 
 /** What a microstep does, in order, and where it leads. */
 export interface Microstep {
-  readonly operations: readonly Operation[];
+  readonly operations: readonly CompiledAction[];
   readonly taken: readonly AnyTransitionDefinition[];
   /** Undefined where the active states stay as they are. */
-  readonly next: Configuration | undefined;
+  readonly next: StateConfiguration | undefined;
 }
 
 /** Chart lookups whose results the configurations cache. */
-export interface ChartTables {
+export interface TransitionTables {
   /** Transitions of one state for an event, in the order in which their guards are asked. */
-  candidatesOn(node: AnyStateNode, type: string): readonly Candidate[];
+  candidatesOn(node: AnyStateNode, type: string): readonly CandidateTransition[];
   /** Transitions of one state that wait for no event. */
-  alwaysOf(node: AnyStateNode): readonly Candidate[];
+  alwaysOf(node: AnyStateNode): readonly CandidateTransition[];
   microstepOf(states: Snapshot, transitions: readonly AnyTransitionDefinition[]): Microstep;
 }
 
 /** The transitions that were chosen so far in a configuration. Each such list is made once, and keeps its microstep. */
-export class Choice {
+export class TransitionChoice {
   readonly transitions: readonly AnyTransitionDefinition[];
   microstep: Microstep | undefined;
   /** The choices with one more transition, and that transition of each. */
-  readonly #longer: Choice[] = [];
+  readonly #longer: TransitionChoice[] = [];
   readonly #added: AnyTransitionDefinition[] = [];
 
   constructor(transitions: readonly AnyTransitionDefinition[]) {
     this.transitions = transitions;
   }
 
-  and(transition: AnyTransitionDefinition): Choice {
+  and(transition: AnyTransitionDefinition): TransitionChoice {
     const added = this.#added;
     for (let index = 0; index < added.length; index += 1) if (added[index] === transition) return this.#longer[index]!;
-    const longer = new Choice([...this.transitions, transition]);
+    const longer = new TransitionChoice([...this.transitions, transition]);
     added.push(transition);
     this.#longer.push(longer);
     return longer;
@@ -64,30 +63,30 @@ export const isInnermost = ({ type }: AnyStateNode): boolean => type === 'atomic
 const backLink = Symbol('configuration');
 
 /** The configuration that made a snapshot; undefined for one that xstate made. */
-export const madeBy = ({ _nodes }: Snapshot): Configuration | undefined =>
-  (_nodes as { [backLink]?: Configuration })[backLink];
+export const configurationBehind = ({ _nodes }: Snapshot): StateConfiguration | undefined =>
+  (_nodes as { [backLink]?: StateConfiguration })[backLink];
 
-export class Configuration {
+export class StateConfiguration {
   /** The active states as a snapshot, whose context means nothing. */
   readonly states: Snapshot;
   /**
    * For each innermost state the transitions without an event, from the inside out; states that have none are left out.
    */
-  readonly eventless: readonly (readonly Candidate[])[];
+  readonly eventless: readonly (readonly CandidateTransition[])[];
   readonly isActive: boolean;
-  readonly #tables: ChartTables;
-  readonly #respondents = new NameTable<Respondents>();
+  readonly #tables: TransitionTables;
+  readonly #respondents = new NameTable<EventHandlers>();
   /** Where each choice of transitions begins. */
-  nothing = new Choice([]);
+  nothing = new TransitionChoice([]);
   #isForgotten = false;
 
-  constructor(states: Snapshot, tables: ChartTables) {
+  constructor(states: Snapshot, tables: TransitionTables) {
     // A list of its own, which all its snapshots share and which leads back here; no copy or comparison sees the link.
     const _nodes = Object.defineProperty([...states._nodes], backLink, { value: this });
     this.states = withContext({ ...states, _nodes } as Snapshot, states.context as object);
     this.isActive = states.status === 'active';
     this.#tables = tables;
-    const always = (node: AnyStateNode | undefined): readonly Candidate[] =>
+    const always = (node: AnyStateNode | undefined): readonly CandidateTransition[] =>
       node === undefined ? [] : [...tables.alwaysOf(node), ...always(node.parent)];
     this.eventless = states._nodes
       .filter(isInnermost)
@@ -96,23 +95,23 @@ export class Configuration {
   }
 
   /** Whether it is one of those that a chart remembers. */
-  isKnownTo(tables: ChartTables): boolean {
+  isKnownTo(tables: TransitionTables): boolean {
     return this.#tables === tables && !this.#isForgotten;
   }
 
   /** Lets go of the configurations that it leads to, which an old snapshot would otherwise keep alive. */
   forget(): void {
-    this.nothing = new Choice([]);
+    this.nothing = new TransitionChoice([]);
     this.#isForgotten = true;
   }
 
   /** The handlers of an event type. */
-  respondentsTo(type: string): Respondents {
+  respondentsTo(type: string): EventHandlers {
     const known = this.#respondents.get(type);
     return known ?? this.#respondents.add(type, this.#respondentsIn(this.states.machine.root, this.states.value, type));
   }
 
-  microstep(choice: Choice): Microstep {
+  microstep(choice: TransitionChoice): Microstep {
     return (choice.microstep ??= this.#tables.microstepOf(this.states, choice.transitions));
   }
 
@@ -120,7 +119,7 @@ export class Configuration {
     return withContext(this.states, context);
   }
 
-  #respondentsIn(node: AnyStateNode, value: StateValue, type: string): Respondents {
+  #respondentsIn(node: AnyStateNode, value: StateValue, type: string): EventHandlers {
     const active: readonly (readonly [string, StateValue])[] =
       typeof value === 'string' ? [[value, {}]] : Object.entries(value as object);
     const inside = active

@@ -3,12 +3,12 @@ import type { AnyStateMachine } from 'xstate';
 import type { GuardMarks } from '../../authoring/actors/chart/watched.ts';
 import { checkedAnswer } from '../../kernel/user-code/user-calls.ts';
 import { NotCompiled } from './not-compiled.ts';
-import { snapshotOf, type Given, type Progress } from './progress.ts';
+import { snapshotOf, type ActionArguments, type StepProgress } from './progress.ts';
 
 /** Most guards are plain conditions, which the stepper calls itself; `composed` stands for any other. */
-export interface Guard {
-  readonly condition: ((given: Given, parameters: undefined) => unknown) | undefined;
-  readonly composed: ((progress: Progress) => unknown) | undefined;
+export interface CompiledGuard {
+  readonly condition: ((given: ActionArguments, parameters: undefined) => unknown) | undefined;
+  readonly composed: ((progress: StepProgress) => unknown) | undefined;
   /** Where the answers of the condition are marked, if its role is watched. */
   readonly marks: GuardMarks | undefined;
 }
@@ -22,18 +22,18 @@ type ResolvedGuard = ((given: GuardArguments, parameters?: unknown) => unknown) 
 type NamedGuard = { readonly type: string; readonly params?: unknown };
 
 /** The guard of a transition: a function, a name, or a name with parameters. */
-export function compileGuard(guard: unknown, machine: AnyStateMachine): Guard {
-  if (typeof guard === 'function') return ofFunction(guard as ResolvedGuard, undefined);
+export function compileGuard(guard: unknown, machine: AnyStateMachine): CompiledGuard {
+  if (typeof guard === 'function') return compileFunctionGuard(guard as ResolvedGuard, undefined);
   const { type, params } = typeof guard === 'string' ? ({ type: guard } as NamedGuard) : (guard as NamedGuard);
   const resolved = (machine.implementations.guards as Readonly<Record<string, unknown>>)[type];
   if (resolved === undefined) throw new NotCompiled(`its guard "${type}" is not implemented`);
   // A name may stand for another name, which then has parameters of its own.
   return typeof resolved === 'function'
-    ? ofFunction(resolved as ResolvedGuard, params)
+    ? compileFunctionGuard(resolved as ResolvedGuard, params)
     : compileGuard(resolved, machine);
 }
 
-function ofFunction(guard: ResolvedGuard, parameters: unknown): Guard {
+function compileFunctionGuard(guard: ResolvedGuard, parameters: unknown): CompiledGuard {
   const { check, marks } = guard;
   if (check !== undefined) return composedOf((progress) => check(snapshotOf(progress), progress.given, guard));
   if (parameters === undefined) return { condition: marks?.condition ?? guard, composed: undefined, marks };
@@ -42,11 +42,15 @@ function ofFunction(guard: ResolvedGuard, parameters: unknown): Guard {
   );
 }
 
-const composedOf = (composed: Guard['composed']): Guard => ({ condition: undefined, composed, marks: undefined });
+const composedOf = (composed: CompiledGuard['composed']): CompiledGuard => ({
+  condition: undefined,
+  composed,
+  marks: undefined,
+});
 
-export const noGuard: Guard = composedOf(undefined);
+export const noGuard: CompiledGuard = composedOf(undefined);
 
-export function holds({ condition, composed, marks }: Guard, progress: Progress): boolean {
+export function evaluateGuard({ condition, composed, marks }: CompiledGuard, progress: StepProgress): boolean {
   if (condition === undefined) return composed === undefined || Boolean(checkedAnswer('a guard', composed(progress)));
   const given = condition(progress.given, undefined);
   const answer = given !== false && (given === true || Boolean(checkedAnswer('a guard', given)));

@@ -1,9 +1,9 @@
 /**
- * What takes the steps of one chart.
+ * The interface of a stepper, which takes the steps of one chart.
  *
- * There are two: the reference is xstate itself, and the compiled one takes the same steps from tables that
- * it makes of the same chart. Snapshots are xstate's own under both, so that either goes on from what the other
- * has left, and no trace, checkpoint or journal shows which of them was at work.
+ * There are two. The reference stepper is xstate's interpreter. The compiled stepper is faster, and takes the same
+ * steps from tables that it builds from the chart. Both use xstate's snapshots, so either can continue where the other
+ * stopped, and no trace, checkpoint or journal shows which one ran.
  */
 import type { AnyMachineSnapshot } from 'xstate';
 import type { AdversaryCommand } from '../../authoring/actors/adversaries/define.ts';
@@ -11,10 +11,7 @@ import type { InputEvent, Stamp, StartInput } from '../../kernel/contract.ts';
 
 export type Snapshot = AnyMachineSnapshot;
 
-/**
- * What a step asks for, in order: what a chart may, or an adversary. The host turns `arm` into a command with a
- * generation.
- */
+/** A command of a chart or of an adversary. The host gives each `arm` its generation. */
 export type StepCommand = AdversaryCommand;
 
 /** An event as it reaches a chart. */

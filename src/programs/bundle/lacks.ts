@@ -1,7 +1,7 @@
 /** Finds what a project has and its simulation lacks. These are warnings, so they change no trace. */
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, posix } from 'node:path';
-import { outsideOfStep } from '../../host/tripwires.ts';
+import { runOutsideStep } from '../../host/tripwires.ts';
 import { adviseOnAbsentServer } from '../../kernel/user-code/program-chart.ts';
 import { programLimits } from '../limits.ts';
 import { programFolder } from '../program.ts';
@@ -63,7 +63,7 @@ export function makeMissingFileReporter(
     const place = posix.join(programFolder, name);
     const isGiven = (): boolean => Object.keys(bundle.files ?? {}).some((one) => `${one}/`.startsWith(`${place}/`));
     if (name === '' || name.startsWith('..') || isModuleName(name)) return;
-    outsideOfStep(() => {
+    runOutsideStep(() => {
       if (!existsSync(join(root, name)) || isGiven()) return;
       const other = isFile(join(root, name)) ? 'its folder' : `begin \`start\` with "mkdir -p ${name}"`;
       warn(`looks for ${name}: add it to \`files\` of the role, or ${other}`);

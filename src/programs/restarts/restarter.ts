@@ -9,7 +9,7 @@ import { waitsForWrite } from '../../faults/kinds/kill.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { ExitJudge } from '../../judge/tally.ts';
 import { present } from '../../kernel/assert.ts';
-import type { Value } from '../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { RestartPolicy } from '../../kernel/user-code/program-chart.ts';
@@ -59,6 +59,7 @@ function canFailProcess(effect: FaultEffect): boolean {
 
 /** The supervisor of all programs of one world. */
 class Restarter implements Restarts {
+  readonly name = 'restarts';
   readonly #parts: RestartParts;
   #state: State = { histories: {}, healedUs: 0, backUs: 0 };
 
@@ -66,7 +67,7 @@ class Restarter implements Restarts {
     this.#parts = parts;
   }
 
-  recorded(kind: string, id: NodeId): void {
+  observed(kind: string, _data: ValueMap, id: NodeId): void {
     if (kind !== crashKind && kind !== exitKind) return;
     const node = present(this.#parts.nodes.get(id), 'the node that has exited');
     const policy = node.hosted.role.restartPolicy;
@@ -74,7 +75,7 @@ class Restarter implements Restarts {
     if (kind === crashKind || policy.isAlways) this.#planRestart(node, policy, kind === crashKind);
   }
 
-  before(event: SimEvent): void {
+  noteEvent(event: SimEvent): void {
     const { timeline, nodes } = this.#parts;
     if (event.kind === 'faultEnd' || event.kind === 'start') this.#state.healedUs = timeline.now;
     if (event.kind !== 'start') return;
@@ -151,6 +152,10 @@ class Restarter implements Restarts {
     const { histories } = this.#state;
     const history = { ...noHistory, ...histories[id], ...change };
     this.#state = { ...this.#state, histories: { ...histories, [id]: history } };
+  }
+
+  roots(): Value[] {
+    return [];
   }
 
   save(): Value {

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { outsideOfStep } from '../../host/tripwires.ts';
+import { runOutsideStep } from '../../host/tripwires.ts';
 import { programLimits } from '../limits.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { TimeZone } from '../runtime/time-zone.ts';
@@ -56,7 +56,7 @@ export class Wasm {
     this.#runtime = runtime;
     this.heap = Buffer.from(this.#memory.buffer);
     // Reading a real file may read the real clock: graceful-fs, which test runners load, does so in `closeSync`.
-    sqliteModule ??= outsideOfStep(compileSqlite);
+    sqliteModule ??= runOutsideStep(compileSqlite);
     this.#exports = new WebAssembly.Instance(sqliteModule, this.#imports(sqliteModule)).exports;
     this.call('__wasm_call_ctors');
   }

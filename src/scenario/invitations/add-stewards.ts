@@ -10,7 +10,7 @@ import { assert } from '../../kernel/assert.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { Ways, type Placing } from '../../kernel/network/machines.ts';
 import type { InvitedNetwork } from '../../simulator/supervisor/invited-network.ts';
-import { Supervisor } from '../../simulator/supervisor/supervisor.ts';
+import { SimSupervisor } from '../../simulator/supervisor/supervisor.ts';
 import { sharesProtocol } from '../machines/carry.ts';
 import { besideOf, isDialled } from '../machines/invited-machines.ts';
 import { specificationsOf, type Prepared } from '../prepare.ts';
@@ -48,7 +48,7 @@ export function addStewards(run: PreparedRun): Prepared {
   return {
     ...prepared,
     specifications: [...nodes, ...specifyStewards(ids, plan.registrar, run)],
-    invited: { placing: network.placing, supervise: (parts) => new Supervisor(parts, network) },
+    invited: { placing: network.placing, supervise: (parts) => new SimSupervisor(parts, network) },
     ...(jobs && { watchJobs: jobs.watchJobs }),
   };
 }

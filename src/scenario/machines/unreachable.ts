@@ -3,7 +3,7 @@ import type { CarrierLayout } from '../../authoring/actors/carrier.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { Ways, type CarryRule } from '../../kernel/network/machines.ts';
-import { firstLeg, Grid } from '../../simulator/devices/movement.ts';
+import { firstLeg, SpatialGrid } from '../../simulator/devices/movement.ts';
 import type { Registry } from '../registry.ts';
 import { startSeedOf, type ResolvedScenario } from '../resolved.ts';
 import { mayTalk, nodesOf } from './carry.ts';
@@ -25,7 +25,7 @@ function findNodesInRange({ carriers }: CarryRule, scenario: ResolvedScenario): 
 
   const root = seedKey(startSeedOf(scenario), scenario.salt);
   const points = carriers.map((node) => firstLeg(radio, childKey(root, `${node} radio`)).from);
-  const grid = new Grid(points, radio.rangeMeters);
+  const grid = new SpatialGrid(points, radio.rangeMeters);
   return new Map(carriers.map((node, index) => [node, grid.near(index).map((other) => carriers[other]!)]));
 }
 

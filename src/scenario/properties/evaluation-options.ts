@@ -5,7 +5,7 @@
 import { findMeasure } from '../../authoring/protocols/named-measures.ts';
 import { lateInviteesOf, lateNodes } from '../../faults/members.ts';
 import { faultKindOf } from '../../faults/registry.ts';
-import { placeOfThrown, wordsOfThrown } from '../../host/thrown-words.ts';
+import { locateThrown, describeThrown } from '../../host/describe-thrown.ts';
 import { nothingAroundCarrier } from '../../judge/around-carrier.ts';
 import { builtInInvariants } from '../../judge/built-in-invariants.ts';
 import { endProperty } from '../../judge/end-bounds.ts';
@@ -55,7 +55,7 @@ export function evaluationOptions(scenario: ResolvedScenario, registry: Registry
       property: ofScenario.find(({ name }) => name === property.name) ?? guarded(property),
       breaks,
     }));
-  const thrownWords = (thrown: unknown): string => `${wordsOfThrown(thrown)}${placeOfThrown(thrown)}`;
+  const thrownWords = (thrown: unknown): string => `${describeThrown(thrown)}${locateThrown(thrown)}`;
   return {
     edition: scenario.draws,
     invariants,

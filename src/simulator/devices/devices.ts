@@ -10,6 +10,7 @@ import type { Ways } from '../../kernel/network/machines.ts';
 import { isSameReading, plainDevice, type DeviceReading } from '../../kernel/node/device.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Chance } from '../chance.ts';
+import type { WorldExtension } from '../extension.ts';
 import type { Intake } from '../node/intake.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { Timeline } from '../timeline.ts';
@@ -44,14 +45,15 @@ export function tellDevice(
   intake.inform(node, { type: 'deviceRead', device }, chance.ofNode(node.id, incarnation, 'device', timeline.now));
 }
 
-export class Devices {
+export class Devices implements WorldExtension {
+  readonly name = 'devices';
   readonly #parts: DevicesParts;
   /** By the index of their node; undefined for a node that no group names. The nodes of a machine share one. */
   readonly #devices: readonly (Device | undefined)[];
   /** The indices of the nodes of each device. */
   readonly #users = new Map<Device, number[]>();
   /** The last reading of each node that is up. */
-  #told: (DeviceReading | null)[];
+  #lastReadings: (DeviceReading | null)[];
   #hasEnded = false;
 
   /** `ids` are those of all nodes, in order. */
@@ -69,7 +71,7 @@ export class Devices {
       this.#users.set(device, [...(this.#users.get(device) ?? []), index]);
       return device;
     });
-    this.#told = ids.map(() => null);
+    this.#lastReadings = ids.map(() => null);
   }
 
   of(index: number): Device | undefined {
@@ -103,10 +105,10 @@ export class Devices {
   }
 
   /** A node starts or stops. A device is on while any of its nodes runs. */
-  turn(node: SimNode, isOn: boolean): void {
+  setRunning(node: SimNode, isOn: boolean): void {
     const { byIndex, timeline } = this.#parts;
     const device = this.#devices[node.index];
-    this.#told[node.index] = null;
+    this.#lastReadings[node.index] = null;
     if (device === undefined) return;
     const staysOn = this.#users.get(device)!.some((index) => index !== node.index && byIndex[index]!.up);
     if (staysOn) device.endTasks(timeline.now, this.#nameOf(node, ''));
@@ -126,26 +128,26 @@ export class Devices {
   tell(node: SimNode): void {
     if (!node.up) return;
     const device = this.#devices[node.index];
-    const told = this.#told[node.index] ?? null;
+    const told = this.#lastReadings[node.index] ?? null;
     const reading = device?.reading ?? plainDevice;
     if (told !== null && isSameReading(told, reading)) return;
-    this.#told[node.index] = reading;
+    this.#lastReadings[node.index] = reading;
     if (device !== undefined) this.#parts.recorder.observe(node.id, 'world-device-read', device.gauges, true);
     tellDevice(this.#parts, node, reading);
   }
 
   /**
-   * When to look again at a task that throttling has lengthened; undefined if it has ended. Speed may change at the
-   * next step.
+   * Advances a task that throttling may have slowed. Returns when to look at it again, or undefined if it has ended.
+   * That is no later than the next step, at which the speed may change.
    */
-  postponed(node: SimNode, task: string): Micros | undefined {
+  continueTask(node: SimNode, task: string): Micros | undefined {
     const { now } = this.#parts.timeline;
     const leftUs = this.#devices[node.index]?.continueTask(now, this.#nameOf(node, task)) ?? 0;
     return leftUs === 0 ? undefined : now + Math.min(leftUs, stepUs - (now % stepUs));
   }
 
-  /** Whether the node has a device to strike. */
-  fault(node: SimNode, id: string, fault: DeviceFault | null): boolean {
+  /** Begins a fault of the node's device; null ends it. Returns whether the node has a device. */
+  setFault(node: SimNode, id: string, fault: DeviceFault | null): boolean {
     const device = this.#devices[node.index];
     device?.fault(this.#parts.timeline.now, id, fault);
     this.tell(node);
@@ -153,7 +155,7 @@ export class Devices {
   }
 
   /** The run is over: the first node of each device observes what it has used. */
-  end(): void {
+  finish(): void {
     const { byIndex, recorder, timeline } = this.#parts;
     if (this.#hasEnded) return;
     this.#hasEnded = true;
@@ -162,10 +164,14 @@ export class Devices {
     }
   }
 
+  roots(): Value[] {
+    return [];
+  }
+
   save(): Value {
     return {
       devices: this.#devices.map((device) => device?.save() ?? null),
-      told: [...this.#told],
+      told: [...this.#lastReadings],
       hasEnded: this.#hasEnded,
     };
   }
@@ -173,7 +179,7 @@ export class Devices {
   load(saved: Value): void {
     const { devices, told, hasEnded } = saved as Saved;
     for (const [index, device] of this.#devices.entries()) device?.load(devices[index]!);
-    this.#told = [...told];
+    this.#lastReadings = [...told];
     this.#hasEnded = hasEnded;
   }
 }

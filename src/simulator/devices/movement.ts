@@ -8,13 +8,13 @@ import { drawUniform, exponential, purposes, type DrawKey } from '../../kernel/d
 import type { Micros } from '../../kernel/time.ts';
 
 /** In metres. */
-export type Point = { readonly x: number; readonly y: number };
+export type Coordinates = { readonly x: number; readonly y: number };
 
 /** One wait and the walk after it. */
 export type Leg = {
   readonly number: number;
-  readonly from: Point;
-  readonly to: Point;
+  readonly from: Coordinates;
+  readonly to: Coordinates;
   readonly leaveAt: Micros;
   readonly arriveAt: Micros;
 };
@@ -25,9 +25,10 @@ const never = Number.MAX_SAFE_INTEGER;
 
 const draw = (key: DrawKey, index: number): number => drawUniform(key, purposes.selection, index);
 
-export const squaredDistance = (a: Point, b: Point): number => (a.x - b.x) * (a.x - b.x) + (a.y - b.y) * (a.y - b.y);
+export const squaredDistance = (a: Coordinates, b: Coordinates): number =>
+  (a.x - b.x) * (a.x - b.x) + (a.y - b.y) * (a.y - b.y);
 
-function drawPoint({ widthMeters, heightMeters, places, strays }: RadioEnvironment, key: DrawKey): Point {
+function drawPoint({ widthMeters, heightMeters, places, strays }: RadioEnvironment, key: DrawKey): Coordinates {
   if (places.length === 0 || draw(key, draws.strays) < strays) {
     return { x: draw(key, draws.point) * widthMeters, y: draw(key, draws.point + 1) * heightMeters };
   }
@@ -57,19 +58,19 @@ export function nextLeg(radio: RadioEnvironment, { number, to: from, arriveAt }:
 }
 
 /** The position at a time before the leg's end. */
-export function positionOn({ from, to, leaveAt, arriveAt }: Leg, at: Micros): Point {
+export function positionOn({ from, to, leaveAt, arriveAt }: Leg, at: Micros): Coordinates {
   if (at <= leaveAt) return from;
   const done = (at - leaveAt) / (arriveAt - leaveAt);
   return { x: from.x + (to.x - from.x) * done, y: from.y + (to.y - from.y) * done };
 }
 
 /** Finds the points within a range of a point, by square cells of that width. */
-export class Grid {
-  readonly #points: readonly Point[];
+export class SpatialGrid {
+  readonly #points: readonly Coordinates[];
   readonly #range: number;
   readonly #cells = new Map<number, number[]>();
 
-  constructor(points: readonly Point[], range: number) {
+  constructor(points: readonly Coordinates[], range: number) {
     this.#points = points;
     this.#range = range;
     points.forEach((point, index) => {
@@ -78,7 +79,7 @@ export class Grid {
     });
   }
 
-  #cellOf({ x, y }: Point, across: number, up: number): number {
+  #cellOf({ x, y }: Coordinates, across: number, up: number): number {
     return (Math.floor(x / this.#range) + across) * 0x100_0000 + Math.floor(y / this.#range) + up;
   }
 

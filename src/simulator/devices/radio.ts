@@ -18,13 +18,14 @@ import type { Ways } from '../../kernel/network/machines.ts';
 import { plainDevice, type DeviceReading } from '../../kernel/node/device.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Chance } from '../chance.ts';
+import type { WorldExtension } from '../extension.ts';
 import type { Intake } from '../node/intake.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { Timeline } from '../timeline.ts';
 import type { Recorder } from '../watching/recorder.ts';
 import type { SimWorldOptions } from '../world-options.ts';
 import { tellDevice, type Devices } from './devices.ts';
-import { firstLeg, Grid, nextLeg, positionOn, squaredDistance, type Leg, type Point } from './movement.ts';
+import { firstLeg, SpatialGrid, nextLeg, positionOn, squaredDistance, type Leg, type Coordinates } from './movement.ts';
 
 export interface RadioParts {
   readonly timeline: Timeline;
@@ -63,7 +64,8 @@ const unplaced: RadioEnvironment = {
   battery: null,
 };
 
-export class Radio {
+export class SimRadio implements WorldExtension {
+  readonly name = 'radio';
   readonly #environment: RadioEnvironment;
   readonly #parts: RadioParts;
   /** By the index of each node: whether it is a device. */
@@ -80,12 +82,12 @@ export class Radio {
     { environment: { radio }, machines, carriage }: SimWorldOptions,
     nodes: readonly NodeSpecification[],
     parts: RadioParts,
-  ): Radio | undefined {
+  ): SimRadio | undefined {
     const fixed = nodes.map(({ id, role, config }) => radioUseOf(role)?.neighboursOf(config, id));
     const isPlaced = fixed.every((one) => one === undefined);
     if (radio === undefined && isPlaced) return undefined;
     const isForAll = isPlaced && machines === undefined && carriage === undefined;
-    return new Radio(radio ?? unplaced, nodes, { fixed, isForAll }, parts);
+    return new SimRadio(radio ?? unplaced, nodes, { fixed, isForAll }, parts);
   }
 
   private constructor(
@@ -132,28 +134,28 @@ export class Radio {
     timeline.push(timeline.now + this.#environment.stepUs, chance.named('radio step'), { kind: 'radio' });
   }
 
-  /** Whether a frame can leave; its sender pays for it. */
-  transmits(frame: Frame): boolean {
+  /** Returns whether a frame has a link to leave on. If so, its sender's battery pays for it. */
+  tryTransmit(frame: Frame): boolean {
     const { sender, receiver, sizeBytes } = frame;
     if (!this.carries(frame)) return true;
-    return this.#spends(sender!, receiver!, sizeBytes * (this.#environment.battery?.sendJoulesPerByte ?? 0));
+    return this.#trySpend(sender!, receiver!, sizeBytes * (this.#environment.battery?.sendJoulesPerByte ?? 0));
   }
 
-  /** Whether a frame still has its link when it arrives; its receiver pays for it. */
-  receives(frame: Frame): boolean {
+  /** Returns whether an arriving frame still has its link. If so, its receiver's battery pays for it. */
+  tryReceive(frame: Frame): boolean {
     const { sender, receiver, sizeBytes } = frame;
     if (!this.carries(frame)) return true;
-    return this.#spends(receiver!, sender!, sizeBytes * (this.#environment.battery?.receiveJoulesPerByte ?? 0));
+    return this.#trySpend(receiver!, sender!, sizeBytes * (this.#environment.battery?.receiveJoulesPerByte ?? 0));
   }
 
-  #spends(index: number, peer: number, joules: number): boolean {
-    const isLinked = this.#holds(index, peer);
+  #trySpend(index: number, peer: number, joules: number): boolean {
+    const isLinked = this.#hasLinkEnd(index, peer);
     if (isLinked) this.#devices[this.#batteries[index]!]!.joules -= joules;
     return isLinked;
   }
 
   /** Whether a node has its end of a link: it has not stopped since the link was opened. */
-  #holds(index: number, peer: number): boolean {
+  #hasLinkEnd(index: number, peer: number): boolean {
     const { up, hosted } = this.#parts.byIndex[index]!;
     return up && this.#devices[index]!.ends.some((end) => end.peer === peer && end.incarnation === hosted.incarnation);
   }
@@ -163,7 +165,7 @@ export class Radio {
     const indices = [...points.keys()].filter((index) => this.#isDevice[index]);
     for (const index of indices) this.#drain(index);
     for (const index of indices) this.#endLinks(index, points);
-    const grid = new Grid(points, this.#environment.rangeMeters);
+    const grid = new SpatialGrid(points, this.#environment.rangeMeters);
     for (const index of indices) {
       if (this.#fixed[index] === undefined) this.#openLink(index, grid);
       else this.#openFixedLinks(index);
@@ -171,12 +173,9 @@ export class Radio {
     this.#scheduleStep();
   }
 
-  #move(index: number): Point {
-    const {
-      timeline: { now },
-      chance,
-      byIndex,
-    } = this.#parts;
+  #move(index: number): Coordinates {
+    const { timeline, chance, byIndex } = this.#parts;
+    const { now } = timeline;
     const device = this.#devices[index]!;
     while (device.leg.arriveAt <= now) {
       device.leg = nextLeg(
@@ -188,7 +187,7 @@ export class Radio {
     return positionOn(device.leg, now);
   }
 
-  #scans(index: number): boolean {
+  #isScanning(index: number): boolean {
     const { scanOnUs, scanOffUs } = this.#environment;
     return (this.#parts.timeline.now + this.#devices[index]!.scanPhaseUs) % (scanOnUs + scanOffUs) < scanOnUs;
   }
@@ -199,8 +198,8 @@ export class Radio {
     const node = this.#parts.byIndex[index]!;
     if (battery === null || !node.up) return;
     const own = this.#parts.devices?.of(index);
-    if (own !== undefined) return own.spend(this.#scans(index) ? (battery.scanWatts * stepUs) / 1_000_000 : 0);
-    device.joules -= ((battery.idleWatts + (this.#scans(index) ? battery.scanWatts : 0)) * stepUs) / 1_000_000;
+    if (own !== undefined) return own.spend(this.#isScanning(index) ? (battery.scanWatts * stepUs) / 1_000_000 : 0);
+    device.joules -= ((battery.idleWatts + (this.#isScanning(index) ? battery.scanWatts : 0)) * stepUs) / 1_000_000;
     if (device.joules > 0) return this.#tellCharge(this.#batteries[index]!);
     this.#parts.recorder.observe(node.id, 'world-battery-emptied', {}, true);
     this.#parts.powerOff(node.id);
@@ -232,7 +231,7 @@ export class Radio {
     }
   }
 
-  #endLinks(index: number, points: readonly Point[]): void {
+  #endLinks(index: number, points: readonly Coordinates[]): void {
     const { byIndex, recorder } = this.#parts;
     for (const { peer, isOpener } of this.#devices[index]!.ends) {
       const reason = isOpener ? this.#whyLinkEnds(index, peer, points) : '';
@@ -242,7 +241,7 @@ export class Radio {
         [index, peer],
         [peer, index],
       ] as const) {
-        const wasHeld = this.#holds(own, other);
+        const wasHeld = this.#hasLinkEnd(own, other);
         this.#devices[own]!.ends = this.#devices[own]!.ends.filter((end) => end.peer !== other);
         if (wasHeld) this.#inform(own, other, { type: 'linkDown', peer: byIndex[other]!.id, reason });
       }
@@ -250,10 +249,10 @@ export class Radio {
   }
 
   /** Empty if the link goes on. */
-  #whyLinkEnds(a: number, b: number, points: readonly Point[]): string {
+  #whyLinkEnds(a: number, b: number, points: readonly Coordinates[]): string {
     const { rangeMeters } = this.#environment;
     const { byIndex, recorder } = this.#parts;
-    if (!this.#holds(a, b) || !this.#holds(b, a)) return 'stopped';
+    if (!this.#hasLinkEnd(a, b) || !this.#hasLinkEnd(b, a)) return 'stopped';
     const isPlaced = this.#fixed[a] === undefined;
     if (isPlaced && squaredDistance(points[a]!, points[b]!) > rangeMeters * rangeMeters) return 'outOfRange';
     const fault = this.#parts.cutBy(byIndex[a]!.id, byIndex[b]!.id);
@@ -262,25 +261,23 @@ export class Radio {
     return 'cut';
   }
 
-  #openLink(index: number, grid: Grid): void {
+  #openLink(index: number, grid: SpatialGrid): void {
     const { linksMax, opensMax } = this.#environment;
     const { byIndex, chance, timeline } = this.#parts;
     const { ends } = this.#devices[index]!;
     const { id } = byIndex[index]!;
-    const hasRoom = (other: number): boolean => this.#listens(other) && this.#devices[other]!.ends.length < linksMax;
-    if (!this.#scans(index) || !hasRoom(index) || ends.filter(({ isOpener }) => isOpener).length >= opensMax) return;
+    const hasRoom = (other: number): boolean =>
+      this.#isListening(other) && this.#devices[other]!.ends.length < linksMax;
+    if (!this.#isScanning(index) || !hasRoom(index) || ends.filter(({ isOpener }) => isOpener).length >= opensMax)
+      return;
     const found = grid.near(index).filter((other) => hasRoom(other) && ends.every(({ peer }) => peer !== other));
     if (found.length === 0) return;
-    const peer =
-      found[
-        Math.floor(
-          drawUniform(numberedKey(chance.named(`${id} scan`), timeline.now), purposes.selection) * found.length,
-        )
-      ]!;
-    this.#link(index, peer);
+
+    const uniform = drawUniform(numberedKey(chance.named(`${id} scan`), timeline.now), purposes.selection);
+    this.#link(index, found[Math.floor(uniform * found.length)]!);
   }
 
-  #listens(index: number): boolean {
+  #isListening(index: number): boolean {
     const { up, paused } = this.#parts.byIndex[index]!;
     return up && !paused && this.#isDevice[index]!;
   }
@@ -289,7 +286,7 @@ export class Radio {
   #openFixedLinks(index: number): void {
     for (const other of this.#fixed[index]!) {
       const isLinked = this.#devices[index]!.ends.some(({ peer }) => peer === other);
-      if (other > index && !isLinked && this.#listens(index) && this.#listens(other)) this.#link(index, other);
+      if (other > index && !isLinked && this.#isListening(index) && this.#isListening(other)) this.#link(index, other);
     }
   }
 
@@ -321,6 +318,10 @@ export class Radio {
       event,
       chance.ofNode(node.id, node.hosted.incarnation, `link ${byIndex[peer]!.id} ${event.type}`, timeline.now),
     );
+  }
+
+  roots(): Value[] {
+    return [];
   }
 
   save(): Value {

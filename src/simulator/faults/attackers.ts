@@ -1,12 +1,12 @@
 /**
- * Hosts the faults that attack secrets (faults/attacker). It stands between the nodes and the network, in runs that
- * have one.
+ * Runs the attackers of the faults that target secrets (faults/attacker.ts). In a run that has one, all frames pass
+ * through here on their way to the network, so that an attacker can read, withhold and inject them.
  */
 import type { Attacker, AttackerWorld } from '../../faults/attacker.ts';
 import type { Fault } from '../../faults/faults.ts';
 import { faultKindOf } from '../../faults/registry.ts';
 import { envelopeBytes, type Frame } from '../../host/frames.ts';
-import type { Peer, TransportPort } from '../../host/ports.ts';
+import type { LocalPeer, TransportPort } from '../../host/ports.ts';
 import { present } from '../../kernel/assert.ts';
 import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
@@ -14,6 +14,7 @@ import type { DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Chance } from '../chance.ts';
+import type { WorldExtension } from '../extension.ts';
 import { withoutConnection } from '../network/datagrams.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { Timeline } from '../timeline.ts';
@@ -30,10 +31,11 @@ export interface AttackersParts extends Pick<AttackerWorld, 'primitives' | 'blob
 export const hasAttacker = (faults: readonly Fault[]): boolean =>
   faults.some(({ effect }) => faultKindOf(effect).attacker !== undefined);
 
-export class Attackers implements TransportPort {
+export class Attackers implements TransportPort, WorldExtension {
+  readonly name = 'attackers';
   readonly #parts: AttackersParts;
   readonly #byFault = new Map<string, Attacker>();
-  /** How many events they have queued, and when the last input is due. */
+  /** How many events the attackers have queued, and when the last injected frame is due. */
   #queued = 0;
   #lastAt: Micros = 0;
 
@@ -41,7 +43,7 @@ export class Attackers implements TransportPort {
     this.#parts = parts;
   }
 
-  /** Call it once the nodes exist. */
+  /** Creates the attackers of these faults. Call it once the nodes exist. */
   add(faults: readonly Fault[]): void {
     for (const { id, effect } of faults) {
       const attacker = faultKindOf(effect).attacker?.(effect, this.#worldOf(id));
@@ -120,11 +122,12 @@ export class Attackers implements TransportPort {
     for (const attacker of this.#byFault.values()) attacker.begin?.();
   }
 
-  observed(node: NodeId, kind: string, data: ValueMap): void {
+  /** Shows the attackers an observation of any node, honest or not. */
+  showObservation(node: NodeId, kind: string, data: ValueMap): void {
     for (const attacker of this.#byFault.values()) attacker.observed?.(node, kind, data);
   }
 
-  peerOf(node: NodeId): Peer | undefined {
+  peerOf(node: NodeId): LocalPeer | undefined {
     return this.#parts.network.peerOf?.(node);
   }
 
@@ -137,6 +140,10 @@ export class Attackers implements TransportPort {
 
   refuse(frame: Frame, reason: string): void {
     this.#parts.network.refuse(frame, reason);
+  }
+
+  roots(): Value[] {
+    return [this.save()];
   }
 
   save(): Value {

@@ -1,4 +1,7 @@
-/** The simulator as the owner of its nodes: the world of the driver of calls. Only a run with calls loads it. */
+/**
+ * Calls the operations of a scenario on simulated nodes, in the place of their owners. faults/calls/driver.ts decides
+ * what to call, and this file connects it to the simulator. Only a run with calls loads it.
+ */
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { ActRefused } from '../../crypto/acts.ts';
 import { CallDriver, type CallOptions, type CallWorld, type SavedCalls } from '../../faults/calls/driver.ts';
@@ -10,10 +13,11 @@ import type { DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Chance } from '../chance.ts';
+import type { WorldExtension } from '../extension.ts';
 import type { Intake } from '../node/intake.ts';
 import type { Lifecycle } from '../node/lifecycle.ts';
 import type { SimNode } from '../node/sim-node.ts';
-import type { Supervisor } from '../supervisor/supervisor.ts';
+import type { SimSupervisor } from '../supervisor/supervisor.ts';
 import type { SimEvent, Timeline } from '../timeline.ts';
 import type { Recorder } from '../watching/recorder.ts';
 
@@ -24,7 +28,7 @@ export interface CallParts {
   readonly recorder: Recorder;
   readonly intake: Intake;
   readonly lifecycle: Pick<Lifecycle, 'isAbsent'>;
-  readonly supervisor?: Supervisor | undefined;
+  readonly supervisor?: SimSupervisor | undefined;
   readonly world: { triggerFaults(kind: string, data: ValueMap, node: NodeId): void };
 }
 
@@ -35,13 +39,15 @@ export interface SimCallOptions extends Omit<CallOptions, 'nodes'> {
   readonly onMade: (call: MadeCall) => void;
 }
 
+/** Whether an event begins or ends a fault, or starts or stops a node. */
 function isChange(event: SimEvent): boolean {
   const { kind } = event;
   if (kind === 'restart') return event.isAwaited;
   return kind === 'faultBegin' || kind === 'faultEnd' || kind === 'start' || kind === 'leaving';
 }
 
-export class SimCalls implements CallWorld {
+export class SimCalls implements CallWorld, WorldExtension {
+  readonly name = 'calls';
   readonly driver: CallDriver;
   readonly #parts: CallParts;
   readonly #options: SimCallOptions;
@@ -56,6 +62,18 @@ export class SimCalls implements CallWorld {
     this.#awaitsNodes = [...parts.nodes.values()].some(({ hosted }) => isAwaited(hosted, true));
     const nodes = [...parts.nodes.keys()].filter((id) => parts.supervisor?.isSteward(id) !== true);
     this.driver = new CallDriver(this, { ...options, nodes });
+  }
+
+  begin(): void {
+    this.driver.begin();
+  }
+
+  observed(kind: string, data: ValueMap, node: NodeId): void {
+    this.driver.recorded(kind, data, node);
+  }
+
+  nodeStopped(node: NodeId): void {
+    this.driver.nodeStopped(node);
   }
 
   get owners(): CallWorld['owners'] {
@@ -133,7 +151,10 @@ export class SimCalls implements CallWorld {
     if (this.driver.nodeOf(call) === node) this.driver.answered(call, outcome, shown);
   }
 
-  /** Ends the run's time if its calls and faults are long over when the next event is due, at `at`. */
+  /**
+   * Whether the run ends before its next event, which is due at `at`, because all calls and faults have been over for
+   * long enough. If so, this moves the clock to the end of the run.
+   */
   endsBefore(at: Micros): boolean {
     const { timeline } = this.#parts;
     if (isChange(timeline.peek()!)) this.#changeAt = Math.max(this.#changeAt, at);
@@ -151,6 +172,10 @@ export class SimCalls implements CallWorld {
     const { plan, stalledAfterUs } = this.#options;
     const waitUs = this.driver.isWaiting ? (stalledAfterUs ?? Infinity) : 0;
     return Math.max(this.#changeAt, this.driver.lastEndAt) + Math.max(plan.endsAfterUs ?? Infinity, waitUs);
+  }
+
+  roots(): Value[] {
+    return [];
   }
 
   save(): Value {

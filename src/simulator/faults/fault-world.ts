@@ -1,9 +1,9 @@
-/** The simulated world as the fault engine and restart policies see it. */
+/** Connects the fault engine (faults/fault-engine.ts) and the restart policies of programs to the simulator's parts. */
 import type { FaultWorld } from '../../faults/fault-engine.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { DnsFault } from '../../kernel/user-code/program-chart.ts';
 import type { Chance } from '../chance.ts';
-import type { Network } from '../network/network.ts';
+import type { SimNetwork } from '../network/network.ts';
 import type { Proxying } from '../network/proxying.ts';
 import type { Intake } from '../node/intake.ts';
 import type { Lifecycle } from '../node/lifecycle.ts';
@@ -25,19 +25,20 @@ interface EarlierParts {
 
 /** The parts that are built after the engine. */
 interface LaterParts {
-  readonly network: Network;
+  readonly network: SimNetwork;
   readonly proxying: Proxying | undefined;
   readonly attackers: Attackers | undefined;
   readonly floods: Floods | undefined;
 }
 
+/** The operations through which faults act on a simulated world. Most are those of `Lifecycle.faultPorts`. */
 export function faultWorldOf(
   { timeline, chance, recorder, lifecycle, playback }: EarlierParts,
   later: () => LaterParts,
 ): FaultWorld {
   const ports = lifecycle.faultPorts();
   // A paused proxy holds up the connections that it carries.
-  const rerouted = <Result>(node: NodeId, result: Result): Result => {
+  const withCutsUpdated = <Result>(node: NodeId, result: Result): Result => {
     if (node === later().proxying?.node) later().network.cutsChanged();
     return result;
   };
@@ -47,10 +48,10 @@ export function faultWorldOf(
     },
     schedule: (at, fault, kind) => timeline.push(at, chance.named(`fault ${fault} ${kind}`), { kind, fault }),
     ...ports,
-    pauseNode: (node, fault) => rerouted(node, ports.pauseNode(node, fault)),
-    resumeNode: (node, fault) => rerouted(node, ports.resumeNode(node, fault)),
+    pauseNode: (node, fault) => withCutsUpdated(node, ports.pauseNode(node, fault)),
+    resumeNode: (node, fault) => withCutsUpdated(node, ports.resumeNode(node, fault)),
     attack: (node, fault) => later().attackers?.of(fault)?.strike?.(node) === true,
-    flood: (node, fault, flood) => later().floods!.fault(node, fault, flood),
+    flood: (node, fault, flood) => later().floods!.setFlood(node, fault, flood),
     hasRecordedEnd: (node) => playback?.hasEndAt(node, timeline.now) === true,
     cutsChanged: () => later().network.cutsChanged(),
     release: (fault) => later().network.release(fault),

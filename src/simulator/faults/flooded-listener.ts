@@ -5,7 +5,7 @@
  * Hostile frames take time on the node's link and processor, but never reach its role.
  */
 import type { Flood, FloodKind } from '../../faults/kinds/flood.ts';
-import { Guard, guardLimits, type GuardState } from '../../host/guard.ts';
+import { AbuseGuard, guardLimits, type GuardState } from '../../host/guard.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -58,15 +58,15 @@ export type ListenerState = {
   readonly evicted: readonly number[];
 };
 
-export interface ListenerParts {
+export interface FloodedListenerParts {
   readonly isGuarded: boolean;
   readonly now: () => Micros;
   readonly rejected: (reason: string) => void;
 }
 
 export class FloodedListener {
-  readonly #parts: ListenerParts;
-  readonly #guard: Guard | undefined;
+  readonly #parts: FloodedListenerParts;
+  readonly #guard: AbuseGuard | undefined;
   /** Hostile handshakes that never end, oldest first. */
   #stalled: (readonly [ticket: number, until: Micros])[] = [];
   #members = new Map<NodeId, Member>();
@@ -74,9 +74,9 @@ export class FloodedListener {
   #evicted = new Set<number>();
   #spent: Cost = { ...cost(0, 0, 0) };
 
-  constructor(parts: ListenerParts) {
+  constructor(parts: FloodedListenerParts) {
     this.#parts = parts;
-    this.#guard = parts.isGuarded ? new Guard(guardLimits, limits.nodesMax, () => parts.now() / 1_000) : undefined;
+    this.#guard = parts.isGuarded ? new AbuseGuard(guardLimits, limits.nodesMax, () => parts.now() / 1_000) : undefined;
   }
 
   /** The ticket of a new handshake; undefined if it is refused. Without a guard, only a full table refuses one. */
@@ -155,7 +155,7 @@ export class FloodedListener {
    * One attempt of a peer with a key. One without a connection dials instead. Returns false if it has to wait or is
    * refused.
    */
-  #read(guard: Guard, kind: FloodKind, source: number): boolean {
+  #read(guard: AbuseGuard, kind: FloodKind, source: number): boolean {
     const peer = `flooder ${source}`;
     const now = this.#parts.now();
     const { isConnected, readAt } = this.#members.get(peer) ?? { isConnected: false, readAt: 0 };
@@ -175,7 +175,7 @@ export class FloodedListener {
     return true;
   }
 
-  #judge(guard: Guard, kind: FloodKind, peer: NodeId): { waitMs?: number; offence?: string; endsLink?: boolean } {
+  #judge(guard: AbuseGuard, kind: FloodKind, peer: NodeId): { waitMs?: number; offence?: string; endsLink?: boolean } {
     const allowance = guard.allowanceOf(peer);
     if (kind === 'oversize') {
       this.#spend(oversizeCut);

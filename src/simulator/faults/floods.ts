@@ -8,7 +8,8 @@ import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import type { Chance } from '../chance.ts';
-import type { Links } from '../network/links.ts';
+import type { WorldExtension } from '../extension.ts';
+import type { SimLinks } from '../network/links.ts';
 import type { Intake } from '../node/intake.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { Timeline } from '../timeline.ts';
@@ -22,7 +23,7 @@ export interface FloodsParts {
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly recorder: Recorder;
   readonly intake: Intake;
-  readonly links: () => Links;
+  readonly links: () => SimLinks;
   readonly isGuarded: boolean;
 }
 
@@ -62,7 +63,8 @@ type State = {
 /** Each node is in a network of its own. */
 const addressOf = ({ index }: SimNode): string => `${172 + (index >> 16)}.${(index >> 8) & 255}.${index & 255}.1`;
 
-export class Floods {
+export class Floods implements WorldExtension {
+  readonly name = 'floods';
   readonly #parts: FloodsParts;
   #active: readonly Active[] = [];
   #isStepping = false;
@@ -102,7 +104,7 @@ export class Floods {
   }
 
   /** Begins a flood; null ends it. */
-  fault(node: NodeId, fault: string, flood: Flood | null): boolean {
+  setFlood(node: NodeId, fault: string, flood: Flood | null): boolean {
     const others = this.#active.filter((one) => one.fault !== fault || one.node !== node);
     this.#active =
       flood === null ? others : [...others, { fault, node, flood, since: this.#parts.timeline.now, attempts: 0 }];
@@ -117,10 +119,8 @@ export class Floods {
   }
 
   step(): void {
-    const {
-      timeline: { now },
-      intake,
-    } = this.#parts;
+    const { timeline, intake } = this.#parts;
+    const { now } = timeline;
     const links = this.#parts.links();
     this.#active = this.#active.map((active) => {
       const node = this.#node(active.node);
@@ -135,7 +135,7 @@ export class Floods {
           backlogUs > stepUs,
         );
         links.occupy(node.index, inBytes, outBytes, now);
-        if (processorUs > 0) intake.load(node, processorUs);
+        if (processorUs > 0) intake.addLoad(node, processorUs);
       }
       return { ...active, attempts };
     });
@@ -144,8 +144,8 @@ export class Floods {
   }
 
   /** A node begins the handshake of a pair with another one. */
-  dialed(pair: string, dialer: NodeId, to: NodeId): void {
-    this.answered(pair, false);
+  beginHandshake(pair: string, dialer: NodeId, to: NodeId): void {
+    this.endHandshake(pair, false);
     const node = this.#node(to);
     if (!node.up) return;
     const ticket = this.#listenerOf(to).begin(addressOf(this.#node(dialer))) ?? null;
@@ -156,7 +156,7 @@ export class Floods {
    * Ends the handshake of a pair, which the network may have completed. Returns whether the listener lets the dialer
    * in.
    */
-  answered(pair: string, isComplete: boolean): boolean {
+  endHandshake(pair: string, isComplete: boolean): boolean {
     const dial = this.#dials.get(pair);
     this.#dials.delete(pair);
     if (dial === undefined || dial.incarnation !== this.#node(dial.node).hosted.incarnation) return true;
@@ -168,7 +168,7 @@ export class Floods {
     return true;
   }
 
-  sent({ from, to, number }: Frame): void {
+  noteSent({ from, to, number }: Frame): void {
     const isFlooded = (id: NodeId): boolean => this.#active.some(({ node }) => node === id);
     const client = isFlooded(to) ? from : to;
     if (from === to || (client === to && !isFlooded(from))) return;
@@ -178,13 +178,13 @@ export class Floods {
   }
 
   /** The role of its receiver gets a frame. */
-  handled({ number }: Frame): void {
+  noteHandled({ number }: Frame): void {
     const awaited = this.#awaited.get(number!);
     if (awaited !== undefined) this.#count(number!, awaited);
   }
 
   /** Frames that are under way when one of their nodes stops say nothing about a flood. */
-  stopped(node: NodeId): void {
+  forgetFramesOf(node: NodeId): void {
     this.#expire();
     for (const [number, [client, , flooded]] of this.#awaited) {
       if (node === client || node === flooded) this.#awaited.delete(number);
@@ -204,14 +204,21 @@ export class Floods {
     }
   }
 
-  /** Every client has the same weight, so that a busy one cannot hide those that are shut out. */
-  end(): void {
+  /**
+   * Observes the share of frames that were served. Each client has the same weight, so that a busy one cannot hide
+   * those that are shut out.
+   */
+  finish(): void {
     this.#expire();
     const shares = [...this.#tallies.values()].map(([served, missed]) => served / (served + missed));
     if (shares.length === 0) return;
     const share = shares.reduce((sum, one) => sum + one, 0) / shares.length;
     this.#parts.recorder.observe('', 'world-floods-ended', { share, clients: shares.length }, true);
     this.#tallies.clear();
+  }
+
+  roots(): Value[] {
+    return [];
   }
 
   save(): State {
@@ -231,8 +238,11 @@ export class Floods {
 
   load(saved: Value): void {
     const { active, isStepping, listeners, dials, awaited, tallies } = saved as State;
-    [this.#active, this.#isStepping] = [active, isStepping];
-    [this.#dials, this.#awaited, this.#tallies] = [new Map(dials), new Map(awaited), new Map(tallies)];
+    this.#active = active;
+    this.#isStepping = isStepping;
+    this.#dials = new Map(dials);
+    this.#awaited = new Map(awaited);
+    this.#tallies = new Map(tallies);
     this.#listeners.clear();
     for (const [node, incarnation, state] of listeners) this.#listenerOf(node, incarnation).load(state);
   }

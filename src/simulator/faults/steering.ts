@@ -1,8 +1,8 @@
 /**
- * Changes the future of a running world: adds faults, moves their ends, reseeds.
+ * Lets a search change the future of a running world: it adds faults, moves their ends, and reseeds.
  *
- * Afterwards the world goes on exactly as one that had these faults from its start. For that, every event is queued
- * with the key that `SimWorld.begin` would have given it.
+ * Afterwards the world continues exactly like one that had these faults from its start. To achieve that, every event is
+ * queued with the key that `SimWorld.begin` would have given it.
  */
 import type { BasicEffect } from '../../faults/define.ts';
 import type { FaultEngine } from '../../faults/fault-engine.ts';
@@ -24,7 +24,7 @@ export interface SteeredParts {
 export type TimedFault = Fault & { readonly trigger: { readonly kind: 'time'; readonly atUs: Micros } };
 
 /** When a fault ends, or its node has started again at the latest. */
-export function endOf({ trigger, effect }: TimedFault): Micros {
+export function endOfFault({ trigger, effect }: TimedFault): Micros {
   const { forUs = 0, restartAfterUs = 0 }: BasicEffect = effect;
   return trigger.atUs + forUs + restartAfterUs;
 }
@@ -41,7 +41,7 @@ export function addFault({ timeline, chance, faults }: SteeredParts, fault: Time
 
 /** Adds a link fault that should have begun already. No frame that it concerns may have been sent since then. */
 export function addBegunFault({ timeline, faults }: SteeredParts, fault: TimedFault, effect: LinkEffect): void {
-  faults.define({ ...fault, effect: { ...effect, forUs: endOf(fault) - timeline.now } });
+  faults.define({ ...fault, effect: { ...effect, forUs: endOfFault(fault) - timeline.now } });
   faults.begin(fault.id);
 }
 
@@ -66,7 +66,11 @@ export function changeFault(
     event.kind === 'start' ? stopped.includes(event.node) : event.kind === 'faultEnd' && event.fault === id;
   const isDelayed = (event: SimEvent): boolean => event.kind === 'frame' && delayed.includes(event.frame.number!);
   parts.faults.define(after);
-  shift(parts.timeline, endOf(after) - endOf(before), (event, at) => at === endOf(before) && isEnd(event));
+  shift(
+    parts.timeline,
+    endOfFault(after) - endOfFault(before),
+    (event, at) => at === endOfFault(before) && isEnd(event),
+  );
   shift(parts.timeline, delayOf(after) - delayOf(before), isDelayed);
 }
 

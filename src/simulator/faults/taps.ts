@@ -25,7 +25,7 @@ interface Listener {
 
 export class Taps {
   readonly #listeners: readonly Listener[];
-  readonly #ofTraffic: readonly Listener[];
+  readonly #trafficListeners: readonly Listener[];
   readonly #timeline: Timeline;
 
   constructor(nodes: readonly NodeSpecification[], timeline: Timeline) {
@@ -35,16 +35,16 @@ export class Taps {
         wrapping !== undefined && taps.includes(wrapping.definition.tap) ? [listenerOf(id, wrapping)] : [],
       );
     this.#listeners = withTap('colluders', 'allHonest');
-    this.#ofTraffic = withTap('traffic');
+    this.#trafficListeners = withTap('traffic');
   }
 
   /** Tells every observer of traffic that a frame has arrived. */
   sight(frame: Frame, sentAt: Micros): void {
-    if (this.#ofTraffic.length > 0) this.#show(frame, sentAt);
+    if (this.#trafficListeners.length > 0) this.#show(frame, sentAt);
   }
 
   #show(frame: Frame, sentAt: Micros): void {
-    for (const { node, kinds } of this.#ofTraffic) {
+    for (const { node, kinds } of this.#trafficListeners) {
       if (!kinds.has(frame.kind)) continue;
       const { now } = this.#timeline;
       const sighting: Sighting = { from: frame.from, to: frame.to, sentAt, arrivedAt: now, bytes: frame.sizeBytes };

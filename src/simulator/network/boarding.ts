@@ -1,6 +1,6 @@
 /**
- * Faults of messages, applied to a passenger's frames before a carriage takes them: those that name a frame or kinds of
- * messages. Faults of whole links strike the carrier's own frames instead.
+ * Applies faults to a passenger's frames before they board a carriage (carriage.ts). These are the faults that name a
+ * frame or kinds of messages. Faults of whole links strike the carrier's own frames instead.
  *
  * A frame of a stream that is held or delayed holds up the later ones of its protocol.
  */
@@ -115,7 +115,7 @@ export class Boarding {
   }
 
   /** The delay of a frame between two nodes is over. */
-  due(from: NodeId, to: NodeId): void {
+  boardDue(from: NodeId, to: NodeId): void {
     const { now } = this.#parts.timeline;
     const isDue = ({ frame, at, isJudged }: Waiting, staying: readonly Waiting[]): boolean =>
       isJudged && at <= now && !staying.some((one) => isBehind(frame, one));

@@ -10,7 +10,7 @@ import { drawUniform, numberedKey, purposes, type DrawKey } from '../../kernel/d
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { ViewDownEvent } from '../timeline.ts';
-import { directionOf, peerOf, setView, viewOf, type Connection, type Direction } from './connections.ts';
+import { directionOf, otherEndOf, setView, seemsOpenTo, type SimConnection, type Direction } from './connections.ts';
 import { frameBranches, informLink, linkDownOf, pairKey, type NetworkParts } from './network-parts.ts';
 
 export class Breaks {
@@ -21,19 +21,19 @@ export class Breaks {
   }
 
   /** The end `origin` breaks a connection now; both ends learn of it after about a latency. */
-  break(connection: Connection, origin: NodeId, reason: string, key: DrawKey): void {
+  break(connection: SimConnection, origin: NodeId, reason: string, key: DrawKey): void {
     const { world, links } = this.#parts;
     this.#sever(connection, key, '');
     for (const node of [connection.a, connection.b]) {
-      if (!viewOf(connection, node)) continue;
+      if (!seemsOpenTo(connection, node)) continue;
       const branch = node === origin ? frameBranches.noticeToSender : frameBranches.noticeToReceiver;
-      const notice = links.latency(numberedKey(key, branch), node, peerOf(connection, node));
+      const notice = links.latency(numberedKey(key, branch), node, otherEndOf(connection, node));
       this.#scheduleViewDown(connection, node, reason, world.now + notice, node !== origin);
     }
   }
 
   /** A sender could not deliver a frame within the stall limit. */
-  giveUp(connection: Connection, from: NodeId, number: number, order: number, key: DrawKey): void {
+  giveUp(connection: SimConnection, from: NodeId, number: number, order: number, key: DrawKey): void {
     if (connection.number !== number || !connection.alive) return;
     this.break(connection, from, 'stalled', key);
     const direction = directionOf(connection, from);
@@ -44,7 +44,7 @@ export class Breaks {
    * Ends a connection: draws how much of what is in flight still arrives. All frames of `leaver`
    * are flushed; an empty name means that neither end left gracefully.
    */
-  #sever(connection: Connection, key: DrawKey, leaver: NodeId | ''): void {
+  #sever(connection: SimConnection, key: DrawKey, leaver: NodeId | ''): void {
     if (!connection.alive) return;
     const { world } = this.#parts;
     connection.alive = false;
@@ -66,45 +66,45 @@ export class Breaks {
     }
   }
 
-  #scheduleViewDown(connection: Connection, node: NodeId, reason: string, at: Micros, remote: boolean): void {
+  #scheduleViewDown(connection: SimConnection, node: NodeId, reason: string, at: Micros, remote: boolean): void {
     const { world, chance } = this.#parts;
     const { number } = connection;
     const key = pairKey(chance, connection, `${node} down ${number}`);
-    const peer = peerOf(connection, node);
+    const peer = otherEndOf(connection, node);
     world.push(at, key, { kind: 'viewDown', node, peer, connection: number, reason, remote, admitted: false });
   }
 
   /** An end learns that its connection is gone. A notice from the other end does not cross a partition. */
-  viewDown(connection: Connection, event: ViewDownEvent, key: DrawKey): void {
+  noticeClose(connection: SimConnection, event: ViewDownEvent, key: DrawKey): void {
     const { world, links } = this.#parts;
     const { node, reason } = event;
-    if (connection.number !== event.connection || !viewOf(connection, node)) return;
+    if (connection.number !== event.connection || !seemsOpenTo(connection, node)) return;
     if (event.remote && connection.cutSince >= 0) return;
-    const admission = lastAdmission(directionOf(connection, peerOf(connection, node)));
+    const admission = lastAdmission(directionOf(connection, otherEndOf(connection, node)));
     const ingressWait = Math.max(links.ingressWait(world.node(node).index, world.now), admission - world.now);
     const wait = reason === 'closed' && !event.admitted ? ingressWait : 0;
     if (wait > 0) return world.push(world.now + wait + 1, key, { ...event, admitted: true });
-    this.#lower(connection, node, reason);
+    this.#closeEnd(connection, node, reason);
   }
 
-  #lower(connection: Connection, node: NodeId, reason: string): void {
-    const peer = peerOf(connection, node);
+  #closeEnd(connection: SimConnection, node: NodeId, reason: string): void {
+    const peer = otherEndOf(connection, node);
     setView(connection, node, false);
     loseStalled(this.#parts, directionOf(connection, peer));
     informLink(this.#parts, connection, node, linkDownOf(this.#parts, connection, node, reason), connection.number);
   }
 
   /** An end has heard nothing for its keep-alive time: it gives up unless the silence is over. */
-  keepAlive(connection: Connection, node: NodeId, number: number, cutSince: number): void {
-    if (connection.number !== number || !viewOf(connection, node)) return;
+  checkKeepAlive(connection: SimConnection, node: NodeId, number: number, cutSince: number): void {
+    if (connection.number !== number || !seemsOpenTo(connection, node)) return;
     const silent = !connection.alive || (cutSince >= 0 && connection.cutSince === cutSince);
     if (!silent) return;
     this.#sever(connection, pairKey(this.#parts.chance, connection, `keep-alive ${number}`), '');
-    this.#lower(connection, node, 'keepAlive');
+    this.#closeEnd(connection, node, 'keepAlive');
   }
 
   /** Schedules an endpoint's keep-alive check of a connection that just went silent. */
-  watchSilence(connection: Connection, node: NodeId): void {
+  watchSilence(connection: SimConnection, node: NodeId): void {
     const { world, environment, chance } = this.#parts;
     const key = pairKey(chance, connection, `${node} keep-alive ${connection.number} ${connection.cutSince}`);
     // Ends probe at phases of their own, so they learn at different moments.
@@ -113,7 +113,7 @@ export class Breaks {
     world.push(world.now + environment.keepAliveUs + phase, key, {
       kind: 'keepAlive',
       node,
-      peer: peerOf(connection, node),
+      peer: otherEndOf(connection, node),
       connection: number,
       cutSince,
     });
@@ -123,7 +123,7 @@ export class Breaks {
    * A frame was sent into a connection that the other end has forgotten. Where a machine answers, it
    * answers with a reset; where none does, the sender waits for its keep-alive.
    */
-  sentIntoNothing(connection: Connection, frame: Frame): void {
+  answerWithReset(connection: SimConnection, frame: Frame): void {
     const { world, links } = this.#parts;
     if (connection.cutSince >= 0 || connection.closedBy !== '' || world.reachable(frame.to) === 'dark') return;
     if (world.proxying?.carries(frame.from, frame.to) === true && world.reachable(world.proxying.node) === 'dark') {
@@ -137,14 +137,14 @@ export class Breaks {
   }
 
   /** A node is gone: its process died, its power failed, or it left gracefully. */
-  nodeStopped(connection: Connection, node: NodeId, how: 'kill' | 'powerOff' | 'leave'): void {
+  nodeStopped(connection: SimConnection, node: NodeId, how: 'kill' | 'powerOff' | 'leave'): void {
     const { world, chance, links } = this.#parts;
     if (how !== 'leave') this.#dropPending(connection, node);
     setView(connection, node, false);
-    loseStalled(this.#parts, directionOf(connection, peerOf(connection, node)));
+    loseStalled(this.#parts, directionOf(connection, otherEndOf(connection, node)));
     // If the connection was already dead, the peer has been notified or has a keep-alive check pending.
     if (!connection.alive) return;
-    const peer = peerOf(connection, node);
+    const peer = otherEndOf(connection, node);
     const key = pairKey(chance, connection, `${node} stopped ${connection.number}`);
     const isFlushed = world.flushesAt(node, how);
     this.#sever(connection, key, isFlushed ? node : '');
@@ -155,7 +155,7 @@ export class Breaks {
   }
 
   /** The proxy that carries a connection is gone, with all that was in flight. */
-  proxyStopped(connection: Connection, proxy: NodeId, how: 'kill' | 'powerOff' | 'leave'): void {
+  proxyStopped(connection: SimConnection, proxy: NodeId, how: 'kill' | 'powerOff' | 'leave'): void {
     const { world, chance } = this.#parts;
     const key = pairKey(chance, connection, `proxy stopped ${connection.number}`);
     if (how === 'powerOff') {
@@ -171,18 +171,18 @@ export class Breaks {
   }
 
   /** Frames that waited for a dial die with their sender; a dial for which no frame waits is given up. */
-  #dropPending(connection: Connection, node: NodeId): void {
+  #dropPending(connection: SimConnection, node: NodeId): void {
     for (const frame of connection.pending) if (frame.from === node) this.#parts.world.fate(frame, 'undialed');
     connection.pending = connection.pending.filter((frame) => frame.from !== node);
     if (connection.pending.length === 0) connection.dialing = false;
   }
 
   /** Notifies the peer of a graceful close, after the last frame. */
-  announceClose(connection: Connection): void {
+  announceClose(connection: SimConnection): void {
     const { world, chance, links, environment } = this.#parts;
     const { closedBy } = connection;
     if (closedBy === '') return;
-    const peer = peerOf(connection, closedBy);
+    const peer = otherEndOf(connection, closedBy);
     const own = directionOf(connection, closedBy);
     const key = pairKey(chance, connection, `${closedBy} closed ${connection.number}`);
     // What stalled in a partition is retransmitted within one time-out after its end.

@@ -1,15 +1,16 @@
 /**
- * The carriages of a simulated run, and the simulator as the owner of their carriers. Only a run with `carry` loads it.
+ * Sends frames over carriers in a run with `carry`; no other run loads this file. It keeps one carriage
+ * (host/carriage/carriage.ts, which explains the terms) for each carrier node, and calls that node's operations.
  *
- * A passenger gets the bytes that were put together from pieces. The frame around them is the one that was sent, with
- * its identity and its cause, so that traces, `why` and shrinking know it.
+ * A receiver gets the bytes that were put together from pieces. The frame around them is the one that was sent, with
+ * its identity and its cause, so that traces, `why` and shrinking recognize it.
  */
 import { carryReceive, carrySend, type CarrierFigures } from '../../authoring/actors/carrier.ts';
 import { ActRefused } from '../../crypto/acts.ts';
 import type { FaultEngine } from '../../faults/fault-engine.ts';
 import { Carriage, type CarriageEvent, type CarriagePorts } from '../../host/carriage/carriage.ts';
 import { parcelOf, type Parcel } from '../../host/carriage/parcels.ts';
-import { afterDeclineUs, contentsOf, hearsOfLinks, privateFieldsOf } from '../../host/carriage/passengers.ts';
+import { afterDeclineUs, piecesInOutcome, hearsOfLinks, privateFieldsOf } from '../../host/carriage/passengers.ts';
 import { readAgain, type Frame } from '../../host/frames.ts';
 import { beginOperation, type OperationOutcome } from '../../host/operations.ts';
 import type { SignerPort } from '../../host/ports.ts';
@@ -21,9 +22,10 @@ import { Ways, type Placing } from '../../kernel/network/machines.ts';
 import type { BlobStore } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Chance } from '../chance.ts';
+import type { WorldExtension } from '../extension.ts';
 import type { Intake } from '../node/intake.ts';
 import type { SimNode } from '../node/sim-node.ts';
-import type { Supervisor } from '../supervisor/supervisor.ts';
+import type { SimSupervisor } from '../supervisor/supervisor.ts';
 import type { CarriageTurn, Timeline } from '../timeline.ts';
 import type { Recorder } from '../watching/recorder.ts';
 import { Boarding } from './boarding.ts';
@@ -38,7 +40,7 @@ export interface CarriageParts {
   readonly faults: FaultEngine;
   readonly blobs: BlobStore;
   readonly signer: SignerPort;
-  readonly supervisor?: Supervisor | undefined;
+  readonly supervisor?: SimSupervisor | undefined;
   readonly mtuBytes: number;
 }
 
@@ -61,13 +63,14 @@ type Dock = { readonly id: NodeId; readonly carriage: Carriage; readonly roundTr
 /** Live tokens are 48 random bits. These are encoded in as many bytes. */
 const firstToken = 0x1_0000_0000;
 
-export class SimCarriage {
+export class SimCarriage implements WorldExtension {
+  readonly name = 'carriage';
   readonly #parts: CarriageParts;
   readonly #ways: Ways;
   readonly #boarding: Boarding;
   readonly #docks = new Map<NodeId, Dock>();
   /** By sender and receiver: the frames in parcels under way, by their serial numbers, and the next number. */
-  #aboard = new Map<NodeId, Map<NodeId, { readonly frames: Map<number, Frame>; serial: number }>>();
+  #framesUnderWay = new Map<NodeId, Map<NodeId, { readonly frames: Map<number, Frame>; serial: number }>>();
   /** The pairs that have used a link. */
   #linked = new Set<string>();
 
@@ -110,7 +113,7 @@ export class SimCarriage {
   }
 
   /** Takes a frame that must not use a link. Returns false for any other. */
-  takes(frame: Frame): boolean {
+  tryTake(frame: Frame): boolean {
     const { kind } = this.#ways.between(frame.from, frame.to);
     if (kind === 'direct' || kind === 'local') return false;
     const isTooLarge = frame.transport === 'datagram' && frame.sizeBytes > this.#parts.mtuBytes;
@@ -120,8 +123,8 @@ export class SimCarriage {
     return true;
   }
 
-  /** A frame has come over a link. */
-  sawOnLink({ from, to, kind }: Frame): void {
+  /** Observes the first frame of a pair that came over a direct link, and not over a carrier. */
+  recordLinkUse({ from, to, kind }: Frame): void {
     if (this.#linked.has(`${from} ${to}`)) return;
     this.#linked.add(`${from} ${to}`);
     this.#parts.recorder.observe(from, 'world-link-used', { to, kind }, true);
@@ -134,9 +137,9 @@ export class SimCarriage {
 
   #board(frame: Frame): void {
     const { from, to } = frame;
-    if (!this.#aboard.has(from)) this.#aboard.set(from, new Map());
-    const pair = this.#aboard.get(from)!.get(to) ?? { frames: new Map<number, Frame>(), serial: 0 };
-    this.#aboard.get(from)!.set(to, pair);
+    if (!this.#framesUnderWay.has(from)) this.#framesUnderWay.set(from, new Map());
+    const pair = this.#framesUnderWay.get(from)!.get(to) ?? { frames: new Map<number, Frame>(), serial: 0 };
+    this.#framesUnderWay.get(from)!.set(to, pair);
     // The number of a cause depends on all other events, and would change the sizes of pieces.
     const parcel = parcelOf({ ...frame, cause: 0 }, this.#parts.blobs, (pair.serial += 1));
     this.#change(this.#dockOf(from, to), (carriage, now) => {
@@ -150,14 +153,15 @@ export class SimCarriage {
   #break({ from: node, to: peer }: Frame): void {
     const dock = this.#dockOf(node, peer);
     if (dock.carriage.hasLink(node, peer)) this.#disconnect(dock, node, peer);
-    else this.#push(dock, this.#parts.timeline.now + dock.roundTripUs, { what: 'breaking', node, peer });
+    else this.#scheduleTurn(dock, this.#parts.timeline.now + dock.roundTripUs, { what: 'breaking', node, peer });
   }
 
   /** A node ends its carried link with a peer, if it has one. */
   disconnect(node: NodeId, peer: NodeId): void {
     if (this.#ways.between(node, peer).kind !== 'carried') return;
     const dock = this.#dockOf(node, peer);
-    if (dock.carriage.hasLink(node, peer)) this.#push(dock, this.#parts.timeline.now, { what: 'breaking', node, peer });
+    if (dock.carriage.hasLink(node, peer))
+      this.#scheduleTurn(dock, this.#parts.timeline.now, { what: 'breaking', node, peer });
   }
 
   #disconnect(dock: Dock, node: NodeId, peer: NodeId): void {
@@ -174,7 +178,7 @@ export class SimCarriage {
     // Losses come first: a passenger that hears of one may send again at once.
     for (const event of events) if (event.kind === 'linkDown') this.#giveUp(event.node, event.peer);
     // All frames of one step may share a piece.
-    if (dock.state.sending === null && dock.carriage.hasPiece) this.#later(dock, 'sending', now);
+    if (dock.state.sending === null && dock.carriage.hasPiece) this.#scheduleOperation(dock, 'sending', now);
     for (const event of events) this.#carryOut(dock, event);
   }
 
@@ -183,14 +187,14 @@ export class SimCarriage {
     if (event.kind === 'counted') return recorder.reject(event.node ?? dock.id, event.mishap);
     const { node, peer } = event;
     if (event.kind === 'arrived') return this.#deliver(peer, node, event.parcel);
-    if (event.kind === 'wake') return this.#push(dock, event.at, { what: 'wake', node, peer });
+    if (event.kind === 'wake') return this.#scheduleTurn(dock, event.at, { what: 'wake', node, peer });
     const passenger = nodes.get(node)!;
     const told: InputEvent = { type: event.kind, peer, ...(event.kind === 'linkDown' && { reason: event.reason }) };
     if (hearsOfLinks(passenger.hosted.role)) intake.inform(passenger, told, this.#keyOf(dock));
   }
 
   #deliver(from: NodeId, to: NodeId, { label, blobs }: Parcel): void {
-    const { frames } = this.#aboard.get(from)!.get(to)!;
+    const { frames } = this.#framesUnderWay.get(from)!.get(to)!;
     const frame = frames.get(label.serial);
     // It has been taken for lost.
     if (frame === undefined) return;
@@ -205,15 +209,15 @@ export class SimCarriage {
   /** The sender's end of a link is gone. Pieces that have left may still arrive, so their frames are lost only later. */
   #giveUp(node: NodeId, peer: NodeId): void {
     for (const frame of this.#boarding.clear(node, peer)) this.#parts.recorder.fate(frame, 'lost');
-    const pair = this.#aboard.get(node)?.get(peer);
+    const pair = this.#framesUnderWay.get(node)?.get(peer);
     if (pair === undefined || pair.frames.size === 0) return;
     const dock = this.#dockOf(node, peer);
     const turn = { what: 'losing', node, peer, serial: pair.serial } as const;
-    this.#push(dock, this.#parts.timeline.now + 2 * dock.roundTripUs, turn);
+    this.#scheduleTurn(dock, this.#parts.timeline.now + 2 * dock.roundTripUs, turn);
   }
 
   #lose(from: NodeId, to: NodeId, serialMax: number): void {
-    const { frames } = this.#aboard.get(from)!.get(to)!;
+    const { frames } = this.#framesUnderWay.get(from)!.get(to)!;
     for (const [serial, frame] of frames) {
       if (serial > serialMax) return;
       frames.delete(serial);
@@ -225,20 +229,25 @@ export class SimCarriage {
     return numberedKey(this.#parts.chance.named(`${dock.id} carriage`), (dock.state.count += 1));
   }
 
-  #push(dock: Dock, at: Micros, turn: CarriageTurn): void {
+  #scheduleTurn(dock: Dock, at: Micros, turn: CarriageTurn): void {
     const { incarnation } = this.#parts.nodes.get(dock.id)!.hosted;
     this.#parts.timeline.push(at, this.#keyOf(dock), { kind: 'carriage', carrier: dock.id, incarnation, turn });
   }
 
-  #later(dock: Dock, what: 'sending' | 'receiving', at: Micros, contents: readonly Uint8Array[] = []): void {
+  #scheduleOperation(
+    dock: Dock,
+    what: 'sending' | 'receiving',
+    at: Micros,
+    contents: readonly Uint8Array[] = [],
+  ): void {
     if (!this.#parts.nodes.get(dock.id)!.up) return;
     dock.state[what] = 'pending';
-    this.#push(dock, at, { what, contents });
+    this.#scheduleTurn(dock, at, { what, contents });
   }
 
-  /** An event of the queue is due. */
-  due(carrier: NodeId, incarnation: number, turn: CarriageTurn): void {
-    if (turn.what === 'boarding') return this.#boarding.due(turn.node, turn.peer);
+  /** Handles an event of the kind `carriage`. */
+  handleTurn(carrier: NodeId, incarnation: number, turn: CarriageTurn): void {
+    if (turn.what === 'boarding') return this.#boarding.boardDue(turn.node, turn.peer);
     if (turn.what === 'losing') return this.#lose(turn.node, turn.peer, turn.serial);
     const dock = this.#docks.get(carrier)!;
     const node = this.#parts.nodes.get(carrier)!;
@@ -279,26 +288,27 @@ export class SimCarriage {
     const dock = this.#docks.get(node);
     if (dock === undefined) return;
     const at = this.#parts.timeline.now + ('declined' in outcome ? afterDeclineUs : 0);
-    if (dock.state.sending === id) this.#later(dock, 'sending', at);
-    else if (dock.state.receiving === id) this.#later(dock, 'receiving', at, contentsOf(outcome));
+    if (dock.state.sending === id) this.#scheduleOperation(dock, 'sending', at);
+    else if (dock.state.receiving === id) this.#scheduleOperation(dock, 'receiving', at, piecesInOutcome(outcome));
   }
 
   nodeStarted(node: NodeId): void {
     const dock = this.#docks.get(node);
     if (dock === undefined || dock.state.receiving !== null) return;
     for (const what of ['receiving', 'sending'] as const) {
-      if (dock.state[what] === null) this.#later(dock, what, this.#parts.timeline.now);
+      if (dock.state[what] === null) this.#scheduleOperation(dock, what, this.#parts.timeline.now);
     }
   }
 
-  nodeStopped(node: NodeId, how: 'kill' | 'powerOff' | 'leave'): void {
+  /** Ends the links of a node that has stopped. The network calls this before it closes its own connections. */
+  endLinksOf(node: NodeId, how: 'kill' | 'powerOff' | 'leave'): void {
     const own = this.#docks.get(node);
     if (own !== undefined) own.state = { ...own.state, sending: null, receiving: null };
     for (const dock of this.#ways.machineOf(node).flatMap((member) => this.#docks.get(member) ?? [])) {
       this.#change(dock, (carriage, now) => (how === 'leave' ? carriage.leave(node, now) : carriage.drop(node)));
     }
     for (const frame of this.#boarding.clear(node)) this.#parts.recorder.fate(frame, 'lost');
-    if (how !== 'leave') for (const peer of this.#aboard.get(node)?.keys() ?? []) this.#giveUp(node, peer);
+    if (how !== 'leave') for (const peer of this.#framesUnderWay.get(node)?.keys() ?? []) this.#giveUp(node, peer);
   }
 
   /** A fault that held frames is over. */
@@ -306,13 +316,13 @@ export class SimCarriage {
     this.#boarding.release(fault);
   }
 
-  /** The messages whose blobs must stay. Those of parcels are in the parcels. */
-  values(): Iterable<Value> {
+  /** The messages that faults hold back. A parcel needs no root, because it holds the bytes of its blobs. */
+  roots(): Iterable<Value> {
     return this.#boarding.values();
   }
 
   save(): Value {
-    const aboard = [...this.#aboard].flatMap(([from, pairs]) =>
+    const aboard = [...this.#framesUnderWay].flatMap(([from, pairs]) =>
       [...pairs].map(([to, { frames, serial }]) => ({ from, to, serial, frames: [...frames] })),
     );
     const docks = [...this.#docks.values()].map(({ carriage, state }) => ({ ...state, carriage: carriage.save() }));
@@ -327,9 +337,9 @@ export class SimCarriage {
       dock.state = state;
       dock.carriage.load(carriage);
     }
-    this.#aboard = new Map(aboard.map(({ from }) => [from, new Map()]));
+    this.#framesUnderWay = new Map(aboard.map(({ from }) => [from, new Map()]));
     for (const { from, to, serial, frames } of aboard) {
-      this.#aboard.get(from)!.set(to, { serial, frames: new Map(frames) });
+      this.#framesUnderWay.get(from)!.set(to, { serial, frames: new Map(frames) });
     }
     this.#linked = new Set(linked);
     this.#boarding.load(boarding);

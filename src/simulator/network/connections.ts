@@ -14,7 +14,7 @@ import type { Micros } from '../../kernel/time.ts';
 import type { FrameEvent } from '../timeline.ts';
 
 /** One protocol's frames in one direction: they arrive in the order in which they were sent. */
-export interface Channel {
+export interface ProtocolChannel {
   /** When the message of its last frame arrives, without blobs; urgent frames follow it. */
   lastWords: Micros;
   /** When its last frame arrives with its blobs; all that is not urgent comes behind it. */
@@ -54,10 +54,10 @@ export interface Direction {
   carried: CarriedBlob[];
   /** The large messages that may still be on their way. */
   large: readonly { readonly arrival: Micros; readonly bulkBytes: number }[];
-  channels: NameTable<Channel>;
+  channels: NameTable<ProtocolChannel>;
 }
 
-export interface Connection {
+export interface SimConnection {
   readonly a: NodeId;
   readonly b: NodeId;
   number: number;
@@ -96,25 +96,25 @@ function freshDirection(): Direction {
   };
 }
 
-export function directionOf(connection: Connection, from: NodeId): Direction {
+export function directionOf(connection: SimConnection, from: NodeId): Direction {
   return from === connection.a ? connection.forth : connection.back;
 }
 
-export function viewOf(connection: Connection, node: NodeId): boolean {
+export function seemsOpenTo(connection: SimConnection, node: NodeId): boolean {
   return node === connection.a ? connection.viewA : connection.viewB;
 }
 
-export function setView(connection: Connection, node: NodeId, up: boolean): void {
+export function setView(connection: SimConnection, node: NodeId, up: boolean): void {
   if (node === connection.a) connection.viewA = up;
   else connection.viewB = up;
 }
 
-export function peerOf(connection: Connection, node: NodeId): NodeId {
+export function otherEndOf(connection: SimConnection, node: NodeId): NodeId {
   return node === connection.a ? connection.b : connection.a;
 }
 
 /** Starts a new connection between the same two nodes. */
-export function renew(connection: Connection): void {
+export function renew(connection: SimConnection): void {
   connection.number += 1;
   connection.alive = true;
   connection.viewA = true;
@@ -127,7 +127,7 @@ export function renew(connection: Connection): void {
 }
 
 /** The channel of a protocol in one direction. */
-export function channelOf({ channels }: Direction, protocol: string): Channel {
+export function channelOf({ channels }: Direction, protocol: string): ProtocolChannel {
   return channels.get(protocol) ?? channels.add(protocol, { lastWords: 0, lastArrival: 0, lastAdmission: 0, held: [] });
 }
 
@@ -135,8 +135,8 @@ export function channelOf({ channels }: Direction, protocol: string): Channel {
 export class ConnectionTable {
   readonly #indexOf: (node: NodeId) => number;
   /** Each connection is stored under the indexes of both endpoints. */
-  readonly #byEnds: (Map<number, Connection> | undefined)[];
-  readonly #all: Connection[] = [];
+  readonly #byEnds: (Map<number, SimConnection> | undefined)[];
+  readonly #all: SimConnection[] = [];
 
   constructor(nodes: number, indexOf: (node: NodeId) => number) {
     this.#indexOf = indexOf;
@@ -144,18 +144,18 @@ export class ConnectionTable {
   }
 
   /** The connection that carries a frame. */
-  under({ from, to, sender, receiver }: Frame): Connection {
+  under({ from, to, sender, receiver }: Frame): SimConnection {
     // Both directions use one entry, which is then more often in the processor's cache.
     return this.#byEnds[Math.max(sender!, receiver!)]?.get(Math.min(sender!, receiver!)) ?? this.between(from, to);
   }
 
   /** The connection of a pair, made on first use. */
-  between(left: NodeId, right: NodeId): Connection {
+  between(left: NodeId, right: NodeId): SimConnection {
     const known = this.#byEnds[this.#indexOf(left)]?.get(this.#indexOf(right));
     if (known !== undefined) return known;
     assert(left !== right, () => `${left} needs no connection to itself`);
     const [a, b] = this.#indexOf(left) < this.#indexOf(right) ? [left, right] : [right, left];
-    const connection: Connection = {
+    const connection: SimConnection = {
       a,
       b,
       number: 0,
@@ -175,7 +175,7 @@ export class ConnectionTable {
     return connection;
   }
 
-  #add(connection: Connection): void {
+  #add(connection: SimConnection): void {
     this.#all.push(connection);
     const a = this.#indexOf(connection.a);
     const b = this.#indexOf(connection.b);
@@ -184,16 +184,16 @@ export class ConnectionTable {
   }
 
   /** Connections of a node, by the id of the other end. */
-  of(node: NodeId): Connection[] {
+  of(node: NodeId): SimConnection[] {
     return this.#inOrder([...(this.#byEnds[this.#indexOf(node)]?.values() ?? [])]);
   }
 
   /** The connections for which something holds, in id order. */
-  where(holds: (connection: Connection) => boolean): Connection[] {
+  where(holds: (connection: SimConnection) => boolean): SimConnection[] {
     return this.#inOrder(this.#all.filter(holds));
   }
 
-  #inOrder(connections: Connection[]): Connection[] {
+  #inOrder(connections: SimConnection[]): SimConnection[] {
     const indexOf = this.#indexOf;
     return connections.sort((one, other) =>
       one.a === other.a ? indexOf(one.b) - indexOf(other.b) : indexOf(one.a) - indexOf(other.a),
@@ -233,7 +233,7 @@ export class ConnectionTable {
     this.#byEnds.fill(undefined);
     // Fields are written out, so that a loaded connection has the shape of a new one, which the engine's compiled code
     // expects.
-    for (const plain of saved as unknown as (Omit<Connection, 'forth' | 'back'> &
+    for (const plain of saved as unknown as (Omit<SimConnection, 'forth' | 'back'> &
       Record<'forth' | 'back', SavedDirection>)[]) {
       const {
         a,
@@ -271,7 +271,7 @@ export class ConnectionTable {
   }
 }
 
-type SavedDirection = Omit<Direction, 'channels'> & { channels: (Channel & { protocol: string })[] };
+type SavedDirection = Omit<Direction, 'channels'> & { channels: (ProtocolChannel & { protocol: string })[] };
 
 function loadedDirection({
   sent,
@@ -284,7 +284,7 @@ function loadedDirection({
   large,
   channels: saved,
 }: SavedDirection): Direction {
-  const channels = new NameTable<Channel>();
+  const channels = new NameTable<ProtocolChannel>();
   for (const { protocol, lastWords, lastArrival, lastAdmission, held } of saved) {
     channels.add(protocol, { lastWords, lastArrival, lastAdmission, held: held.slice() });
   }

@@ -8,7 +8,7 @@ import { warnOfSize } from '../../host/large-messages.ts';
 import { drawUniform, numberedKey, purposes } from '../../kernel/draws.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { FrameEvent } from '../timeline.ts';
-import { frameBranches, leaveSender, refuse, type NetworkParts } from './network-parts.ts';
+import { frameBranches, leaveSender, refuseFrame, type NetworkParts } from './network-parts.ts';
 
 /** How much later than its latency a frame comes, and by which fault; empty where the environment caused it. */
 interface Lateness {
@@ -54,10 +54,10 @@ export class Datagrams {
     const { world, environment, links } = this.#parts;
     if (frame.sizeBytes > environment.mtuBytes) {
       warnOfSize(frame, 'a datagram', 'use a protocol over streams');
-      return refuse(this.#parts, frame, 'tooLargeForDatagram');
+      return refuseFrame(this.#parts, frame, 'tooLargeForDatagram');
     }
     if (world.isLocal(frame)) return this.#sendByRules(frame);
-    // Most datagrams only have a latency. Asking no rule about them takes 0.98 of the ring's time.
+    // Most datagrams only have a latency. Skipping the rules for them saves 2 % of the ring benchmark's time.
     if (!this.#onlyLoses || !world.isUnhindered || happens(frame, purposes.loss, environment.loss)) {
       return this.#sendByRules(frame);
     }
@@ -72,7 +72,8 @@ export class Datagrams {
 
   #sendByRules(frame: Frame): void {
     const { world } = this.#parts;
-    if (!world.isLocal(frame) && world.radio?.transmits(frame) === false) return refuse(this.#parts, frame, 'noLink');
+    if (!world.isLocal(frame) && world.radio?.tryTransmit(frame) === false)
+      return refuseFrame(this.#parts, frame, 'noLink');
     const judgement = judgeFrame(world.rules, world.named, frame);
     const { verdict, fault, named } = judgement;
     if (fault !== '') world.hit(fault, frame, verdict.kind);
@@ -81,7 +82,7 @@ export class Datagrams {
       if (verdict.kind === 'break' && !named) world.struck(frame, { fault, verdict: 'drop', delayUs: 0 });
       return world.fate(frame, 'dropped');
     }
-    if (!named && this.#isLost(frame)) return world.fate(frame, 'lost');
+    if (!named && this.#drawLoss(frame)) return world.fate(frame, 'lost');
     this.#travel(frame, judgement);
   }
 
@@ -89,7 +90,7 @@ export class Datagrams {
     return this.#parts.world.isLocal(frame) ? withinMachine : this.#parts.environment;
   }
 
-  #isLost(frame: Frame): boolean {
+  #drawLoss(frame: Frame): boolean {
     const { world } = this.#parts;
     const environment = this.#hazardsOf(frame);
     const { loss, fault } = lossOf(world.rules, frame, environment.loss);
@@ -110,7 +111,7 @@ export class Datagrams {
     const altered = byRule || (!named && happens(frame, purposes.corrupt, environment.corrupt));
     if (altered) {
       world.fate(frame, 'altered');
-      this.#struck(
+      this.#reportStrike(
         frame,
         named,
         byRule ? { fault, verdict: verdict.kind, delayUs } : { fault: '', verdict: 'corrupt', delayUs },
@@ -118,17 +119,17 @@ export class Datagrams {
     }
     const late = this.#launch(altered ? alter(frame) : frame, delayUs, !named);
     if (late.lateUs > 0) {
-      this.#struck(frame, named, { fault: late.fault, verdict: 'delay', delayUs: delayUs + late.lateUs });
+      this.#reportStrike(frame, named, { fault: late.fault, verdict: 'delay', delayUs: delayUs + late.lateUs });
     }
     const doubled = verdict.kind === 'duplicate';
     if (!doubled && (named || !happens(frame, purposes.duplicate, environment.duplicate))) return;
     world.fate(frame, 'duplicated');
-    this.#struck(frame, named, { fault: doubled ? fault : '', verdict: 'duplicate', delayUs });
+    this.#reportStrike(frame, named, { fault: doubled ? fault : '', verdict: 'duplicate', delayUs });
     this.#launch({ ...frame, drawKey: numberedKey(frame.drawKey, frameBranches.copy) }, delayUs, !named);
   }
 
   /** Reports random events; a fault that names the frame is not one. */
-  #struck(frame: Frame, named: boolean, strike: Strike): void {
+  #reportStrike(frame: Frame, named: boolean, strike: Strike): void {
     if (!named) this.#parts.world.struck(frame, strike);
   }
 
@@ -137,13 +138,13 @@ export class Datagrams {
     const { world, links } = this.#parts;
     const { whole: left } = leaveSender(this.#parts, frame, frame.blobBytes);
     const latency = links.latency(frame.drawKey, frame.from, frame.to);
-    const late = mayReorder ? this.#lateness(frame, latency) : inTime;
+    const late = mayReorder ? this.#drawLateness(frame, latency) : inTime;
     world.push(left + latency + late.lateUs + extraUs, frame.drawKey, inFlight(frame, left));
     return late;
   }
 
   /** How much later than its latency a reordered frame comes, up to three times as much; 0 for all others. */
-  #lateness(frame: Frame, latencyUs: Micros): Lateness {
+  #drawLateness(frame: Frame, latencyUs: Micros): Lateness {
     const { world } = this.#parts;
     const environment = this.#hazardsOf(frame);
     const { reorder, fault } = reorderOf(world.rules, frame, environment.reorder);
@@ -157,12 +158,12 @@ export class Datagrams {
     return { lateUs: Math.ceil(latencyUs * 3 * (1 - u / reorder)), fault: byFault ? fault : '' };
   }
 
-  /** Whether a partition, or the end of its radio link, stops a datagram that is about to arrive. */
-  isCut(frame: Frame): boolean {
+  /** Loses an arriving datagram if a partition or the end of its radio link stops it. Returns whether it was lost. */
+  tryCut(frame: Frame): boolean {
     const { world } = this.#parts;
     const fault = world.cutBy(frame.from, frame.to);
     if (fault !== '') world.hit(fault, frame, 'cut');
-    else if (world.isLocal(frame) || world.radio?.receives(frame) !== false) return false;
+    else if (world.isLocal(frame) || world.radio?.tryReceive(frame) !== false) return false;
     world.fate(frame, 'lost');
     return true;
   }

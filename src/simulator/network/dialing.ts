@@ -11,13 +11,13 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Breaks } from './breaks.ts';
-import { peerOf, renew, viewOf, type Connection } from './connections.ts';
-import { informLink, linkDownOf, pairKey, refuse, type NetworkParts, type Reachability } from './network-parts.ts';
+import { otherEndOf, renew, seemsOpenTo, type SimConnection } from './connections.ts';
+import { informLink, linkDownOf, pairKey, refuseFrame, type NetworkParts, type Reachability } from './network-parts.ts';
 
 /** One-way trips of a TCP handshake and an authenticated key exchange, until the dialer may send. */
 const handshakeTrips = 3;
 
-export class Dialing {
+export class SimDialer {
   readonly #parts: NetworkParts;
   readonly #breaks: Breaks;
   /** Sends the frames that waited for the connection. */
@@ -30,10 +30,10 @@ export class Dialing {
   }
 
   /** Queues a frame until the connection is established, and dials if no dial is in progress. */
-  await(connection: Connection, frame: Frame): void {
-    if (connection.pending.length >= limits.sendQueueFramesMax) return refuse(this.#parts, frame, 'queueFull');
+  sendWhenConnected(connection: SimConnection, frame: Frame): void {
+    if (connection.pending.length >= limits.sendQueueFramesMax) return refuseFrame(this.#parts, frame, 'queueFull');
     if (frame.bulkBytes !== undefined && bulkBytesOf(connection.pending) >= limits.sendQueueBytesMax) {
-      return refuse(this.#parts, frame, 'queueFull');
+      return refuseFrame(this.#parts, frame, 'queueFull');
     }
     connection.pending.push(frame);
     if (connection.dialing) return;
@@ -42,14 +42,14 @@ export class Dialing {
     connection.dialStartedAt = world.now;
     connection.attempt += 1;
     const { a, b, attempt } = connection;
-    if (!world.isLocal(frame)) world.floods?.dialed(`${a}|${b}`, frame.from, frame.to);
+    if (!world.isLocal(frame)) world.floods?.beginHandshake(`${a}|${b}`, frame.from, frame.to);
     const { key, spanUs } = this.#handshake(connection);
     const last = spanUs > environment.dialTimeoutUs;
     world.push(world.now + Math.min(spanUs, environment.dialTimeoutUs), key, { kind: 'connect', a, b, attempt, last });
   }
 
   /** The duration of the current handshake, for the sender of the first queued frame. */
-  #handshake(connection: Connection): { key: DrawKey; spanUs: Micros } {
+  #handshake(connection: SimConnection): { key: DrawKey; spanUs: Micros } {
     const { chance, links } = this.#parts;
     const { from, to } = connection.pending[0]!;
     const key = pairKey(chance, connection, `dial ${connection.attempt}`);
@@ -57,7 +57,7 @@ export class Dialing {
   }
 
   /** Repeats the handshake of a dial if no fault blocks it any more. The dial keeps its time-out. */
-  retry(connection: Connection): void {
+  retry(connection: SimConnection): void {
     const { world, chance } = this.#parts;
     const { a, b, attempt, pending, dialStartedAt } = connection;
     const isSilent = (node: NodeId): boolean => ['paused', 'dark'].includes(world.reachable(node));
@@ -69,24 +69,24 @@ export class Dialing {
   }
 
   /** A handshake completed or timed out. */
-  connect(connection: Connection, attempt: number, last: boolean): void {
+  connect(connection: SimConnection, attempt: number, last: boolean): void {
     if (!connection.dialing || connection.attempt !== attempt) return;
     if (connection.pending.length === 0) {
       connection.dialing = false; // the dialer has died since
-      this.#parts.world.floods?.answered(`${connection.a}|${connection.b}`, false);
+      this.#parts.world.floods?.endHandshake(`${connection.a}|${connection.b}`, false);
       return;
     }
-    const obstacle = this.#obstacle(connection);
-    const isLetIn = this.#parts.world.floods?.answered(`${connection.a}|${connection.b}`, obstacle === '') ?? true;
-    if (obstacle === '') return isLetIn ? this.#connected(connection) : this.#failed(connection, 'refused');
-    if (obstacle === 'refused' || obstacle === 'proxyUnreachable' || last) return this.#failed(connection, obstacle);
+    const obstacle = this.#findObstacle(connection);
+    const isLetIn = this.#parts.world.floods?.endHandshake(`${connection.a}|${connection.b}`, obstacle === '') ?? true;
+    if (obstacle === '') return isLetIn ? this.#completeDial(connection) : this.#failDial(connection, 'refused');
+    if (obstacle === 'refused' || obstacle === 'proxyUnreachable' || last) return this.#failDial(connection, obstacle);
     const { world, environment, chance } = this.#parts;
     const { a, b } = connection;
     const at = Math.max(world.now + 1, connection.dialStartedAt + environment.dialTimeoutUs);
     world.push(at, pairKey(chance, connection, `dial ${attempt} end`), { kind: 'connect', a, b, attempt, last: true });
   }
 
-  #obstacle(connection: Connection): string {
+  #findObstacle(connection: SimConnection): string {
     const { world } = this.#parts;
     const atProxy = world.proxying?.route(connection.a, connection.b) ?? '';
     const cut = world.cutBy(connection.a, connection.b);
@@ -106,13 +106,13 @@ export class Dialing {
   }
 
   /** Whether a node has left gracefully and only its last frames are still to be sent. */
-  #isLeaving(connection: Connection, node: NodeId): boolean {
+  #isLeaving(connection: SimConnection, node: NodeId): boolean {
     return this.#parts.world.reachable(node) === 'closed' && connection.pending.some((frame) => frame.from === node);
   }
 
-  #connected(connection: Connection): void {
+  #completeDial(connection: SimConnection): void {
     const ends: readonly NodeId[] = [connection.a, connection.b];
-    const stale = ends.filter((node) => viewOf(connection, node));
+    const stale = ends.filter((node) => seemsOpenTo(connection, node));
     const notices = stale.map((node) => ({ node, event: linkDownOf(this.#parts, connection, node, 'replaced') }));
     const leaving = ends.filter((node) => this.#isLeaving(connection, node));
     const replaced = connection.number;
@@ -124,11 +124,17 @@ export class Dialing {
     for (const node of leaving) this.#breaks.nodeStopped(connection, node, 'leave');
     for (const { node, event } of notices) informLink(this.#parts, connection, node, event, replaced);
     for (const node of ends) {
-      informLink(this.#parts, connection, node, { type: 'linkUp', peer: peerOf(connection, node) }, connection.number);
+      informLink(
+        this.#parts,
+        connection,
+        node,
+        { type: 'linkUp', peer: otherEndOf(connection, node) },
+        connection.number,
+      );
     }
   }
 
-  #failed(connection: Connection, reason: string): void {
+  #failDial(connection: SimConnection, reason: string): void {
     const { pending } = connection;
     connection.dialing = false;
     connection.pending = [];
@@ -136,8 +142,8 @@ export class Dialing {
     const senders = new Set(pending.map((frame) => frame.from));
     for (const node of [connection.a, connection.b]) {
       if (!senders.has(node)) continue;
-      this.#parts.world.proxying?.dialFailed(node, reason);
-      const event = { type: 'linkDown', peer: peerOf(connection, node), reason };
+      this.#parts.world.proxying?.recordDialFailure(node, reason);
+      const event = { type: 'linkDown', peer: otherEndOf(connection, node), reason };
       this.#parts.world.inform(
         node,
         event,

@@ -4,7 +4,7 @@
  * A frame queues at its sender's egress and at its pair, travels for the latency, then queues at its receiver's
  * ingress. Transmission delay and latency are separate: frames overlap in flight but not on a wire.
  *
- * As on live nodes, blobs travel in chunks on their own streams. A frame's message (`words`) is sent between two chunks
+ * As on live nodes, blobs travel in chunks on their own streams. A frame's message is sent between two chunks
  * and waits only for other messages. Its transmission time delays the blobs queued after the current one.
  */
 import type { Latency, NetworkEnvironment } from '../../faults/environment.ts';
@@ -29,34 +29,34 @@ export function wireTime(sizeBytes: number, bitsPerSecond: number): Micros {
 const egressOf = (node: number): number => 4 * node;
 const ingressOf = (node: number): number => 4 * node + 2;
 
-/** The finish time or duration of a frame's two parts on a wire. */
-export interface Carriage {
-  readonly words: Micros;
+/** When a frame's message, and when the whole frame with its blobs, has left the sender. */
+export interface Departure {
+  readonly message: Micros;
   /** No earlier than the message; equal if the frame has no blob. */
   readonly whole: Micros;
 }
 
 /**
- * Puts a frame on a wire that can begin with it at `from`, and is through with it at `now` at the earliest. Returns
- * when it is through. `blobBytes` are those that this link has yet to carry.
+ * Puts a frame on a wire, and returns when the wire has sent it. The wire can begin at `from`, and finishes no earlier
+ * than `now`. `blobBytes` counts the blobs that this link has not carried before.
  */
-function carry(
+function transmit(
   wires: Float64Array,
   wire: number,
-  wordBytes: number,
+  messageBytes: number,
   blobBytes: number,
   bitsPerSecond: number,
   now: Micros,
   from: Micros,
 ): Micros {
-  const wordsUs = wireTime(wordBytes, bitsPerSecond);
-  const words = (wires[wire] = Math.max(now, Math.max(from, wires[wire]!) + wordsUs));
-  const free = (wires[wire + 1] = Math.max(from, wires[wire + 1]!) + wordsUs);
-  if (blobBytes === 0) return unboxed(words);
-  return unboxed(Math.max(words, (wires[wire + 1] = Math.max(now, free + wireTime(blobBytes, bitsPerSecond)))));
+  const messageUs = wireTime(messageBytes, bitsPerSecond);
+  const message = (wires[wire] = Math.max(now, Math.max(from, wires[wire]!) + messageUs));
+  const free = (wires[wire + 1] = Math.max(from, wires[wire + 1]!) + messageUs);
+  if (blobBytes === 0) return unboxed(message);
+  return unboxed(Math.max(message, (wires[wire + 1] = Math.max(now, free + wireTime(blobBytes, bitsPerSecond)))));
 }
 
-export class Links {
+export class SimLinks {
   readonly #environment: NetworkEnvironment;
   readonly #chance: Chance;
   readonly #proxying: Proxying | undefined;
@@ -112,27 +112,27 @@ export class Links {
    * Queues a frame at its sender's egress, and at its pair where that is narrower; returns when its
    * last bits have left.
    */
-  leave(frame: Frame, blobBytes: number, now: Micros, pairBitsPerSecond: number): Carriage {
+  leave(frame: Frame, blobBytes: number, now: Micros, pairBitsPerSecond: number): Departure {
     const whole = this.leaveEgress(frame, blobBytes, now);
-    const words = unboxed(this.#wires[egressOf(frame.sender!)]!);
+    const message = unboxed(this.#wires[egressOf(frame.sender!)]!);
     // A pair with the bandwidth of the egress never makes a frame wait longer than the egress did.
-    if (pairBitsPerSecond >= this.#environment.bandwidthBitsPerSecond) return { words, whole };
+    if (pairBitsPerSecond >= this.#environment.bandwidthBitsPerSecond) return { message, whole };
     const crossed = this.leavePair(frame, blobBytes, now, pairBitsPerSecond);
-    return { words: Math.max(words, crossed.words), whole: Math.max(whole, crossed.whole) };
+    return { message: Math.max(message, crossed.message), whole: Math.max(whole, crossed.whole) };
   }
 
   /** Queues a frame at its pair, which takes no time unless a fault has narrowed it. */
-  leavePair(frame: Frame, blobBytes: number, now: Micros, pairBitsPerSecond: number): Carriage {
-    if (pairBitsPerSecond >= this.#environment.bandwidthBitsPerSecond) return { words: now, whole: now };
+  leavePair(frame: Frame, blobBytes: number, now: Micros, pairBitsPerSecond: number): Departure {
+    if (pairBitsPerSecond >= this.#environment.bandwidthBitsPerSecond) return { message: now, whole: now };
     const name = `${frame.from}>${frame.to}`;
     let pair = this.#pairs.get(name);
     if (pair === undefined) this.#pairs.set(name, (pair = new Float64Array(2)));
-    const crossed = carry(pair, 0, frame.sizeBytes - frame.blobBytes, blobBytes, pairBitsPerSecond, now, now);
-    return { words: unboxed(pair[0]!), whole: crossed };
+    const crossed = transmit(pair, 0, frame.sizeBytes - frame.blobBytes, blobBytes, pairBitsPerSecond, now, now);
+    return { message: unboxed(pair[0]!), whole: crossed };
   }
 
   leaveEgress({ sender, sizeBytes, blobBytes: named }: Frame, blobBytes: number, now: Micros): Micros {
-    return carry(
+    return transmit(
       this.#wires,
       egressOf(sender!),
       sizeBytes - named,
@@ -155,7 +155,7 @@ export class Links {
 
   /** When a frame that has travelled is through the receiver's ingress. */
   enter({ receiver, sizeBytes, blobBytes: named }: Frame, blobBytes: number, now: Micros): Micros {
-    return carry(
+    return transmit(
       this.#wires,
       ingressOf(receiver!),
       sizeBytes - named,
@@ -169,8 +169,8 @@ export class Links {
   /** Puts hostile bytes on the wires of a node. */
   occupy(node: number, inBytes: number, outBytes: number, now: Micros): void {
     const { bandwidthBitsPerSecond } = this.#environment;
-    carry(this.#wires, ingressOf(node), inBytes, 0, bandwidthBitsPerSecond, now, now);
-    carry(this.#wires, egressOf(node), outBytes, 0, bandwidthBitsPerSecond, now, now);
+    transmit(this.#wires, ingressOf(node), inBytes, 0, bandwidthBitsPerSecond, now, now);
+    transmit(this.#wires, egressOf(node), outBytes, 0, bandwidthBitsPerSecond, now, now);
   }
 
   /** How long the busier wire of a node needs for what waits. */

@@ -1,4 +1,6 @@
-/** What the parts of the simulated network share: the loop, the environment, chance, and the pairs. */
+/**
+ * What the files of the simulated network share: their view of the rest of the world, and the steps that several need.
+ */
 import type { NetworkEnvironment } from '../../faults/environment.ts';
 import type { FaultEngine } from '../../faults/fault-engine.ts';
 import type { Strike } from '../../faults/faults.ts';
@@ -12,24 +14,24 @@ import type { Ways } from '../../kernel/network/machines.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Chance } from '../chance.ts';
 import type { Devices } from '../devices/devices.ts';
-import type { Radio } from '../devices/radio.ts';
+import type { SimRadio } from '../devices/radio.ts';
 import type { Floods } from '../faults/floods.ts';
 import type { Intake } from '../node/intake.ts';
 import type { SimNode } from '../node/sim-node.ts';
-import type { Arrival, Playback } from '../playback/playback.ts';
-import type { Supervisor } from '../supervisor/supervisor.ts';
+import type { RecordedArrival, Playback } from '../playback/playback.ts';
+import type { SimSupervisor } from '../supervisor/supervisor.ts';
 import type { SimEvent, Timeline } from '../timeline.ts';
 import type { Recorder } from '../watching/recorder.ts';
 import type { SimCarriage } from './carriage.ts';
-import { peerOf, type Connection, type ConnectionTable } from './connections.ts';
-import type { Carriage, Links } from './links.ts';
+import { otherEndOf, type SimConnection, type ConnectionTable } from './connections.ts';
+import type { Departure, SimLinks } from './links.ts';
 import type { Proxying } from './proxying.ts';
 
 /** How a node looks to a handshake: `closed` refuses, `paused` keeps silent, `dark` is not there. */
 export type Reachability = 'up' | 'paused' | 'closed' | 'dark';
 
 /** The other parts of the world, as the network needs them. */
-export interface AroundNetwork {
+export interface NetworkDependencies {
   readonly timeline: Timeline;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly recorder: Recorder;
@@ -37,30 +39,31 @@ export interface AroundNetwork {
   readonly faults: FaultEngine;
   readonly playback: Playback | undefined;
   readonly proxying: Proxying | undefined;
-  readonly radio: Radio | undefined;
+  readonly radio: SimRadio | undefined;
   readonly devices: Devices | undefined;
   readonly floods?: Floods | undefined;
   readonly carriage?: SimCarriage | undefined;
-  readonly supervisor?: Supervisor | undefined;
+  readonly supervisor?: SimSupervisor | undefined;
   readonly ways?: Ways | undefined;
 }
 
 /**
- * What the network asks of the loop. A class, so that the code which the engine compiled for one run serves the next.
+ * The rest of the world, as the network sees it. This is a class and not a set of closures, so that the machine code
+ * which V8 compiled for one run also serves the next.
  */
 export class NetworkWorld {
-  readonly #parts: AroundNetwork;
+  readonly #parts: NetworkDependencies;
   #hasVersions: boolean | undefined;
   readonly proxying: Proxying | undefined;
-  readonly radio: Radio | undefined;
+  readonly radio: SimRadio | undefined;
   readonly devices: Devices | undefined;
   readonly floods: Floods | undefined;
   readonly carriage: SimCarriage | undefined;
-  readonly supervisor: Supervisor | undefined;
+  readonly supervisor: SimSupervisor | undefined;
   /** Undefined where no nodes share a machine. */
   readonly ways: Ways | undefined;
 
-  constructor(parts: AroundNetwork) {
+  constructor(parts: NetworkDependencies) {
     this.#parts = parts;
     this.proxying = parts.proxying;
     this.radio = parts.radio;
@@ -183,7 +186,7 @@ export class NetworkWorld {
   }
 
   /** The recorded arrival time of a frame sent now; undefined if the simulated network decides. */
-  recordedArrival(frame: Frame): Arrival | undefined {
+  recordedArrival(frame: Frame): RecordedArrival | undefined {
     return this.#parts.playback?.arrivalOf(frame, this.find(frame.to), this.now);
   }
 
@@ -198,27 +201,27 @@ export interface NetworkParts {
   readonly environment: NetworkEnvironment;
   readonly chance: Chance;
   readonly connections: ConnectionTable;
-  readonly links: Links;
+  readonly links: SimLinks;
 }
 
-/** The key of something that happens to a pair. */
-export function pairKey(chance: Chance, connection: Connection, what: string): DrawKey {
+/** The draw key of something that happens to a pair of nodes. */
+export function pairKey(chance: Chance, connection: SimConnection, what: string): DrawKey {
   return chance.named(`${connection.a}|${connection.b} ${what}`);
 }
 
-/** Parts of a frame's draw key, for what comes of the frame besides its own travel. */
+/** The numbers by which further draw keys are derived from a frame's, for the events that the frame causes. */
 export const frameBranches = { copy: 1, noticeToSender: 2, noticeToReceiver: 3, refusal: 4, reset: 5 } as const;
 
 /** Tells one end about its connection, or about the dial of that number. */
 export function informLink(
   parts: NetworkParts,
-  connection: Connection,
+  connection: SimConnection,
   node: NodeId,
   event: InputEvent,
   number: number,
 ): void {
   const { world, chance } = parts;
-  const what = `link ${peerOf(connection, node)} ${event.type}`;
+  const what = `link ${otherEndOf(connection, node)} ${event.type}`;
   world.inform(node, event, chance.ofNode(node, world.node(node).hosted.incarnation, what, number));
 }
 
@@ -226,9 +229,9 @@ export function informLink(
  * The event that tells an end that its connection is over. A program also learns the `mono` at which it fell silent:
  * its own TCP goes on, and has to know what the peer would have acknowledged.
  */
-export function linkDownOf(parts: NetworkParts, connection: Connection, node: NodeId, reason: string): InputEvent {
+export function linkDownOf(parts: NetworkParts, connection: SimConnection, node: NodeId, reason: string): InputEvent {
   const { world, environment } = parts;
-  const event = { type: 'linkDown', peer: peerOf(connection, node), reason };
+  const event = { type: 'linkDown', peer: otherEndOf(connection, node), reason };
   if (!world.isProgram(node)) return event;
   const cutSince = connection.cutSince < 0 ? world.now : connection.cutSince;
   const severedAt = Math.min(connection.forth.severedAt, connection.back.severedAt);
@@ -238,7 +241,7 @@ export function linkDownOf(parts: NetworkParts, connection: Connection, node: No
 }
 
 /** Queues a frame at its sender, with so many bytes of blobs; returns when its last bits have left. */
-export function leaveSender({ world, environment, links }: NetworkParts, frame: Frame, blobBytes: number): Carriage {
+export function leaveSender({ world, environment, links }: NetworkParts, frame: Frame, blobBytes: number): Departure {
   const { bitsPerSecond, fault } = bandwidthOf(world.rules, frame, environment.bandwidthBitsPerSecond);
   if (fault !== '') world.hit(fault, frame, 'bandwidth');
   if (world.isLocal(frame)) return links.leavePair(frame, blobBytes, world.now, bitsPerSecond);
@@ -247,7 +250,7 @@ export function leaveSender({ world, environment, links }: NetworkParts, frame: 
 }
 
 /** Tells a sender why its frame was not taken. */
-export function refuse({ world }: NetworkParts, frame: Frame, reason: string): void {
+export function refuseFrame({ world }: NetworkParts, frame: Frame, reason: string): void {
   if (reason === 'queueFull' && world.tellOfLoss(frame)) return;
   const { from, to, kind, drawKey } = frame;
   world.inform(from, { type: 'sendRefused', to, kind, reason }, numberedKey(drawKey, frameBranches.refusal));

@@ -1,14 +1,14 @@
 /**
- * The simulated network: takes frames from senders' ports and brings them, or not, to receivers.
+ * The simulated network. It takes frames from their senders, and delivers, delays or loses them.
  *
- * It routes between its parts: dialing, streams, datagrams, breaks, and the links below them. What
- * rules of faults say about a frame is asked at the sender's port, where a live host asks it too; a
- * partition acts in the middle.
+ * This file routes each frame to the right part: dialing.ts opens connections, streams.ts and datagrams.ts apply faults
+ * and loss, links.ts computes travel times, and breaks.ts ends connections. Faults of frames apply when a frame is
+ * sent, as on a live node. A partition applies when the frame would arrive.
  */
 import type { NetworkEnvironment } from '../../faults/environment.ts';
 import { concerns } from '../../faults/rules.ts';
 import { frameIdentityText, type Frame } from '../../host/frames.ts';
-import type { Peer, TransportPort } from '../../host/ports.ts';
+import type { LocalPeer, TransportPort } from '../../host/ports.ts';
 import { encode, type Value } from '../../kernel/codec.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -23,27 +23,28 @@ import {
   directionOf,
   renew,
   setView,
-  viewOf,
-  type Connection,
+  seemsOpenTo,
+  type SimConnection,
   type Direction,
 } from './connections.ts';
 import { Datagrams, withoutConnection } from './datagrams.ts';
-import { Dialing } from './dialing.ts';
-import { Links } from './links.ts';
-import { pairKey, refuse, type NetworkParts, type NetworkWorld } from './network-parts.ts';
-import { Streams } from './streams.ts';
+import { SimDialer } from './dialing.ts';
+import { SimLinks } from './links.ts';
+import { pairKey, refuseFrame, type NetworkParts, type NetworkWorld } from './network-parts.ts';
+import { SimStreams } from './streams.ts';
 
 /**
- * When a frame clears the ingress, after earlier frames on its channel, whose blobs may take longer than its message.
+ * Returns when a frame is through the receiver's ingress. It stays behind the earlier frames of its channel, whose
+ * blobs may take longer.
  */
-function inTurn(connection: Connection, { from, protocol, urgent }: Frame, admission: Micros): Micros {
+function admitInTurn(connection: SimConnection, { from, protocol, urgent }: Frame, admission: Micros): Micros {
   if (urgent) return admission;
   const channel = channelOf(directionOf(connection, from), protocol);
   channel.lastAdmission = Math.max(admission, channel.lastAdmission + 1);
   return channel.lastAdmission;
 }
 
-const admitted = ({ kind, frame, connection, order, blobBytes, left }: FrameEvent): FrameEvent => ({
+const asAdmitted = ({ kind, frame, connection, order, blobBytes, left }: FrameEvent): FrameEvent => ({
   kind,
   frame,
   connection,
@@ -55,17 +56,17 @@ const admitted = ({ kind, frame, connection, order, blobBytes, left }: FrameEven
 
 const holdsFrames = ({ channels }: Direction): boolean => channels.values().some(({ held }) => held.length > 0);
 
-type Air = { readonly links: Links; readonly datagrams: Datagrams };
+type RadioNetwork = { readonly links: SimLinks; readonly datagrams: Datagrams };
 
-export class Network implements TransportPort {
+export class SimNetwork implements TransportPort {
   readonly #parts: NetworkParts;
   readonly #datagrams: Datagrams;
   readonly #breaks: Breaks;
-  readonly #streams: Streams;
-  readonly #dialing: Dialing;
+  readonly #streams: SimStreams;
+  readonly #dialer: SimDialer;
   readonly #taps: Taps;
   /** Set if the radio has links of its own. */
-  readonly #air: Air | undefined;
+  readonly #radioNetwork: RadioNetwork | undefined;
 
   constructor(world: NetworkWorld, environment: NetworkEnvironment, chance: Chance, nodes: number, taps: Taps) {
     const indexOf = (id: NodeId): number => world.node(id).index;
@@ -75,32 +76,32 @@ export class Network implements TransportPort {
       environment,
       chance,
       connections,
-      links: new Links(environment, chance, nodes, indexOf, world.proxying, world.ways),
+      links: new SimLinks(environment, chance, nodes, indexOf, world.proxying, world.ways),
     };
     this.#taps = taps;
     this.#datagrams = new Datagrams(this.#parts);
     if (world.radio?.link !== undefined) {
       const own = { ...environment, ...world.radio.link };
-      const links = new Links(own, chance, nodes, indexOf);
-      this.#air = { links, datagrams: new Datagrams({ ...this.#parts, environment: own, links }) };
+      const links = new SimLinks(own, chance, nodes, indexOf);
+      this.#radioNetwork = { links, datagrams: new Datagrams({ ...this.#parts, environment: own, links }) };
     }
     this.#breaks = new Breaks(this.#parts);
-    this.#streams = new Streams(this.#parts, this.#breaks);
-    this.#dialing = new Dialing(this.#parts, this.#breaks, (frame) => this.#sendStream(frame));
+    this.#streams = new SimStreams(this.#parts, this.#breaks);
+    this.#dialer = new SimDialer(this.#parts, this.#breaks, (frame) => this.#sendStream(frame));
   }
 
-  get links(): Links {
+  get links(): SimLinks {
     return this.#parts.links;
   }
 
-  peerOf(node: NodeId): Peer | undefined {
+  peerOf(node: NodeId): LocalPeer | undefined {
     return this.#parts.world.find(node);
   }
 
   /** Takes a frame from a sender's port. */
   send(frame: Frame): void {
     const { world } = this.#parts;
-    if (world.floods !== undefined && !world.isLocal(frame)) world.floods.sent(frame);
+    if (world.floods !== undefined && !world.isLocal(frame)) world.floods.noteSent(frame);
     if (frame.receiver! < 0 || world.supervisor?.letOut(frame) === false) this.refuse(frame, 'unknownPeer');
     else if (!takeRecorded(this.#parts, frame)) this.#carry(frame);
     this.#taps.overhear(frame);
@@ -108,7 +109,7 @@ export class Network implements TransportPort {
 
   #carry(frame: Frame): void {
     const { world } = this.#parts;
-    if (world.carriage?.takes(frame) === true) return;
+    if (world.carriage?.tryTake(frame) === true) return;
     if (frame.receiver === frame.sender) {
       world.push(world.now + 1, frame.drawKey, {
         kind: 'frame',
@@ -122,31 +123,31 @@ export class Network implements TransportPort {
     } else if (frame.transport === 'datagram') {
       if (world.proxying?.serves(frame.from, frame.to) === true) this.refuse(frame, 'proxyRefused'); // As Tor, it carries no datagrams.
       else if (!world.hasVersions || this.#negotiate(frame)) {
-        (this.#airOf(frame)?.datagrams ?? this.#datagrams).send(frame);
+        (this.#radioNetworkOf(frame)?.datagrams ?? this.#datagrams).send(frame);
       }
     } else {
       this.#sendStream(frame);
     }
   }
 
-  #airOf(frame: Frame): Air | undefined {
-    return this.#air !== undefined && this.#parts.world.radio!.carries(frame) ? this.#air : undefined;
+  #radioNetworkOf(frame: Frame): RadioNetwork | undefined {
+    return this.#radioNetwork !== undefined && this.#parts.world.radio!.carries(frame) ? this.#radioNetwork : undefined;
   }
 
   /** Tells a sender why its frame was not taken. */
   refuse(frame: Frame, reason: string): void {
     // In a re-created run the recording notifies the sender.
-    if (this.#parts.world.recordedArrival(frame) === undefined) refuse(this.#parts, frame, reason);
+    if (this.#parts.world.recordedArrival(frame) === undefined) refuseFrame(this.#parts, frame, reason);
   }
 
   #sendStream(frame: Frame): void {
     const connection = this.#parts.connections.under(frame);
-    if (!viewOf(connection, frame.from)) return this.#dialing.await(connection, frame);
+    if (!seemsOpenTo(connection, frame.from)) return this.#dialer.sendWhenConnected(connection, frame);
     if (!this.#parts.world.hasVersions || this.#negotiate(frame, connection)) this.#streams.send(connection, frame);
   }
 
   /** Refuses a frame, as live nodes do, unless both ends speak one version of its protocol. Returns whether they do. */
-  #negotiate(frame: Frame, connection?: Connection): boolean {
+  #negotiate(frame: Frame, connection?: SimConnection): boolean {
     const { world } = this.#parts;
     const theirs = world.versionSpoken(frame.to, frame.protocol);
     if (theirs === world.versionSpoken(frame.from, frame.protocol)) return true;
@@ -170,37 +171,33 @@ export class Network implements TransportPort {
     }
     const direct = event.connection === withoutConnection;
     const connection = direct ? undefined : connections.under(frame);
-    if (
-      connection === undefined
-        ? !event.admitted && this.#datagrams.isCut(frame)
-        : !this.#streams.passes(connection, event)
-    ) {
-      return;
-    }
+    if (connection !== undefined && !this.#streams.tryPass(connection, event)) return;
+    if (connection === undefined && !event.admitted && this.#datagrams.tryCut(frame)) return;
+
     const isLocal = world.isLocal(frame);
     if (!event.admitted && !isLocal) {
       const { now } = world;
       world.devices
         ?.of(frame.receiver!)
         ?.carry(frame.sizeBytes - frame.blobBytes + event.blobBytes, 'receiveJoulesPerByte');
-      const entered = (this.#airOf(frame)?.links ?? links).enter(frame, event.blobBytes, now);
-      const at = connection === undefined ? entered : inTurn(connection, frame, entered);
-      if (at > now) return world.push(at, frame.drawKey, admitted(event));
+      const entered = (this.#radioNetworkOf(frame)?.links ?? links).enter(frame, event.blobBytes, now);
+      const at = connection === undefined ? entered : admitInTurn(connection, frame, entered);
+      if (at > now) return world.push(at, frame.drawKey, asAdmitted(event));
     }
     if (connection !== undefined) {
       const direction = directionOf(connection, frame.from);
       direction.delivered = Math.max(direction.delivered, event.order); // Channels overtake each other.
-      world.proxying?.arrived(event);
+      world.proxying?.recordArrival(event);
     }
     if (!isLocal) {
-      world.carriage?.sawOnLink(frame);
+      world.carriage?.recordLinkUse(frame);
       this.#taps.sight(frame, event.left);
     }
     world.deliver(frame);
   }
 
   connect({ a, b, attempt, last }: Extract<SimEvent, { kind: 'connect' }>): void {
-    this.#dialing.connect(this.#parts.connections.between(a, b), attempt, last);
+    this.#dialer.connect(this.#parts.connections.between(a, b), attempt, last);
     if (this.#parts.world.proxying?.serves(a, b) === true) this.cutsChanged(); // The dial may have changed the route.
   }
 
@@ -217,11 +214,11 @@ export class Network implements TransportPort {
 
   /** Lets dials go on that met a pause, a partition or a node without power. */
   retryDials(): void {
-    for (const connection of this.#parts.connections.where(({ dialing }) => dialing)) this.#dialing.retry(connection);
+    for (const connection of this.#parts.connections.where(({ dialing }) => dialing)) this.#dialer.retry(connection);
   }
 
-  viewDown(event: ViewDownEvent, key: DrawKey): void {
-    this.#breaks.viewDown(this.#parts.connections.between(event.node, event.peer), event, key);
+  noticeClose(event: ViewDownEvent, key: DrawKey): void {
+    this.#breaks.noticeClose(this.#parts.connections.between(event.node, event.peer), event, key);
   }
 
   resume({ from, to, connection }: Extract<SimEvent, { kind: 'resume' }>): void {
@@ -233,8 +230,8 @@ export class Network implements TransportPort {
     this.#breaks.giveUp(this.#parts.connections.between(from, to), from, connection, order, key);
   }
 
-  keepAlive({ node, peer, connection, cutSince }: Extract<SimEvent, { kind: 'keepAlive' }>): void {
-    this.#breaks.keepAlive(this.#parts.connections.between(node, peer), node, connection, cutSince);
+  checkKeepAlive({ node, peer, connection, cutSince }: Extract<SimEvent, { kind: 'keepAlive' }>): void {
+    this.#breaks.checkKeepAlive(this.#parts.connections.between(node, peer), node, connection, cutSince);
   }
 
   /** Looks again at every pair, after a partition began or ended. */
@@ -248,7 +245,7 @@ export class Network implements TransportPort {
         this.#streams.scheduleResume(connection);
       } else {
         for (const node of [connection.a, connection.b]) {
-          if (viewOf(connection, node)) this.#breaks.watchSilence(connection, node);
+          if (seemsOpenTo(connection, node)) this.#breaks.watchSilence(connection, node);
         }
       }
     }
@@ -262,16 +259,16 @@ export class Network implements TransportPort {
   }
 
   nodeStopped(node: NodeId, how: 'kill' | 'powerOff' | 'leave'): void {
-    this.#parts.world.floods?.stopped(node);
-    this.#parts.world.carriage?.nodeStopped(node, how);
+    this.#parts.world.floods?.forgetFramesOf(node);
+    this.#parts.world.carriage?.endLinksOf(node, how);
     for (const connection of this.#parts.connections.of(node)) this.#breaks.nodeStopped(connection, node, how);
     if (!this.#parts.world.flushesAt(node, how)) {
-      for (const links of [this.#parts.links, this.#air?.links]) links?.clearEgress(this.#parts.world.node(node).index);
+      for (const links of [this.#parts.links, this.#radioNetwork?.links])
+        links?.clearEgress(this.#parts.world.node(node).index);
     }
-    const {
-      world: { proxying },
-      connections,
-    } = this.#parts;
+
+    const { connections } = this.#parts;
+    const { proxying } = this.#parts.world;
     if (proxying?.node !== node) return;
     for (const connection of connections.where(({ a, b }) => proxying.carries(a, b))) {
       this.#breaks.proxyStopped(connection, node, how);
@@ -293,13 +290,13 @@ export class Network implements TransportPort {
   }
 
   save(): Value {
-    const air = this.#air && { air: this.#air.links.save() };
+    const air = this.#radioNetwork && { air: this.#radioNetwork.links.save() };
     return { connections: this.#parts.connections.save(), links: this.#parts.links.save(), ...air };
   }
 
   load(saved: Value): void {
     const { connections, links, air } = saved as { connections: Value; links: Value; air: Value };
-    this.#air?.links.load(air);
+    this.#radioNetwork?.links.load(air);
     this.#parts.connections.load(connections);
     this.#parts.links.load(links);
   }
@@ -317,10 +314,10 @@ export const byRecording = -2;
 export function takeRecorded(parts: NetworkParts, frame: Frame): boolean {
   const { world } = parts;
   const arrival = world.recordedArrival(frame);
-  if (arrival === undefined || isTouched(parts, frame)) return false;
+  if (arrival === undefined || isAffectedByFault(parts, frame)) return false;
   if (arrival === 'lost') return true;
   const { at, isHeard, altered, duplicatesAt = [] } = arrival;
-  if (isHeard && frame.transport === 'stream' && !keepsOrder(parts, frame, at)) return false;
+  if (isHeard && frame.transport === 'stream' && !claimArrivalInOrder(parts, frame, at)) return false;
   const brought =
     altered === undefined ? frame : { ...frame, message: altered, bytes: encode(altered), isChecked: false };
   for (const arrivesAt of [at, ...duplicatesAt]) {
@@ -338,13 +335,17 @@ export function takeRecorded(parts: NetworkParts, frame: Frame): boolean {
 }
 
 /** Whether a fault of the scenario applies to a frame. */
-function isTouched({ world }: NetworkParts, frame: Frame): boolean {
+function isAffectedByFault({ world }: NetworkParts, frame: Frame): boolean {
   if (world.cutBy(frame.from, frame.to) !== '' || world.rules.some((rule) => concerns(rule, frame))) return true;
   return world.named.size > 0 && world.named.has(frameIdentityText(frame));
 }
 
 /** Whether no earlier frame would arrive after it; if so, it becomes the last frame. */
-function keepsOrder({ connections }: NetworkParts, { from, to, protocol, urgent }: Frame, at: number): boolean {
+function claimArrivalInOrder(
+  { connections }: NetworkParts,
+  { from, to, protocol, urgent }: Frame,
+  at: number,
+): boolean {
   if (from === to) return true;
   const channel = channelOf(directionOf(connections.between(from, to), from), protocol);
   const last = urgent ? 'lastWords' : 'lastArrival';

@@ -10,6 +10,7 @@ import type { NodeSpecification } from '../../host/node.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Ways } from '../../kernel/network/machines.ts';
+import type { WorldExtension } from '../extension.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { FrameEvent } from '../timeline.ts';
 import type { Recorder } from '../watching/recorder.ts';
@@ -23,7 +24,8 @@ export interface ProxyingParts {
 
 const pairOf = (a: NodeId, b: NodeId): string => (a < b ? `${a} ${b}` : `${b} ${a}`);
 
-export class Proxying {
+export class Proxying implements WorldExtension {
+  readonly name = 'proxying';
   readonly node: NodeId;
   readonly #parts: ProxyingParts;
   readonly #clients: ReadonlySet<NodeId>;
@@ -74,11 +76,11 @@ export class Proxying {
     return '';
   }
 
-  dialFailed(dialer: NodeId, reason: string): void {
+  recordDialFailure(dialer: NodeId, reason: string): void {
     if (reason.startsWith('proxy')) this.#parts.recorder.observe(dialer, 'world-proxy-failed', { reason }, true);
   }
 
-  arrived({ frame: { from, to, kind }, left }: FrameEvent): void {
+  recordArrival({ frame: { from, to, kind }, left }: FrameEvent): void {
     if (!this.serves(from, to)) return;
     this.#parts.recorder.observe(
       to,
@@ -86,6 +88,10 @@ export class Proxying {
       { from, kind, sentAt: left, isDirect: !this.carries(from, to) },
       true,
     );
+  }
+
+  roots(): Value[] {
+    return [];
   }
 
   save(): Value {

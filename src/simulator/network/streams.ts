@@ -21,15 +21,17 @@ import {
   carriedBlobsMax,
   channelOf,
   directionOf,
-  viewOf,
+  seemsOpenTo,
   type CarriedBlob,
-  type Channel,
-  type Connection,
+  type ProtocolChannel,
+  type SimConnection,
   type Direction,
 } from './connections.ts';
-import { leaveSender, refuse, type NetworkParts } from './network-parts.ts';
+import { leaveSender, refuseFrame, type NetworkParts } from './network-parts.ts';
 
-/** What a frame names, as its direction has to carry it. */
+/**
+ * The blobs that a frame names, divided into those that the connection has carried before and those that it has not.
+ */
 interface BlobsToCarry {
   /** Names of those that have yet to be carried. */
   readonly fresh: readonly string[];
@@ -71,7 +73,7 @@ function noteCarried({ carried }: Direction, names: readonly string[], left: Mic
 /** Losses in a row that are told apart; 2^30 retransmission time-outs are beyond any stall limit. */
 const lossesMax = 30;
 
-export class Streams {
+export class SimStreams {
   readonly #parts: NetworkParts;
   readonly #breaks: Breaks;
 
@@ -81,31 +83,31 @@ export class Streams {
   }
 
   /** Sends over a connection that the sender considers open. */
-  send(connection: Connection, frame: Frame): void {
+  send(connection: SimConnection, frame: Frame): void {
     const { world } = this.#parts;
     if (!connection.alive) {
       // The other end may be gone without this one knowing: then the frame goes nowhere.
       world.fate(frame, 'lost');
-      return this.#breaks.sentIntoNothing(connection, frame);
+      return this.#breaks.answerWithReset(connection, frame);
     }
     const direction = directionOf(connection, frame.from);
     const channel = channelOf(direction, frame.protocol);
     const waiting = direction.sent - direction.delivered + channel.held.length;
-    if (waiting >= limits.sendQueueFramesMax) return refuse(this.#parts, frame, 'queueFull');
+    if (waiting >= limits.sendQueueFramesMax) return refuseFrame(this.#parts, frame, 'queueFull');
     if (frame.bulkBytes !== undefined && this.#queuedBytes(direction, channel) >= limits.sendQueueBytesMax) {
-      return refuse(this.#parts, frame, 'queueFull');
+      return refuseFrame(this.#parts, frame, 'queueFull');
     }
     this.#offer(connection, direction, channel, frame);
   }
 
   /** The bytes of the large messages that are on their way, stalled or held. */
-  #queuedBytes(direction: Direction, { held }: Channel): number {
+  #queuedBytes(direction: Direction, { held }: ProtocolChannel): number {
     direction.large = direction.large.filter(({ arrival }) => arrival > this.#parts.world.now);
     return bulkBytesOf(direction.large) + bulkBytesOf([...held, ...direction.stalled].map(({ frame }) => frame));
   }
 
   /** Asks the rules about a frame and sends it on, or holds it back. */
-  #offer(connection: Connection, direction: Direction, channel: Channel, frame: Frame): void {
+  #offer(connection: SimConnection, direction: Direction, channel: ProtocolChannel, frame: Frame): void {
     const { world } = this.#parts;
     const judgement = judgeFrame(world.rules, world.named, frame);
     const { verdict, fault } = judgement;
@@ -134,9 +136,9 @@ export class Streams {
   }
 
   #launch(
-    connection: Connection,
+    connection: SimConnection,
     direction: Direction,
-    channel: Channel,
+    channel: ProtocolChannel,
     frame: Frame,
     { delayUs, named }: Judgement,
   ): void {
@@ -149,19 +151,19 @@ export class Streams {
     const wait = named ? delayUs : this.#retransmissionWait(frame, delayUs);
     const travel =
       links.latency(frame.drawKey, frame.from, frame.to, frame.sender, frame.receiver) + (named ? 0 : delayUs);
-    let words = left.words + travel + wait;
+    let messageAt = left.message + travel + wait;
     if (wait > environment.stallLimitUs) {
-      const giveUpAt = left.words + environment.stallLimitUs;
+      const giveUpAt = left.message + environment.stallLimitUs;
       this.#giveUpAt(giveUpAt, connection, frame, direction.sent);
-      words = giveUpAt + 1; // Nothing gets past this frame any more.
+      messageAt = giveUpAt + 1; // Nothing gets past this frame any more.
     }
-    words = Math.max(words, direction.lossUntil + 1, channel.lastWords + 1);
-    if (wait > 0) direction.lossUntil = words;
-    channel.lastWords = words;
-    let arrival = words;
+    messageAt = Math.max(messageAt, direction.lossUntil + 1, channel.lastWords + 1);
+    if (wait > 0) direction.lossUntil = messageAt;
+    channel.lastWords = messageAt;
+    let arrival = messageAt;
     if (!frame.urgent) {
       // Its blobs follow its message, delayed by their transmission time.
-      arrival = Math.max(words + left.whole - left.words, before.arrival, channel.lastArrival + 1);
+      arrival = Math.max(messageAt + left.whole - left.message, before.arrival, channel.lastArrival + 1);
       channel.lastArrival = arrival;
     }
     if (frame.bulkBytes !== undefined) direction.large = [...direction.large, { arrival, bulkBytes: frame.bulkBytes }];
@@ -178,7 +180,7 @@ export class Streams {
     });
   }
 
-  #giveUpAt(at: Micros, { number }: Connection, { from, to, drawKey }: Frame, order: number): void {
+  #giveUpAt(at: Micros, { number }: SimConnection, { from, to, drawKey }: Frame, order: number): void {
     this.#parts.world.push(at, drawKey, { kind: 'giveUp', from, to, connection: number, order });
   }
 
@@ -199,14 +201,19 @@ export class Streams {
     return wait;
   }
 
-  /** Whether a frame that has travelled may be delivered; one that may not is lost or stalls. */
-  passes(connection: Connection, event: FrameEvent): boolean {
+  /** Returns whether a frame that has travelled may be delivered. If not, this records it as lost, or stalls it. */
+  tryPass(connection: SimConnection, event: FrameEvent): boolean {
     const { world } = this.#parts;
     const { frame, order } = event;
     const direction = directionOf(connection, frame.from);
     // What it names may be on its way with a frame before it.
     const isHalf = frame.blobBytes > 0 && event.left > direction.severedAt;
-    if (event.connection !== connection.number || order > direction.cut || isHalf || !viewOf(connection, frame.to)) {
+    if (
+      event.connection !== connection.number ||
+      order > direction.cut ||
+      isHalf ||
+      !seemsOpenTo(connection, frame.to)
+    ) {
       world.fate(frame, 'lost');
       return false;
     }
@@ -222,7 +229,7 @@ export class Streams {
   }
 
   /** A partition is over: each direction retransmits what stalled, within one retransmission time-out. */
-  scheduleResume(connection: Connection): void {
+  scheduleResume(connection: SimConnection): void {
     const { world, environment } = this.#parts;
     for (const { stalled } of [connection.forth, connection.back]) {
       const first = stalled[0];
@@ -234,7 +241,7 @@ export class Streams {
   }
 
   /** Takes what stalled on its way from a node, in order; nothing while it is cut again. */
-  resume(connection: Connection, from: NodeId, number: number): readonly FrameEvent[] {
+  resume(connection: SimConnection, from: NodeId, number: number): readonly FrameEvent[] {
     if (connection.number !== number || connection.cutSince >= 0) return [];
     const direction = directionOf(connection, from);
     const { stalled } = direction;
@@ -243,7 +250,7 @@ export class Streams {
   }
 
   /** Frames that a fault held go on in order; frames that another rule holds stay. */
-  release(connection: Connection, fault: string): void {
+  release(connection: SimConnection, fault: string): void {
     for (const direction of [connection.forth, connection.back]) {
       for (const channel of direction.channels.values()) {
         if (!channel.held.some((held) => held.fault === fault)) continue;

@@ -1,12 +1,12 @@
 /**
- * Computation in virtual time.
+ * Runs the tasks of simulated nodes in virtual time.
  *
- * A task's duration comes from a device model, not from the machine at hand; its result is not
- * needed before its due time, so it is begun at once on the threads of the pool and joined when it
- * is due. The order of events never depends on which thread was faster.
+ * A task's duration comes from a model of the node's device, and not from the real machine. The task is begun at once
+ * on a pool of threads, and its result is awaited only when it is due. So the order of events never depends on which
+ * thread was faster.
  */
 import type { DeviceEnvironment } from '../../faults/environment.ts';
-import { taskAskedFor, type Caller, type Job, type TaskRunner } from '../../host/task-runner.ts';
+import { taskAskedFor, type TaskCaller, type TaskJob, type TaskRunner } from '../../host/task-runner.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { NameTable } from '../../kernel/collections/name-table.ts';
@@ -22,10 +22,10 @@ import type { Chance } from '../chance.ts';
 interface UnderWay {
   readonly incarnation: number;
   readonly command: ComputeCommand;
-  job: Job;
+  job: TaskJob;
 }
 
-const clearedJob: Job = { answer: () => ({ refused: deviceFailed }), ready: () => Promise.resolve() };
+const clearedJob: TaskJob = { answer: () => ({ refused: deviceFailed }), ready: () => Promise.resolve() };
 
 export class SimCompute {
   readonly #environment: DeviceEnvironment;
@@ -35,11 +35,11 @@ export class SimCompute {
   readonly #ways: Ways | undefined;
   /** By node; a node has few at a time. */
   readonly #underWay = new Map<NodeId, UnderWay[]>();
-  /** What the names of tasks mean, by node. */
-  readonly #meant = new Map<NodeId, NameTable<TaskDefinition | undefined>>();
+  /** Caches the definitions of tasks, by node and name. */
+  readonly #definitions = new Map<NodeId, NameTable<TaskDefinition | undefined>>();
   readonly #speeds = new Map<NodeId, number>();
   /** The nodes that have called the scenario's program. */
-  readonly #callers = new Map<NodeId, Caller>();
+  readonly #callers = new Map<NodeId, TaskCaller>();
 
   constructor(
     environment: DeviceEnvironment,
@@ -70,9 +70,9 @@ export class SimCompute {
 
   /** Begins a task and returns its virtual duration. `medianSpeed` is that of the node's device, if it has its own. */
   begin(node: NodeId, incarnation: number, command: ComputeCommand, slowFactor: number, medianSpeed?: number): Micros {
-    let meant = this.#meant.get(node);
-    if (meant === undefined) this.#meant.set(node, (meant = new NameTable()));
-    const task = meant.get(command.task) ?? meant.add(command.task, this.#taskOf(node, command.task));
+    let definitions = this.#definitions.get(node);
+    if (definitions === undefined) this.#definitions.set(node, (definitions = new NameTable()));
+    const task = definitions.get(command.task) ?? definitions.add(command.task, this.#taskOf(node, command.task));
     assert(task !== undefined, () => `${node} asked for the task "${command.task}", which is not defined`);
     const tasks = this.#tasksOf(node);
     const isNew = placeOf(tasks, incarnation, command.task, command.key) < 0;
@@ -88,14 +88,14 @@ export class SimCompute {
   }
 
   /** The job that is due, which may not be ready yet; undefined when its node has died since. */
-  due(node: NodeId, incarnation: number, task: string, key: string): Job | undefined {
+  findJob(node: NodeId, incarnation: number, task: string, key: string): TaskJob | undefined {
     const tasks = this.#tasksOf(node);
     const place = placeOf(tasks, incarnation, task, key);
     return place < 0 ? undefined : tasks[place]!.job;
   }
 
   /** Takes the job that is due out; undefined when its node has died since. */
-  finish(node: NodeId, incarnation: number, task: string, key: string): Job | undefined {
+  finish(node: NodeId, incarnation: number, task: string, key: string): TaskJob | undefined {
     const tasks = this.#tasksOf(node);
     const place = placeOf(tasks, incarnation, task, key);
     return place < 0 ? undefined : tasks.splice(place, 1)[0]!.job;
@@ -118,7 +118,7 @@ export class SimCompute {
   abandon(node: NodeId): void {
     this.clear(node);
     this.#underWay.delete(node);
-    this.#meant.delete(node);
+    this.#definitions.delete(node);
   }
 
   *values(): Generator<Value> {
@@ -144,7 +144,7 @@ export class SimCompute {
   load(saved: Value): void {
     type SavedTask = { node: NodeId; incarnation: number; task: string; key: string; input: Value; isCleared?: true };
     this.#underWay.clear();
-    this.#meant.clear();
+    this.#definitions.clear();
     this.#callers.clear();
     for (const entry of saved as (SavedTask | { node: NodeId; clears: number })[]) {
       if ('clears' in entry) {

@@ -1,9 +1,9 @@
 /**
- * How an input reaches its actor: at once, or through the mailbox of a node that is busy or paused.
+ * Hands inputs to simulated nodes: at once, or through the mailbox of a node that is busy or paused.
  *
- * What comes from outside is checked here against the role's vocabulary. Only messages may find a
- * mailbox full; timers and answers of the own host always fit, because their number is bounded by
- * limits of their own and an actor that lost one would wait forever.
+ * A received frame is checked here against the role's vocabulary. Only messages are refused when a mailbox is full.
+ * Timers and the answers to saves and tasks always fit, because they have limits of their own, and because an actor
+ * that lost one would wait for ever.
  */
 import { reachesLeavingNode } from '../../host/actor.ts';
 import { readAgain, type Frame } from '../../host/frames.ts';
@@ -12,7 +12,7 @@ import type { InputEvent, Stamp } from '../../kernel/contract.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Playback } from '../playback/playback.ts';
-import type { Pending, Timeline } from '../timeline.ts';
+import type { PendingInput, Timeline } from '../timeline.ts';
 import type { Recorder } from '../watching/recorder.ts';
 import type { WireForm } from '../world-options.ts';
 import type { SimNode } from './sim-node.ts';
@@ -27,7 +27,7 @@ export interface IntakeParts {
   readonly wire: WireForm | undefined;
   /** Told of a node whose chart has reached a final state. */
   readonly onFinished: (node: SimNode) => void;
-  /** Where the run of live nodes is re-created: it knows the moments, clocks and dice of their inputs. */
+  /** Set if the world re-creates a live run. It has the times, clocks and dice of that run's inputs. */
   readonly playback: Playback | undefined;
 }
 
@@ -66,8 +66,8 @@ export class Intake {
     this.hand(node, { kind: 'host', event, drawKey });
   }
 
-  /** Gives a node something: at once, or later where it is busy. Nothing when the node is down. */
-  hand(node: SimNode, pending: Pending): void {
+  /** Gives a node an input now, or queues it if the node is busy. Does nothing if the node is down. */
+  hand(node: SimNode, pending: PendingInput): void {
     if (!node.up) return;
     if (isWindingDown(node) && !(pending.kind === 'host' && reachesLeavingNode(pending.event))) return;
     const { playback, timeline } = this.#parts;
@@ -77,7 +77,8 @@ export class Intake {
     if (node.idleAt(timeline.now)) return this.#handle(node, pending);
     if (pending.kind === 'message' && node.mailboxFull) {
       this.#refuse(pending.frame, 'mailboxFull');
-      return void this.tellOfLoss(pending.frame);
+      this.tellOfLoss(pending.frame);
+      return;
     }
     node.enqueue(pending);
     this.scheduleWake(node);
@@ -98,14 +99,14 @@ export class Intake {
     return true;
   }
 
-  /** Hostile load takes the node's processor when its turn comes. */
-  load(node: SimNode, costUs: Micros): void {
+  /** Queues the processor time that a flood takes from a node. */
+  addLoad(node: SimNode, costUs: Micros): void {
     if (node.mailboxFull) return;
     node.enqueue({ kind: 'load', costUs });
     this.scheduleWake(node);
   }
 
-  #handle(node: SimNode, pending: Pending, recorded?: Stamp): void {
+  #handle(node: SimNode, pending: PendingInput, recorded?: Stamp): void {
     const { timeline, serviceUs } = this.#parts;
     node.handle(pending, timeline.now, serviceUs, recorded);
     if (node.secrets !== undefined) node.takeAnswers(timeline.now, serviceUs);
@@ -113,7 +114,7 @@ export class Intake {
   }
 
   /** A node that waited for its vault goes on. */
-  carryOn(node: SimNode): void {
+  resumeAfterVault(node: SimNode): void {
     if (node.paused) return;
     node.secrets?.release();
     node.takeAnswers(this.#parts.timeline.now, this.#parts.serviceUs);
@@ -143,7 +144,7 @@ export class Intake {
     if (node.hosted.incarnation !== incarnation || !node.up) return;
     node.wakePending = false;
     if (node.paused) return;
-    if (node.awaitsVault) return this.carryOn(node);
+    if (node.awaitsVault) return this.resumeAfterVault(node);
     while (node.busyUntil <= this.#parts.timeline.now && !node.awaitsVault) {
       const pending = node.dequeue();
       if (pending === undefined) return;

@@ -1,8 +1,8 @@
 /**
- * Incarnations of nodes: starts, stops, pauses, saves and tasks.
+ * Starts, stops and pauses simulated nodes, and answers their saves and tasks in virtual time.
  *
- * It owns what happens between an actor's command and its answer on one node; the network owns what
- * happens between two nodes.
+ * This covers all that happens on one node between a command and its answer, including what faults do to the node
+ * (`faultPorts`). What happens between two nodes belongs to the network.
  */
 import { fromBackup, ruleFor, storedAfter } from '../../faults/backups.ts';
 import type { FaultWorld } from '../../faults/fault-engine.ts';
@@ -22,14 +22,14 @@ import { vaultRecord } from '../../kernel/vault.ts';
 import type { Chance } from '../chance.ts';
 import { tellDevice, type Devices, type DevicesParts } from '../devices/devices.ts';
 import { dnsStateOf, faultDns } from '../faults/fault-world.ts';
-import type { Network } from '../network/network.ts';
+import type { SimNetwork } from '../network/network.ts';
 import type { Playback } from '../playback/playback.ts';
 import type { RecordedEvents } from '../playback/recorded-events.ts';
 import { sourceOfSave, sourceOfTask } from '../playback/recording.ts';
 import type { SavedEvent, SimEvent, Timeline } from '../timeline.ts';
 import type { Recorder } from '../watching/recorder.ts';
-import { acknowledgeSave, diskStateOf, recordCrashHits, recordFullHits, tellOfDisk } from './acknowledge-save.ts';
 import type { SimCompute } from './compute.ts';
+import { acknowledgeDiskWrite, diskStateOf, recordCrashHits, recordFullHits, tellOfDisk } from './disk-reports.ts';
 import type { Intake } from './intake.ts';
 import { withFault, type SimNode } from './sim-node.ts';
 import { FileDisk } from './storage.ts';
@@ -40,7 +40,8 @@ export interface LifecycleParts {
   readonly chance: Chance;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly faults?: readonly Fault[];
-  readonly network: Pick<Network, 'nodeStopped'>;
+  /** Is called when an incarnation has ended. */
+  readonly onStopped: SimNetwork['nodeStopped'];
   readonly compute: SimCompute;
   readonly devices: Devices | undefined;
   readonly ways?: Ways | undefined;
@@ -50,9 +51,9 @@ export interface LifecycleParts {
   readonly timers: SimTimers;
   /** Time that a node needs for one input. */
   readonly serviceUs: Micros;
-  /** Where the run of live nodes is re-created. */
+  /** Set if the world re-creates a live run. */
   readonly playback: Playback | undefined;
-  readonly told: Pick<RecordedEvents, 'inform'> | undefined;
+  readonly recordedEvents: Pick<RecordedEvents, 'inform'> | undefined;
 }
 
 type SavedLifecycle = { restarting: NodeId[]; changes: number; members?: SavedMembers; finished?: NodeId[] };
@@ -93,7 +94,7 @@ export class Lifecycle {
   }
 
   /** Queues the first starts of the nodes that do not join later. */
-  begin(staggerUs: Micros): void {
+  scheduleStarts(staggerUs: Micros): void {
     const { nodes, timeline, chance, playback, ways } = this.#parts;
     for (const { id } of nodes.values()) {
       if (this.isAbsent(id)) continue;
@@ -123,9 +124,9 @@ export class Lifecycle {
     return this.#finished.has(node.id);
   }
 
-  /** Opens an incarnation: the actor starts, and then learns what its disk kept. */
+  /** Begins an incarnation. The actor takes its first step, and then learns from `restored` what its disk has kept. */
   start({ node: id, incarnation }: Extract<SimEvent, { kind: 'start' }>): void {
-    const { timeline, chance, nodes, recorder, intake, serviceUs, playback, told, devices } = this.#parts;
+    const { timeline, chance, nodes, recorder, intake, serviceUs, playback, recordedEvents, devices } = this.#parts;
     const node = nodes.get(id)!;
     if (node.up || node.hosted.incarnation + 1 !== incarnation) return; // another restart came first
     if (this.isAbsent(id)) return;
@@ -133,6 +134,7 @@ export class Lifecycle {
     const boot = node.hosted.role.isProgram === true && node.status === 'closed' ? { isSameBoot: true } : {};
     this.#restarting.delete(id);
     this.#changes += 1;
+
     const key = chance.ofNode(id, incarnation, 'life', 0);
     const rotting = playback?.damagedAt(id, incarnation, timeline.now);
     const { records, revisions, removed, damaged, lost, rotten } = node.disk.recover(key, node.diskFault, rotting);
@@ -152,14 +154,16 @@ export class Lifecycle {
     if (!node.hosted.honest) {
       recorder.observe(id, 'world-adversary-started', { as: node.hosted.wrapping!.definition.name }, true);
     }
-    devices?.turn(node, true);
+
+    devices?.setRunning(node, true);
     recorder.lifeChanging(node);
-    node.start(key, timeline.now, serviceUs, playback?.begin(id, incarnation, timeline.now)?.stamp);
+    node.start(key, timeline.now, serviceUs, playback?.beginIncarnation(id, incarnation, timeline.now)?.stamp);
     if (!node.up) return; // a fault struck while it started
+
     const unused = incarnation > 0 && node.hosted.asksIfDiskIsUnused && node.disk.isUnused && { isDiskUnused: true };
     const ofProgram = { ...boot, ...diskStateOf(node, timeline.now), ...dnsStateOf(node) };
     const restored = { type: 'restored', records, damaged, ...unused, ...ofProgram };
-    (told ?? intake).inform(node, restored, chance.ofNode(id, incarnation, 'restored', 0));
+    (recordedEvents ?? intake).inform(node, restored, chance.ofNode(id, incarnation, 'restored', 0));
     if (devices !== undefined) devices.tell(node);
     else if (playback?.follows(node) !== true) tellDevice(this.#parts, node);
     if (followsFaults(node.hosted.role)) this.tellRoster(node, chance.ofNode(id, incarnation, 'roster', 0));
@@ -200,7 +204,7 @@ export class Lifecycle {
   }
 
   /** Tells a node that it leaves, and stops it once it has nothing left to do, or its time is over. */
-  leaving(event: Extract<SimEvent, { kind: 'leaving' }>): void {
+  continueLeaving(event: Extract<SimEvent, { kind: 'leaving' }>): void {
     const { nodes, timeline, chance, intake } = this.#parts;
     const { now } = timeline;
     const node = nodes.get(event.node)!;
@@ -223,7 +227,7 @@ export class Lifecycle {
 
   /** Ends an incarnation. `exit` is that of a program, which its policy restarts. */
   end(node: SimNode, status: 'dark' | 'closed' | 'left', how: 'kill' | 'powerOff' | 'leave' | 'exit'): void {
-    const { chance, compute, network, recorder, playback, timeline, timers } = this.#parts;
+    const { chance, compute, onStopped, recorder, playback, timeline, timers } = this.#parts;
     const { incarnation } = node.hosted;
     this.#changes += 1;
     const crashKey = chance.ofNode(node.id, incarnation, 'crash', 0);
@@ -236,17 +240,17 @@ export class Lifecycle {
     recorder.lifeChanging(node);
     node.stop(status);
     compute.abandon(node.id);
-    this.#parts.devices?.turn(node, false);
+    this.#parts.devices?.setRunning(node, false);
     const data = { incarnation, how, ...(crash.losses?.length ? { lost: crash.losses } : {}) };
     recorder.observe(node.id, how === 'leave' ? 'world-left' : 'world-killed', data, true);
     recordCrashHits(recorder, node, crash);
-    network.nodeStopped(node.id, how === 'exit' ? 'kill' : how);
+    onStopped(node.id, how === 'exit' ? 'kill' : how);
     this.#members.stopped(node.id);
   }
 
   // Saves and tasks.
 
-  /** Returns why the save will fail, or ''. */
+  /** Hands a save to the node's disk, and queues its answer. Returns why the save will fail, or '' if it will not. */
   store(node: SimNode, command: SaveCommand): string {
     const { timeline, chance, recorder } = this.#parts;
     const { now } = timeline;
@@ -279,8 +283,8 @@ export class Lifecycle {
     return answer.failed;
   }
 
-  /** A save is answered, unless the disk stalls: then it is kept, and all behind it, in order. */
-  saved(event: SavedEvent, drawKey: DrawKey): void {
+  /** Answers a save. While the disk stalls, the answer is held back, and so are all later ones, in order. */
+  completeSave(event: SavedEvent, drawKey: DrawKey): void {
     const { nodes, recorder, intake } = this.#parts;
     const node = nodes.get(event.node)!;
     if (!node.up || node.hosted.incarnation !== event.incarnation) return;
@@ -291,20 +295,21 @@ export class Lifecycle {
       return;
     }
     const { key, ticket, failed } = event;
-    if (key === vaultRecord && node.secrets !== undefined) return this.#vaultWritten(node, event);
+    if (key === vaultRecord && node.secrets !== undefined) return this.#completeVaultWrite(node, event);
     if (failed !== '') return intake.inform(node, { type: 'saveFailed', key, ticket, reason: failed }, drawKey);
-    acknowledgeSave(this.#parts.recorder, node, event);
+    acknowledgeDiskWrite(this.#parts.recorder, node, event);
     intake.inform(node, { type: 'saved', key, ticket }, drawKey);
   }
 
-  /** The vault has answered a failed write at once. */
-  #vaultWritten(node: SimNode, event: SavedEvent): void {
+  /** Completes a write of the vault. A failed write needs nothing more, because the vault learned of it at once. */
+  #completeVaultWrite(node: SimNode, event: SavedEvent): void {
     if (event.failed !== '') return;
-    acknowledgeSave(this.#parts.recorder, node, event);
-    node.secrets!.written();
-    this.#parts.intake.carryOn(node);
+    acknowledgeDiskWrite(this.#parts.recorder, node, event);
+    node.secrets!.acknowledgeWrite();
+    this.#parts.intake.resumeAfterVault(node);
   }
 
+  /** Begins a task, and queues its answer for the time at which the node's device would finish it. */
   compute(node: SimNode, command: ComputeCommand): void {
     const { timeline, chance, compute } = this.#parts;
     const { now } = timeline;
@@ -328,28 +333,31 @@ export class Lifecycle {
     });
   }
 
-  /** A task's time is over; its answer is there, since the loop has waited for it. */
-  computed(event: Extract<SimEvent, { kind: 'computed' }>, drawKey: DrawKey): void {
+  /** Answers a task whose virtual duration is over. Its result exists, because the event loop has waited for it. */
+  completeTask(event: Extract<SimEvent, { kind: 'computed' }>, drawKey: DrawKey): void {
     const { compute, nodes, intake, devices, timeline } = this.#parts;
     const { node: id, incarnation, task, key } = event;
     const node = nodes.get(id)!;
     const later =
-      node.hosted.incarnation === incarnation ? devices?.postponed(node, sourceOfTask(task, key)) : undefined;
-    if (later !== undefined) return void timeline.push(later, drawKey, { ...event, isThrottled: true });
+      node.hosted.incarnation === incarnation ? devices?.continueTask(node, sourceOfTask(task, key)) : undefined;
+    if (later !== undefined) {
+      timeline.push(later, drawKey, { ...event, isThrottled: true });
+      return;
+    }
+
     const job = compute.finish(id, incarnation, task, key);
     if (job === undefined) return; // its node has died since
     const answer = job.answer()!;
     if ('refused' in answer) intake.inform(node, { type: 'computeFailed', task, key, reason: answer.refused }, drawKey);
-    else if (this.#deviceFails(node, drawKey)) {
+    else if (this.#drawTaskFailure(node, drawKey)) {
       intake.inform(node, { type: 'computeFailed', task, key, reason: deviceFailed }, drawKey);
     } else intake.inform(node, { type: 'computed', task, key, result: answer.result }, drawKey);
   }
 
   /**
-   * Whether a fault takes the result of a task that ends now; a task has one draw for this, however many faults there
-   * are.
+   * Whether a fault makes the task fail that ends now. A task gets one draw for this, however many faults there are.
    */
-  #deviceFails(node: SimNode, drawKey: DrawKey): boolean {
+  #drawTaskFailure(node: SimNode, drawKey: DrawKey): boolean {
     const { playback, timeline } = this.#parts;
     if (playback?.failsNow(node, timeline.now) === true) return true;
     const strongest = node.failingCompute;
@@ -361,16 +369,17 @@ export class Lifecycle {
   // What faults do to nodes.
 
   #kill(node: SimNode, how: 'kill' | 'powerOff', restartAfterUs: Micros | undefined): boolean {
-    const [wasUp, status] = [node.up, how === 'kill' ? 'closed' : 'dark'] as const;
+    const wasUp = node.up;
+    const status = how === 'kill' ? 'closed' : 'dark';
     if (wasUp) this.end(node, status, how);
-    else if (this.#cancelsStart(node)) node.status = status;
+    else if (this.#tryCancelStart(node)) node.status = status;
     else return false;
     if (restartAfterUs !== undefined) this.restartAfter(node, restartAfterUs);
     return wasUp;
   }
 
   /** The nodes of a machine start within one microsecond. A kill between two of these starts stops the later one. */
-  #cancelsStart({ id }: SimNode): boolean {
+  #tryCancelStart({ id }: SimNode): boolean {
     const { ways, timeline } = this.#parts;
     if (ways === undefined || ways.machineOf(id).length === 1) return false;
     if (!timeline.cancelDue((event) => event.kind === 'start' && event.node === id)) return false;
@@ -391,6 +400,7 @@ export class Lifecycle {
     for (const mate of ways?.machineOf(id) ?? []) if (mate !== id) this.#kill(nodes.get(mate)!, 'kill', afterUs);
   }
 
+  /** Carries out what kinds of faults ask for in their `strike` and `relieve` (`NodeFaults` of faults/define.ts). */
   faultPorts(): Omit<FaultWorld, 'now' | 'schedule' | 'cutsChanged' | 'release' | 'hit'> {
     const { nodes, timeline } = this.#parts;
     const get = (id: NodeId): SimNode => nodes.get(id)!;
@@ -436,7 +446,7 @@ export class Lifecycle {
         }
         return this.isExpected(node); // a node that starts later starts by the changed clock
       },
-      faultDevice: (id, fault, device) => this.#parts.devices?.fault(get(id), fault, device) === true,
+      faultDevice: (id, fault, device) => this.#parts.devices?.setFault(get(id), fault, device) === true,
       faultDisk: (id, fault, disk) => this.#faultDisk(get(id), fault, disk),
       faultDns: (id, fault, dns) => faultDns(this.#parts.intake, get(id), fault, dns),
       backUpNode: (id, fault) => {
@@ -489,7 +499,7 @@ export class Lifecycle {
     tellOfDisk(this.#parts.intake, node);
     if (node.diskFault.stall === true) return;
     // All at once, before any save behind them can be answered.
-    for (const { event, drawKey } of node.stalledSaves.splice(0)) this.saved(event, drawKey);
+    for (const { event, drawKey } of node.stalledSaves.splice(0)) this.completeSave(event, drawKey);
   }
 
   save(): Value {

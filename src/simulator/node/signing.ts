@@ -1,12 +1,10 @@
 /**
- * The signer port of the simulator: derived keys, and a memory of what they have signed.
+ * Signs and verifies for all simulated nodes, with a cache of recent signatures.
  *
- * To sign takes some 40 µs and to verify 110 µs over OpenSSL (measured), where a whole event takes a
- * few, and most frames arrive as they left. So each distinct text is signed once, and a signature that
- * was made here over exactly these bytes is not verified again: RFC 8032 §5.1.7 accepts every signature
- * that §5.1.6 makes, so the arithmetic could only say yes. A frame that differs in a byte, or whose
- * signature is not remembered, is verified for real. The memory decides nothing and is not part of the
- * world's value.
+ * Over OpenSSL, signing takes about 40 µs and verifying 110 µs, whereas a whole event takes a few. So each distinct
+ * text is signed once, and a signature that was made here over exactly these bytes is not verified again: RFC 8032
+ * §5.1.7 accepts every signature that §5.1.6 makes. A frame that differs in a byte, or whose signature has left the
+ * cache, is verified in full. The cache affects no result, and is not part of a checkpoint.
  */
 import type { SimulatedIdentities } from '../../crypto/simulated-identities.ts';
 import type { SignerPort } from '../../host/ports.ts';
@@ -17,7 +15,7 @@ import type { Sha256 } from '../../kernel/storage/blobs.ts';
 /** Signatures that are remembered, the latest ones: about 5 MB. */
 const signaturesMax = 16_384;
 
-export class RememberingSigner implements SignerPort {
+export class CachingSigner implements SignerPort {
   readonly #identities: SimulatedIdentities;
   readonly #sha256: Sha256;
   /** By signer and digest of the text. */

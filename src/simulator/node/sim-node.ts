@@ -1,10 +1,12 @@
 /**
- * One node of the simulator: the hosted actor, its clock and disk, and its one processor.
+ * One simulated node: a hosted actor (host/node.ts) with a clock, a disk, one processor, and the faults that affect
+ * them.
  *
- * Every input takes service time, so a busy or paused node has a mailbox, which is bounded. A timer
- * whose generation has passed is dropped when its turn comes, not before.
+ * Each input occupies the processor for a service time. Inputs that arrive meanwhile, or while the node is paused, wait
+ * in a bounded mailbox. When an input's turn comes, the node stamps it with its clocks and dice, and gives it to the
+ * actor.
  *
- * A node is its own host's port for timers and records, so that no event looks a node up by its id.
+ * The node also serves its host as the port for timers and for the trace. That spares each event a look-up by node id.
  */
 import { announcementKind } from '../../authoring/actors/adversaries/define.ts';
 import { usesVault } from '../../crypto/vault.ts';
@@ -12,7 +14,7 @@ import type { NodeClock } from '../../faults/clocks.ts';
 import type { ComputeFault, DiskFault } from '../../faults/faults.ts';
 import { unionOfDiskFaults } from '../../faults/kinds/disk.ts';
 import { asStarted, versionField } from '../../host/actor.ts';
-import { messageEvent, proofOf, Vocabulary, type Frame } from '../../host/frames.ts';
+import { messageEvent, proofOfFrame, Vocabulary, type Frame } from '../../host/frames.ts';
 import { HostedNode, type NodeSpecification } from '../../host/node.ts';
 import { OccurrenceCounter } from '../../host/occurrences.ts';
 import type { HostPorts, ObserverPort, TimerPort } from '../../host/ports.ts';
@@ -30,17 +32,16 @@ import type { Micros } from '../../kernel/time.ts';
 import { lookUpKind, type DnsFault } from '../../kernel/user-code/program-chart.ts';
 import type { SealedMessage } from '../../kernel/vault.ts';
 import type { Chance } from '../chance.ts';
-import type { SavedNode } from '../checkpoint.ts';
-import type { Pending, SavedEvent } from '../timeline.ts';
+import type { PendingInput, SavedEvent } from '../timeline.ts';
 import { isChartIn, StateFeed } from '../watching/chart-states.ts';
 import type { RecordedNode, Recorder } from '../watching/recorder.ts';
-import type { Standstill } from '../watching/standstill.ts';
-import { SimVault, type VaultSurroundings } from './sim-vault.ts';
+import type { StallDetector } from '../watching/stall-detector.ts';
+import { SimVault, type VaultDependencies } from './sim-vault.ts';
 import type { Disk } from './storage.ts';
 import type { SimTimers, TimerSlot } from './timers.ts';
 
 /** `waiting` has not started yet, `dark` lost power, `closed` lost its process, `left` shut down gracefully. */
-export type NodeStatus = 'waiting' | 'up' | 'dark' | 'closed' | 'left';
+export type SimNodeStatus = 'waiting' | 'up' | 'dark' | 'closed' | 'left';
 
 /** The answer of a save that a stalling disk keeps back, with the key of its draws. */
 export interface StalledSave {
@@ -51,24 +52,49 @@ export interface StalledSave {
 /** Processor time that a flood takes. It waits in the mailbox like an input. */
 export type HostileLoad = { readonly kind: 'load'; readonly costUs: Micros };
 
-/** What all nodes of a world share. */
-export interface NodeSurroundings {
+/** A node's state in a checkpoint. */
+interface SavedNode {
+  hosted: Value;
+  clock: Value;
+  disk: Value;
+  uses: Value;
+  status: SimNodeStatus;
+  version?: string;
+  assignment?: ValueMap;
+  isLeaving?: true;
+  pausedBy: [string, true][];
+  slowedBy: [string, number][];
+  diskFaults: [string, DiskFault][];
+  dnsFaults?: [string, DnsFault][];
+  computeFaults: [string, ComputeFault][];
+  stalledSaves: StalledSave[];
+  busyUntil: Micros;
+  wakePending: boolean;
+  mailbox: PendingInput[];
+  secrets?: Value;
+  latest?: { key: DrawKey; step: number };
+}
+
+/** The parts of the world that a node uses. All nodes share one such object. */
+export interface NodeDependencies {
   readonly ports: Omit<HostPorts, 'timers' | 'observer'>;
   readonly pure: boolean;
-  readonly vaults: VaultSurroundings;
-  readonly attackers: { observed(node: NodeId, kind: string, data: ValueMap): void } | undefined;
+  readonly vaults: VaultDependencies;
+  readonly attackers: { showObservation(node: NodeId, kind: string, data: ValueMap): void } | undefined;
   readonly taps?: { overhearAnnounced(node: NodeId, announced: ValueMap): void };
-  readonly floods?: { handled(frame: Frame): void } | undefined;
+  readonly floods?: { noteHandled(frame: Frame): void } | undefined;
   readonly ownerOf?: ((node: NodeId) => NonNullable<HostPorts['owner']>) | undefined;
   readonly chance: Chance;
   readonly recorder: Recorder;
   readonly timers: SimTimers;
-  readonly standstill: Standstill | undefined;
+  readonly stallDetector: StallDetector | undefined;
   /** Is told what honest nodes observe, which may trigger faults. */
-  readonly triggers: { recorded(kind: string, data: ValueMap, node: NodeId): void };
+  readonly listener: { observed(kind: string, data: ValueMap, node: NodeId): void };
 }
 
-/** Faults in force by their ids. Such a table is never changed, so that all nodes without a fault share one. */
+/**
+ * The effects of active faults, by their ids. A table is replaced and never changed, so all healthy nodes share one.
+ */
 export type InForce<Effect> = ReadonlyMap<string, Effect>;
 
 const noFaults: InForce<never> = new Map<string, never>();
@@ -77,13 +103,14 @@ const soundDisk = unionOfDiskFaults([]);
 const inForce = <Effect>(entries: readonly (readonly [string, Effect])[]): InForce<Effect> =>
   entries.length === 0 ? noFaults : new Map(entries);
 
-/** The table with one fault more, or without it where its effect is null. */
+/** Returns the table with a fault added, or with that fault removed if `effect` is null. */
 export function withFault<Effect>(faults: InForce<Effect>, id: string, effect: Effect | null): InForce<Effect> {
   return inForce(effect === null ? [...faults].filter(([other]) => other !== id) : [...faults, [id, effect]]);
 }
 
 /**
- * Derives the draws of a vault's answer from those of the input before it; frames use other numbers (network-parts).
+ * The draw key of a vault's answer is derived from that of the input before it, with this number. `frameBranches` of
+ * network-parts.ts has the numbers below it.
  */
 const answerBranch = 6;
 
@@ -93,54 +120,68 @@ const observationHash = new ShortHash();
 export const hasVault = (node: NodeSpecification): boolean =>
   usesVault(node) || node.versions?.some(usesVault) === true || (node.assign && node.role.acts) !== undefined;
 
+/** A node of a simulated world, through all its incarnations. */
 export class SimNode implements ObserverPort, TimerPort, RecordedNode {
   readonly id: NodeId;
-  /** Its place among the nodes, in id order. */
+  /** The node's position among all nodes, in id order. */
   readonly index: number;
-  /** What senders may rely on. It is empty if an upgrade can change it while a frame travels. */
+  /**
+   * The messages that a sender may check on this node's behalf. It has none if an upgrade can change the role while a
+   * frame travels.
+   */
   readonly vocabulary: Vocabulary;
   readonly role: string;
-  /** An upgrade replaces it. */
+  /** The actor in the present version of its role. An upgrade or a new assignment replaces it. */
   hosted: HostedNode;
   readonly clock: NodeClock;
   readonly disk: Disk;
+  /** The node's vault, if its role needs one. */
   secrets: SimVault | undefined;
-  /** Whether it can `receive`. */
+  /** Whether the node can take the fast path, `receive`. */
   readonly isPlain: boolean;
   readonly specification: NodeSpecification;
-  /** What its supervisor has assigned to its next incarnations. */
+  /** The job that the supervisor has assigned to the node's next incarnations. */
   assignment: ValueMap | undefined;
   isLeaving = false;
-  status: NodeStatus = 'waiting';
+  status: SimNodeStatus = 'waiting';
   /** A paused process keeps its memory and handles nothing. */
   pausedBy: InForce<true> = noFaults;
-  /** Factors by which it is slower. */
+  /** The factors by which faults slow the node down. */
   slowedBy: InForce<number> = noFaults;
   computeFaults: InForce<ComputeFault> = noFaults;
   diskFaults: InForce<DiskFault> = noFaults;
   dnsFaults: InForce<DnsFault> = noFaults;
   /** Answers that a stalling disk keeps back. */
   stalledSaves: StalledSave[] = [];
+  /** When the processor is free again. */
   busyUntil: Micros = 0;
+  /** Whether the timeline has an event at which the node looks into its mailbox. */
   wakePending = false;
-  /** Where its timers are in the queue, by id (timers.ts). */
+  /** The places of the node's timers in the event queue, by timer id (timers.ts). */
   readonly timerSlots = new NameTable<TimerSlot>();
-  /** Counts the uses of each save and task by this incarnation, which tell their draws apart. */
+  /** Counts how often this incarnation has asked for each save and task, so that a repeated one gets other draws. */
   readonly uses = new OccurrenceCounter();
-  /** Whether a step is under way, whose commands come before everything that they cause. */
+  /** Whether a step is under way. Inputs that its commands cause must wait until it is over. */
   stepping = false;
-  readonly #world: NodeSurroundings;
+  readonly #dependencies: NodeDependencies;
   readonly #stateFeed: StateFeed | undefined;
   #wakeKey: DrawKey | undefined;
-  #mailbox: (Pending | HostileLoad)[] = [];
+  /** The waiting inputs are the last `#mailboxSize` entries. Those before them have been taken. */
+  #mailbox: (PendingInput | HostileLoad)[] = [];
   #mailboxSize = 0;
-  /** Of the input that is being handed to the host: its frame, and the step that caused it. */
+  /** The frame of the input that is being handled, and the number of the step that caused that input. */
   #frame: Frame | undefined;
   #cause: number | null = null;
-  /** Of a node with a vault: the draws and the number of its latest input. */
-  #latest: { readonly key: DrawKey; readonly step: number } | null = null;
+  /** The draw key and the number of the latest input. Only a node with a vault keeps them, for the vault's answers. */
+  #latestInput: { readonly key: DrawKey; readonly step: number } | null = null;
 
-  constructor(specification: NodeSpecification, index: number, clock: NodeClock, disk: Disk, world: NodeSurroundings) {
+  constructor(
+    specification: NodeSpecification,
+    index: number,
+    clock: NodeClock,
+    disk: Disk,
+    dependencies: NodeDependencies,
+  ) {
     const { id, role, versions } = specification;
     this.specification = specification;
     this.id = id;
@@ -148,28 +189,28 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     this.role = role.name;
     this.clock = clock;
     this.disk = disk;
-    this.#world = world;
-    this.hosted = this.#host(specification);
+    this.#dependencies = dependencies;
+    this.hosted = this.#createHost(specification);
     this.vocabulary = versions === undefined ? this.hosted.vocabulary : new Vocabulary({ ...role, protocols: [] });
     this.isPlain = this.hosted.plain;
-    this.#stateFeed = StateFeed.of(this, world.recorder);
+    this.#stateFeed = StateFeed.of(this, dependencies.recorder);
   }
 
   /** Gives a node that is down a version of its role, for its next incarnations. */
   install(version: string | undefined): void {
     const { role, incarnation, timers } = this.hosted;
     if (version === role.versionFile && this.assignment === this.hosted.assignment) return;
-    this.hosted = this.#host(asStarted(this.specification, { version, assignment: this.assignment }));
+    this.hosted = this.#createHost(asStarted(this.specification, { version, assignment: this.assignment }));
     this.hosted.livedBefore(incarnation + 1);
     this.hosted.timers.load(timers.save()); // The generations of timers count on, as after any restart.
   }
 
-  #host(specification: NodeSpecification): HostedNode {
-    const world = this.#world;
-    const { transport, store, compute, blobs, signer } = world.ports;
+  #createHost(specification: NodeSpecification): HostedNode {
+    const dependencies = this.#dependencies;
+    const { transport, store, compute, blobs, signer } = dependencies.ports;
     const { id, role } = specification;
     const secrets = hasVault(this.specification)
-      ? new SimVault(id, role, this.disk, world.chance.standing(`${id} vault`), world.vaults)
+      ? new SimVault(id, role, this.disk, dependencies.chance.standing(`${id} vault`), dependencies.vaults)
       : undefined;
     const ports = {
       transport: secrets ?? transport,
@@ -180,16 +221,16 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
       timers: this,
       observer: this,
       vault: secrets?.vault,
-      ...(world.ownerOf && { owner: world.ownerOf(id) }),
+      ...(dependencies.ownerOf && { owner: dependencies.ownerOf(id) }),
     };
     if (this.secrets !== undefined) secrets?.load(this.secrets.save());
     this.secrets = secrets;
-    return new HostedNode(specification, ports, world.chance.root, world.pure);
+    return new HostedNode(specification, ports, dependencies.chance.root, dependencies.pure);
   }
 
   /** Breaks ties between the wakes of different nodes; a wake is not an input and draws nothing else. */
   get wakeKey(): DrawKey {
-    return (this.#wakeKey ??= this.#world.chance.standing(`${this.id} wake`));
+    return (this.#wakeKey ??= this.#dependencies.chance.standing(`${this.id} wake`));
   }
 
   /** Frames and timers draw from another root from now on. */
@@ -202,7 +243,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     return this.status === 'up';
   }
 
-  /** Whether a chart of it is in a state, or has a tag or label, of this name. */
+  /** Whether one of the node's charts is in a state of this name, or has such a tag or label. */
   isIn(state: string): boolean {
     return this.hosted.charts.some((chart) => isChartIn(chart, state));
   }
@@ -215,7 +256,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     return this.slowedBy === noFaults ? 1 : [...this.slowedBy.values()].reduce((factor, one) => factor * one);
   }
 
-  /** The strongest fault of its computation, with the chance that a task fails; undefined where none is in force. */
+  /** The active `compute` fault with the highest chance that a task fails; undefined if there is none. */
   get failingCompute(): { readonly fault: string; readonly fail: number } | undefined {
     if (this.computeFaults === noFaults) return undefined;
     let strongest: { fault: string; fail: number } | undefined;
@@ -230,7 +271,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     return this.diskFaults === noFaults ? soundDisk : unionOfDiskFaults(this.diskFaults.values());
   }
 
-  /** Ids of the disk faults in force for which something holds. */
+  /** The ids of the active disk faults that satisfy a predicate. */
   diskFaultsThat(holds: (fault: DiskFault) => boolean): string[] {
     return this.diskFaults === noFaults
       ? []
@@ -261,12 +302,12 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
   }
 
   /** Keeps an input for later. */
-  enqueue(pending: Pending | HostileLoad): void {
+  enqueue(pending: PendingInput | HostileLoad): void {
     this.#mailbox.push(pending);
     this.#mailboxSize += 1;
   }
 
-  dequeue(): Pending | HostileLoad | undefined {
+  dequeue(): PendingInput | HostileLoad | undefined {
     if (this.mailboxSize === 0) return undefined;
     const taken = this.#mailbox.length - this.#mailboxSize;
     const pending = this.#mailbox[taken]!;
@@ -276,20 +317,23 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     return pending;
   }
 
-  /** Opens an incarnation: the actor takes its first step. A recorded stamp sets the clock. */
+  /**
+   * Begins an incarnation, in which the actor takes its first step. `recorded` is the stamp from a live run's
+   * recording.
+   */
   start(lifeKey: DrawKey, now: Micros, serviceUs: Micros, recorded?: Stamp): void {
     this.status = 'up';
     this.clock.restart(now);
     if (recorded !== undefined) this.clock.set(now, recorded);
-    const dice = recorded?.dice ?? this.#world.chance.dice(lifeKey);
+    const dice = recorded?.dice ?? this.#dependencies.chance.dice(lifeKey);
     this.#beginStep(now, serviceUs);
     this.#cause = null;
     this.hosted.start({ at: this.clock.wall(now), mono: 0, dice });
     this.stepping = false;
   }
 
-  /** Handles one input now, or drops a stale timer, which costs no service time. A recorded stamp sets the clock. */
-  handle(pending: Pending, now: Micros, serviceUs: Micros, recorded?: Stamp): void {
+  /** Handles one input now. A timer that was cancelled while it waited in the mailbox is dropped, and takes no time. */
+  handle(pending: PendingInput, now: Micros, serviceUs: Micros, recorded?: Stamp): void {
     const frame = pending.kind === 'message' ? pending.frame : undefined;
     if (this.isPlain && frame?.isChecked === true && recorded === undefined) return this.receive(frame, now, serviceUs);
     if (this.secrets !== undefined && frame !== undefined && this.hosted.isSealed(frame.message)) {
@@ -300,32 +344,26 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     if (recorded !== undefined) this.clock.set(now, recorded);
     this.#frame = frame;
     this.#cause = pending.kind === 'timer' ? pending.cause : (frame?.cause ?? null);
-    this.#step(
-      event,
-      pending.kind === 'message' ? pending.frame.drawKey : pending.drawKey,
-      now,
-      serviceUs,
-      frame?.bytes,
-      recorded,
-    );
+    const key = pending.kind === 'message' ? pending.frame.drawKey : pending.drawKey;
+    this.#step(event, key, now, serviceUs, frame?.bytes, recorded);
   }
 
   /**
-   * Handles a checked frame at a plain node, as most inputs are. It makes no object but the event: 0.96 of the ring's
-   * time.
+   * The fast path for most inputs: a frame that its sender has checked, at a plain node. It allocates only the event,
+   * which saves 4 % of the time of the ring benchmark.
    */
   receive(frame: Frame, now: Micros, serviceUs: Micros): void {
-    const { chance, recorder, floods, standstill } = this.#world;
+    const { chance, recorder, floods, stallDetector } = this.#dependencies;
     const { kind: type, from, message } = frame;
-    const signed = 'signature' in frame ? proofOf(frame) : undefined;
+    const signed = 'signature' in frame ? proofOfFrame(frame) : undefined;
     const at = this.clock.wall(now);
     const mono = this.clock.mono(now);
     const dice = chance.dice(frame.drawKey);
     const event =
       signed === undefined ? { type, from, message, at, mono, dice } : { type, from, message, signed, at, mono, dice };
     this.#beginStep(now, serviceUs);
-    floods?.handled(frame);
-    standstill?.inputOfType(this.index, type);
+    floods?.noteHandled(frame);
+    stallDetector?.noteInputOfType(this.index, type);
     this.hosted.step(event, type, mono, recorder.arrival(this, frame, event, signed));
     this.stepping = false;
     this.#stateFeed?.showStep();
@@ -336,74 +374,74 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     if (refusal === undefined) {
       this.#frame = frame;
     } else {
-      this.#world.recorder.fate(frame, refusal);
-      this.#world.recorder.reject(this.id, refusal);
+      this.#dependencies.recorder.fate(frame, refusal);
+      this.#dependencies.recorder.reject(this.id, refusal);
     }
     this.#cause = refusal === undefined ? frame.cause : null;
     this.#step(event, frame.drawKey, now, serviceUs, bytes);
   }
 
-  /** Gives the actor the answers of its vault, all at this moment, until there are none or it has to wait. */
+  /** Gives the actor all answers of its vault that are due, until the vault has to wait for the disk. */
   takeAnswers(now: Micros, serviceUs: Micros): void {
     while (this.up && !this.paused && this.secrets?.isWriting === false) {
       const answer = this.hosted.nextAnswer();
       if (answer === undefined) return;
-      this.#cause = this.#latest!.step;
-      this.#step(answer, numberedKey(this.#latest!.key, answerBranch), now, serviceUs);
+      this.#cause = this.#latestInput!.step;
+      this.#step(answer, numberedKey(this.#latestInput!.key, answerBranch), now, serviceUs);
     }
   }
 
   #step(event: InputEvent, key: DrawKey, now: Micros, serviceUs: Micros, bytes?: Uint8Array, recorded?: Stamp): void {
-    const { chance, recorder } = this.#world;
+    const { chance, recorder } = this.#dependencies;
     const dice = recorded?.dice ?? chance.dice(key);
     this.#beginStep(now, serviceUs);
     this.hosted.handle({ at: this.clock.wall(now), mono: this.clock.mono(now), dice, event }, bytes);
     this.stepping = false;
     this.#stateFeed?.showStep();
-    if (this.secrets !== undefined) this.#latest = { key, step: recorder.lastInput };
+    if (this.secrets !== undefined) this.#latestInput = { key, step: recorder.lastInput };
   }
 
-  // The ports of its host.
+  // `ObserverPort` and `TimerPort`, which the node's host calls.
 
   input(_: NodeId, input: Input, bytes: Uint8Array | undefined): number {
     const frame = this.#frame;
     this.#frame = undefined;
-    if (frame !== undefined) this.#world.floods?.handled(frame);
-    this.#world.standstill?.input(this.index, input.event);
-    return this.#world.recorder.input(this, input, this.#cause, bytes, frame);
+    if (frame !== undefined) this.#dependencies.floods?.noteHandled(frame);
+    this.#dependencies.stallDetector?.noteInput(this.index, input.event);
+    return this.#dependencies.recorder.input(this, input, this.#cause, bytes, frame);
   }
 
   command(_: NodeId, command: StepCommand, generation: number, frame: Frame | undefined): void {
-    this.#world.recorder.command(this, command, generation, frame);
+    this.#dependencies.recorder.command(this, command, generation, frame);
   }
 
   record(_: NodeId, { kind, data }: RecordCommand): boolean {
-    const { recorder, standstill, triggers } = this.#world;
+    const { recorder, stallDetector, listener } = this.#dependencies;
     const { honest } = this.hosted;
-    recorder.observeBy(this, kind, data, honest, standstill && observationHash.begin().word(this.index));
-    standstill?.observed(observationHash.end());
-    this.#world.attackers?.observed(this.id, kind, data);
+    recorder.observeBy(this, kind, data, honest, stallDetector && observationHash.begin().word(this.index));
+    stallDetector?.noteObservation(observationHash.end());
+    this.#dependencies.attackers?.showObservation(this.id, kind, data);
     if (kind === lookUpKind) for (const fault of this.dnsFaults.keys()) recorder.hit(fault, 'lookUp', this.id);
     // A fault triggered by this observation applies here, before the step's next command.
-    if (honest) triggers.recorded(kind, data, this.id);
-    else if (kind === announcementKind) this.#world.taps?.overhearAnnounced(this.id, data);
+    if (honest) listener.observed(kind, data, this.id);
+    else if (kind === announcementKind) this.#dependencies.taps?.overhearAnnounced(this.id, data);
     return this.up;
   }
 
   reject(id: NodeId, { reason }: RejectCommand): void {
-    this.#world.recorder.reject(id, reason);
+    this.#dependencies.recorder.reject(id, reason);
   }
 
   acted(id: NodeId, wrapping: string, what: string): void {
-    this.#world.recorder.hit(wrapping, what, id);
+    this.#dependencies.recorder.hit(wrapping, what, id);
   }
 
   arm(_: NodeId, timer: Timer, delayUs: Micros): void {
-    this.#world.timers.arm(this, timer, delayUs);
+    this.#dependencies.timers.arm(this, timer, delayUs);
   }
 
   cancel(_: NodeId, timer: string): void {
-    this.#world.timers.cancel(this, timer);
+    this.#dependencies.timers.cancel(this, timer);
   }
 
   #beginStep(now: Micros, serviceUs: Micros): void {
@@ -411,7 +449,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     this.stepping = true;
   }
 
-  #eventOf(pending: Pending): InputEvent | undefined {
+  #eventOf(pending: PendingInput): InputEvent | undefined {
     if (pending.kind === 'message') return messageEvent(pending.frame);
     if (pending.kind === 'host') return pending.event;
     const timer = this.hosted.timers.fire(pending.id, pending.generation);
@@ -434,6 +472,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     this.secrets?.crash();
   }
 
+  /** The values in the node's memory, disk and mailbox. The world keeps the blobs that they name. */
   *values(): Generator<Value> {
     yield* this.hosted.values;
     yield* this.disk.values();
@@ -463,7 +502,9 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
       busyUntil: this.busyUntil,
       wakePending: this.wakePending,
       mailbox: this.#mailbox.slice(this.#mailbox.length - this.#mailboxSize) as unknown as Value,
-      ...(this.secrets === undefined ? {} : { secrets: this.secrets.save(), latest: this.#latest as unknown as Value }),
+      ...(this.secrets === undefined
+        ? {}
+        : { secrets: this.secrets.save(), latest: this.#latestInput as unknown as Value }),
     };
   }
 
@@ -473,7 +514,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     this.install(state.version);
     this.isLeaving = state.isLeaving === true;
     this.secrets?.load(state.secrets!);
-    this.#latest = state.latest ?? null;
+    this.#latestInput = state.latest ?? null;
     this.hosted.load(state.hosted);
     this.#stateFeed?.forget();
     this.clock.load(state.clock);

@@ -10,7 +10,7 @@ import { scenarioSignatures } from '../../crypto/scenario-keys.ts';
 import { Vault, type Undo, type VaultCode, type VaultEntry } from '../../crypto/vault.ts';
 import type { MarkedSecret } from '../../faults/attacker.ts';
 import type { Frame } from '../../host/frames.ts';
-import type { Peer, TransportPort } from '../../host/ports.ts';
+import type { LocalPeer, TransportPort } from '../../host/ports.ts';
 import { seededBytes } from '../../host/vault-ports.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { SaveCommand } from '../../kernel/contract.ts';
@@ -21,13 +21,13 @@ import { vaultRecord } from '../../kernel/vault.ts';
 import type { Disk } from './storage.ts';
 
 /** What all vaults of a world share. */
-export interface VaultSurroundings {
+export interface VaultDependencies {
   readonly primitives: Primitives;
   readonly blobs: TaskContext;
   readonly pure: boolean;
   readonly transport: TransportPort;
   /** Whether an attacker may ask for marked secrets. */
-  readonly keepsMarks: boolean;
+  readonly keepsMarkedSecrets: boolean;
   /** Begins a save; returns why it will fail, or ''. */
   store(node: NodeId, command: SaveCommand): string;
 }
@@ -53,26 +53,30 @@ const copyOf = (state: State): State => ({
   marked: [...state.marked],
 });
 
-/** It is also its node's transport port, so that it can hold frames back. */
+/**
+ * A node's vault. It is also the node's transport port, so that it can hold frames back until its writes are durable.
+ */
 export class SimVault implements TransportPort {
   readonly vault: Vault;
   readonly #node: NodeId;
   readonly #disk: Disk;
-  readonly #world: VaultSurroundings;
+  readonly #dependencies: VaultDependencies;
   #state: State = { draws: 0, writes: 0, underWay: 0, undoable: [], held: [], marked: [] };
 
-  constructor(node: NodeId, code: VaultCode, disk: Disk, entropy: DrawKey, world: VaultSurroundings) {
-    const { primitives, blobs, pure, keepsMarks } = world;
+  constructor(node: NodeId, code: VaultCode, disk: Disk, entropy: DrawKey, dependencies: VaultDependencies) {
+    const { primitives, blobs, pure, keepsMarkedSecrets } = dependencies;
     this.#node = node;
     this.#disk = disk;
-    this.#world = world;
+    this.#dependencies = dependencies;
     this.vault = new Vault(code, {
       primitives,
       blobs,
       pure,
       signatures: scenarioSignatures(primitives, node),
       random: (bytes) => seededBytes(numberedKey(entropy, (this.#state.draws += 1)), bytes),
-      markSecret: (name, bytes) => void (keepsMarks && this.#state.marked.push({ name, bytes })),
+      markSecret: (name, bytes) => {
+        if (keepsMarkedSecrets) this.#state.marked.push({ name, bytes });
+      },
       write: (_, undo) => this.#write(undo),
     });
   }
@@ -89,7 +93,7 @@ export class SimVault implements TransportPort {
   #write(undo: readonly Undo[]): string | undefined {
     const state = this.#state;
     const number = (state.writes += 1);
-    const failed = this.#world.store(this.#node, { type: 'save', key: vaultRecord, value: number, ticket: '' });
+    const failed = this.#dependencies.store(this.#node, { type: 'save', key: vaultRecord, value: number, ticket: '' });
     if (failed !== '') return failed;
     state.underWay += 1;
     state.undoable.push({ number, undo });
@@ -97,7 +101,7 @@ export class SimVault implements TransportPort {
   }
 
   /** The disk has acknowledged the oldest write. */
-  written(): void {
+  acknowledgeWrite(): void {
     this.#state.underWay -= 1;
     this.#settle();
   }
@@ -108,7 +112,7 @@ export class SimVault implements TransportPort {
 
   /** Sends the held frames, if all writes are durable. */
   release(): void {
-    if (!this.isWriting) for (const frame of this.#state.held.splice(0)) this.#world.transport.send(frame);
+    if (!this.isWriting) for (const frame of this.#state.held.splice(0)) this.#dependencies.transport.send(frame);
   }
 
   #settle(): void {
@@ -134,17 +138,17 @@ export class SimVault implements TransportPort {
     this.#state = { ...this.#state, underWay: 0, undoable: [], held: [] };
   }
 
-  peerOf(node: NodeId): Peer | undefined {
-    return this.#world.transport.peerOf?.(node);
+  peerOf(node: NodeId): LocalPeer | undefined {
+    return this.#dependencies.transport.peerOf?.(node);
   }
 
   send(frame: Frame): void {
     if (this.isWriting) this.#state.held.push(frame);
-    else this.#world.transport.send(frame);
+    else this.#dependencies.transport.send(frame);
   }
 
   refuse(frame: Frame, reason: string): void {
-    this.#world.transport.refuse(frame, reason);
+    this.#dependencies.transport.refuse(frame, reason);
   }
 
   *values(): Generator<Value> {

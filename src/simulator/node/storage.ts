@@ -32,7 +32,7 @@ interface StoredRecord {
 }
 
 /** A save on its way to the disk, or acknowledged by a disk that may have lied. */
-export interface PendingSave {
+export interface UnsettledSave {
   readonly writes: readonly Write[];
   readonly revision: number;
   /**
@@ -77,7 +77,7 @@ export class Disk {
   readonly #vaultKey: string | undefined;
   #records = new Map<string, StoredRecord>();
   /** Saves that a crash may still undo, by revision, oldest first. */
-  readonly #unsettled = new Map<number, PendingSave>();
+  readonly #unsettled = new Map<number, UnsettledSave>();
   /** No unsettled save has this revision or an earlier one. */
   #settledRevision = 0;
   /** The room that unsettled saves may take. */
@@ -132,12 +132,12 @@ export class Disk {
     return addedRecords > 0 && records > limits.recordsPerNodeMax ? 'tooManyRecords' : '';
   }
 
-  #queue(save: PendingSave): void {
+  #queue(save: UnsettledSave): void {
     this.#unsettled.set(save.revision, save);
     this.#reserve(save, 1);
   }
 
-  #reserve({ writes }: PendingSave, sign: 1 | -1): void {
+  #reserve({ writes }: UnsettledSave, sign: 1 | -1): void {
     for (const { value, sizeBytes } of writes) {
       this.#reserved.bytes += sign * sizeBytes;
       if (value !== null) this.#reserved.records += sign;
@@ -145,8 +145,8 @@ export class Disk {
   }
 
   /** Takes the unsettled saves up to a revision out of the queue, oldest first. */
-  #takeUpTo(revision: number): PendingSave[] {
-    const taken: PendingSave[] = [];
+  #takeUpTo(revision: number): UnsettledSave[] {
+    const taken: UnsettledSave[] = [];
     while (this.#settledRevision < revision) {
       this.#settledRevision += 1;
       const save = this.#unsettled.get(this.#settledRevision);
@@ -174,7 +174,7 @@ export class Disk {
   }
 
   /** The save of a revision, to be acknowledged; a disk that a fault makes lie keeps it undoable. */
-  acknowledge(revision: number, lie: string): PendingSave {
+  acknowledge(revision: number, lie: string): UnsettledSave {
     const save = this.#unsettled.get(revision);
     assert(save !== undefined, () => `save ${revision} is acknowledged but unknown`);
     const { writes, dropsTombstones } = save;
@@ -185,7 +185,7 @@ export class Disk {
     return save;
   }
 
-  #settle({ writes, revision, dropsTombstones, acknowledged }: PendingSave): void {
+  #settle({ writes, revision, dropsTombstones, acknowledged }: UnsettledSave): void {
     for (const write of writes) {
       this.#write(write, revision);
       if (write.value !== null || !dropsTombstones) continue;
@@ -343,7 +343,7 @@ export class Disk {
   load(saved: Value): void {
     const state = saved as unknown as {
       records: (StoredRecord & { key: string })[];
-      unsettled: PendingSave[];
+      unsettled: UnsettledSave[];
       settledRevision: number;
       unreported: string[];
       damaged: string[];

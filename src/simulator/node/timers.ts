@@ -1,9 +1,8 @@
 /**
- * Timers of simulated nodes: from an actor's arming to the moment when the node is told.
+ * Queues the timers of simulated nodes on the timeline, and fires them.
  *
- * Of each id of a node at most one timer is in the queue. One that is cancelled or armed again
- * is taken out of it, so that each timer that falls due is current, and nothing is kept of the many
- * that never fall due.
+ * Each timer id of a node has at most one event in the queue. A timer that is cancelled or armed again is removed from
+ * the queue. So every timer that falls due is current, and the many that never fall due take no memory.
  */
 import type { Timer } from '../../host/timers.ts';
 import { numberedKey, type DrawKey } from '../../kernel/draws.ts';
@@ -39,30 +38,30 @@ export interface TimerSlot {
 export class SimTimers {
   readonly #parts: SimTimersParts;
   /** The queued timers whose ids hold a slash, as computed names do. Such ids are not kept: they rarely recur. */
-  readonly #passing = new Map<SimNode, Map<string, TimerSlot>>();
+  readonly #transientSlots = new Map<SimNode, Map<string, TimerSlot>>();
 
   constructor(parts: SimTimersParts) {
     this.#parts = parts;
   }
 
   #known(node: SimNode, id: string): TimerSlot | undefined {
-    return node.timerSlots.get(id) ?? this.#passing.get(node)?.get(id);
+    return node.timerSlots.get(id) ?? this.#transientSlots.get(node)?.get(id);
   }
 
   #slotOf(node: SimNode, id: string): TimerSlot {
     const kept = node.timerSlots.get(id);
     if (kept !== undefined) return kept;
     if (!id.includes('/')) return node.timerSlots.add(id, { slot: none, key: undefined });
-    const passing = this.#passing.get(node) ?? new Map<string, TimerSlot>();
+    const transient = this.#transientSlots.get(node) ?? new Map<string, TimerSlot>();
     // The key is made again, because the root of the draws may have changed.
-    const entry = { slot: passing.get(id)?.slot ?? none, key: undefined };
-    this.#passing.set(node, passing.set(id, entry));
+    const entry = { slot: transient.get(id)?.slot ?? none, key: undefined };
+    this.#transientSlots.set(node, transient.set(id, entry));
     return entry;
   }
 
   #unqueue(node: SimNode, id: string, entry: TimerSlot): void {
     entry.slot = none;
-    if (this.#passing.size > 0) this.#passing.get(node)?.delete(id);
+    if (this.#transientSlots.size > 0) this.#transientSlots.get(node)?.delete(id);
   }
 
   arm(node: SimNode, { id, generation }: Timer, delayUs: Micros): void {
@@ -90,11 +89,11 @@ export class SimTimers {
   /** An incarnation is over, and its timers with it. */
   clear(node: SimNode): void {
     for (const [id] of node.timerSlots.entries()) this.cancel(node, id);
-    for (const id of this.#passing.get(node)?.keys() ?? []) this.cancel(node, id);
+    for (const id of this.#transientSlots.get(node)?.keys() ?? []) this.cancel(node, id);
   }
 
-  /** The time of a timer has come. */
-  due({ node: index, id, generation, cause }: TimerEvent, drawKey: DrawKey): void {
+  /** Hands a timer that is due to its node. */
+  fire({ node: index, id, generation, cause }: TimerEvent, drawKey: DrawKey): void {
     const node = this.#parts.byIndex[index]!;
     this.#unqueue(node, id, this.#slotOf(node, id));
     this.#parts.intake.hand(node, { kind: 'timer', id, generation, drawKey, cause });
@@ -110,9 +109,9 @@ export class SimTimers {
     }
   }
 
-  /** Finds the timers of a restored world in its timeline. */
-  find(): void {
-    this.#passing.clear();
+  /** Finds each timer's place in the queue again, after the timeline has been loaded from a checkpoint. */
+  rebuildSlots(): void {
+    this.#transientSlots.clear();
     for (const node of this.#parts.byIndex) for (const entry of node.timerSlots.values()) entry.slot = none;
     for (const [slot, event] of this.#parts.timeline.waiting()) {
       if (event.kind === 'timer') this.#slotOf(this.#parts.byIndex[event.node]!, event.id).slot = slot;

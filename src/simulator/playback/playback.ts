@@ -12,7 +12,8 @@ import type { InputEvent, Message } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { deviceFailed } from '../../kernel/node/tasks.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { Pending } from '../timeline.ts';
+import type { WorldExtension } from '../extension.ts';
+import type { PendingInput } from '../timeline.ts';
 import {
   isFrame,
   sourceOfEvent,
@@ -44,7 +45,7 @@ export interface PlayedNode {
 /**
  * When a frame arrives by the recording; a lost one never does. One that no node received there comes after its end.
  */
-export type Arrival =
+export type RecordedArrival =
   | {
       readonly at: Micros;
       readonly isHeard: boolean;
@@ -61,7 +62,8 @@ interface KnownLife extends RecordedLife {
 
 const nameOf = (source: string, occurrence: number): string => `${occurrence} ${source}`;
 
-export class Playback {
+export class Playback implements WorldExtension {
+  readonly name = 'playback';
   readonly #lives = new Map<string, KnownLife>();
   readonly #livesOf = new Map<NodeId, KnownLife[]>();
   /** Where each frame arrived, or was under way to. */
@@ -121,8 +123,8 @@ export class Playback {
     return life?.start === now ? life.damaged : undefined;
   }
 
-  /** An incarnation begins now: its first input, where it begins as recorded. */
-  begin(node: NodeId, incarnation: number, now: Micros): RecordedInput | undefined {
+  /** Notes that an incarnation begins now. Returns its first input if the recording has it begin at this moment. */
+  beginIncarnation(node: NodeId, incarnation: number, now: Micros): RecordedInput | undefined {
     const life = this.#lives.get(`${node}#${incarnation}`);
     if (life?.start !== now) return undefined;
     this.#followed.add(`${node}#${incarnation}`);
@@ -187,7 +189,9 @@ export class Playback {
     return this.#followedLife(node)?.byMoment.get(now)?.reason === deviceFailed;
   }
 
-  /** When something happens that a node has asked for now, and that takes until `modelled` by the scenario. */
+  /**
+   * When a timer, save or task that a node asks for now is answered. `modelled` is the time by the scenario's model.
+   */
   momentOf(node: PlayedNode, source: string, occurrence: number, now: Micros, modelled: Micros): Micros {
     const known = this.#followedLife(node)?.bySource.get(nameOf(source, occurrence));
     if (known === undefined) return modelled;
@@ -196,7 +200,7 @@ export class Playback {
   }
 
   /** When a frame sent now arrives; undefined if the scenario's model decides. */
-  arrivalOf(frame: Frame, to: PlayedNode | undefined, now: Micros): Arrival | undefined {
+  arrivalOf(frame: Frame, to: PlayedNode | undefined, now: Micros): RecordedArrival | undefined {
     const known = this.#frames.get(sourceOfFrame(frame));
     if (known === undefined || to === undefined || !this.isAsRecorded(to, now)) return undefined;
     if (known === 'lost') return to.up ? undefined : known;
@@ -209,11 +213,15 @@ export class Playback {
   }
 
   /** Takes the recorded stamp of an input that is there now; undefined where none was recorded for this moment. */
-  take(node: PlayedNode, pending: Pending, now: Micros): RecordedInput | undefined {
+  take(node: PlayedNode, pending: PendingInput, now: Micros): RecordedInput | undefined {
     const input = this.#followedLife(node)?.byMoment.get(now);
     if (input === undefined || input.source !== sourceOf(pending)) return undefined;
     this.#recreated += 1;
     return input;
+  }
+
+  roots(): Value[] {
+    return [];
   }
 
   save(): Value {
@@ -228,7 +236,7 @@ export class Playback {
   }
 }
 
-function sourceOf(pending: Pending): string {
+function sourceOf(pending: PendingInput): string {
   if (pending.kind === 'message') return sourceOfFrame(pending.frame);
   return pending.kind === 'timer' ? sourceOfTimer(pending.id, pending.generation) : sourceOfEvent(pending.event);
 }

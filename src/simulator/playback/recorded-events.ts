@@ -6,26 +6,26 @@ import type { InputEvent } from '../../kernel/contract.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Chance } from '../chance.ts';
-import type { Network } from '../network/network.ts';
+import type { SimNetwork } from '../network/network.ts';
 import type { Intake } from '../node/intake.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { SimEvent, Timeline } from '../timeline.ts';
 import type { Playback } from './playback.ts';
 import { peerOfEvent } from './recording.ts';
 
-export interface ToldParts {
+export interface RecordedEventsParts {
   readonly playback: Playback;
   readonly timeline: Timeline;
   readonly chance: Chance;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
-  readonly network: Network;
+  readonly network: SimNetwork;
   readonly intake: Intake;
 }
 
 export class RecordedEvents {
-  readonly #parts: ToldParts;
+  readonly #parts: RecordedEventsParts;
 
-  constructor(parts: ToldParts) {
+  constructor(parts: RecordedEventsParts) {
     this.#parts = parts;
   }
 

@@ -1,10 +1,10 @@
 /**
- * What the simulator needs of a live run to lead its nodes through the same inputs: when each was given, by whose
- * clock, with which dice.
+ * The recording of a live run, from which the simulator gives its nodes the same inputs again. It holds when each input
+ * was given, and with which clocks and dice.
  *
- * Inputs are known by what causes them: a frame by its identity, a timer by id and generation, the answer of a save or
- * a task by its names and how often this incarnation had asked for it. What no actor asks for (links, refusals) is kept
- * as it was. Everything is plain data. `orrery check` records its paths in the same form.
+ * An input is identified by its *source*: a frame by its identity, a timer by its id and generation, and the answer of
+ * a save or task by its names and by how often the incarnation had asked for it. Events that no actor asks for, such as
+ * `linkUp`, are kept whole. Everything is plain data. `orrery check` records its paths in the same form.
  */
 import { frameIdentityText } from '../../host/frames.ts';
 import { decode, encode, type Value } from '../../kernel/codec.ts';
@@ -91,9 +91,6 @@ export function sourceOfEvent(event: InputEvent): string {
 
 /** Whom an event of the node's own host is about; undefined where it is about the node itself. */
 export function peerOfEvent({ type, peer, to }: InputEvent): NodeId | undefined {
-  return type === 'linkUp' || type === 'linkDown'
-    ? (peer as NodeId)
-    : type === 'sendRefused'
-      ? (to as NodeId)
-      : undefined;
+  if (type === 'linkUp' || type === 'linkDown') return peer as NodeId;
+  return type === 'sendRefused' ? (to as NodeId) : undefined;
 }

@@ -10,9 +10,9 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Placing } from '../../kernel/network/machines.ts';
 import type { BlobStore } from '../../kernel/storage/blobs.ts';
 import type { SimCalls } from '../faults/calls.ts';
-import type { Network } from '../network/network.ts';
+import type { SimNetwork } from '../network/network.ts';
 import type { LifecycleParts } from '../node/lifecycle.ts';
-import type { Supervisor } from './supervisor.ts';
+import type { SimSupervisor } from './supervisor.ts';
 
 /** A machine that joins by one invitation. */
 export interface InvitedSite {
@@ -42,7 +42,7 @@ export interface InvitedNetwork extends FirstRoster {
   readonly relays: ReadonlySet<NodeId>;
   /** What a scenario may call at any node. */
   readonly operations: OperationDefinitions;
-  readonly superviseWork?: ((supervisor: Supervisor) => SupervisedWork) | undefined;
+  readonly superviseWork?: ((supervisor: SimSupervisor) => SupervisedWork) | undefined;
 }
 
 export interface SupervisorParts extends LifecycleParts {
@@ -50,10 +50,10 @@ export interface SupervisorParts extends LifecycleParts {
   readonly primitives: Primitives;
   /** The parts of the world that are built after the supervisor. */
   later(): {
-    readonly network: Network;
+    readonly network: SimNetwork;
     readonly faults: FaultEngine;
     readonly calls: SimCalls | undefined;
-    readonly world: { recorded(kind: string, data: ValueMap, node: NodeId): void };
+    readonly world: { observed(kind: string, data: ValueMap, node: NodeId): void };
   };
 }
 

@@ -32,10 +32,10 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { fromHex } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { microsPerMs } from '../../kernel/time.ts';
-import type { Supervisor } from './supervisor.ts';
+import type { SimSupervisor } from './supervisor.ts';
 
 /** A command that an owner has yet to complete. */
-type Errand = {
+type OwnerCommand = {
   readonly id: string;
   /** False for a join that no line of the scenario has asked for. */
   readonly isCall: boolean;
@@ -53,26 +53,27 @@ type State = {
   readonly invitations: Readonly<Record<NodeId, string>>;
   /** The nodes whose stewards take operations. */
   readonly open: readonly NodeId[];
-  readonly errands: readonly Errand[];
+  /** The commands that are not yet complete. Checkpoints hold this name. */
+  readonly errands: readonly OwnerCommand[];
 };
 
 const join = 'roster.join';
 const invite = 'roster.invite';
 
-/** These declines promise that nothing has changed, and may pass. */
-const passingDeclines = new Set(['nodeStopped', 'diskFailed', 'notStored', 'alreadyJoining']);
+/** An operation that is declined for one of these reasons has changed nothing, and may succeed when it is repeated. */
+const transientDeclines = new Set(['nodeStopped', 'diskFailed', 'notStored', 'alreadyJoining']);
 
 /** A simulated address only tells stewards that a node can be dialled. */
 const addressOf = (id: NodeId): Pick<Entry, 'addresses'> => ({ addresses: [`/dns/${id}/tcp/4001`] });
 
-const attemptOf = ({ id, attempts }: Errand): string => `${id}/${attempts}`;
+const attemptOf = ({ id, attempts }: OwnerCommand): string => `${id}/${attempts}`;
 
 export class Owners {
   readonly operations: OperationDefinitions;
-  readonly #supervisor: Supervisor;
+  readonly #supervisor: SimSupervisor;
   #state: State = { rosterFiles: {}, invitations: {}, open: [], errands: [] };
 
-  constructor(supervisor: Supervisor) {
+  constructor(supervisor: SimSupervisor) {
     this.#supervisor = supervisor;
     this.operations = supervisor.network.operations;
   }
@@ -105,7 +106,7 @@ export class Owners {
     return this.#supervisor.stateOf(registrar).roster ?? this.#state.rosterFiles[registrar]!;
   }
 
-  #standingOf(id: NodeId): ReturnType<typeof standingOf> | undefined {
+  #membershipOf(id: NodeId): ReturnType<typeof standingOf> | undefined {
     const entry = entryOf(this.roster, id);
     return entry && standingOf(entry, this.#registrarsClockMs);
   }
@@ -171,17 +172,17 @@ export class Owners {
     this.advance();
   }
 
-  #add(errand: Omit<Errand, 'attempts' | 'isUnderWay'>): void {
-    this.#set({ errands: [...this.#state.errands, { ...errand, attempts: 0, isUnderWay: false }] });
+  #add(command: Omit<OwnerCommand, 'attempts' | 'isUnderWay'>): void {
+    this.#set({ errands: [...this.#state.errands, { ...command, attempts: 0, isUnderWay: false }] });
   }
 
-  #replace(errand: Errand, ...next: Errand[]): void {
-    this.#set({ errands: this.#state.errands.flatMap((one) => (one === errand ? next : [one])) });
+  #replace(command: OwnerCommand, ...next: OwnerCommand[]): void {
+    this.#set({ errands: this.#state.errands.flatMap((one) => (one === command ? next : [one])) });
   }
 
-  #end(errand: Errand, outcome: OperationOutcome, shown?: Value): void {
-    this.#replace(errand);
-    if (errand.isCall) this.#supervisor.parts.later().calls!.driver.answered(errand.id, outcome, shown);
+  #end(command: OwnerCommand, outcome: OperationOutcome, shown?: Value): void {
+    this.#replace(command);
+    if (command.isCall) this.#supervisor.parts.later().calls!.driver.answered(command.id, outcome, shown);
   }
 
   #isJoining(id: NodeId): boolean {
@@ -193,7 +194,7 @@ export class Owners {
     const { rosterFiles } = this.#state;
     const isWilling = id in rosterFiles || !this.#supervisor.network.joinsOnCall.includes(id);
     const isRunning = this.#supervisor.stateOf(id).end !== 'removed';
-    return isWilling && isRunning && this.#standingOf(id) === 'invited' && this.#holdsInvitation(id);
+    return isWilling && isRunning && this.#membershipOf(id) === 'invited' && this.#holdsInvitation(id);
   }
 
   /** Whether a site has the invitation that the registrar lists, and not one that was signed before or after it. */
@@ -217,28 +218,28 @@ export class Owners {
       for (const mate of mates) if (this.#state.open.includes(mate)) this.#supervisor.run(mate);
     }
 
-    for (const errand of this.#state.errands.filter(({ isUnderWay }) => !isUnderWay)) {
-      const { id, isCall, node } = errand;
-      if (isCall && parts.later().calls!.driver.nodeOf(id) === undefined) this.#replace(errand);
-      else if (!ids.includes(node)) this.#end(errand, { declined: 'unknownOperation' });
-      else if (this.#supervisor.stateOf(node).end === 'removed') this.#end(errand, { declined: 'nodeDown' });
-      else if (this.#state.open.includes(node)) this.#attempt(errand);
+    for (const command of this.#state.errands.filter(({ isUnderWay }) => !isUnderWay)) {
+      const { id, isCall, node } = command;
+      if (isCall && parts.later().calls!.driver.nodeOf(id) === undefined) this.#replace(command);
+      else if (!ids.includes(node)) this.#end(command, { declined: 'unknownOperation' });
+      else if (this.#supervisor.stateOf(node).end === 'removed') this.#end(command, { declined: 'nodeDown' });
+      else if (this.#state.open.includes(node)) this.#attempt(command);
     }
   }
 
-  #attempt(errand: Errand): void {
-    const { node, name } = errand;
-    const input = this.#inputOf(errand);
+  #attempt(command: OwnerCommand): void {
+    const { node, name } = command;
+    const input = this.#inputOf(command);
     if (input === undefined) return;
 
-    const next = { ...errand, attempts: errand.attempts + 1, isUnderWay: true };
+    const next = { ...command, attempts: command.attempts + 1, isUnderWay: true };
     const privateFields = name === join ? ['invitation'] : [];
-    this.#replace(errand, next);
+    this.#replace(command, next);
     this.#supervisor.operate(node, { id: attemptOf(next), name, input, privateFields });
   }
 
   /** Undefined while a site waits for its invitation. */
-  #inputOf({ node, name, input, attempts }: Errand): ValueMap | undefined {
+  #inputOf({ node, name, input, attempts }: OwnerCommand): ValueMap | undefined {
     const { invitations } = this.#state;
     if (name === join) {
       const invitation = invitations[String(input['invitation'] ?? node)];
@@ -249,7 +250,7 @@ export class Owners {
     if (name !== invite || attempts === 0) return input;
 
     // The broken attempt may have signed an invitation that no site holds. That one is replaced.
-    const isLost = ({ id }: Entry): boolean => this.#standingOf(id) === 'invited' && !this.#holdsInvitation(id);
+    const isLost = ({ id }: Entry): boolean => this.#membershipOf(id) === 'invited' && !this.#holdsInvitation(id);
     const lost = this.roster.nodes.find((entry) => roleOf(entry) === input['role'] && isLost(entry));
     return lost === undefined ? input : { ...input, role: lost.id };
   }
@@ -261,31 +262,31 @@ export class Owners {
       return this.advance();
     }
 
-    const errand = this.#state.errands.find((one) => one.isUnderWay && attemptOf(one) === attempt);
-    if (errand === undefined) return;
-    if ('declined' in outcome && this.#mayPass(errand, outcome.declined)) {
-      return this.#replace(errand, { ...errand, isUnderWay: false });
+    const command = this.#state.errands.find((one) => one.isUnderWay && attemptOf(one) === attempt);
+    if (command === undefined) return;
+    if ('declined' in outcome && this.#isTransient(command, outcome.declined)) {
+      return this.#replace(command, { ...command, isUnderWay: false });
     }
 
-    if ('result' in outcome && errand.name === invite) {
+    if ('result' in outcome && command.name === invite) {
       const { node: invited, invitation } = outcome.result as { node: NodeId; invitation: Uint8Array };
       this.#set({ invitations: { ...this.#state.invitations, [invited]: new TextDecoder().decode(invitation) } });
     }
     const isExplained = 'declined' in outcome && outcome.message !== undefined;
-    this.#end(errand, isExplained ? { declined: `${outcome.declined}: ${outcome.message}` } : outcome, shown);
+    this.#end(command, isExplained ? { declined: `${outcome.declined}: ${outcome.message}` } : outcome, shown);
   }
 
-  #mayPass({ name, node }: Errand, reason: string): boolean {
-    if (name === join && reason === 'notJoined') return this.#standingOf(node) !== 'removed';
-    return passingDeclines.has(reason);
+  #isTransient({ name, node }: OwnerCommand, reason: string): boolean {
+    if (name === join && reason === 'notJoined') return this.#membershipOf(node) !== 'removed';
+    return transientDeclines.has(reason);
   }
 
   stewardStopped(node: NodeId): void {
     this.#set({ open: this.#state.open.filter((id) => id !== node) });
-    for (const errand of this.#state.errands.filter((one) => one.node === node && one.isUnderWay)) {
-      const isRepeatable = this.#supervisor.work?.isRepeatable(errand.name) ?? true;
-      if (isRepeatable) this.#replace(errand, { ...errand, isUnderWay: false });
-      else this.#end(errand, { declined: 'outcomeUnknown' });
+    for (const command of this.#state.errands.filter((one) => one.node === node && one.isUnderWay)) {
+      const isRepeatable = this.#supervisor.work?.isRepeatable(command.name) ?? true;
+      if (isRepeatable) this.#replace(command, { ...command, isUnderWay: false });
+      else this.#end(command, { declined: 'outcomeUnknown' });
     }
   }
 

@@ -7,7 +7,7 @@ import { entryOf } from '../../authoring/protocols/roster/signed-roster.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { Supervisor } from './supervisor.ts';
+import type { SimSupervisor } from './supervisor.ts';
 
 /** Longer than a steward's longest wait for an answer and its longest back-off together. */
 const recoveryUsMax = 180_000_000;
@@ -15,10 +15,10 @@ const recoveryUsMax = 180_000_000;
 type State = { readonly changedAt: Micros; readonly activeFaults: string; readonly isAtRest: boolean };
 
 export class RecoveryWatch {
-  readonly #supervisor: Supervisor;
+  readonly #supervisor: SimSupervisor;
   #state: State = { changedAt: 0, activeFaults: '', isAtRest: false };
 
-  constructor(supervisor: Supervisor) {
+  constructor(supervisor: SimSupervisor) {
     this.#supervisor = supervisor;
   }
 

@@ -1,8 +1,9 @@
 /**
- * The simulator's side of the contract with stewards (authoring/protocols/roster/supervision.ts).
+ * Starts and stops the nodes of a simulated network with invitations, as the supervisor of a live process does.
  *
- * Faults start and stop a steward like any node. The node beside it runs only while the steward has ordered that, and
- * talks only to the members of the steward's roster.
+ * Beside each node runs a second actor, its *steward*, which follows the signed roster and gives orders to the
+ * supervisor (authoring/protocols/roster/supervision.ts). Faults start and stop a steward like any node. The node
+ * beside it runs only while the steward has ordered that, and talks only to the members of the steward's roster.
  */
 import { stewardOf } from '../../authoring/protocols/roster/messages.ts';
 import { memberIdsOf, rosterStateOf, type SignedRoster } from '../../authoring/protocols/roster/signed-roster.ts';
@@ -16,6 +17,7 @@ import type { ComputeCommand, InputEvent } from '../../kernel/contract.ts';
 import { drawUniform, purposes, type DrawKey } from '../../kernel/draws.ts';
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
+import type { WorldExtension } from '../extension.ts';
 import { Lifecycle } from '../node/lifecycle.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { SimEvent } from '../timeline.ts';
@@ -66,10 +68,12 @@ function withStewards(fault: Fault, { registrar }: InvitedNetwork, { ways }: Sup
   return { ...fault, effect: { ...effect, who: extend(effect.who) } };
 }
 
-export class Supervisor extends Lifecycle {
+export class SimSupervisor extends Lifecycle implements WorldExtension {
+  /** The supervisor replaces the world's lifecycle, so checkpoints hold its state under that name. */
+  readonly name = 'lifecycle';
   readonly network: InvitedNetwork;
   readonly parts: SupervisorParts;
-  /** Those of the scenario, extended to the stewards. */
+  /** The faults of the scenario, extended to the stewards. */
   readonly faults: readonly Fault[];
   readonly owners: Owners;
   readonly work: SupervisedWork | undefined;
@@ -112,8 +116,8 @@ export class Supervisor extends Lifecycle {
 
   // Starts and stops.
 
-  override begin(staggerUs: Micros): void {
-    super.begin(staggerUs);
+  override scheduleStarts(staggerUs: Micros): void {
+    super.scheduleStarts(staggerUs);
     this.owners.deploy();
     this.#scheduleCheck();
   }
@@ -305,7 +309,7 @@ export class Supervisor extends Lifecycle {
   }
 
   /** An honest node or steward has observed something. */
-  recorded(kind: string, data: ValueMap, observer: NodeId): void {
+  observed(kind: string, data: ValueMap, observer: NodeId): void {
     const id = this.#nodeOfSteward.get(observer) ?? observer;
     if (id !== observer && kind !== 'steward-logged') this.#watch.noteChange();
     if (this.work?.controls(id) === true) this.work.observed(id, kind, data);
@@ -327,8 +331,11 @@ export class Supervisor extends Lifecycle {
     return this.parts.chance.ofNode(steward.id, steward.hosted.incarnation, what, steward.uses.next('task', what));
   }
 
-  /** An event of the queue is due: a slow order, the oldest mail of a node, or without a node, the regular check. */
-  due({ node: id, incarnation, order }: Extract<SimEvent, { kind: 'supervisor' }>, key: DrawKey): void {
+  /**
+   * Handles an event of the kind `supervisor`: a slow order, the oldest mail of a node, or, without a node, the
+   * periodic check.
+   */
+  handleEvent({ node: id, incarnation, order }: Extract<SimEvent, { kind: 'supervisor' }>, key: DrawKey): void {
     if (id === '') return this.#check();
 
     const state = this.stateOf(id);
@@ -416,7 +423,7 @@ export class Supervisor extends Lifecycle {
   }
 
   /** The configurations of assignments name blobs that the scenario does not. */
-  *values(): Generator<Value> {
+  *roots(): Generator<Value> {
     for (const id of this.ids) {
       const { assignment, specification } = this.nodeOf(id);
       if (assignment !== undefined) yield specification.assign!(assignment).config;

@@ -1,4 +1,4 @@
-/** The states of nodes' charts, by which a stalled run is found and described, and which properties may read. */
+/** Reads the states of the nodes' charts, to detect and describe a stalled run, and to show them to properties. */
 import type { HostedNode } from '../../host/node.ts';
 import type { Snapshot } from '../../host/stepper/stepper.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -35,7 +35,9 @@ export function innermostStates({ _nodes: active }: Snapshot): string[] {
 export class StateFeed {
   readonly #node: SimNode;
   readonly #recorder: Recorder;
-  /** Only saves work: a property ignores a state that equals the one before. */
+  /**
+   * The state that was shown last. This only saves work, because a property ignores a state that equals the one before.
+   */
   #shown: ValueMap | undefined;
 
   private constructor(node: SimNode, recorder: Recorder) {

@@ -1,9 +1,8 @@
 /**
- * Records what happens: trace records, observations, journal lines, causes, counts.
+ * Writes the trace of a run, passes observations to the judge, and counts inputs, bytes, refusals and hits of faults.
  *
- * It turns inputs, commands, fates and hits into canonical bytes and hands them to the watcher that
- * the run gave. A message is encoded once, when it is sent; its bytes are spliced into the records
- * of its sending and its arrival.
+ * Inputs, commands, the fates of frames and the hits of faults become canonical bytes for the run's `Watcher`. A
+ * message is encoded once, when it is sent, and its bytes are copied into the records of its sending and its arrival.
  */
 import type { SignedFrame } from '../../authoring/protocols/signed-frames.ts';
 import type { MadeCall } from '../../faults/calls/plan.ts';
@@ -84,7 +83,7 @@ export interface Witness {
   command(step: number, node: NodeId, command: StepCommand, frame: Frame | undefined): void;
   /** What a node or, for kinds that begin with `world-`, the world observed. */
   observed(observation: Observation): void;
-  /** What happened to a frame that was not delivered normally. */
+  /** Is told what happened to a frame that was not delivered normally. */
   fate(at: Micros, frame: Frame, fate: string): void;
   /** A fault hit a node or, where there is one, a frame. */
   hit(at: Micros, node: NodeId, fault: string, what: string, frame: Frame | undefined): void;
@@ -129,9 +128,9 @@ export interface RecordedNode {
 /** The placeholder for records without a node: all 32 bits are set. */
 const worldIndex = -1;
 
-const sendWord = encodedText('send')!;
-const armWord = encodedText('arm')!;
-const cancelWord = encodedText('cancel')!;
+const sendVerb = encodedText('send')!;
+const armVerb = encodedText('arm')!;
+const cancelVerb = encodedText('cancel')!;
 const arrayOf = major.array;
 const { frameBytesMax } = limits;
 
@@ -207,8 +206,7 @@ export class Recorder {
   }
 
   /**
-   * An input as it is given to its actor, with the bytes of a message and its frame where that is known. Returns its
-   * number.
+   * Records an input, with the bytes of its message and its frame if they are known. Returns its number in the trace.
    */
   input(node: RecordedNode, given: Input, cause: number | null, bytes?: Uint8Array, frame?: Frame): number {
     const { type } = given.event;
@@ -220,7 +218,7 @@ export class Recorder {
       if (isEncoded) record.end = record.putValue(putStamp(record, 4, input), input.event, 0);
     } else {
       this.counters.messages += 1;
-      this.#messageHead(record, input, frame?.sender).written(bytes);
+      this.#writeMessageHead(record, input, frame?.sender).written(bytes);
     }
     const shares = bytes === undefined ? type === 'operation' : bytes.length > frameBytesMax;
     const sequence = this.#closeInput(node, type, cause, shares);
@@ -228,7 +226,10 @@ export class Recorder {
     return sequence;
   }
 
-  /** What `input` does for a simulated frame that is not sealed, without an `Input` unless the watcher wants one. */
+  /**
+   * The fast path of `input`, for a simulated frame that is not sealed. It makes an `Input` only if the watcher wants
+   * one.
+   */
   arrival(node: RecordedNode, frame: Frame, stamp: Stamp, signed: SignedFrame | undefined): number {
     const record = this.#trace.open(this.#trace.kinds.input, this.#clock.now, node.index, frame.number);
     if (!this.#discards) {
@@ -264,14 +265,17 @@ export class Recorder {
     this.#witness?.input(this.#lastInput, this.#clock.now, id, input, cause);
   }
 
-  /** What is before a message in the record of its arrival; run/traced-input reads it. */
-  #messageHead(record: CanonicalWriter, input: Input, sender: number | undefined): CanonicalWriter {
+  /** Writes what precedes the message in the record of its arrival. run/traced-input.ts reads it. */
+  #writeMessageHead(record: CanonicalWriter, input: Input, sender: number | undefined): CanonicalWriter {
     const { from, session, signed } = input.event as InputEvent & {
       from: NodeId;
       session?: string;
       signed?: SignedFrame;
     };
-    const elements = session !== undefined ? 6 : signed === undefined ? 5 : this.#keepsSignatures ? 7 : 6;
+    // The stamp has three elements, and sender and message one each.
+    let elements = 5;
+    if (session !== undefined) elements += 1;
+    else if (signed !== undefined) elements += this.#keepsSignatures ? 2 : 1;
     record.endAt(this.#putPeer(record, putStamp(record, elements, input), from, sender ?? this.nodeOf(from).index));
     if (session !== undefined) return record.spelledOut(session);
     if (signed === undefined) return record;
@@ -285,13 +289,13 @@ export class Recorder {
     return encoded === undefined ? record.putText(at, id) : putEncoded(record.numbers, at, encoded);
   }
 
-  /** A command as it leaves; `record` has a chain of its own. A frame gets its number here. */
+  /** Records any command but an observation. A frame gets its number here. */
   command({ id, index }: RecordedNode, command: StepCommand, generation: number, frame: Frame | undefined): void {
     const trace = this.#trace;
     this.#witness?.command(this.#lastInput, id, command, frame);
     const record = trace.open(trace.kinds.commands, this.#clock.now, index);
-    if (frame === undefined) this.#otherCommand(record, command, generation);
-    else this.#sending(record, frame);
+    if (frame === undefined) this.#writeOtherCommand(record, command, generation);
+    else this.#writeSend(record, frame);
     trace.close(
       frame === undefined
         ? command.type === 'save' || (this.#hasCalls && command.type === 'answer')
@@ -299,14 +303,14 @@ export class Recorder {
     );
   }
 
-  #sending(record: CanonicalWriter, frame: Frame): void {
+  #writeSend(record: CanonicalWriter, frame: Frame): void {
     const { plain, to } = frame;
     frame.number = this.#trace.sequence;
     this.counters.charge(frame.kind, frame.sizeBytes);
     if (this.#discards) return;
     const at = this.#putPeer(
       record,
-      putVerb(record, plain === undefined ? 3 : 4, sendWord),
+      putVerb(record, plain === undefined ? 3 : 4, sendVerb),
       to,
       frame.receiver ?? this.nodeOf(to).index,
     );
@@ -314,18 +318,18 @@ export class Recorder {
     if (plain !== undefined) record.spelledOut(plain.session);
   }
 
-  #otherCommand(record: CanonicalWriter, command: StepCommand, generation: number): void {
+  #writeOtherCommand(record: CanonicalWriter, command: StepCommand, generation: number): void {
     const isShort = this.#ids === undefined;
     const { type } = command;
     if (this.#discards && (type === 'arm' || type === 'cancel' || (type === 'save' && savesConstants(command)))) return;
     if (type === 'arm') {
       const { id, delayUs, event } = command;
       const hasEvent = !isShort || event !== id;
-      const at = record.putText(putVerb(record, hasEvent ? 5 : 4, armWord), id);
+      const at = record.putText(putVerb(record, hasEvent ? 5 : 4, armVerb), id);
       record.endAt(putNumber(record.numbers, putNumber(record.numbers, at, generation), delayUs));
       if (hasEvent) record.text(event);
     } else if (type === 'cancel' && isShort) {
-      record.end = record.putText(putVerb(record, 2, cancelWord), command.id);
+      record.end = record.putText(putVerb(record, 2, cancelVerb), command.id);
     } else {
       record.value(tracedCommand(command));
     }
@@ -336,7 +340,7 @@ export class Recorder {
     this.counters.charge(kind, -bytes);
   }
 
-  /** What happened to a frame that was not delivered normally. */
+  /** Records what happened to a frame that was not delivered normally, such as `lost` or `held`. */
   fate(frame: Frame, fate: string): void {
     const trace = this.#trace;
     const identity = frameIdentityText(frame);
@@ -362,6 +366,7 @@ export class Recorder {
     this.#observeIfWatched(node, 'world-rejected', { reason });
   }
 
+  /** Records that a fault had an effect. Every fault that a scenario writes must hit at least once. */
   hit(fault: string, what: string, node: NodeId, frame?: Frame): void {
     const { faultHits, corruptions } = this.counters;
     if (what === 'corrupt' && !corruptions.has(fault)) corruptions.set(fault, this.#clock.now);
@@ -382,7 +387,7 @@ export class Recorder {
     this.observeBy(this.nodeOf(node), kind, data, honest, undefined);
   }
 
-  /** The same; `hash` is given the canonical bytes of kind and data. */
+  /** Like `observe`, and feeds the canonical bytes of kind and data to `hash`. */
   observeBy(
     { id, index, role }: RecordedNode,
     kind: string,

@@ -21,7 +21,7 @@ import type { Observation } from '../../../src/kernel/properties.ts';
 import { AnswersInMemory } from '../../../src/platform/subprocesses/kept-answers.ts';
 import { ownerFor } from '../../../src/run/execute.ts';
 import { TrialRunner } from '../../../src/run/trial.ts';
-import { delayOf, endOf } from '../../../src/simulator/faults/steering.ts';
+import { delayOf, endOfFault } from '../../../src/simulator/faults/steering.ts';
 import { chatterOver, type Transport } from './chatter.ts';
 import { subjectOf, subjectOfText } from './subject.ts';
 
@@ -42,7 +42,7 @@ type Limits = typeof usualLimits;
 function excessesOf(move: Move, moves: readonly Move[], limits: Limits, bounds: Bounds): string[] {
   const { effect } = move.fault;
   const link = effect.kind === 'link' ? effect.link : {};
-  const spanUs = endOf(move.fault) - beginOf(move);
+  const spanUs = endOfFault(move.fault) - beginOf(move);
   const strikes = moves.filter(({ fault }) => fault.effect.kind !== 'link');
   const beside = strikes.filter((other) => {
     const overUs = healedAt(other) + ('restartAfterUs' in other.fault.effect ? limits.recoveryUs : 0);

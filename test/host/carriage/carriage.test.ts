@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { writeHead } from '../../../src/host/carriage/parcels.ts';
-import { readPiece, writePiece, type Piece } from '../../../src/host/carriage/pieces.ts';
+import { writeParcelHead } from '../../../src/host/carriage/parcels.ts';
+import { readCarriedPiece, writeCarriedPiece, type CarriedPiece } from '../../../src/host/carriage/pieces.ts';
 import { encode } from '../../../src/kernel/codec.ts';
 import { concatBytes } from '../../../src/kernel/encoding/bytes.ts';
 import { limits } from '../../../src/kernel/limits.ts';
@@ -214,9 +214,9 @@ describe('a hostile peer', () => {
     rig.send('a-00');
     rig.run();
     rig.weather = () => [];
-    const last = readPiece(rig.pieces.findLast(({ from }) => from === 'a-00')!.content)!;
-    const inject = (changes: Partial<Piece>) =>
-      rig.carriages['b-00'].receive(writePiece({ ...last, number: 1, ...changes }, signer), rig.now);
+    const last = readCarriedPiece(rig.pieces.findLast(({ from }) => from === 'a-00')!.content)!;
+    const inject = (changes: Partial<CarriedPiece>) =>
+      rig.carriages['b-00'].receive(writeCarriedPiece({ ...last, number: 1, ...changes }, signer), rig.now);
     return { rig, inject, heldBytes: () => (rig.run(0), encode(rig.carriages['b-00'].save()).length) };
   }
 
@@ -237,7 +237,7 @@ describe('a hostile peer', () => {
   const headed = (head: Uint8Array) => concatBytes(Uint8Array.of(0, 0, 0, head.length), head);
   const ref = { blob: 'ab'.repeat(32), bytes: 1_001 };
   const label = { incarnation: 0, protocol: 'p', key: '', occurrence: 0, cause: 0, serial: 9, signature: null };
-  const large = writeHead({ ...label, isData: false, bytes: encode({ kind: 'Note', ref }) }, [
+  const large = writeParcelHead({ ...label, isData: false, bytes: encode({ kind: 'Note', ref }) }, [
     { ref, content: new Uint8Array(0) },
   ]);
 

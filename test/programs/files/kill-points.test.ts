@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { selectionsOf } from '../../../src/faults/effects.ts';
 import { waitsForWrite } from '../../../src/faults/kinds/kill.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';
-import { endOf, type TimedFault } from '../../../src/simulator/faults/steering.ts';
+import { endOfFault, type TimedFault } from '../../../src/simulator/faults/steering.ts';
 import { runScenario, type ScenarioRun } from '../../../src/testing/testing.ts';
 import { folderWith, logOf, runPrograms } from '../../support/programs/programs.ts';
 import { imports, run } from './run.ts';
@@ -123,9 +123,9 @@ test.each([3, 4])(
 
     expect(faults.length).toBeGreaterThan(20);
     expect(faults.some(({ effect }) => waitsForWrite(effect))).toBe(draws === 4);
-    expect(Math.max(...faults.map(endOf))).toBeLessThanOrEqual(20_000_000);
+    expect(Math.max(...faults.map(endOfFault))).toBeLessThanOrEqual(20_000_000);
     for (const { trigger, effect } of faults) {
-      const inForce = faults.filter((other) => other.trigger.atUs <= trigger.atUs && trigger.atUs < endOf(other));
+      const inForce = faults.filter((other) => other.trigger.atUs <= trigger.atUs && trigger.atUs < endOfFault(other));
       for (const other of inForce) expect(selectionsOf(other.effect)).toEqual(selectionsOf(effect));
     }
   },

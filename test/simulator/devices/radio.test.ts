@@ -11,7 +11,13 @@ import { makeNodeId } from '../../../src/kernel/ids.ts';
 import { liveRefusals } from '../../../src/scenario/live-refusals.ts';
 import { radioWords, resolveRadio } from '../../../src/scenario/machines/radio.ts';
 import { toYaml } from '../../../src/scenario/write.ts';
-import { firstLeg, Grid, nextLeg, positionOn, squaredDistance } from '../../../src/simulator/devices/movement.ts';
+import {
+  firstLeg,
+  SpatialGrid,
+  nextLeg,
+  positionOn,
+  squaredDistance,
+} from '../../../src/simulator/devices/movement.ts';
 import { scenarioOf } from '../../../src/testing/run-scenario.ts';
 import { posted, upTo } from '../../support/actors/puppet.ts';
 import { fault, nodes, simulated, SimulatedRun, type Setting } from '../../support/simulations/sim-world.ts';
@@ -124,7 +130,7 @@ it('the grid finds the points that a search of all finds', () => {
       const near = upTo(all.length).filter(
         (index) => index > 0 && squaredDistance(all[0]!, all[index]!) <= range * range,
       );
-      expect(new Grid(all, range).near(0).sort((one, other) => one - other)).toEqual(near);
+      expect(new SpatialGrid(all, range).near(0).sort((one, other) => one - other)).toEqual(near);
     }),
   );
 });

@@ -43,7 +43,7 @@ type Verdict = Awaited<ReturnType<typeof runInWorld>>['verdict'];
 
 test('a frame that goes around the carrier fails the run', async () => {
   expect((await runScenario(talk)).verdict).toBe('pass');
-  const planted = vi.spyOn(SimCarriage.prototype, 'takes').mockReturnValue(false);
+  const planted = vi.spyOn(SimCarriage.prototype, 'tryTake').mockReturnValue(false);
   onTestFinished(() => planted.mockRestore());
   const { findings } = await runScenario(talk);
   expect(findings.map(({ message }) => message)).toEqual([

@@ -10,7 +10,7 @@ import { concatBytes, toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { TracedInputs } from '../../../src/run/traced-input.ts';
-import { RememberingSigner } from '../../../src/simulator/node/signing.ts';
+import { CachingSigner } from '../../../src/simulator/node/signing.ts';
 import { pledgeRounds, witnesses } from '../../support/actors/witness.ts';
 import {
   fault,
@@ -43,7 +43,7 @@ function countedSigner(): { signer: SignerPort; counts: { signed: number; verifi
       verify: (...parts) => ((counts.verified += 1), ed25519Node.verify(...parts)),
     },
   });
-  return { signer: new RememberingSigner(identities, sha256Node), counts };
+  return { signer: new CachingSigner(identities, sha256Node), counts };
 }
 
 describe('a signed message in the simulator', () => {
@@ -62,7 +62,7 @@ describe('a signed message in the simulator', () => {
   });
 
   it('has its signature in the trace where it is shown to others: other keys give another hash, and nothing else differs', () => {
-    const otherKeys = new RememberingSigner(identitiesOf(seed + 1), sha256Node);
+    const otherKeys = new CachingSigner(identitiesOf(seed + 1), sha256Node);
     const silent = others.map((node) => ({ ...node, config: { ...node.config, publicKeys: {} } }));
     const one = simulated({ others: silent });
     const other = simulated({ others: silent, signer: otherKeys });
@@ -193,7 +193,7 @@ describe('the signer of the simulator', () => {
       signerOf: (secret: Uint8Array) => (secrets.push(secret), ed25519Node.signerOf(secret)),
     };
     const identities = new SimulatedIdentities({ seed, sha256: sha256Node, scheme });
-    const run = new SimulatedRun({ others, signer: new RememberingSigner(identities, sha256Node) });
+    const run = new SimulatedRun({ others, signer: new CachingSigner(identities, sha256Node) });
     run.world.begin();
     const checkpoints: Uint8Array[] = [];
     while (run.world.advance(10).kind === 'budget') checkpoints.push(run.world.checkpoint());

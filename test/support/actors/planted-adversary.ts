@@ -16,7 +16,7 @@ import {
   type RoleDefinition,
   type RoleEvent,
 } from '../../../src/authoring/actors/define.ts';
-import { isFinished } from '../../../src/host/actor.ts';
+import { isActorFinished } from '../../../src/host/actor.ts';
 import { AdversaryActor, type AdversaryState } from '../../../src/host/adversary.ts';
 import type { StepCommand } from '../../../src/host/stepper/stepper.ts';
 import { encode, type Value } from '../../../src/kernel/codec.ts';
@@ -122,7 +122,7 @@ export class SteppedAdversary {
   }
 
   get finished(): boolean {
-    return isFinished(this.#state);
+    return isActorFinished(this.#state);
   }
 
   /** What a copy has learned, oldest first. */

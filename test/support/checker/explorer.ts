@@ -8,7 +8,7 @@
  * bytes; breadth first, so the path to a violation is the shortest one.
  */
 import type { NodeSpecification } from '../../../src/host/node.ts';
-import { persistSnapshot, prepareMachine, startStep, step, type StepResult } from '../../../src/host/step.ts';
+import { persistSnapshot, prepareMachine, startStep, step, type ChartStepResult } from '../../../src/host/step.ts';
 import type { Snapshot } from '../../../src/host/stepper/stepper.ts';
 import { assert, InvariantViolation, present } from '../../../src/kernel/assert.ts';
 import { encode, type Value, type ValueMap } from '../../../src/kernel/codec.ts';
@@ -167,7 +167,7 @@ class Explorer {
   }
 
   /** The state after one node's step. Throws `Violation` when a property does not hold in it. */
-  #after(state: State, index: number, { snapshot, commands }: StepResult): State {
+  #after(state: State, index: number, { snapshot, commands }: ChartStepResult): State {
     const { id, role } = this.#nodes[index]!;
     const frames = [...state.frames];
     const properties = structuredClone(state.properties) as Value[];

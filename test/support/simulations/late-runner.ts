@@ -1,6 +1,6 @@
 /** A runner whose answers are not ready until somebody has waited for them. */
 import { runTask } from '../../../src/compute/inline-runner.ts';
-import type { Job, TaskAnswer, TaskRunner } from '../../../src/host/task-runner.ts';
+import type { TaskJob, TaskAnswer, TaskRunner } from '../../../src/host/task-runner.ts';
 import type { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 
 export class LateRunner implements TaskRunner {
@@ -11,7 +11,7 @@ export class LateRunner implements TaskRunner {
     this.#blobs = blobs;
   }
 
-  begin(...[task, input]: Parameters<TaskRunner['begin']>): Job {
+  begin(...[task, input]: Parameters<TaskRunner['begin']>): TaskJob {
     this.begun += 1;
     let answer: TaskAnswer | undefined;
     return {

@@ -30,7 +30,8 @@ import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import type { Recording } from '../../../src/simulator/playback/recording.ts';
 import type { Watcher } from '../../../src/simulator/watching/recorder.ts';
-import { SimWorld, type Progress } from '../../../src/simulator/world.ts';
+import type { SimWorldOptions } from '../../../src/simulator/world-options.ts';
+import { SimWorld, type AdvanceResult } from '../../../src/simulator/world.ts';
 import { configOf, leadingPuppet, puppet, type Part } from '../actors/puppet.ts';
 import { signerOf } from '../values/signatures.ts';
 
@@ -121,6 +122,7 @@ function specificationsOf({ parts = {}, others = [] }: Setting): NodeSpecificati
 
 /** A world under observation. */
 export class SimulatedRun {
+  readonly options: SimWorldOptions;
   readonly world: SimWorld;
   readonly blobs = new BlobStore(sha256Node);
   readonly given: Given[] = [];
@@ -151,7 +153,7 @@ export class SimulatedRun {
       eventsMax = 1_000_000,
       pure = false,
     } = setting;
-    this.world = new SimWorld({
+    this.options = {
       seed,
       salt: 0,
       nodes,
@@ -180,7 +182,8 @@ export class SimulatedRun {
       branch: setting.branch,
       stalledAfterUs: setting.stalledAfterUs,
       ownRoles: setting.ownRoles,
-    });
+    };
+    this.world = new SimWorld(this.options);
   }
 
   #watcher(): Watcher {
@@ -227,7 +230,7 @@ export class SimulatedRun {
   }
 
   /** Runs to the end; every task must be answered at once. */
-  finish(slice = Number.MAX_SAFE_INTEGER): Progress {
+  finish(slice = Number.MAX_SAFE_INTEGER): AdvanceResult {
     for (;;) {
       const progress = this.world.advance(slice);
       if (progress.kind !== 'budget') return progress;

@@ -27,9 +27,9 @@ import type { Observation, Property } from '../../../src/kernel/properties.ts';
 import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { createRegistry } from '../../../src/scenario/registry.ts';
-import { RememberingSigner } from '../../../src/simulator/node/signing.ts';
+import { CachingSigner } from '../../../src/simulator/node/signing.ts';
 import type { Watcher } from '../../../src/simulator/watching/recorder.ts';
-import { SimWorld, type Progress } from '../../../src/simulator/world.ts';
+import { SimWorld, type AdvanceResult } from '../../../src/simulator/world.ts';
 import { systemsOf } from '../actors/systems-of.ts';
 import { identitiesOf, publicKeysOf } from '../values/signatures.ts';
 
@@ -74,7 +74,7 @@ export interface Simulation {
 }
 
 export interface Simulated {
-  readonly end: Progress;
+  readonly end: AdvanceResult;
   readonly virtualUs: number;
   readonly trace: string;
   readonly inputs: number;
@@ -206,7 +206,7 @@ export function simulate(simulation: Simulation): Simulated {
       tasks,
       runner: new InlineRunner(blobs),
       blobs,
-      signer: new RememberingSigner(identities, sha256Node),
+      signer: new CachingSigner(identities, sha256Node),
       pinned,
       watcher,
       virtualTimeMaxUs: simulation.virtualTimeMaxUs ?? 600_000_000,

@@ -14,7 +14,7 @@ import { toHex } from '../../../src/kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
-import { RememberingSigner } from '../../../src/simulator/node/signing.ts';
+import { CachingSigner } from '../../../src/simulator/node/signing.ts';
 
 /** The keys of a run of a seed. */
 export function identitiesOf(seed: number): SimulatedIdentities {
@@ -22,12 +22,12 @@ export function identitiesOf(seed: number): SimulatedIdentities {
 }
 
 /** The signer of a run of a seed, with an empty memory. */
-export const signerOf = (seed: number): RememberingSigner => new RememberingSigner(identitiesOf(seed), sha256Node);
+export const signerOf = (seed: number): CachingSigner => new CachingSigner(identitiesOf(seed), sha256Node);
 
 /** The seed behind every key of a test that has no run and so no seed of its own. */
 export const testSeed = 1;
 const testIdentities = identitiesOf(testSeed);
-const testSigner = new RememberingSigner(testIdentities, sha256Node);
+const testSigner = new CachingSigner(testIdentities, sha256Node);
 
 /** `config.publicKeys` of some nodes. */
 export function publicKeysOf(nodes: readonly NodeId[], identities = testIdentities): ValueMap {

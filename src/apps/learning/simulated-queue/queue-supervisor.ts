@@ -11,7 +11,7 @@ import { currentTrainingOf, type SignedList } from '../../../protocols/learning/
 import type { QueueOrder } from '../../../protocols/learning/queue/supervision.ts';
 import { hasEnded, type TrainingFile } from '../../../protocols/learning/training-operations.ts';
 import type { SupervisedWork } from '../../../simulator/supervisor/invited-network.ts';
-import type { Supervisor } from '../../../simulator/supervisor/supervisor.ts';
+import type { SimSupervisor } from '../../../simulator/supervisor/supervisor.ts';
 import { noOpenOrders, type OpenOrders } from '../trainings/order-executor.ts';
 import { isOwnerOperation } from './job-queue.ts';
 import { SimulatedPorts, type QueueNetwork } from './simulated-ports.ts';
@@ -27,11 +27,11 @@ const slowTasks: ReadonlySet<string> = new Set(
 
 /** The queue of trainings, as the simulator's supervisor sees it. */
 export class QueueSupervisor implements SupervisedWork {
-  readonly #supervisor: Supervisor;
+  readonly #supervisor: SimSupervisor;
   readonly #network: QueueNetwork;
   readonly #ports: ReadonlyMap<NodeId, SimulatedPorts>;
 
-  constructor(supervisor: Supervisor, trainings: Trainings) {
+  constructor(supervisor: SimSupervisor, trainings: Trainings) {
     const hasFile: QueueNetwork['hasFile'] = (id, kind, file) => this.#ports.get(id)?.has(kind, file) === true;
     this.#supervisor = supervisor;
     this.#network = { supervisor, trainings, submitted: {}, hasFile };

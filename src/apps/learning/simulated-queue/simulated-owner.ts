@@ -102,7 +102,7 @@ export class SimulatedOwner implements OwnerPort {
     const data = { node: this.#node, ...request, isApproved };
     this.#parts.recorder.observe(this.#node, 'queue-owner-answered', data, true);
     // Faults and calls may wait for this moment.
-    this.#parts.later().world.recorded('queue-owner-answered', data, this.#node);
+    this.#parts.later().world.observed('queue-owner-answered', data, this.#node);
   }
 
   readAnswer({ id }: TrainingEntry): boolean | undefined {

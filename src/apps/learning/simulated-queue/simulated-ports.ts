@@ -16,7 +16,7 @@ import type { OrderInput, LoadRefusal, Submission } from '../../../protocols/lea
 import type { TrainingFile } from '../../../protocols/learning/training-operations.ts';
 import { toAsciiName } from '../../../scenario/name.ts';
 import type { SimNode } from '../../../simulator/node/sim-node.ts';
-import type { Supervisor } from '../../../simulator/supervisor/supervisor.ts';
+import type { SimSupervisor } from '../../../simulator/supervisor/supervisor.ts';
 import { optionsOfLearner } from '../trainings/last-model.ts';
 import { OrderExecutor } from '../trainings/order-executor.ts';
 import type { FileKind, LoadedTraining, QueuePorts } from '../trainings/queue-ports.ts';
@@ -25,7 +25,7 @@ import type { Assignment, Submitted, Trainings } from './trainings.ts';
 
 /** What the nodes of a run share. */
 export interface QueueNetwork {
-  readonly supervisor: Supervisor;
+  readonly supervisor: SimSupervisor;
   readonly trainings: Trainings;
   /** The contents of the files of scenarios, by digest. */
   submitted: Readonly<Record<string, Submitted>>;
@@ -56,7 +56,7 @@ export class SimulatedPorts implements QueuePorts {
   readonly executor: OrderExecutor = new OrderExecutor(this);
   state: State = { ...withoutFiles, recordsOf: 1, backups: {}, ownResults: [], decliners: null };
   readonly #network: QueueNetwork;
-  readonly #supervisor: Supervisor;
+  readonly #supervisor: SimSupervisor;
 
   constructor(node: NodeId, network: QueueNetwork) {
     this.node = node;

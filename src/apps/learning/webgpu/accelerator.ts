@@ -5,7 +5,7 @@
  * task, and a later task asks for a device again.
  */
 import * as Schema from 'effect/Schema';
-import type { Job, TaskAnswer, TaskRunner } from '../../../host/task-runner.ts';
+import type { TaskJob, TaskAnswer, TaskRunner } from '../../../host/task-runner.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
@@ -81,7 +81,7 @@ export class WebGpuAccelerator implements Accelerator {
         const onDevice = deviceTaskOf(task, input);
         if (onDevice === undefined) return others.begin(task, input, caller);
         const compute = computation(onDevice, input, blobs);
-        let job: Pick<Job, 'answer'> | undefined;
+        let job: Pick<TaskJob, 'answer'> | undefined;
         const tried = this.#last.then(async () => {
           const [computed, placement] = await this.#try(compute);
           if (!this.#isClosed) placed(placement);
@@ -162,7 +162,7 @@ function computation(
   task: DeviceTask,
   input: Value,
   blobs: BlobStore,
-): (device: DeviceHolder) => Promise<Pick<Job, 'answer'>> {
+): (device: DeviceHolder) => Promise<Pick<TaskJob, 'answer'>> {
   const given = new Map<string, Uint8Array>();
   forEachBlobRef(input, (ref) => given.set(ref.blob, blobs.get(ref)));
   return async (device) => {

@@ -1,5 +1,5 @@
 /** Measures the JSON of an input as it arrives. Parsing a body of many tiny values would exhaust the heap. */
-import { refusalAt, tooDeep, tooManyItems, type InputRefusal } from '../../../host/operation-input.ts';
+import { inputRefusalAt, tooDeep, tooManyItems, type InputRefusal } from '../../../host/operation-input.ts';
 import { limits } from '../../../kernel/limits.ts';
 
 const quote = 0x22;
@@ -44,7 +44,7 @@ export class BodyScan {
     }
     this.bytes += chunk.length;
     if (this.bytes <= this.#bytesMax) return;
-    this.refusal ??= refusalAt(this.#path, `goes past the ${this.#bytesMax} bytes of a request`, 'tooLarge');
+    this.refusal ??= inputRefusalAt(this.#path, `goes past the ${this.#bytesMax} bytes of a request`, 'tooLarge');
   }
 
   get #path(): string[] {

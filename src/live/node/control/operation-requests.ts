@@ -8,7 +8,7 @@ import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import type { OperationDefinition, OperationDefinitions } from '../../../authoring/actors/define.ts';
 import { toJsonForm } from '../../../authoring/protocols/schemas/json-form.ts';
-import { judgeInput, refusalAt, type InputRefusal, type JudgedInput } from '../../../host/operation-input.ts';
+import { judgeInput, inputRefusalAt, type InputRefusal, type JudgedInput } from '../../../host/operation-input.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { encodedSize } from '../../../kernel/encoding/encoded-size.ts';
@@ -72,7 +72,7 @@ export function nodeRouter(served: ServedOperations | undefined, guarding: Guard
       unknown: () => refusal(404, `This node has no such operation. It has ${names || 'none'}.${advice}`),
       wrongMethod: () => refusal(405, 'An operation is a POST.'),
       tooLarge: () =>
-        declinedInput(refusalAt([], `is larger than ${httpLimitsOf(served).bodyBytes} bytes`, 'tooLarge')),
+        declinedInput(inputRefusalAt([], `is larger than ${httpLimitsOf(served).bodyBytes} bytes`, 'tooLarge')),
     },
     checkHead: checkContentType,
   });
@@ -155,18 +155,18 @@ async function resultReply(
 
 /** The fields of a body with their escapes undone, which have yet to be judged. */
 function fieldsIn(body: Buffer): JudgedInput {
-  if (!isUtf8(body)) return refusalAt([], 'is not UTF-8');
+  if (!isUtf8(body)) return inputRefusalAt([], 'is not UTF-8');
   let json: unknown;
   try {
     json = body.length === 0 ? {} : JSON.parse(new TextDecoder().decode(body));
   } catch (error) {
     const position = /position \d+/u.exec(String(error))?.[0];
-    return refusalAt([], `is not JSON${position === undefined ? '' : ` from ${position} on`}`);
+    return inputRefusalAt([], `is not JSON${position === undefined ? '' : ` from ${position} on`}`);
   }
-  if (!isRecord(json)) return refusalAt([], 'must be a JSON object');
+  if (!isRecord(json)) return inputRefusalAt([], 'must be a JSON object');
   const input = valueOfJson(json);
   if (isRecord(input)) return { input };
   const wrong = Object.entries(json).find(([field, part]) => !isRecord(valueOfJson({ [field]: part })));
   const rule = 'bytes are {"$bytes": "lower-case hexadecimal digits"}, and a key that begins with $ needs a second $';
-  return refusalAt(wrong === undefined ? [] : [wrong[0]], `has a wrong escape: ${rule}`);
+  return inputRefusalAt(wrong === undefined ? [] : [wrong[0]], `has a wrong escape: ${rule}`);
 }

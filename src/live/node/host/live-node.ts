@@ -10,13 +10,13 @@ import { usesVault, type Vault } from '../../../crypto/vault.ts';
 import { NodeClock } from '../../../faults/clocks.ts';
 import type { Environment } from '../../../faults/environment.ts';
 import { hearsOfLeaving, reachesLeavingNode, versionField } from '../../../host/actor.ts';
+import { locateThrown, describeThrown } from '../../../host/describe-thrown.ts';
 import type { Frame } from '../../../host/frames.ts';
 import { HostedNode, type NodeSpecification } from '../../../host/node.ts';
 import type { Operation, OperationOutcome } from '../../../host/operations.ts';
 import type { HostPorts, SignerPort } from '../../../host/ports.ts';
 import { rosterEventFor } from '../../../host/roster-event.ts';
 import type { TaskRunner } from '../../../host/task-runner.ts';
-import { placeOfThrown, wordsOfThrown } from '../../../host/thrown-words.ts';
 import { installTripwires, withRunClock } from '../../../host/tripwires.ts';
 import { InvariantViolation, assert } from '../../../kernel/assert.ts';
 import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
@@ -473,7 +473,7 @@ export class LiveNode {
     if (this.#ended) return;
     this.#ended = true;
     const words =
-      error instanceof InvariantViolation ? error.message : `${wordsOfThrown(error)}${placeOfThrown(error)}`;
+      error instanceof InvariantViolation ? error.message : `${describeThrown(error)}${locateThrown(error)}`;
     this.#mailbox.close();
     this.#timers.close();
     void this.#transport?.abort();

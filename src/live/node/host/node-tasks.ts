@@ -1,6 +1,6 @@
 /** The tasks of a live node: its runner computes them, and the node gets each result as an input. */
 import type { ComputeFault } from '../../../faults/faults.ts';
-import { taskAskedFor, type Caller, type TaskRunner } from '../../../host/task-runner.ts';
+import { taskAskedFor, type TaskCaller, type TaskRunner } from '../../../host/task-runner.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { ComputeCommand, InputEvent } from '../../../kernel/contract.ts';
@@ -31,7 +31,7 @@ export class NodeTasks {
   /** Enters the draws, so that tasks with the same key, such as a second attempt, fail independently. */
   #answers = 0;
   #clearing = new AbortController();
-  #caller: Caller | undefined;
+  #caller: TaskCaller | undefined;
 
   constructor(parts: TasksParts) {
     this.#parts = parts;

@@ -7,7 +7,7 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 import { carryReceive, carrySend, type CarrierFigures } from '../../../authoring/actors/carrier.ts';
 import { Carriage, type CarriageEvent } from '../../../host/carriage/carriage.ts';
 import type { Parcel } from '../../../host/carriage/parcels.ts';
-import { afterDeclineUs, contentsOf, hearsOfLinks, privateFieldsOf } from '../../../host/carriage/passengers.ts';
+import { afterDeclineUs, piecesInOutcome, hearsOfLinks, privateFieldsOf } from '../../../host/carriage/passengers.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -149,7 +149,7 @@ export class Dock implements Conveyor {
         await this.#change();
         continue;
       }
-      for (const content of contentsOf(await this.#operate(carrier, carryReceive, {}))) {
+      for (const content of piecesInOutcome(await this.#operate(carrier, carryReceive, {}))) {
         this.#carriage.receive(content, nowUs());
         this.#changed();
       }

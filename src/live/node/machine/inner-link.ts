@@ -2,7 +2,7 @@
  * A node's end of its local or carried links to one peer. It greets the peer, and hands to the node what arrives, one
  * at a time and in order: `linkUp`, frames, `linkDown`. A guest's link carries only questions.
  */
-import { sizeOf, type Parcel } from '../../../host/carriage/parcels.ts';
+import { sizeOfParcel, type Parcel } from '../../../host/carriage/parcels.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef, BlobStore } from '../../../kernel/storage/blobs.ts';
@@ -232,7 +232,7 @@ export class InnerLink {
   #count(parcel: Parcel, sign: 1 | -1): void {
     const wasFull = this.isFull;
     this.#waiting += sign;
-    this.#waitingBytes += sign * sizeOf(parcel);
+    this.#waitingBytes += sign * sizeOfParcel(parcel);
     if (wasFull && !this.isFull) this.#conveyor.roomMade();
   }
 

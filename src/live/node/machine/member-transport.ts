@@ -8,7 +8,7 @@ import { radioUseOf } from '../../../authoring/actors/define.ts';
 import { parcelOf } from '../../../host/carriage/parcels.ts';
 import { hearsOfLinks } from '../../../host/carriage/passengers.ts';
 import type { Frame } from '../../../host/frames.ts';
-import { Guard } from '../../../host/guard.ts';
+import { AbuseGuard } from '../../../host/guard.ts';
 import type { SignerPort } from '../../../host/ports.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
@@ -88,7 +88,7 @@ class MemberTransport implements Transport, Member {
   readonly #direct: Transport | undefined;
   readonly #events: HushedEvents;
   readonly #limits: TransportLimits;
-  readonly #guard: Guard;
+  readonly #guard: AbuseGuard;
   #keyOf: InnerLinkParts['keyOf'];
   readonly #stopFollowing: (() => void) | undefined;
   readonly #parts: InnerLinkParts;
@@ -111,7 +111,7 @@ class MemberTransport implements Transport, Member {
     this.#stopFollowing = options.changing?.onChange(() => this.#followRoster());
     const signer = ed25519Node.signerOf(options.secret);
     this.signer = { sign: (_, bytes) => signer.sign(bytes), verify: (...claim) => this.#admitPiece(...claim) };
-    this.#guard = new Guard(this.#limits, peersMaxOf(options), () => performance.now());
+    this.#guard = new AbuseGuard(this.#limits, peersMaxOf(options), () => performance.now());
     this.#parts = {
       ...options,
       events: this.#events,

@@ -1,7 +1,7 @@
 /** The link to a stranger. Its work counts against all strangers. */
 import type { Connection, PeerId, Stream } from '@libp2p/interface';
 import type { Frame } from '../../../host/frames.ts';
-import { Guard } from '../../../host/guard.ts';
+import { AbuseGuard } from '../../../host/guard.ts';
 import type { AddressRange } from '../../../kernel/network/address-ranges.ts';
 import { Buffers, outsiderBufferLimits } from '../transport/buffers.ts';
 import { Link, type LinkParts } from '../transport/link.ts';
@@ -52,7 +52,7 @@ function eventsOf(
 export class StrangerLink extends Link {
   readonly peer: KnownPeer;
   /** A guard for this stranger alone, so that strangers fill no table of the roster's. */
-  readonly guard: Guard;
+  readonly guard: AbuseGuard;
   readonly buffers: Buffers;
   /** The ranges of addresses in which this node or a holder has met it. */
   readonly metIn = new Set<AddressRange>();
@@ -68,7 +68,7 @@ export class StrangerLink extends Link {
   constructor(id: string, peerId: PeerId, parts: LinkParts, budgets: Budgets) {
     const peer = { id, peerId, publicKey: peerId.publicKey!.raw, addresses: [], rank: 0 };
     const limits = { ...parts.limits, sendQueueFramesMax: parts.limits.strangerQueueFramesMax };
-    const guard = new Guard(limits, 1, parts.now);
+    const guard = new AbuseGuard(limits, 1, parts.now);
     const life = new AbortController();
     super(peer, {
       ...parts,

@@ -6,7 +6,7 @@
  */
 import type { ConnectionGater, MultiaddrConnection, PeerId } from '@libp2p/interface';
 import type { Multiaddr } from '@multiformats/multiaddr';
-import type { Guard } from '../../../host/guard.ts';
+import type { AbuseGuard } from '../../../host/guard.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Roster } from './roster.ts';
 import type { Stillness } from './stillness.ts';
@@ -15,7 +15,7 @@ import type { MayTalk, TransportEvents } from './transport.ts';
 export interface GaterParts {
   readonly roster: Roster;
   readonly events: TransportEvents;
-  readonly guard: Guard;
+  readonly guard: AbuseGuard;
   readonly mayTalk: MayTalk;
   readonly stillness: Stillness;
   /** Decides about a key outside the roster. */
@@ -89,12 +89,12 @@ export function connectionGaterOf(parts: GaterParts): Gater {
 
 /** Connections whose peers have not yet proved a key, by their tickets at the guard. */
 class Handshakes {
-  readonly #guard: Guard;
+  readonly #guard: AbuseGuard;
   readonly #events: TransportEvents;
   readonly #tickets = new WeakMap<MultiaddrConnection, number>();
   readonly #open = new Map<number, MultiaddrConnection>();
 
-  constructor(guard: Guard, events: TransportEvents) {
+  constructor(guard: AbuseGuard, events: TransportEvents) {
     this.#guard = guard;
     this.#events = events;
   }

@@ -8,7 +8,7 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Stream } from '@libp2p/interface';
 import type { Frame } from '../../../host/frames.ts';
-import type { Guard } from '../../../host/guard.ts';
+import type { AbuseGuard } from '../../../host/guard.ts';
 import { bulkBytesOf } from '../../../host/large-messages.ts';
 import type { PeerAllowance } from '../../../host/peer-allowance.ts';
 import { limits as hardLimits } from '../../../kernel/limits.ts';
@@ -29,7 +29,7 @@ export interface LinkParts extends DialParts {
   readonly events: TransportEvents;
   readonly protocols: ReadonlyMap<string, SpokenProtocol>;
   readonly now: Clock;
-  readonly guard: Guard;
+  readonly guard: AbuseGuard;
   /** Receives log lines for people. */
   readonly log: (line: string) => void;
   readonly stillness: Stillness;

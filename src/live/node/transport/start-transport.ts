@@ -3,7 +3,7 @@ import { generateKeyPairFromSeed } from '@libp2p/crypto/keys';
 import type { Connection, Libp2p, PeerId } from '@libp2p/interface';
 import type { Multiaddr } from '@multiformats/multiaddr';
 import type { Frame } from '../../../host/frames.ts';
-import { Guard } from '../../../host/guard.ts';
+import { AbuseGuard } from '../../../host/guard.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { inIdOrder, isStrangerId, type NodeId } from '../../../kernel/ids.ts';
 import type { Clock } from '../../../kernel/network/token-bucket.ts';
@@ -292,11 +292,11 @@ class Libp2pTransport implements Transport {
   }
 }
 
-function guardOf(options: TransportOptions, limits: TransportLimits, now: Clock): Guard {
+function guardOf(options: TransportOptions, limits: TransportLimits, now: Clock): AbuseGuard {
   const peersMax = peersMaxOf(options);
   // Through a relay, a node may open a circuit to every peer at once, and each circuit is a stream.
   const burst = limits.streamsOfPeer.burst + (options.relaying === undefined ? 0 : 2 * peersMax);
-  return new Guard({ ...limits, streamsOfPeer: { ...limits.streamsOfPeer, burst } }, peersMax, now);
+  return new AbuseGuard({ ...limits, streamsOfPeer: { ...limits.streamsOfPeer, burst } }, peersMax, now);
 }
 
 export type StartedTransport = Required<Omit<Transport, 'begin' | 'windDown'>> & {

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import crypto from 'node:crypto';
 import { encodeBase64, hashSync } from 'bcryptjs';
-import { outsideOfStep } from '../../../host/tripwires.ts';
+import { runOutsideStep } from '../../../host/tripwires.ts';
 import { programLimits } from '../../limits.ts';
 import type { Runtime } from '../../runtime/runtime.ts';
 
@@ -16,7 +16,7 @@ function hashOnce(inputs: unknown, compute: () => string): string {
   const key = crypto.hash('sha256', JSON.stringify(inputs));
   if (hashes.size >= programLimits.cachedHashesMax) hashes.clear();
   // bcryptjs reads the real clock, only to divide its work.
-  if (!hashes.has(key)) hashes.set(key, outsideOfStep(compute));
+  if (!hashes.has(key)) hashes.set(key, runOutsideStep(compute));
   return hashes.get(key)!;
 }
 

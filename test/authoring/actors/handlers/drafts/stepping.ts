@@ -1,6 +1,6 @@
 /** A role whose one handler is given step by step. */
 import { protocol, role, Schema, type RoleNode } from 'orrery';
-import { actorOf, valuesOf } from '../../../../../src/host/actor.ts';
+import { actorOf, memoryOfActor } from '../../../../../src/host/actor.ts';
 import { decode, encode, type Value } from '../../../../../src/kernel/codec.ts';
 import type { InputEvent } from '../../../../../src/kernel/contract.ts';
 import { fromPlain } from '../../../../../src/kernel/values/rich-values.ts';
@@ -36,7 +36,7 @@ export function stepping<State extends object>(state: State, name = 'holder') {
     return step.commands.flatMap((command) => (command.type === 'send' ? [fromPlain(command.message['value'])] : []));
   };
   take({ type: 'restored', records: {}, damaged: [] });
-  const stored = (): Value => (valuesOf(snapshot)[0] as { state: Value }).state;
+  const stored = (): Value => (memoryOfActor(snapshot)[0] as { state: Value }).state;
   return {
     /** Returns the values that the step has sent. */
     step(next: typeof handler, value: Value = null): unknown[] {

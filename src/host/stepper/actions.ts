@@ -1,9 +1,9 @@
 /**
- * Actions of a chart as functions that change a step's progress.
+ * Compiles the actions of a chart into functions that change a `StepProgress`.
  *
- * `act` is all that most charts use, and is called directly. xstate's own actions are resolved by xstate's own
- * code, with the arguments that its interpreter gives them. An action that no host carries out is left
- * to the reference stepper, which says so when the chart comes to it.
+ * Most charts use only `act`, which is called directly. xstate's own actions are resolved by xstate's code, with the
+ * arguments that its interpreter would give them. A chart with any other action is left to the reference stepper, which
+ * reports the action when the chart reaches it.
  */
 import type { AnyStateMachine } from 'xstate';
 import { actType, checkEffects, type ActFunction } from '../../authoring/actors/define.ts';
@@ -11,14 +11,14 @@ import { interned } from '../../kernel/collections/name-table.ts';
 import { fromMs } from '../../kernel/time.ts';
 import { checkedAnswer, valueWords, warnOnce } from '../../kernel/user-code/user-calls.ts';
 import { Merger } from '../../kernel/values/merging.ts';
+import type { RaisedEvent } from './microstep-recorder.ts';
 import { NotCompiled } from './not-compiled.ts';
 import type { ResolvedAction, StepOutput } from './output.ts';
-import { changeContext, raisedIn, snapshotOf, type Progress } from './progress.ts';
+import { changeContext, raisedIn, snapshotOf, type StepProgress } from './progress.ts';
 import type { ActorScope } from './reference.ts';
-import type { RaisedEvent } from './rehearsal.ts';
 import type { Snapshot } from './stepper.ts';
 
-export type Operation = (progress: Progress) => void;
+export type CompiledAction = (progress: StepProgress) => void;
 
 /** An action of xstate's own, in the form that 5.33.3 gives them. */
 interface BuiltInAction {
@@ -35,25 +35,25 @@ interface BuiltInAction {
 }
 
 /** Actions that do not change the snapshot do not need a current one. */
-const speaking = new Set(['xstate.emit', 'xstate.raise', 'xstate.cancel']);
+const snapshotFreeActions = new Set(['xstate.emit', 'xstate.raise', 'xstate.cancel']);
 
-export interface Surroundings {
+export interface StepperDependencies {
   readonly machine: AnyStateMachine;
   readonly output: StepOutput;
   readonly scope: ActorScope;
 }
 
-export function compileAction(action: unknown, { machine, output, scope }: Surroundings): Operation {
-  const resolved = resolvedAction(action, machine);
+export function compileAction(action: unknown, { machine, output, scope }: StepperDependencies): CompiledAction {
+  const resolved = resolveAction(action, machine);
   const { type } = resolved;
-  if (type === actType) return acting(resolved as unknown as ActFunction, output);
-  const timing = timerAction(resolved as unknown as TimerAction, machine, output);
+  if (type === actType) return compileAct(resolved as unknown as ActFunction, output);
+  const timing = compileTimerAction(resolved as unknown as TimerAction, machine, output);
   if (timing !== undefined) return timing;
-  if (type !== 'xstate.assign' && !speaking.has(type)) throw new NotCompiled(`it uses the action "${type}"`);
+  if (type !== 'xstate.assign' && !snapshotFreeActions.has(type)) throw new NotCompiled(`it uses the action "${type}"`);
   const { self, system } = scope;
   return (progress) => {
     const { context, event } = progress.given;
-    const before = speaking.has(type) ? progress.configuration.states : snapshotOf(progress);
+    const before = snapshotFreeActions.has(type) ? progress.configuration.states : snapshotOf(progress);
     const given = { context, event, self, system };
     const [after, params] = resolved.resolve(scope, before, given, undefined, resolved, {
       internalQueue: raisedIn(progress),
@@ -63,7 +63,7 @@ export function compileAction(action: unknown, { machine, output, scope }: Surro
   };
 }
 
-function resolvedAction(action: unknown, machine: AnyStateMachine): BuiltInAction {
+function resolveAction(action: unknown, machine: AnyStateMachine): BuiltInAction {
   if (typeof action === 'object' && 'params' in action!) throw new NotCompiled('it gives parameters to an action');
   const name = typeof action === 'string' ? action : (action as { readonly type?: string }).type;
   const resolved =
@@ -85,12 +85,12 @@ interface TimerAction {
 
 type Delay = number | ((given: { context: object; event: object }, parameters: undefined) => unknown);
 
-/** Those that a chart's `after` brings with it, without a resolution at each step; undefined for all other actions. */
-function timerAction(
+/** Compiles an action that arms or cancels the timer of an `after`; undefined for any other action. */
+function compileTimerAction(
   { type, sendId, id, event, delay }: TimerAction,
   machine: AnyStateMachine,
   output: StepOutput,
-): Operation | undefined {
+): CompiledAction | undefined {
   if (type === 'xstate.cancel' && typeof sendId === 'string') {
     const command = { type: 'cancel', id: interned(sendId) } as const;
     return () => output.give(command);
@@ -113,13 +113,14 @@ function timerAction(
       warnOnce(
         `${what} returned ${valueWords(checkedAnswer(what, delayMs))}, so it fires at once: return milliseconds`,
       );
-      return void raisedIn(progress).push(event as RaisedEvent);
+      raisedIn(progress).push(event as RaisedEvent);
+      return;
     }
     output.give({ type: 'arm', id: timer, delayUs: fromMs(delayMs), event: eventType });
   };
 }
 
-function acting({ decide }: ActFunction, output: StepOutput): Operation {
+function compileAct({ decide }: ActFunction, output: StepOutput): CompiledAction {
   const merger = new Merger();
   return (progress) => {
     const { given } = progress;

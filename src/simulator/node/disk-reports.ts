@@ -1,4 +1,6 @@
-/** What the judge and a program learn of a simulated disk: its acknowledgements, its crashes and its state. */
+/**
+ * Reports what a simulated disk does: to the judge its acknowledgements and the hits of faults, to a program its state.
+ */
 import { InvariantViolation } from '../../kernel/assert.ts';
 import type { DiskState } from '../../kernel/storage/saves.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -8,10 +10,11 @@ import type { Intake } from './intake.ts';
 import type { SimNode } from './sim-node.ts';
 import { FileDisk, type Crash } from './storage.ts';
 
-const lieOf = (node: SimNode): string => node.diskFaultsThat((disk) => disk.lyingSync === true)[0] ?? '';
+const lyingSyncFaultOf = (node: SimNode): string => node.diskFaultsThat((disk) => disk.lyingSync === true)[0] ?? '';
 
-export function acknowledgeSave(recorder: Recorder, node: SimNode, { revision }: SavedEvent): void {
-  const { writes } = node.disk.acknowledge(revision, lieOf(node));
+/** Marks a save as acknowledged, and tells the judge, which checks that the records survive a restart. */
+export function acknowledgeDiskWrite(recorder: Recorder, node: SimNode, { revision }: SavedEvent): void {
+  const { writes } = node.disk.acknowledge(revision, lyingSyncFaultOf(node));
   if (!recorder.watches('world-save-acknowledged')) return;
   for (const { key, value } of writes) {
     const data = { key, revision, ...(value === null ? { removed: true } : {}) };
@@ -43,7 +46,7 @@ export function recordHitsOfThrown(recorder: Recorder, nodes: readonly SimNode[]
 /** Of several faults that wait for a file call, the first to have begun is served first. */
 function stateOf(node: SimNode, disk: FileDisk): DiskState {
   const killPoint = [...node.diskFaults.values()].find((fault) => 'killPoint' in fault)?.killPoint;
-  return { ...disk.state(node.diskFault, lieOf(node)), ...(killPoint !== undefined && { killPoint }) };
+  return { ...disk.state(node.diskFault, lyingSyncFaultOf(node)), ...(killPoint !== undefined && { killPoint }) };
 }
 
 /** The fields that a program's `restored` has beside the usual ones. */

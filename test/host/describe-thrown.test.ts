@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { placeOfThrown, wordsOfThrown } from '../../src/host/thrown-words.ts';
+import { locateThrown, describeThrown } from '../../src/host/describe-thrown.ts';
 
 /** An error with a stack of these lines. */
 function withStack(...lines: readonly string[]): Error {
@@ -13,7 +13,7 @@ describe('words of what was thrown', () => {
     [undefined, 'thrown: undefined'],
     [Symbol('odd'), 'thrown: Symbol(odd)'],
   ])('are one line: %s', (thrown, words) => {
-    expect(wordsOfThrown(thrown)).toBe(words);
+    expect(describeThrown(thrown)).toBe(words);
   });
 });
 
@@ -29,18 +29,18 @@ describe('the place of what was thrown', () => {
   );
 
   it('is the first frame in a file', () => {
-    expect(placeOfThrown(stack)).toBe(' at assert.ts:3:9');
-    expect(placeOfThrown(withStack('    at C:\\roles\\echo.ts:4:2'))).toBe(' at echo.ts:4:2');
+    expect(locateThrown(stack)).toBe(' at assert.ts:3:9');
+    expect(locateThrown(withStack('    at C:\\roles\\echo.ts:4:2'))).toBe(' at echo.ts:4:2');
   });
 
   it('is the first frame that is admitted, and none of the caller', () => {
     const outside = { admits: (file: string) => !file.includes('/orrery/'), until: '/src/host/step.ts' };
-    expect(placeOfThrown(stack, outside)).toBe(' at echo.ts:12:5');
-    expect(placeOfThrown(stack, { ...outside, admits: (file) => file.endsWith('main.ts') })).toBe('');
+    expect(locateThrown(stack, outside)).toBe(' at echo.ts:12:5');
+    expect(locateThrown(stack, { ...outside, admits: (file) => file.endsWith('main.ts') })).toBe('');
   });
 
   it.each([withStack('    at <anonymous>', '    at node:vm:1:1'), Object.assign(new Error('x'), { stack: 5 }), 'text'])(
     'is nothing where no frame names a file',
-    (thrown) => expect(placeOfThrown(thrown)).toBe(''),
+    (thrown) => expect(locateThrown(thrown)).toBe(''),
   );
 });

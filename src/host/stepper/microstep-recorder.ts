@@ -1,25 +1,24 @@
 /**
- * What one microstep of a chart does, asked of xstate itself.
+ * Records what xstate does in one microstep of a chart, so that the compiled stepper can repeat it.
  *
- * Which states a transition leaves and enters, in which order actions come, and which states are done with
- * it, follows from the active states alone, never from context or event. So nothing here knows the rules
- * of statecharts: a copy of the chart, whose actions only take notes and whose transitions are chosen by us, takes
- * the microstep once in xstate's interpreter, and the notes are the script for every further time.
+ * The active states alone decide which states a transition leaves and enters, and in which order its actions run.
+ * Context and event play no part. So this file needs none of the rules of statecharts. It makes a copy of the chart
+ * whose actions only take notes, and lets xstate's interpreter take the chosen transitions once in that copy.
  */
 import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate';
 import { scopeOf, type ActorScope } from './reference.ts';
 import type { Snapshot } from './stepper.ts';
 
 /** An action of the chart, as its author wrote it, or an event that xstate raises when a state is done. */
-export type Cue = { readonly action: unknown } | { readonly raised: RaisedEvent };
+export type RecordedEffect = { readonly action: unknown } | { readonly raised: RaisedEvent };
 
 export interface RaisedEvent {
   readonly type: string;
 }
 
 /** What was noted of one microstep. */
-export interface Script {
-  readonly cues: readonly Cue[];
+export interface RecordedMicrostep {
+  readonly cues: readonly RecordedEffect[];
   /** The transitions that took place: those that were asked for, without the ones that others override. */
   readonly taken: readonly AnyTransitionDefinition[];
   /** The states after it, in a snapshot without a context; undefined where it leaves them as they are. */
@@ -31,7 +30,7 @@ interface Extra {
   readonly internalQueue: readonly RaisedEvent[];
 }
 
-export class Rehearsal {
+export class MicrostepRecorder {
   readonly #machine: AnyStateMachine;
   readonly #copy: AnyStateMachine;
   readonly #scope: ActorScope = scopeOf({ carry: () => {}, took: () => {} });
@@ -39,7 +38,7 @@ export class Rehearsal {
   readonly #counterparts = new Map<AnyStateNode, AnyStateNode>();
   readonly #copies = new Map<AnyTransitionDefinition, AnyTransitionDefinition>();
   #chosen: readonly AnyTransitionDefinition[] | undefined;
-  #cues: Cue[] = [];
+  #cues: RecordedEffect[] = [];
   #taken: AnyTransitionDefinition[] = [];
   #candidates: AnyTransitionDefinition[] = [];
   #raisedNoted = 0;
@@ -57,23 +56,23 @@ export class Rehearsal {
   }
 
   /** The first microstep: from nothing into the initial states. */
-  start(): Script & { readonly after: Snapshot } {
-    this.#forget();
+  start(): RecordedMicrostep & { readonly after: Snapshot } {
+    this.#reset();
     const snapshot = this.#copy.getInitialSnapshot(this.#scope as never) as Snapshot;
     if (snapshot.status === 'error') throw (snapshot as { error?: unknown }).error;
-    return { cues: this.#cues, taken: [], after: this.#translated(snapshot, this.#machine) };
+    return { cues: this.#cues, taken: [], after: this.#translate(snapshot, this.#machine) };
   }
 
   /** The microstep that takes these transitions from the states of a snapshot. */
-  take(snapshot: Snapshot, transitions: readonly AnyTransitionDefinition[]): Script {
-    this.#forget();
+  take(snapshot: Snapshot, transitions: readonly AnyTransitionDefinition[]): RecordedMicrostep {
+    this.#reset();
     this.#chosen = transitions.map((transition) => this.#copies.get(transition)!);
-    const before = this.#translated(snapshot, this.#copy);
+    const before = this.#translate(snapshot, this.#copy);
     const after = this.#copy.transition(before, { type: 'rehearsed' }, this.#scope) as Snapshot;
     return {
       cues: this.#cues,
       taken: this.#taken,
-      after: after === before ? undefined : this.#translated(after, this.#machine),
+      after: after === before ? undefined : this.#translate(after, this.#machine),
     };
   }
 
@@ -87,7 +86,7 @@ export class Rehearsal {
     return this.#candidates;
   }
 
-  #forget(): void {
+  #reset(): void {
     this.#chosen = undefined;
     this.#cues = [];
     this.#taken = [];
@@ -107,35 +106,41 @@ export class Rehearsal {
    * chosen.
    */
   #annotate(node: AnyStateNode, copy: AnyStateNode): void {
-    copy.entry = node.entry.map(this.#noting);
-    copy.exit = node.exit.map(this.#noting);
+    copy.entry = node.entry.map(this.#makeActionNote);
+    copy.exit = node.exit.map(this.#makeActionNote);
     if (node.type === 'compound') {
-      (copy.initial as { actions: unknown }).actions = node.initial.actions.map(this.#noting);
+      (copy.initial as { actions: unknown }).actions = node.initial.actions.map(this.#makeActionNote);
     }
     copy.transitions = new Map(
-      [...node.transitions].map(([type, transitions]) => [type, transitions.map(this.#copied)]),
+      [...node.transitions].map(([type, transitions]) => [type, transitions.map(this.#copyTransition)]),
     );
-    for (const transition of node.always ?? []) this.#copied(transition);
+    for (const transition of node.always ?? []) this.#copyTransition(transition);
     delete copy.always;
   }
 
-  readonly #copied = (transition: AnyTransitionDefinition): AnyTransitionDefinition => {
+  readonly #copyTransition = (transition: AnyTransitionDefinition): AnyTransitionDefinition => {
     const source = this.#counterparts.get(transition.source)!;
     const target = transition.target?.map((node) => this.#counterparts.get(node as AnyStateNode)!);
-    const note = this.#note(() => this.#taken.push(transition));
+    const note = this.#makeNote(() => this.#taken.push(transition));
     const guard = (): boolean => {
       this.#candidates.push(transition);
       return false;
     };
-    const copy = { ...transition, source, target, guard, actions: [note, ...transition.actions.map(this.#noting)] };
+    const copy = {
+      ...transition,
+      source,
+      target,
+      guard,
+      actions: [note, ...transition.actions.map(this.#makeActionNote)],
+    };
     this.#copies.set(transition, copy as AnyTransitionDefinition);
     return copy as AnyTransitionDefinition;
   };
 
-  readonly #noting = (action: unknown): never => this.#note(() => this.#cues.push({ action }));
+  readonly #makeActionNote = (action: unknown): never => this.#makeNote(() => this.#cues.push({ action }));
 
   /** An action in the form of xstate's built-in ones that changes nothing and calls `take` when its turn comes. */
-  #note(take: () => void): never {
+  #makeNote(take: () => void): never {
     const resolve = (
       _scope: unknown,
       snapshot: Snapshot,
@@ -169,7 +174,7 @@ export class Rehearsal {
   }
 
   /** A snapshot of one chart as one of the other. */
-  #translated(snapshot: Snapshot, machine: AnyStateMachine): Snapshot {
+  #translate(snapshot: Snapshot, machine: AnyStateMachine): Snapshot {
     return { ...snapshot, machine, _nodes: snapshot._nodes.map((node) => this.#counterparts.get(node)!) } as Snapshot;
   }
 }

@@ -19,11 +19,12 @@ import type { InputEvent } from '../../kernel/contract.ts';
 import { hashOfText, ShortHash } from '../../kernel/hashing/short-hash.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
+import type { WorldExtension } from '../extension.ts';
 import type { SimEvent, Timeline } from '../timeline.ts';
 import type { SimWorldOptions } from '../world-options.ts';
 
 /** Checks per configured period; an event queued between two checks counts as queued at the later one. */
-const looksPerLimit = 16;
+const checksPerLimit = 16;
 /** Maximum number of remembered observations; past it the set is cleared. */
 const observationsMax = 4_096;
 const kindsPerNodeMax = 1_024;
@@ -69,8 +70,8 @@ class SeenHashes {
   }
 }
 
-/** Each of the first so many types of input has a bit for each node, which spares a look into the node's own set. */
-const markedTypesMax = 64;
+/** The first types of input get one bit for each node, which spares most inputs a look-up in the node's set. */
+const typesWithBitsMax = 64;
 
 const kindHash = new ShortHash();
 
@@ -86,7 +87,8 @@ function kindOfAnswer(type: string, key: string): number {
 
 export type OwnStates = () => Iterable<readonly [node: NodeId, state: ValueMap]>;
 
-export class Standstill {
+export class StallDetector implements WorldExtension {
+  readonly name = 'standstill';
   readonly #ownStates: OwnStates;
   readonly #timeline: Timeline;
   readonly #limitUs: Micros;
@@ -98,10 +100,12 @@ export class Standstill {
   /** Two words of bits for each node. */
   #seenTypes: number[] = [];
   /** The time of the last progress; in the future if an awaited event is due then. */
-  #newsAt: Micros = 0;
-  #lookAt: Micros = 0;
-  /** When the queue had taken how many events, oldest first, back to the stated time. */
-  #marks: { readonly at: Micros; readonly sequence: number }[] = [];
+  #progressAt: Micros = 0;
+  #nextCheckAt: Micros = 0;
+  /**
+   * How many events had been queued at each recent check, oldest first. This tells roughly when an event was queued.
+   */
+  #queueSamples: { readonly at: Micros; readonly sequence: number }[] = [];
 
   /** `ownStates` gives the present states of nodes of the scenario's own roles. */
   constructor(timeline: Timeline, limitUs: Micros, endUs: Micros, ownStates: OwnStates = () => []) {
@@ -112,37 +116,37 @@ export class Standstill {
   }
 
   /** Only a run that waits for nodes to finish can stall; a recording has its own end. */
-  static of(options: SimWorldOptions, timeline: Timeline, ownStates: OwnStates): Standstill | undefined {
+  static of(options: SimWorldOptions, timeline: Timeline, ownStates: OwnStates): StallDetector | undefined {
     const { stalledAfterUs = null, recording, virtualTimeMaxUs, nodes, calls } = options;
     const awaitsNodes = nodes.some((node) => isAwaitedNode(node, calls !== undefined));
     if (stalledAfterUs === null || recording !== undefined || !awaitsNodes) return undefined;
-    return new Standstill(timeline, stalledAfterUs, virtualTimeMaxUs, ownStates);
+    return new StallDetector(timeline, stalledAfterUs, virtualTimeMaxUs, ownStates);
   }
 
-  /** When something new happened last. */
-  get newsAt(): Micros {
-    return Math.min(this.#newsAt, this.#timeline.now);
+  /** When the run last made progress. */
+  get lastProgressAt(): Micros {
+    return Math.min(this.#progressAt, this.#timeline.now);
   }
 
   /** A node is given an input. */
-  input(node: number, event: InputEvent): void {
+  noteInput(node: number, event: InputEvent): void {
     const { type, key } = event;
-    if (typeof key === 'string' && !('from' in event)) this.#note(node, kindOfAnswer(type, key));
-    else this.inputOfType(node, type);
+    if (typeof key === 'string' && !('from' in event)) this.#noteKind(node, kindOfAnswer(type, key));
+    else this.noteInputOfType(node, type);
   }
 
   /** The same for an input that answers no save or task. */
-  inputOfType(node: number, type: string): void {
+  noteInputOfType(node: number, type: string): void {
     const numbers = this.#typeNumbers;
-    const number = numbers.get(type) ?? (numbers.size < markedTypesMax ? numbers.add(type, numbers.size) : undefined);
-    if (number === undefined) return this.#note(node, type);
+    const number = numbers.get(type) ?? (numbers.size < typesWithBitsMax ? numbers.add(type, numbers.size) : undefined);
+    if (number === undefined) return this.#noteKind(node, type);
     const word = 2 * node + (number >> 5);
     if (word < this.#seenTypes.length && (this.#seenTypes[word]! & (1 << number)) !== 0) return;
-    this.#note(node, type);
+    this.#noteKind(node, type);
     this.#seenTypes[word]! |= 1 << number;
   }
 
-  #note(node: number, kind: string | number): void {
+  #noteKind(node: number, kind: string | number): void {
     while (this.#inputs.length <= node) this.#inputs.push(new Set());
     while (this.#seenTypes.length <= 2 * node) this.#seenTypes.push(0, 0);
     const seen = this.#inputs[node]!;
@@ -152,42 +156,45 @@ export class Standstill {
       this.#seenTypes.fill(0, 2 * node, 2 * node + 2);
     }
     seen.add(kind);
-    this.#hasNews();
+    this.#noteProgress();
   }
 
   /** A node has observed something; `hash` is that of node, kind and data. */
-  observed(hash: number): void {
-    if (this.#observations.add(hash)) this.#hasNews();
+  noteObservation(hash: number): void {
+    if (this.#observations.add(hash)) this.#noteProgress();
   }
 
-  #hasNews(): void {
-    this.#newsAt = Math.max(this.#newsAt, this.#timeline.now);
+  #noteProgress(): void {
+    this.#progressAt = Math.max(this.#progressAt, this.#timeline.now);
   }
 
-  /** Whether the run stands still when its next event is due, at `at`. */
-  isReached(at: Micros): boolean {
-    return at >= this.#lookAt && this.#look(at);
+  /** Whether the run has stalled by the time of its next event, `at`. */
+  isStalledAt(at: Micros): boolean {
+    return at >= this.#nextCheckAt && this.#check(at);
   }
 
-  #look(at: Micros): boolean {
-    for (const [node, state] of this.#ownStates()) this.observed(hashOfText(`${node} ${JSON.stringify(state)}`));
+  #check(at: Micros): boolean {
+    for (const [node, state] of this.#ownStates()) this.noteObservation(hashOfText(`${node} ${JSON.stringify(state)}`));
     const { now, sequence } = this.#timeline;
-    this.#marks = [...this.#marks.filter((mark) => now - mark.at <= this.#limitUs), { at: now, sequence }];
-    if (at - this.#newsAt >= this.#limitUs) {
-      const awaited = this.#awaitedAt();
+    this.#queueSamples = [
+      ...this.#queueSamples.filter((sample) => now - sample.at <= this.#limitUs),
+      { at: now, sequence },
+    ];
+    if (at - this.#progressAt >= this.#limitUs) {
+      const awaited = this.#nextAwaitedAt();
       if (awaited === undefined) return true;
-      this.#newsAt = awaited;
+      this.#progressAt = awaited;
     }
-    this.#lookAt = at + Math.ceil(this.#limitUs / looksPerLimit);
+    this.#nextCheckAt = at + Math.ceil(this.#limitUs / checksPerLimit);
     return false;
   }
 
   /** When the next event comes that a run may be waiting for; undefined where there is none. */
-  #awaitedAt(): Micros | undefined {
-    const longUs = this.#limitUs * (1 - 1 / looksPerLimit);
+  #nextAwaitedAt(): Micros | undefined {
+    const longUs = this.#limitUs * (1 - 1 / checksPerLimit);
     const isAwaited = ({ at, sequence, value }: ReturnType<Timeline['entries']>[number]): boolean => {
       if (changesOfTheWorld.has(value.kind) || 'isThrottled' in value) return true;
-      const queued = this.#marks.find((mark) => mark.sequence >= sequence)!;
+      const queued = this.#queueSamples.find((sample) => sample.sequence >= sequence)!;
       return at - queued.at >= longUs;
     };
     // In the order of time, so that what lies behind the end of the run ends the search.
@@ -198,14 +205,18 @@ export class Standstill {
     return undefined;
   }
 
+  roots(): Value[] {
+    return [];
+  }
+
   save(): Value {
     const inputs = this.#inputs.map((kinds) => [...kinds]);
     return {
       inputs,
       observations: this.#observations.save(),
-      newsAt: this.#newsAt,
-      lookAt: this.#lookAt,
-      marks: this.#marks,
+      newsAt: this.#progressAt,
+      lookAt: this.#nextCheckAt,
+      marks: this.#queueSamples,
     };
   }
 
@@ -220,8 +231,8 @@ export class Standstill {
     this.#inputs = inputs.map((kinds) => new Set(kinds));
     this.#seenTypes = [];
     this.#observations.load(observations);
-    this.#newsAt = newsAt;
-    this.#lookAt = lookAt;
-    this.#marks = marks;
+    this.#progressAt = newsAt;
+    this.#nextCheckAt = lookAt;
+    this.#queueSamples = marks;
   }
 }

@@ -1,12 +1,10 @@
 /**
- * A thrown value as one line of text: the name and message of an error, and where it came from.
- *
- * A stack has many lines, some of them added by the code's runner (node:vm prefixes a source line),
- * and a finding has one. Nothing here decides what an error means.
+ * Describes a thrown value in one line of text: the name and message of an error, and where it came from. A verdict has
+ * room for one line, and a stack trace has many.
  */
 
 /** Any thrown value in one line, such as `TypeError: context.peers is undefined`. */
-export function wordsOfThrown(thrown: unknown): string {
+export function describeThrown(thrown: unknown): string {
   return inOneLine(thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : `thrown: ${String(thrown)}`);
 }
 
@@ -18,7 +16,7 @@ function inOneLine(text: string): string {
 const framePattern = /^\s*at (?:.*\()?((?:file:\/\/|[a-z]:)?[\\/][^()]*?):(\d+):(\d+)\)?$/iu;
 
 /** Which stack frames are reported. */
-export interface FrameChoice {
+export interface StackFilter {
   /** Whether a file may be named. */
   readonly admits: (file: string) => boolean;
   /** The file whose frame, and all below it, are not part of what went wrong. */
@@ -27,9 +25,9 @@ export interface FrameChoice {
 
 /**
  * ` at echo.ts:12:5` for the first admitted frame of the stack, else nothing. The file is named
- * without its folder, so that the words are the same wherever a project lies.
+ * without its folder, so that the text is the same wherever a project lies.
  */
-export function placeOfThrown(thrown: unknown, { admits, until }: FrameChoice = everyFrame): string {
+export function locateThrown(thrown: unknown, { admits, until }: StackFilter = everyFrame): string {
   const stack = thrown instanceof Error && typeof thrown.stack === 'string' ? thrown.stack : '';
   for (const line of stack.split('\n')) {
     const [, path, row, column] = framePattern.exec(line) ?? [];
@@ -41,4 +39,4 @@ export function placeOfThrown(thrown: unknown, { admits, until }: FrameChoice = 
   return '';
 }
 
-const everyFrame: FrameChoice = { admits: () => true, until: '' };
+const everyFrame: StackFilter = { admits: () => true, until: '' };
