@@ -1,5 +1,6 @@
 /**
- * The kinds of faults, by name. A new kind is a file in kinds/ and an entry here, or a definition that is added.
+ * The kinds of faults, by name. A new kind is a file in kinds/ and an entry in `youngerKinds`.
+ * Users add theirs with `addFaultKind`.
  *
  * Their order is that of the keys in a scenario's schema.
  */

@@ -12,10 +12,9 @@ import { fromMs } from '../../kernel/time.ts';
 import { checkedAnswer, valueWords, warnOnce } from '../../kernel/user-code/user-calls.ts';
 import { Merger } from '../../kernel/values/merging.ts';
 import type { RaisedEvent } from './microstep-recorder.ts';
-import { NotCompiled } from './not-compiled.ts';
 import type { ResolvedAction, StepOutput } from './output.ts';
 import { changeContext, raisedIn, snapshotOf, type StepProgress } from './progress.ts';
-import type { ActorScope } from './reference.ts';
+import { NotCompiled, type ActorScope } from './reference.ts';
 import type { Snapshot } from './stepper.ts';
 
 export type CompiledAction = (progress: StepProgress) => void;

@@ -16,8 +16,8 @@ import {
 } from './configuration.ts';
 import { compileGuard, noGuard } from './guards.ts';
 import { MicrostepRecorder, type RecordedEffect, type RecordedMicrostep } from './microstep-recorder.ts';
-import { NotCompiled } from './not-compiled.ts';
 import { raisedIn } from './progress.ts';
+import { NotCompiled } from './reference.ts';
 import type { Snapshot } from './stepper.ts';
 
 export class CompiledChart implements TransitionTables {

@@ -2,8 +2,8 @@
 import type { AnyStateMachine } from 'xstate';
 import type { GuardMarks } from '../../authoring/actors/chart/watched.ts';
 import { checkedAnswer } from '../../kernel/user-code/user-calls.ts';
-import { NotCompiled } from './not-compiled.ts';
 import { snapshotOf, type ActionArguments, type StepProgress } from './progress.ts';
+import { NotCompiled } from './reference.ts';
 
 /** Most guards are plain conditions, which the stepper calls itself; `composed` stands for any other. */
 export interface CompiledGuard {

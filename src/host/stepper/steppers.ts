@@ -1,9 +1,8 @@
 /** The steppers of every chart that a process steps, each made when it is first asked for. */
 import type { AnyStateMachine } from 'xstate';
 import { CompiledStepper } from './compiled.ts';
-import { NotCompiled } from './not-compiled.ts';
 import type { StepOutput } from './output.ts';
-import { ReferenceStepper, scopeOf } from './reference.ts';
+import { NotCompiled, ReferenceStepper, scopeOf } from './reference.ts';
 import type { Stepper, StepperName } from './stepper.ts';
 
 interface ChosenStepper {

@@ -268,8 +268,9 @@ export class SimRadio implements WorldExtension {
     const { id } = byIndex[index]!;
     const hasRoom = (other: number): boolean =>
       this.#isListening(other) && this.#devices[other]!.ends.length < linksMax;
-    if (!this.#isScanning(index) || !hasRoom(index) || ends.filter(({ isOpener }) => isOpener).length >= opensMax)
+    if (!this.#isScanning(index) || !hasRoom(index) || ends.filter(({ isOpener }) => isOpener).length >= opensMax) {
       return;
+    }
     const found = grid.near(index).filter((other) => hasRoom(other) && ends.every(({ peer }) => peer !== other));
     if (found.length === 0) return;
 

@@ -160,8 +160,9 @@ export class SimCarriage implements WorldExtension {
   disconnect(node: NodeId, peer: NodeId): void {
     if (this.#ways.between(node, peer).kind !== 'carried') return;
     const dock = this.#dockOf(node, peer);
-    if (dock.carriage.hasLink(node, peer))
+    if (dock.carriage.hasLink(node, peer)) {
       this.#scheduleTurn(dock, this.#parts.timeline.now, { what: 'breaking', node, peer });
+    }
   }
 
   #disconnect(dock: Dock, node: NodeId, peer: NodeId): void {

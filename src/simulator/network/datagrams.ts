@@ -72,8 +72,9 @@ export class Datagrams {
 
   #sendByRules(frame: Frame): void {
     const { world } = this.#parts;
-    if (!world.isLocal(frame) && world.radio?.tryTransmit(frame) === false)
+    if (!world.isLocal(frame) && world.radio?.tryTransmit(frame) === false) {
       return refuseFrame(this.#parts, frame, 'noLink');
+    }
     const judgement = judgeFrame(world.rules, world.named, frame);
     const { verdict, fault, named } = judgement;
     if (fault !== '') world.hit(fault, frame, verdict.kind);

@@ -263,8 +263,9 @@ export class SimNetwork implements TransportPort {
     this.#parts.world.carriage?.endLinksOf(node, how);
     for (const connection of this.#parts.connections.of(node)) this.#breaks.nodeStopped(connection, node, how);
     if (!this.#parts.world.flushesAt(node, how)) {
-      for (const links of [this.#parts.links, this.#radioNetwork?.links])
+      for (const links of [this.#parts.links, this.#radioNetwork?.links]) {
         links?.clearEgress(this.#parts.world.node(node).index);
+      }
     }
 
     const { connections } = this.#parts;
