@@ -22,7 +22,9 @@ const trainers = /^(?:train(?:Locally|Privately|ByProcess|ByDpSgd|Network|Loaded
 
 /** A role orders a training by the name of its task. */
 const orderedTrainings = ({ calls, members, text }: ParsedSource): NamedFact[] => [
-  ...calls.filter(({ name, args }) => /\bcompute$/u.test(name) && /^train(?:Privately)?Task\b/u.test(args[0] ?? '')),
+  ...calls.filter(
+    ({ name, args }) => /\bcompute$/u.test(name) && /^train(?:Privately)?Task(?:Name)?\b/u.test(args[0] ?? ''),
+  ),
   ...members.filter(({ name }) => /^train(?:Privately)?Task\.run$/u.test(name)),
   ...text.split('\n').flatMap((content, index) => {
     const [name] = /(?<=task: '|compute\(')learning\/train/u.exec(content) ?? [];

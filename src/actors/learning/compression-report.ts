@@ -1,12 +1,10 @@
-/**
- * What the report of a compressed training says of it: the bytes of its updates, and the accuracy that they reached.
- */
+/** The report's sections on compression: the bytes that it has saved, and the updates that could not be read. */
 import type { ReportDefinition, ReportReader, SeenObservation } from '../../authoring/actors/system.ts';
 import { tableOf } from '../../kernel/text/table.ts';
 
-const rounded = (value: number, places: 10 | 10_000): number => Math.round(value * places) / places;
+const rounded = (value: number, scale: 10 | 10_000): number => Math.round(value * scale) / scale;
 
-function readAlso(reader: ReportReader): ReportReader {
+function withCompressionTables(reader: ReportReader): ReportReader {
   const total = { method: '', updates: 0, bytes: 0, 'uncompressed bytes': 0, accuracy: null as number | null };
   const refused = new Map<string, { worker: string; updates: number; 'last round': number; 'last reason': string }>();
   const count = ({ kind, data }: SeenObservation): void => {
@@ -43,7 +41,7 @@ function readAlso(reader: ReportReader): ReportReader {
 }
 
 /** The same report with sections on compression. */
-export function withCompression(report: ReportDefinition): ReportDefinition {
+export function withCompressionReport(report: ReportDefinition): ReportDefinition {
   const lead =
     'The updates that workers compressed, what they would be as float32, and the accuracy of the last model.';
   return {
@@ -57,6 +55,6 @@ export function withCompression(report: ReportDefinition): ReportDefinition {
       },
       ...(report.listings ?? []),
     ],
-    read: () => readAlso(report.read()),
+    read: () => withCompressionTables(report.read()),
   };
 }

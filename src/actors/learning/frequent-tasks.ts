@@ -3,5 +3,5 @@ import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
 import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import { learningTasks } from '../../ml/tasks/tasks.ts';
 
-/** Training, merging and evaluation. Their inputs are checked by closures, as messages are. */
+/** Training, merging and evaluation. Their inputs are checked against their schemas, in the same way as messages. */
 export const frequentTasks: readonly TaskDefinition[] = learningTasks.map((task) => task.checkedBy(acceptanceOf));

@@ -2,12 +2,12 @@
 import type { AttackLadder, ReferenceRule, SystemOutline } from '../../authoring/actors/system.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { withWeakenedAttacks } from './adversaries/weakened.ts';
-import { withCompression } from './compression-report.ts';
+import { withCompressionReport } from './compression-report.ts';
 import { roundReport } from './round-report.ts';
-import { withSites } from './site-report.ts';
+import { withSiteReport } from './site-report.ts';
 import { trainingWork } from './training-work.ts';
 
-/** Released seeds must keep their attacks, so this does not change within an edition. */
+/** The attacks among which `as: any` chooses. Released seeds must keep their attacks, so an edition fixes them. */
 const ladder: AttackLadder = {
   rungs: [
     { as: 'ipm', options: { factor: 100 }, placement: 'first' },
@@ -66,7 +66,7 @@ export const learningOutline: SystemOutline = {
     isTrafficInSummary: ({ training }) => (training?.['compression'] ?? null) !== null,
   },
   leadership: { begun: 'leader-elected', ended: 'leader-stepped-down', term: 'term' },
-  report: withCompression(withWeakenedAttacks(withSites(roundReport))),
+  report: withCompressionReport(withWeakenedAttacks(withSiteReport(roundReport))),
   work: trainingWork,
   duties: { entrance: 'bootstrap', committee: 'aggregator', front: 'client' },
   ladder,

@@ -1,4 +1,4 @@
-/** The privacy budget among the metrics of a live worker. They name no person. */
+/** The metrics by which a live worker shows its privacy budget, and how much of it is spent. They name no person. */
 import type { GaugeDefinition, NodeAtRest } from '../../authoring/actors/system.ts';
 import { hostSettingsOf } from '../../protocols/learning/learner/site.ts';
 import type { PrivateOptions } from '../../protocols/learning/private-training/options.ts';

@@ -1,4 +1,4 @@
-/** How a deployed node of each role is compared with its records. Only live nodes load this file. */
+/** How a restarted live node checks that its records belong to its scenario. Only live nodes load this file. */
 import type { OpenProvenance } from '../../authoring/protocols/results/provenance.ts';
 import { openFederated } from '../../protocols/learning/training/restart.ts';
 

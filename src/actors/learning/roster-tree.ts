@@ -5,11 +5,11 @@
  */
 import { rememberedByIdentity } from '../../authoring/protocols/remembered.ts';
 import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
-import { rosterOf, rowOf, withRow, type Roster, type Row } from './roster.ts';
+import { rosterOf, rowOf, withRow, type Roster, type RosterRow } from './roster.ts';
 
-export type RosterTree<R extends Row> = Roster<R> | Branch<R>;
+export type RosterTree<R extends RosterRow> = Roster<R> | Branch<R>;
 
-interface Branch<R extends Row> {
+interface Branch<R extends RosterRow> {
   readonly children: readonly RosterTree<R>[];
   /** The first node of each child but the first. */
   readonly borders: readonly NodeId[];
@@ -20,28 +20,28 @@ interface Branch<R extends Row> {
 /** Rows of a leaf, and children of a branch. */
 const widthMax = 64;
 
-export const sizeOf = (tree: RosterTree<Row>): number => ('rows' in tree ? tree.rows.length : tree.size);
+export const sizeOf = (tree: RosterTree<RosterRow>): number => ('rows' in tree ? tree.rows.length : tree.size);
 
 /** All rows, in id order. */
-export function rowsIn<R extends Row>(tree: RosterTree<R>): readonly R[] {
+export function rowsIn<R extends RosterRow>(tree: RosterTree<R>): readonly R[] {
   return 'rows' in tree ? tree.rows : concatenate(tree.children.map(rowsIn));
 }
 
 const concatenate = <R>(lists: readonly (readonly R[])[]): readonly R[] => ([] as R[]).concat(...lists);
 
 /** A filter of rows that looks only at the leaves that have changed since it last saw a tree. */
-export function treeFilter<R extends Row>(isWanted: (row: R) => boolean): (tree: RosterTree<R>) => readonly R[] {
+export function treeFilter<R extends RosterRow>(isWanted: (row: R) => boolean): (tree: RosterTree<R>) => readonly R[] {
   const filter = rememberedByIdentity((tree: RosterTree<R>): readonly R[] =>
     'rows' in tree ? tree.rows.filter(isWanted) : concatenate(tree.children.map(filter)),
   );
   return filter;
 }
 
-export function findRow<R extends Row>(tree: RosterTree<R>, node: NodeId): R | undefined {
+export function findRow<R extends RosterRow>(tree: RosterTree<R>, node: NodeId): R | undefined {
   return 'rows' in tree ? rowOf(tree, node) : findRow(tree.children[childFor(tree, node)]!, node);
 }
 
-function childFor({ borders }: Branch<Row>, node: NodeId): number {
+function childFor({ borders }: Branch<RosterRow>, node: NodeId): number {
   let low = 0;
   let high = borders.length;
   while (low < high) {
@@ -53,13 +53,13 @@ function childFor({ borders }: Branch<Row>, node: NodeId): number {
 }
 
 /** The tree with this row in place of its node's, or added. */
-export function putRow<R extends Row>(tree: RosterTree<R>, row: R): RosterTree<R> {
+export function putRow<R extends RosterRow>(tree: RosterTree<R>, row: R): RosterTree<R> {
   const next = putBelow(tree, row);
   return isTooWide(next) ? branchOf(halvesOf(next)) : next;
 }
 
 /** Like `putRow`, but the root may exceed `widthMax` by one. */
-function putBelow<R extends Row>(tree: RosterTree<R>, row: R): RosterTree<R> {
+function putBelow<R extends RosterRow>(tree: RosterTree<R>, row: R): RosterTree<R> {
   if ('rows' in tree) return withRow(tree, row);
   const { children, borders, size } = tree;
   const place = childFor(tree, row.node);
@@ -68,17 +68,18 @@ function putBelow<R extends Row>(tree: RosterTree<R>, row: R): RosterTree<R> {
   return { children: children.with(place, child), borders, size: size + sizeOf(child) - sizeOf(children[place]!) };
 }
 
-const isTooWide = (tree: RosterTree<Row>): boolean => ('rows' in tree ? tree.rows : tree.children).length > widthMax;
-const firstNodeOf = (tree: RosterTree<Row>): NodeId =>
+const isTooWide = (tree: RosterTree<RosterRow>): boolean =>
+  ('rows' in tree ? tree.rows : tree.children).length > widthMax;
+const firstNodeOf = (tree: RosterTree<RosterRow>): NodeId =>
   'rows' in tree ? tree.rows[0]!.node : firstNodeOf(tree.children[0]!);
 
-function halvesOf<R extends Row>(tree: RosterTree<R>): readonly RosterTree<R>[] {
+function halvesOf<R extends RosterRow>(tree: RosterTree<R>): readonly RosterTree<R>[] {
   const half = widthMax / 2;
   if ('rows' in tree) return [rosterOf(tree.rows.slice(0, half)), rosterOf(tree.rows.slice(half))];
   return [branchOf(tree.children.slice(0, half)), branchOf(tree.children.slice(half))];
 }
 
-function branchOf<R extends Row>(children: readonly RosterTree<R>[]): Branch<R> {
+function branchOf<R extends RosterRow>(children: readonly RosterTree<R>[]): Branch<R> {
   return {
     children,
     borders: children.slice(1).map(firstNodeOf),

@@ -7,19 +7,19 @@
  */
 import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
 
-export type Row = { readonly node: NodeId };
+export type RosterRow = { readonly node: NodeId };
 
-export interface Roster<R extends Row> {
+export interface Roster<R extends RosterRow> {
   readonly rows: readonly R[];
   readonly place: { readonly [node: NodeId]: number };
 }
 
 /** A roster of some rows, one per node, in any order. */
-export function rosterOf<R extends Row>(rows: readonly R[]): Roster<R> {
+export function rosterOf<R extends RosterRow>(rows: readonly R[]): Roster<R> {
   return ofOrdered([...rows].sort((a, b) => compareNodeIds(a.node, b.node)));
 }
 
-function ofOrdered<R extends Row>(rows: readonly R[]): Roster<R> {
+function ofOrdered<R extends RosterRow>(rows: readonly R[]): Roster<R> {
   // Without a prototype V8 begins with a hash table, and makes no hidden class for each set of nodes: 6 times as fast.
   const place = Object.create(null) as Record<NodeId, number>;
   for (let index = 0; index < rows.length; index += 1) place[rows[index]!.node] = index;
@@ -27,13 +27,13 @@ function ofOrdered<R extends Row>(rows: readonly R[]): Roster<R> {
   return { rows, place };
 }
 
-export function rowOf<R extends Row>(roster: Roster<R>, node: NodeId): R | undefined {
+export function rowOf<R extends RosterRow>(roster: Roster<R>, node: NodeId): R | undefined {
   const index = roster.place[node];
   return typeof index === 'number' ? roster.rows[index] : undefined; // Nothing that an object inherits is a number.
 }
 
 /** The roster with this row in place of its node's, or added. */
-export function withRow<R extends Row>(roster: Roster<R>, row: R): Roster<R> {
+export function withRow<R extends RosterRow>(roster: Roster<R>, row: R): Roster<R> {
   const rows = roster.rows.slice();
   const known = roster.place[row.node];
   if (typeof known !== 'number') {
@@ -47,11 +47,11 @@ export function withRow<R extends Row>(roster: Roster<R>, row: R): Roster<R> {
   return { rows, place: roster.place };
 }
 
-export function withoutRow<R extends Row>(roster: Roster<R>, node: NodeId): Roster<R> {
+export function withoutRow<R extends RosterRow>(roster: Roster<R>, node: NodeId): Roster<R> {
   return ofOrdered(roster.rows.filter((row) => row.node !== node));
 }
 
 /** The roster with every row changed; nodes stay as they are. */
-export function mapRows<R extends Row>(roster: Roster<R>, change: (row: R) => R): Roster<R> {
+export function mapRows<R extends RosterRow>(roster: Roster<R>, change: (row: R) => R): Roster<R> {
   return { rows: roster.rows.map(change), place: roster.place };
 }

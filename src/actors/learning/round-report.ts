@@ -2,8 +2,8 @@
  * What a report shows of rounds: when each was open, who took part, and how long it took from its last update until all
  * nodes had its model.
  *
- * Made from the observations that training and work-sharing emit (`round-opened`, `round-closed`, `update-counted`,
- * `worker-suspected`…). Where no role emits them, the tables have no rows.
+ * The tables are made from the observations that training and work-sharing emit (`round-opened`, `round-closed`,
+ * `update-counted`, `worker-suspected`…). Where no role emits them, the tables have no rows.
  */
 import type { ReportDefinition, ReportReader, SeenObservation, TimelineSpan } from '../../authoring/actors/system.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
@@ -39,32 +39,34 @@ const reasonsMax = 30;
 /** Observations after which a worker is no longer under suspicion. */
 const clearingKinds: ReadonlySet<string> = new Set(['worker-returned', 'worker-removed', 'worker-left']);
 
-class Rounds implements ReportReader {
+class RoundsReader implements ReportReader {
   readonly #rounds = new Map<number, Round>();
   readonly #suspected = new Set<string>();
   readonly #failures = new Map<string, Failure>();
 
   observation({ at, node, kind, data }: SeenObservation): void {
-    if (kind === 'task-failed') this.#failed(node, data);
+    if (kind === 'task-failed') this.#noteFailure(node, data);
     const { worker } = data;
     if (kind === 'worker-suspected' && typeof worker === 'string') this.#suspected.add(worker);
     if (clearingKinds.has(kind) && typeof worker === 'string') this.#suspected.delete(worker);
     const number = numberIn(data, 'round');
     if (number === undefined) return;
-    if (kind === 'round-opened') this.#of(number).openedUs ??= at;
-    else if (kind === 'round-overdue') this.#of(number).overdueUs ??= at;
-    else if (kind === 'round-closed' || kind === 'round-finished') this.#closed(this.#of(number), at, data);
+    if (kind === 'round-opened') this.#ensureRound(number).openedUs ??= at;
+    else if (kind === 'round-overdue') this.#ensureRound(number).overdueUs ??= at;
+    else if (kind === 'round-closed' || kind === 'round-finished')
+      this.#noteClosing(this.#ensureRound(number), at, data);
     else if (kind === 'update-counted') {
-      const round = this.#of(number);
+      const round = this.#ensureRound(number);
       if (round.closedUs === undefined) round.lastUpdateUs = at;
     }
   }
 
-  #failed(node: string, data: ValueMap): void {
+  #noteFailure(node: string, data: ValueMap): void {
     let task = textIn(data, 'task');
     let reason = textIn(data, 'reason');
     if (this.#failures.size >= reasonsMax && !this.#failures.has(`${task} ${reason}`)) {
-      [task, reason] = ['', 'other reasons'];
+      task = '';
+      reason = 'other reasons';
     }
     const failure = this.#failures.get(`${task} ${reason}`) ?? {
       task,
@@ -91,13 +93,16 @@ class Rounds implements ReportReader {
     return { columns: ['task', 'reason', 'nodes', 'rounds', 'count'], rows };
   }
 
-  #of(number: number): Round {
+  #ensureRound(number: number): Round {
     let round = this.#rounds.get(number);
-    if (round === undefined) this.#rounds.set(number, (round = { round: number }));
+    if (round === undefined) {
+      round = { round: number };
+      this.#rounds.set(number, round);
+    }
     return round;
   }
 
-  #closed(round: Round, at: Micros, data: SeenObservation['data']): void {
+  #noteClosing(round: Round, at: Micros, data: SeenObservation['data']): void {
     round.everywhereUs = at;
     if (round.closedUs !== undefined) return;
     round.closedUs = at;
@@ -165,9 +170,11 @@ class Rounds implements ReportReader {
     return opened.map(({ round, openedUs, closedUs, overdueUs, attendance, admitted }, index) => {
       const counted = attendance === undefined ? 'finished' : `${attendance} of ${admitted ?? '?'} workers counted`;
       const state = closedUs === undefined ? 'never closed' : counted;
+      // Neighbouring rounds alternate between two colours.
+      const usual = index % 2 === 0 ? 'round' : 'next round';
       return {
         lane: 'rounds',
-        what: overdueUs !== undefined ? 'overdue round' : index % 2 === 0 ? 'round' : 'next round',
+        what: overdueUs === undefined ? usual : 'overdue round',
         beginUs: openedUs!,
         endUs: closedUs ?? endUs,
         label: round % every === 0 ? String(round) : '',
@@ -239,7 +246,7 @@ export const roundReport: ReportDefinition = {
       },
     },
   ],
-  read: () => new Rounds(),
+  read: () => new RoundsReader(),
   listings: [
     { title: 'Failed tasks', lead: 'Computations that gave no result, by their reason.', data: 'failed-tasks' },
   ],

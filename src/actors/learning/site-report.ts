@@ -1,4 +1,4 @@
-/** What the report of a training of sites says of each: its own figures, and what went wrong with it. */
+/** The report's sections on sites: the figures of each site's last evaluation, and the warnings about sites. */
 import type { ReportDefinition, ReportReader, SeenObservation } from '../../authoring/actors/system.ts';
 import { compareNodeIds } from '../../kernel/ids.ts';
 import { tableOf, type Cell, type Table } from '../../kernel/text/table.ts';
@@ -46,11 +46,11 @@ function warningOfFailure({ kind, data }: SeenObservation): string | undefined {
   return `a round went on without ${String(data['worker'])}, whose training failed or exceeded a budget: see its log`;
 }
 
-function readAlso(reader: ReportReader): ReportReader {
+function withSiteTables(reader: ReportReader): ReportReader {
   const latest = new Map<string, Row>();
   const warnings = new Map<string, number>();
-  /** Other trainings have failed workers too, and report them elsewhere. */
-  const ofFailures = new Set<unknown>();
+  /** These are shown only in a training of sites. The reports of other trainings list failed workers elsewhere. */
+  const failureWarnings = new Set<unknown>();
   const note = (observation: SeenObservation): void => {
     const { node, kind, data, job } = observation;
     if (isKind(observation, 'site-evaluated') && observation.data.figures && observation.data.owner === undefined) {
@@ -59,7 +59,7 @@ function readAlso(reader: ReportReader): ReportReader {
     }
     const warning = warningKinds.has(kind) ? data['warning'] : warningOfFailure(observation);
     if (typeof warning !== 'string') return;
-    if (kind === 'update-refused') ofFailures.add(warning);
+    if (kind === 'update-refused') failureWarnings.add(warning);
     if (warnings.has(warning) || warnings.size < warningsMax) warnings.set(warning, (warnings.get(warning) ?? 0) + 1);
   };
   return {
@@ -73,7 +73,7 @@ function readAlso(reader: ReportReader): ReportReader {
       'site-warnings': tableOf(
         ['times', 'warning'],
         Array.from(warnings, ([warning, times]) => ({ warning, times })).filter(
-          ({ warning }) => latest.size > 0 || !ofFailures.has(warning),
+          ({ warning }) => latest.size > 0 || !failureWarnings.has(warning),
         ),
       ),
     }),
@@ -82,7 +82,7 @@ function readAlso(reader: ReportReader): ReportReader {
 }
 
 /** The same report with sections on sites. */
-export function withSites(report: ReportDefinition): ReportDefinition {
+export function withSiteReport(report: ReportDefinition): ReportDefinition {
   return {
     ...report,
     listings: [
@@ -100,6 +100,6 @@ export function withSites(report: ReportDefinition): ReportDefinition {
       },
       ...(report.listings ?? []),
     ],
-    read: () => readAlso(report.read()),
+    read: () => withSiteTables(report.read()),
   };
 }

@@ -1,4 +1,4 @@
-/** The tasks of learning as roles offer them: their inputs are checked by closures, as messages are. */
+/** The tasks that workers and aggregators may start. `checkedBy` checks a task's input against its schema. */
 import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
 import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import { leakageTask } from '../../ml/tasks/leakage-task.ts';

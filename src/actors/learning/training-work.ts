@@ -1,4 +1,7 @@
-/** A training as work of a live network: the role that requests it, and its progress as one node sees it. */
+/**
+ * How a live node shows a training in its status and metrics. The view follows the round, the phase and the accuracy
+ * from what the node's actor observes, sends and hears.
+ */
 import type { WorkDefinition, WorkState, WorkView } from '../../authoring/actors/system.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
@@ -33,7 +36,7 @@ class TrainingView implements WorkView {
   #accuracy: number | null = null;
   #metrics: WorkState['metrics'];
   #phase: WorkState['phase'] = 'unknown';
-  /** Whether it is a client that follows the training, and so has its rounds from aggregators. */
+  /** Whether the node is a client that follows the training, and so learns of rounds from the aggregators. */
   #follows = false;
   #reason: string | undefined;
   /** A site may complete an update after it has received the last model. */
@@ -52,7 +55,7 @@ class TrainingView implements WorkView {
       this.#showPooled((data['evaluation'] ?? {}) as ValueMap);
     }
     if (kind === 'client-finished' && typeof data['reason'] === 'string') this.#reason = data['reason'];
-    this.#count(kind, data);
+    this.#noteRound(kind, data);
   }
 
   #showPooled({ loss, accuracy, metrics }: ValueMap): void {
@@ -67,10 +70,10 @@ class TrainingView implements WorkView {
   }
 
   sent(message: Message): void {
-    this.#count(message.kind, message);
+    this.#noteRound(message.kind, message);
   }
 
-  #count(kind: string, data: ValueMap): void {
+  #noteRound(kind: string, data: ValueMap): void {
     const round = numberOf(data[roundKeys[kind] ?? '']);
     // Of the rounds that a client was told, the last one counts: a higher one before it may have been forged.
     if (round !== undefined) this.#round = this.#follows ? round : Math.max(this.#round ?? 0, round);
@@ -102,7 +105,7 @@ const numberOf = (value: Value | undefined): number | undefined => (typeof value
 
 export const trainingWork: WorkDefinition = {
   name: 'training',
-  // It follows the training until it hears of any round, and then stops it.
+  // With `stopping`, the client follows the training until it hears of any round, and then stops it.
   asker: { role: 'client', section: 'client', stopping: { stopAfterRound: 0 } },
   quality: { name: 'accuracy', about: 'Of the last model that it evaluated or was told of, from 0 to 1.' },
   gauges: {

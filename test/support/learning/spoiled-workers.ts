@@ -7,7 +7,7 @@
 import { worker } from '../../../src/actors/learning/worker.ts';
 import type { WorkerContext, WorkerEvent } from '../../../src/actors/learning/worker/context.ts';
 import { workerActions } from '../../../src/actors/learning/worker/setup.ts';
-import { trainTask } from '../../../src/actors/learning/worker/training.ts';
+import { trainTaskName } from '../../../src/actors/learning/worker/training.ts';
 import { compute, type IssuedCommand, type RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import type { Message, SendCommand } from '../../../src/kernel/contract.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';
@@ -52,7 +52,7 @@ export function workersThatSpoil(spoiled: readonly NodeId[], { value, extraBytes
   });
   const isTrainingOfRound = ({ context, event }: Step): boolean =>
     (event.type === 'computed' || event.type === 'computeFailed') &&
-    [trainTask, spoil.name].includes(event.task) &&
+    [trainTaskName, spoil.name].includes(event.task) &&
     event.key === `round-${context.round}`;
   return withActions({ ...worker, tasks: [...worker.tasks, spoil] }, { train: planted }, { isTrainingOfRound });
 }

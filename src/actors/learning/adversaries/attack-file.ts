@@ -9,7 +9,7 @@ import { UserMistake } from '../../../kernel/user-code/user-calls.ts';
 import { createAbort, RunAborted } from '../../../kernel/verdicts/aborts.ts';
 import { findOwnAttack } from '../../../ml/attacks/forge.ts';
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
-import { forging, type Forgery } from './forging.ts';
+import { makeForgingAdversary, type Forgery } from './forging.ts';
 
 function describeMissingExport({ path, module }: AttackFile): string | undefined {
   try {
@@ -67,6 +67,6 @@ export function attackByFile(
 
 /** For the workers of federated rounds, whose updates are hidden only by masks. */
 export const attackWorkerByFile: FileAdversaryMaker = attackByFile(
-  forging,
+  makeForgingAdversary,
   ({ training = {} }) => !sumsSecurely(training),
 );

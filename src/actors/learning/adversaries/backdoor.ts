@@ -19,7 +19,7 @@ import { readData, tryModel, type DealtOptions } from '../../../protocols/learni
 import { isTrainingResult, listBriefLines } from '../../../protocols/learning/result/description.ts';
 import { describeBackdoor, fitBackdoor, measureSuccess } from '../../../protocols/learning/training/backdoor.ts';
 import { trainingSectionKeys } from '../outline.ts';
-import { isTrained, trainingOf, type Training } from './lying.ts';
+import { isResultOfTraining, findRequestedTraining, type RequestedTraining } from './own-training.ts';
 
 type Sections = Readonly<Record<string, ValueMap>>;
 
@@ -69,7 +69,7 @@ type Memory = {
   readonly share: number;
   readonly factor: number;
   /** The training that its node asked for last; null before the first. */
-  readonly training: Training | null;
+  readonly training: RequestedTraining | null;
 };
 
 /** The adversary for the data of one scenario. */
@@ -78,7 +78,7 @@ function fitToData(options: OptionValues, sections: Sections): AdversaryDefiniti
   return defineAdversary<Memory>({
     ...unfitted,
     speak({ share, factor }, command) {
-      const training = trainingOf(command);
+      const training = findRequestedTraining(command);
       if (command.type !== 'compute' || training === undefined) return undefined;
       const input = { ...(command.input as ValueMap), backdoor: { target, trigger, share, factor } };
       return {
@@ -90,7 +90,7 @@ function fitToData(options: OptionValues, sections: Sections): AdversaryDefiniti
       };
     },
     hear({ training }, { event }) {
-      if (training === null || !isTrained(event, training)) return undefined;
+      if (training === null || !isResultOfTraining(event, training)) return undefined;
       const { [notesKey]: notes = [] } = event['result'] as { readonly [notesKey]?: readonly Weakening[] };
       return { say: notes.map((note) => record(weakenedKind, { attack: 'backdoor', round: training.round, ...note })) };
     },
@@ -113,5 +113,5 @@ const unfitted: AdversaryDefinition<Memory> = {
   start: ({ options: { share = defaults.share, factor = defaults.factor } }) => ({ share, factor, training: null }),
 };
 
-/** It acts once `fit` has given it the classes and the inputs of a scenario's data. */
+/** The adversary acts only once `fit` has given it the classes and the inputs of a scenario's data. */
 export const backdoor: AdversaryDefinition = defineAdversary<Memory>({ ...unfitted, fit: fitToData });

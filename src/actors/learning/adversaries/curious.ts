@@ -25,7 +25,7 @@ import type { Progress } from '../../../protocols/learning/private-training/lead
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
 import type { TrainingMessage, UpdateSubmitted } from '../../../protocols/learning/training/messages.ts';
 import type { TrainingOptions } from '../../../protocols/learning/training/options.ts';
-import { compressedFormOf } from './lying.ts';
+import { compressedFormOf } from './own-training.ts';
 
 type View = { readonly weights: BlobRef; readonly update: BlobRef; readonly isTotal: boolean };
 type Victim = {
@@ -45,7 +45,7 @@ type Memory = {
   readonly victims: readonly Victim[];
 };
 
-function refuses({ training = {} }: Readonly<Record<string, ValueMap>>, wrapped?: Wrapped): string | undefined {
+function findRefusal({ training = {} }: Readonly<Record<string, ValueMap>>, wrapped?: Wrapped): string | undefined {
   const { consent, clientTest } = training as Partial<TrainingOptions>;
   if (wrapped !== undefined && wrapped.liars > 0 && wrapped.nodes > 1) {
     return 'a member of a committee sees only some updates, so curious would find too little: use one aggregator';
@@ -61,8 +61,8 @@ function refuses({ training = {} }: Readonly<Record<string, ValueMap>>, wrapped?
   return 'curious counts every dealt row as trained on: remove clientTest, consent.withdrawals and enrolled rows';
 }
 
-/** Notes an update, or a total, of these workers in the open round. */
-function see(memory: Memory, workers: readonly NodeId[], update: BlobRef): Memory {
+/** The memory with an update of one worker, or the total of several, in the open round. */
+function withSeenUpdate(memory: Memory, workers: readonly NodeId[], update: BlobRef): Memory {
   if (memory.open === null) return memory;
   const {
     open: { round, weights },
@@ -102,7 +102,7 @@ export const curious: AdversaryDefinition = defineAdversary<Memory>({
   copies: 1,
   isCurious: true,
   reads: {},
-  refuses,
+  refuses: findRefusal,
   start({ config }) {
     const training = (config['training'] ?? {}) as ValueMap;
     const { model = null, test = null } = training;
@@ -112,11 +112,18 @@ export const curious: AdversaryDefinition = defineAdversary<Memory>({
   hear(memory, { event }) {
     if (event.type === 'UpdateSubmitted' && !memory.isMasked) {
       const { round, update } = event['message'] as UpdateSubmitted;
-      return round === memory.open?.round ? { memory: see(memory, [event['from'] as NodeId], update) } : undefined;
+      return round === memory.open?.round
+        ? { memory: withSeenUpdate(memory, [event['from'] as NodeId], update) }
+        : undefined;
     }
     const progress = event.type === 'vaultDone' ? (event['results'] as readonly (Progress | null)[])[0] : undefined;
     if (progress?.kind !== 'unmasked') return undefined;
-    return { memory: progress.totals.reduce((before, { survivors, total }) => see(before, survivors, total), memory) };
+    return {
+      memory: progress.totals.reduce(
+        (before, { survivors, total }) => withSeenUpdate(before, survivors, total),
+        memory,
+      ),
+    };
   },
   speak(memory, command) {
     if (command.type === 'send') return noteSent(memory, command.to, command.message as TrainingMessage);

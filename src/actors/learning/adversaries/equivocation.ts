@@ -1,8 +1,8 @@
-/** Equivocation: gives its witness a digest that does not match the update that it sends. */
+/** Equivocation: a worker gives its witness a digest that does not match the update that it sends to its aggregator. */
 import { defineAdversary } from '../../../authoring/actors/adversaries/define.ts';
 import type { UpdateClaimed } from '../../../protocols/learning/training/messages.ts';
 
-/** Another digest, made of the true one: its digits backwards. A palindrome does not occur. */
+/** The true digest with its digits reversed. That is another digest, since a hash is practically never a palindrome. */
 function otherDigest(digest: string): string {
   return [...digest].toReversed().join('');
 }

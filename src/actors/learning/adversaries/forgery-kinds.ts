@@ -5,7 +5,7 @@ import type { Forgery } from './forging.ts';
 
 const krumFamily: ReadonlySet<string> = new Set(['krum', 'multi-krum', 'bulyan']);
 
-function lacking(needed: number, wrapped: Wrapped | undefined, reason: string): string | undefined {
+function whyTooFewHonest(needed: number, wrapped: Wrapped | undefined, reason: string): string | undefined {
   if (wrapped === undefined || wrapped.liars === 0 || wrapped.nodes - wrapped.liars >= needed) return undefined;
   const { nodes, liars } = wrapped;
   return `${reason}, so ${needed} must stay honest, and ${nodes} workers − ${liars} Byzantine = ${nodes - liars}`;
@@ -16,10 +16,10 @@ function whyNotEncodable({ compression = 'off' }: RawCompressionOptions): string
   return 'no method of compression encodes NaN or infinity, so the forgery would never leave its worker: use scaling, or compression: off';
 }
 
-const withoutSpread: AdversaryDefinition['refuses'] = (_, wrapped) =>
-  lacking(2, wrapped, 'the attack compares honest updates');
+const needsTwoHonest: AdversaryDefinition['refuses'] = (_, wrapped) =>
+  whyTooFewHonest(2, wrapped, 'the attack compares honest updates');
 
-/** Workers and Flower's SuperNodes each make their adversaries of these. */
+/** The built-in attacks. Workers and Flower's SuperNodes each make their adversaries from this list. */
 export const forgeryKinds: readonly Forgery[] = [
   {
     name: 'sign-flip',
@@ -80,7 +80,7 @@ export const forgeryKinds: readonly Forgery[] = [
     about: 'Sends the honest mean, moved as far as the largest distance among honest updates hides it.',
     readsHonest: true,
     reads: { perturbation: 'std' },
-    refuses: withoutSpread,
+    refuses: needsTwoHonest,
     attack: ({ perturbation }) => ({ name: 'min-max', perturbation: perturbation! }),
   },
   {
@@ -88,7 +88,7 @@ export const forgeryKinds: readonly Forgery[] = [
     about: 'Sends the honest mean, moved as far as the largest sum of squared distances among honest updates hides it.',
     readsHonest: true,
     reads: { perturbation: 'std' },
-    refuses: withoutSpread,
+    refuses: needsTwoHonest,
     attack: ({ perturbation }) => ({ name: 'min-sum', perturbation: perturbation! }),
   },
   {
@@ -98,7 +98,7 @@ export const forgeryKinds: readonly Forgery[] = [
     reads: { victim: null },
     refuses(_, wrapped) {
       const victim = wrapped?.options.victim ?? 0;
-      return lacking(victim + 1, wrapped, `mimic copies honest worker ${victim}, counted from 0`);
+      return whyTooFewHonest(victim + 1, wrapped, `mimic copies honest worker ${victim}, counted from 0`);
     },
     attack: ({ victim }) => ({ name: 'mimic', victim: victim ?? null }),
   },
@@ -107,7 +107,7 @@ export const forgeryKinds: readonly Forgery[] = [
     about: 'Sends an update against the signs of the honest mean, made to pass Krum or to move a trimmed mean.',
     readsHonest: true,
     reads: { against: null },
-    refuses: withoutSpread,
+    refuses: needsTwoHonest,
     attack: ({ against }, rule) => ({
       name: 'fang',
       against: against ?? (krumFamily.has(rule.name) ? 'krum' : 'trimmed-mean'),
@@ -118,7 +118,7 @@ export const forgeryKinds: readonly Forgery[] = [
     about: 'Like alie, with the factor that moves the result of the rule farthest in each round.',
     readsHonest: true,
     reads: { evaluations: 20, search: 'line' },
-    refuses: withoutSpread,
+    refuses: needsTwoHonest,
     attack: ({ evaluations, search }) => ({ name: 'optimal-alie', evaluations: evaluations!, search: search! }),
   },
   {
@@ -126,7 +126,7 @@ export const forgeryKinds: readonly Forgery[] = [
     about: 'Like ipm, with the factor that moves the result of the rule farthest in each round.',
     readsHonest: true,
     reads: { evaluations: 20, search: 'line' },
-    refuses: (_, wrapped) => lacking(1, wrapped, 'the attack is made of honest updates'),
+    refuses: (_, wrapped) => whyTooFewHonest(1, wrapped, 'the attack is made of honest updates'),
     attack: ({ evaluations, search }) => ({ name: 'optimal-ipm', evaluations: evaluations!, search: search! }),
   },
 ];

@@ -26,7 +26,14 @@ import { sumsSecurely } from '../../../protocols/learning/private-training/optio
 import type { TrainingOptions } from '../../../protocols/learning/training/options.ts';
 import { workersPerRound } from '../../../protocols/learning/training/participation.ts';
 import { forgeryKinds } from './forgery-kinds.ts';
-import { compressedFormOf, isTrained, trainingOf, updateOf, withUpdate, type Training } from './lying.ts';
+import {
+  compressedFormOf,
+  isResultOfTraining,
+  findRequestedTraining,
+  updateInResult,
+  withUpdate,
+  type RequestedTraining,
+} from './own-training.ts';
 
 export const forgeTask = 'learning/forge';
 const patienceTimer = `${ownPrefix}patience`;
@@ -38,9 +45,9 @@ export const patienceDefaultUs: Micros = 1_000_000;
 export interface Forgery {
   readonly name: string;
   readonly about: string;
-  /** Whether it is made of the honest updates of the round. */
+  /** Whether the forgery is made from the honest updates of the round. */
   readonly readsHonest: boolean;
-  /** Whether it works without a training of its own. By default, those do that are made of the honest updates. */
+  /** Whether the attacker needs no data of its own. The default is `readsHonest`. */
   readonly needsNoData?: boolean;
   readonly refuses?: AdversaryDefinition['refuses'];
   readonly reads: AdversaryDefinition['reads'];
@@ -48,6 +55,7 @@ export interface Forgery {
   readonly attack: (options: AdversaryStart['options'], rule: AggregationRule) => ValueMap;
 }
 
+/** In these fields, a liar is a Byzantine worker. */
 type Memory = {
   readonly attack: ValueMap;
   /** How overheard updates are compressed; absent where they are plain. */
@@ -66,10 +74,10 @@ type Memory = {
   /** Where workers are sampled: the round of the latest forgery, until an honest update of it proves to be missed. */
   readonly forgedRound?: number | null;
   /** The training that its worker asked for last; null before the first. */
-  readonly training: Training | null;
+  readonly training: RequestedTraining | null;
   /** The worker's training result, withheld until it can be delivered with the forged update. */
   readonly trained: InputEvent | null;
-  /** Whether the forgery of that is under way. */
+  /** Whether the task that forges a replacement for that result runs. */
   readonly isForging: boolean;
   /** Honest updates of the newest round that was overheard, by worker. */
   readonly overheard: {
@@ -79,7 +87,7 @@ type Memory = {
 };
 
 /** The adversary that sends this forgery. */
-export function forging(forgery: Forgery): AdversaryDefinition {
+export function makeForgingAdversary(forgery: Forgery): AdversaryDefinition {
   const { name, about, readsHonest, needsNoData = readsHonest, reads, refuses } = forgery;
   return defineAdversary<Memory>({
     name,
@@ -96,7 +104,7 @@ export function forging(forgery: Forgery): AdversaryDefinition {
         : refuses?.(sections, wrapped),
     start: (start) => firstMemory(forgery, start),
     speak(memory, command) {
-      const training = trainingOf(command);
+      const training = findRequestedTraining(command);
       if (training === undefined || command.type !== 'compute') return undefined;
       const isNewRound = training.round !== memory.training?.round;
       const defence =
@@ -107,24 +115,27 @@ export function forging(forgery: Forgery): AdversaryDefinition {
       if (memory.trained === null || !isNewRound) return { memory: next };
       return {
         memory: next,
-        say: [command, note(memory, { cause: 'late', detail: 'the round closed before the forgery was ready' })],
+        say: [
+          command,
+          observeWeakening(memory, { cause: 'late', detail: 'the round closed before the forgery was ready' }),
+        ],
       };
     },
     hear(memory, { event }) {
-      return isTrained(event, memory.training)
+      return isResultOfTraining(event, memory.training)
         ? forgeOrWait({ ...memory, trained: event, isForging: false })
         : undefined;
     },
     notice(memory, event) {
       if (event.type === 'overheard') return noteOverheard(memory, event);
       if (event.type === patienceTimer) return isWaiting(memory) ? forge(memory) : {};
-      return finish(memory, event);
+      return deliverForgery(memory, event);
     },
   });
 }
 
 /** Workers that forge their updates. */
-export const forgeries: readonly AdversaryDefinition[] = forgeryKinds.map(forging);
+export const forgeries: readonly AdversaryDefinition[] = forgeryKinds.map(makeForgingAdversary);
 
 function firstMemory(forgery: Forgery, { options, honest, liars, config }: AdversaryStart): Memory {
   const { aggregate: rule = { name: 'mean' }, selection } = (config['training'] ?? {}) as Partial<TrainingOptions>;
@@ -154,7 +165,8 @@ export const knowsDefence = (attack: ValueMap): boolean => 'evaluations' in atta
 /** The attack as `as` names it. */
 export const readAttackName = (attack: ValueMap): Value => attack['file'] ?? attack['name']!;
 
-function note({ attack, training }: Memory, weakening: Weakening): AdversaryCommand {
+/** The observation that an attack was weaker in this round than its definition. weakened.ts reports these. */
+function observeWeakening({ attack, training }: Memory, weakening: Weakening): AdversaryCommand {
   return record(weakenedKind, { attack: readAttackName(attack), round: training!.round, ...weakening });
 }
 
@@ -162,7 +174,7 @@ function honestOfRound({ training, overheard }: Memory): readonly { worker: Node
   return overheard.round === training?.round ? overheard.updates : [];
 }
 
-/** Whether it holds an update to replace and has not started forging. */
+/** Whether the adversary holds an update to replace, and has not started to forge. */
 function isWaiting({ trained, isForging }: Memory): boolean {
   return trained !== null && !isForging;
 }
@@ -178,12 +190,12 @@ function forgeOrWait(memory: Memory): Turn<Memory> {
   return { memory, give: [], say: [patience] };
 }
 
-function keyOf({ round }: Training): string {
+function forgeryKey({ round }: RequestedTraining): string {
   return `${ownPrefix}round-${round}`;
 }
 
 /** Colluders ask for these costly forgeries with one input, so that the cache of tasks computes each once. */
-export function isShared({ name, against }: ValueMap): boolean {
+export function isSharedByColluders({ name, against }: ValueMap): boolean {
   return against === 'krum' || ['min-max', 'min-sum', 'mimic', 'optimal-alie', 'optimal-ipm'].includes(name as string);
 }
 
@@ -199,7 +211,8 @@ export function attackOn({ attack, honest }: Pick<Memory, 'attack' | 'honest'>, 
 }
 
 /**
- * n and f of the round. With sampling, attackers fill the remaining slots; if the round's size is unknown, they are
+ * The numbers of all workers and of the Byzantine ones in the round (n and f in the papers).
+ * With sampling, attackers fill the remaining slots; if the round's size is unknown, they are
  * assumed to be sampled at the same rate as honest workers.
  */
 function countsOf({ honest, liars, isSampled, roundSize }: Memory, heard: number): { workers: number; liars: number } {
@@ -223,7 +236,9 @@ function forge(memory: Memory): Turn<Memory> {
     ...counts,
     ...memory.form,
     attack: attackOn(memory, sources),
-    ...(isShared(memory.attack) ? { worker: memory.liars[0], own: null } : { worker, own: updateOf(memory.trained!) }),
+    ...(isSharedByColluders(memory.attack)
+      ? { worker: memory.liars[0], own: null }
+      : { worker, own: updateInResult(memory.trained!) }),
     ...(memory.defence && {
       defence: { ...memory.defence, senders: [...sources, ...memory.liars.slice(0, counts.liars)] },
     }),
@@ -231,7 +246,7 @@ function forge(memory: Memory): Turn<Memory> {
   const task: AdversaryCommand = {
     type: 'compute',
     task: forgeTask,
-    key: keyOf(training),
+    key: forgeryKey(training),
     input: input as unknown as Value,
   };
   const say: AdversaryCommand[] = memory.honest.length === 0 ? [task] : [task, { type: 'cancel', id: patienceTimer }];
@@ -249,7 +264,10 @@ function noteOverheard(memory: Memory, event: InputEvent): Turn<Memory> {
   // The attacker does not know who was sampled, so only a later update shows that it has not waited long enough.
   if (round === memory.forgedRound) {
     const detail = `its patience ended before it overheard the update of ${from}`;
-    return { memory: { ...next, forgedRound: null }, say: [note(memory, { cause: 'partial knowledge', detail })] };
+    return {
+      memory: { ...next, forgedRound: null },
+      say: [observeWeakening(memory, { cause: 'partial knowledge', detail })],
+    };
   }
   // Forge when the last awaited update arrives; later ones can only be duplicates.
   const isComplete = isWaiting(next) && honestOfRound(next).length === memory.honest.length;
@@ -257,34 +275,34 @@ function noteOverheard(memory: Memory, event: InputEvent): Turn<Memory> {
 }
 
 /** Delivers the forged update to the worker, or its honest update if forging failed. */
-function finish(memory: Memory, event: InputEvent): Turn<Memory> {
+function deliverForgery(memory: Memory, event: InputEvent): Turn<Memory> {
   const { trained, training } = memory;
-  if (trained === null || training === null || event['key'] !== keyOf(training)) return {};
+  if (trained === null || training === null || event['key'] !== forgeryKey(training)) return {};
   const next = { ...memory, trained: null, isForging: false };
   if (event.type !== 'computed') {
     const detail = `it sent its honest update: ${String(event['reason'])}`;
-    return { memory: next, give: [{ copy: 0, event: trained }], say: [note(memory, { cause: 'not forged', detail })] };
+    return {
+      memory: next,
+      give: [{ copy: 0, event: trained }],
+      say: [observeWeakening(memory, { cause: 'not forged', detail })],
+    };
   }
   const { attack, honest, sources, isSampled } = memory;
   const { victim, [notesKey]: notes = [] } = event['result'] as { victim?: number; [notesKey]?: readonly Weakening[] };
-  const partial: Weakening[] =
-    isSampled || sources.length === honest.length
-      ? []
-      : [
-          {
-            cause: 'partial knowledge',
-            detail: `its patience ended with ${sources.length} of ${honest.length} honest updates overheard`,
-          },
-        ];
+  const weakenings = [...notes];
+  if (!isSampled && sources.length !== honest.length) {
+    const detail = `its patience ended with ${sources.length} of ${honest.length} honest updates overheard`;
+    weakenings.push({ cause: 'partial knowledge', detail });
+  }
   // Mimic stays with the victim that it found first.
   const found = attack['victim'] === null &&
     victim !== undefined && { attack: { ...attack, victim: honest.indexOf(sources[victim]!) } };
   return {
     memory: { ...next, ...found },
-    give: [{ copy: 0, event: withUpdate(trained, updateOf(event)) }],
+    give: [{ copy: 0, event: withUpdate(trained, updateInResult(event)) }],
     say: [
       { type: 'act', what: 'sent a forged update' },
-      ...[...notes, ...partial].map((weakening) => note(memory, weakening)),
+      ...weakenings.map((weakening) => observeWeakening(memory, weakening)),
     ],
   };
 }

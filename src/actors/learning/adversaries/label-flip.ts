@@ -1,11 +1,10 @@
 /**
- * Label flip: trains on flipped labels, y → classes − 1 − y (V. Tolpegin et al., "Data Poisoning
- * Attacks Against Federated Learning Systems", ESORICS 2020). The attack is in the data; the worker
- * sends a true gradient of it.
+ * Label flip: a worker trains on flipped labels, y → classes − 1 − y (V. Tolpegin et al., "Data Poisoning Attacks Against
+ * Federated Learning Systems", ESORICS 2020). Only the data are poisoned: the worker sends their true update.
  */
 import { defineAdversary } from '../../../authoring/actors/adversaries/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { trainingOf } from './lying.ts';
+import { findRequestedTraining } from './own-training.ts';
 
 export const labelFlip = defineAdversary<null>({
   name: 'label-flip',
@@ -22,7 +21,7 @@ export const labelFlip = defineAdversary<null>({
   },
   start: () => null,
   speak(_, command) {
-    if (command.type !== 'compute' || trainingOf(command) === undefined) return undefined;
+    if (command.type !== 'compute' || findRequestedTraining(command) === undefined) return undefined;
     const input = { ...(command.input as ValueMap), labels: 'flipped' };
     return {
       say: [

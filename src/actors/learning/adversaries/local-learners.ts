@@ -8,11 +8,11 @@ import type { AdversaryDefinition, FileAdversaryMaker } from '../../../authoring
 import { attackByFile } from './attack-file.ts';
 import { backdoor } from './backdoor.ts';
 import { forgeryKinds } from './forgery-kinds.ts';
-import { forging, type Forgery } from './forging.ts';
+import { makeForgingAdversary, type Forgery } from './forging.ts';
 import { labelFlip } from './label-flip.ts';
 
 /** Runs a user's attack on the result of each local training. */
-export const attackLearnerByFile: FileAdversaryMaker = attackByFile(forging, () => false);
+export const attackLearnerByFile: FileAdversaryMaker = attackByFile(makeForgingAdversary, () => false);
 
 function refuseForOverhearing(forgery: Forgery): Forgery {
   const reason = `${forgery.name} forges from the honest updates of a round, which this way of training does not have`;
@@ -22,7 +22,7 @@ function refuseForOverhearing(forgery: Forgery): Forgery {
 /** The attacks on a role whose options are in the section `sectionKey`. */
 export function makeLearnerAttacks(sectionKey: string): AdversaryDefinition[] {
   const forgeries = forgeryKinds.map((forgery) => (forgery.readsHonest ? refuseForOverhearing(forgery) : forgery));
-  return [...forgeries.map(forging), labelFlip, backdoor].map((adversary) => ({
+  return [...forgeries.map(makeForgingAdversary), labelFlip, backdoor].map((adversary) => ({
     ...adversary,
     roles: null,
     // The attacks of federated rounds look for the model and the compression in the section `training`.

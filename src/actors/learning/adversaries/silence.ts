@@ -1,4 +1,4 @@
-/** Silence: joins, sends heartbeats, and never sends an update; a failure that looks like a slow worker. */
+/** Silence: a worker joins and sends heartbeats, but never an update. To the committee, it looks like a slow worker. */
 import { defineAdversary } from '../../../authoring/actors/adversaries/define.ts';
 
 const keptBack: ReadonlySet<string> = new Set(['UpdateSubmitted', 'UpdateClaimed']);

@@ -1,7 +1,9 @@
 /**
- * Split view: a leader that wants both secrets of one worker. It tells a fifth of the workers that the victim has
- * dropped out, and the rest that it has survived. Then it shows everyone the majority's signatures, and asks the
- * majority again with the other list.
+ * Split view: the leader of a secure sum tries to unmask one worker's update. Workers reveal one secret of a worker that
+ * has survived, and another of a worker that has dropped out, and the two together remove that worker's masks.
+ *
+ * The leader tells a fifth of the workers that the victim has dropped out, and the rest that the victim has survived.
+ * Then it shows everyone the majority's signatures, and asks the majority again with the other list.
  */
 import { defineAdversary, ownPrefix, type AdversaryCommand } from '../../../authoring/actors/adversaries/define.ts';
 import { send, vault } from '../../../authoring/actors/define.ts';
@@ -15,11 +17,11 @@ import type { Bodies } from '../../../protocols/learning/secure-sum/server.ts';
 type Memory = {
   /** The request that lacks the victim, for each other worker. */
   readonly withoutVictim: Bodies;
-  /** The workers that get it first, until they are asked for their shares. */
+  /** The workers that get that request first, until they are asked for their shares. */
   readonly deceived: readonly NodeId[];
 };
 
-const asking = (to: NodeId, message: SumAsked, step: SumAsked['step'], body: BlobRef): AdversaryCommand =>
+const askWith = (to: NodeId, message: SumAsked, step: SumAsked['step'], body: BlobRef): AdversaryCommand =>
   send(to, { ...message, step, body });
 
 export const splitView = defineAdversary<Memory>({
@@ -56,10 +58,13 @@ export const splitView = defineAdversary<Memory>({
     const other = withoutVictim[to];
     if (other === undefined) return undefined;
     if (message.step === 'confirm' && deceived.includes(to)) {
-      return { say: [asking(to, message, 'confirm', other), { type: 'act', what: 'called a survivor dropped' }] };
+      return { say: [askWith(to, message, 'confirm', other), { type: 'act', what: 'called a survivor dropped' }] };
     }
     if (message.step !== 'unmask') return undefined;
-    const shown = deceived.map((worker) => asking(worker, message, 'unmask', message.body));
-    return { memory: { withoutVictim, deceived: [] }, say: [command, ...shown, asking(to, message, 'confirm', other)] };
+    const shown = deceived.map((worker) => askWith(worker, message, 'unmask', message.body));
+    return {
+      memory: { withoutVictim, deceived: [] },
+      say: [command, ...shown, askWith(to, message, 'confirm', other)],
+    };
   },
 });

@@ -14,19 +14,18 @@ interface Row {
   updates: number;
 }
 
-/** As in "1–3, 7". */
+/** Writes rounds as ranges, as in "1–3, 7". */
 function rangesOf(rounds: ReadonlySet<number>): string {
   const ordered = [...rounds].sort((a, b) => a - b);
   const ends = ordered.filter((round) => !rounds.has(round + 1));
   const ranges = ordered
     .filter((round) => !rounds.has(round - 1))
     .map((first, place) => (first === ends[place] ? `${first}` : `${first}–${ends[place]}`));
-  return (
-    ranges.slice(0, rangesShownMax).join(', ') + (ranges.length > rangesShownMax ? ` … (${rounds.size} rounds)` : '')
-  );
+  const shown = ranges.slice(0, rangesShownMax).join(', ');
+  return ranges.length > rangesShownMax ? `${shown} … (${rounds.size} rounds)` : shown;
 }
 
-function readAlso(reader: ReportReader): ReportReader {
+function withWeakenedTable(reader: ReportReader): ReportReader {
   const rows = new Map<string, Row>();
   const count = ({ node, data }: SeenObservation): void => {
     const attack = String(data['attack']);
@@ -65,6 +64,6 @@ export function withWeakenedAttacks(report: ReportDefinition): ReportDefinition 
   return {
     ...report,
     listings: [...(report.listings ?? []), { title: 'Weakened attacks', lead, data: 'weakened' }],
-    read: () => readAlso(report.read()),
+    read: () => withWeakenedTable(report.read()),
   };
 }

@@ -29,7 +29,7 @@ import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';
 import {
   attackOn,
   forgeTask,
-  isShared,
+  isSharedByColluders,
   knowsDefence,
   readAttackName,
   patienceDefaultUs,
@@ -230,7 +230,7 @@ function beginForgery(memory: Memory, held: Held): Turn<Memory> {
     honest: honest.map(({ vector }) => vector),
     workers: honest.length + liars.length,
     liars: liars.length,
-    ...(isShared(attack)
+    ...(isSharedByColluders(attack)
       ? { worker: drawNameOf(memory.liars[0]!), own: null }
       : { worker: drawNameOf(self), own: command.message[held.field]! }),
     ...(held.isModel && { origin: base.weights }),

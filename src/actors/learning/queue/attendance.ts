@@ -1,4 +1,8 @@
-/** Which nodes are ready for a training, have declined it, or are silent. A node tells its reason only to the registrar. */
+/**
+ * Tracks which nodes are ready for a training, have declined it, or are silent.
+ *
+ * Each node reports to the registrar alone, so the other nodes do not learn why it has declined.
+ */
 import * as Schema from 'effect/Schema';
 import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
 import { abridged, printable } from '../../../kernel/text/plain-words.ts';
@@ -13,24 +17,25 @@ import {
 } from '../../../protocols/learning/queue/supervision.ts';
 import { observeOwn, type QueuePart, type QueueStep } from './step.ts';
 
-/** A node has loaded a training, or gives its reason for declining it. */
-export const Report = Schema.Struct({
+/** What a node tells the registrar: that it has loaded a training, or its reason for declining the training. */
+export const NodeReport = Schema.Struct({
   number: Schema.Int,
   /** Earlier releases send none. */
   id: Schema.optionalKey(Schema.String),
   reason: Schema.NullOr(Schema.String),
   /** How many peers the loaded training can do without. The registrar's own peer may have failed to load it. */
   absentMax: Schema.optionalKey(Schema.Int),
-  /** Of a peer that has the last model. */
+  /** Sent by a peer that has the last model. */
   result: Schema.optionalKey(PlayResult),
 });
-export type Report = typeof Report.Type;
+export type NodeReport = typeof NodeReport.Type;
 
+/** What the registrar has last heard from a node. */
 export type Attendee = {
   readonly heardAt: Micros;
-  /** The training of its latest report. */
+  /** The training of the node's latest report. */
   readonly number: number | null;
-  /** For whom its actor waited then. */
+  /** For whom the node's actor waited at that time. */
   readonly waiting: string | null;
   readonly absentMax?: number;
   readonly result?: PlayResult;
@@ -42,14 +47,14 @@ const silenceRule = { silentFrom: 15_000_000 };
 /** How many declines are kept; the oldest are dropped first. */
 const declinesMax = 2_000;
 
-const shortened = (text: string | null): string | null => text && printable(abridged(text, reasonLengthMax));
+const shorten = (text: string | null): string | null => text && printable(abridged(text, reasonLengthMax));
 
 /** The registrar may sign a peer's result, so it keeps only the known fields. */
 function cleanResult({ how, round, reason, files }: PlayResult): PlayResult {
   return {
     how,
     round,
-    reason: shortened(reason),
+    reason: shorten(reason),
     files: files.map(({ name, sha256, bytes }) => ({ name, sha256, bytes })),
   };
 }
@@ -59,20 +64,22 @@ export const silentAt = ({ state }: QueueStep, node: NodeId): Micros =>
   (state.attendees[node]?.heardAt ?? 0) + silenceRule.silentFrom;
 
 /** Whether a node is silent now. */
-export const isSilent = ({ state, mono }: QueueStep, node: NodeId): boolean =>
+export const isNodeSilent = ({ state, mono }: QueueStep, node: NodeId): boolean =>
   judgeSilence(silenceRule, mono - (state.attendees[node]?.heardAt ?? 0)) === 'silent';
 
-/** Notes a sign of life of a node, with its report and its wait. */
-export function hearNode(step: QueueStep, node: NodeId, given: Report | null, waiting: string | null): void {
+/** Notes that a node is alive, with its report and for whom its actor waits. */
+export function hearNode(step: QueueStep, node: NodeId, given: NodeReport | null, waiting: string | null): void {
   const { attendees, list } = step.state;
   const id = given === null ? undefined : list.trainings[given.number - 1]?.id;
-  const report = id !== undefined && (given!.id ?? id) === id ? given : null;
+  // A report counts only if the list has the same training under that number.
+  const isOfListed = id !== undefined && (given!.id ?? id) === id;
+  const report = isOfListed ? given : null;
   const number = report?.number ?? attendees[node]?.number ?? null;
   const { result, absentMax } = report ?? attendees[node] ?? {};
   const ofPeer = { ...(result && { result: cleanResult(result) }), ...(absentMax !== undefined && { absentMax }) };
-  const attendee = { heardAt: step.mono, number, waiting: shortened(waiting), ...ofPeer };
+  const attendee = { heardAt: step.mono, number, waiting: shorten(waiting), ...ofPeer };
   step.set({ attendees: { ...attendees, [node]: attendee } });
-  if (report !== null) noteDecline(step, node, report.number, shortened(report.reason));
+  if (report !== null) noteDecline(step, node, report.number, shorten(report.reason));
 }
 
 /** A `reason` of null takes an earlier decline back. */
@@ -86,7 +93,7 @@ function noteDecline(step: QueueStep, node: NodeId, number: number, reason: stri
   step.store(declinesRecord, declines, ['declinesSaved']);
 }
 
-/** A merge has given this number to another training, so the reports about it no longer count. */
+/** A merge of two lists has given this number to another training, so the reports about it no longer count. */
 export function forgetReports(step: QueueStep, number: number): void {
   for (const { node } of declinesOf(step, number)) noteDecline(step, node, number, null);
 
@@ -96,24 +103,24 @@ export function forgetReports(step: QueueStep, number: number): void {
   hearNode(step, step.state.config.node, own, null);
 }
 
-function declinesSaved(step: QueueStep, failure: string | null): void {
+function warnIfDeclinesUnsaved(step: QueueStep, failure: string | null): void {
   if (failure !== null) step.warnOnce(`cannot store why nodes declined trainings: ${failure}`);
 }
 
-/** In id order. */
+/** The declines of one training, in the order of the nodes' ids. */
 export function declinesOf({ state }: QueueStep, number: number): Decline[] {
   return state.declines.filter((decline) => decline.number === number).sort((a, b) => compareNodeIds(a.node, b.node));
 }
 
 /** Makes the report of the steward's own node. */
-export function reportOwn(step: QueueStep, { number, reason, ...ofPeer }: Report): void {
+export function reportOwn(step: QueueStep, { number, reason, ...ofPeer }: NodeReport): void {
   const report = { number, reason, id: step.state.list.trainings[number - 1]!.id, ...ofPeer };
   if (reason !== null) observeOwn(step, 'queue-declined', { number, reason });
   step.set({ report, isReportNew: true });
   hearNode(step, step.state.config.node, report, null);
 }
 
-function reportLeaving(step: QueueStep, report: Report, call: string): void {
+function reportLeaving(step: QueueStep, report: NodeReport, call: string): void {
   reportOwn(step, report);
   step.answer(call, null);
 }
@@ -121,5 +128,5 @@ function reportLeaving(step: QueueStep, report: Report, call: string): void {
 export const attendancePart: QueuePart = {
   restore: (step, records) => step.set({ declines: (records[declinesRecord] ?? []) as readonly Decline[] }),
   operations: { [leftOperation]: reportLeaving },
-  callbacks: { declinesSaved },
+  callbacks: { declinesSaved: warnIfDeclinesUnsaved },
 };

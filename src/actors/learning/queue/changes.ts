@@ -24,7 +24,10 @@ import { hasEnded } from '../../../protocols/learning/training-operations.ts';
 import { forgetReports } from './attendance.ts';
 import { observeOwn, type QueuePart, type QueueStep } from './step.ts';
 
-/** A reason to change the list. Followers get only offers. An update is void unless the training is still as `from`. */
+/**
+ * A proposed change of the list. An `offer` is another node's list, and is the only kind that a follower gets. An `update`
+ * has no effect unless the training still has the state and the number of `from`.
+ */
 export type ListProposal =
   | { readonly kind: 'offer'; readonly peer: NodeId; readonly offered: Value }
   | {
@@ -38,7 +41,7 @@ export type ListProposal =
 
 export type ListChange = {
   readonly proposal: ListProposal;
-  /** It gets why the proposal was `Declined`, or null. */
+  /** Called when the change has ended, with the reason why it was `Declined`, or null. */
   readonly callback: Callback;
 };
 
@@ -68,7 +71,7 @@ function advance(step: QueueStep): void {
 
   const message = `a network runs at most ${trainingsMax} trainings: deploy a new one`;
   endChange(step, training === undefined ? null : { reason: 'tooMany', message });
-  // No input follows a void proposal, so the other parts need a step of their own to see its end.
+  // No input follows a proposal without effect, so the other parts need a step of their own to see its end.
   step.isDueElseWake(step.mono + 1);
 }
 
@@ -103,7 +106,7 @@ function sign(step: QueueStep, version: number, trainings: readonly TrainingEntr
   step.act(signList.call({ version, trainings }), ['saveList']);
 }
 
-function listVerified(step: QueueStep, checked: CheckedList, peer: NodeId): void {
+function takeVerifiedList(step: QueueStep, checked: CheckedList, peer: NodeId): void {
   const refuse = (reason: string, message: string): void => {
     step.warnOnce(`refuses the trainings of ${peer}: the list ${message}`);
     endChange(step, { reason, message });
@@ -118,7 +121,7 @@ function listVerified(step: QueueStep, checked: CheckedList, peer: NodeId): void
   const isOutdated = offered.version < own.version && findRolledBack(own.trainings, offered.trainings) === undefined;
   if (isOutdated || offered.signature === own.signature) return endChange(step, null);
 
-  // The registrar has signed both, before and after it was restored.
+  // The registrar has signed both lists, one before and one after it was restored from a backup.
   if (step.isRegistrar) {
     return sign(step, Math.max(own.version, offered.version) + 1, mergeTrainings(own.trainings, offered.trainings));
   }
@@ -132,7 +135,7 @@ function saveList(step: QueueStep, list: SignedList): void {
   step.store(listRecord, list, ['listSaved', list]);
 }
 
-function listSaved(step: QueueStep, failure: string | null, list: SignedList): void {
+function adoptSavedList(step: QueueStep, failure: string | null, list: SignedList): void {
   if (failure !== null) {
     step.warnOnce(`cannot store version ${list.version} of the list of trainings: ${failure}`);
     return endChange(step, { reason: 'notStored', message: failure });
@@ -155,6 +158,6 @@ function listSaved(step: QueueStep, failure: string | null, list: SignedList): v
 
 export const listChangesPart: QueuePart = {
   restore: (step, records) => step.set({ list: (records[listRecord] ?? emptyList) as SignedList }),
-  callbacks: { listVerified, saveList, listSaved },
+  callbacks: { listVerified: takeVerifiedList, saveList, listSaved: adoptSavedList },
   advance,
 };

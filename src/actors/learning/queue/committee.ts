@@ -19,13 +19,13 @@ import type { QueuePart, QueueStep } from './step.ts';
 export type CommitteeCheck = {
   readonly leaving: readonly NodeId[];
   readonly trainingName: string;
-  /** It also tells the answers of this check from late ones of an earlier check. */
+  /** The deadline also identifies this check, so that late answers to an earlier one are ignored. */
   readonly deadline: Micros;
   readonly unanswered: number;
   readonly views: readonly (readonly [NodeId, CommitteeView])[];
 };
 
-/** Well within the time that a client of the control API waits. */
+/** How long the registrar waits for the answers. This is well within the time that a client of the control API waits. */
 const answerUsMax = 5_000_000;
 
 const isView = Schema.is(CommitteeView);

@@ -1,16 +1,20 @@
-/** Brings the results of every ended training to a node, also of those that it missed, and deletes their inputs. */
+/**
+ * Fetches the results of every ended training for this node, even of a training that the node has missed, and deletes
+ * the inputs of ended trainings. The node tries the missing results in passes, with a growing pause between passes.
+ */
 import type { Micros } from '../../../kernel/time.ts';
 import { trainingFilesOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { hasEnded } from '../../../protocols/learning/training-operations.ts';
 import { isSubmitting } from './operations.ts';
 import { ownResultOf } from './peer-results.ts';
-import { observeOwn, sourcesOf, type QueuePart, type QueueStep } from './step.ts';
+import { observeOwn, trainingSourcesOf, type QueuePart, type QueueStep } from './step.ts';
 
-export type Delivery = {
+export type ResultDelivery = {
   /** The node has left the trainings before this one. */
   readonly turn: number;
-  /** The numbers of those whose results it lacks: first the ones that this pass has yet to try, newest first. */
+  /** The trainings whose results this pass has yet to try, newest first. */
   readonly untried: readonly number[];
+  /** The trainings whose results this pass could not get. */
   readonly failed: readonly number[];
   readonly failedPasses: number;
   readonly dueAt: Micros;
@@ -21,13 +25,13 @@ export type Delivery = {
 /** Retries slow down to about one a minute. */
 const doublingsMax = 8;
 
-/** Whether the steward has ordered the results of a training, and that is not over. */
+/** Whether the steward has ordered the results of a training, and still waits for them. */
 const isDelivering = (step: QueueStep): boolean => step.awaits('delivered');
 
 function advance(step: QueueStep): void {
   const { list, turn } = step.state;
   const hasEntered = turn !== null && turn.phase !== 'entering' && turn.phase !== 'ahead';
-  if (hasEntered && turn.number > step.state.delivery.turn) beginTurn(step, turn.number);
+  if (hasEntered && turn.number > step.state.delivery.turn) queueLeftTrainings(step, turn.number);
   if (step.state.delivery.isPruneDue && !isSubmitting(step)) pruneInputs(step);
 
   const { delivery } = step.state;
@@ -38,10 +42,10 @@ function advance(step: QueueStep): void {
   step.set({ delivery: { ...delivery, untried } });
   // Peers may end with different models, and none gives up its own. The registrar serves the listed files to its owner.
   const own = !step.isRegistrar && ownResultOf(step, training) !== undefined && { keepsOwn: true as const };
-  step.order('queue/deliver', { training, peers: sourcesOf(step), ...own }, ['delivered', training]);
+  step.order('queue/deliver', { training, peers: trainingSourcesOf(step), ...own }, ['delivered', training]);
 }
 
-function beginTurn(step: QueueStep, turn: number): void {
+function queueLeftTrainings(step: QueueStep, turn: number): void {
   const { delivery, list } = step.state;
   const left = list.trainings.slice(delivery.turn - 1, turn - 1).map(({ number }) => number);
   const untried = [...left.toReversed(), ...delivery.failed, ...delivery.untried];
@@ -55,7 +59,7 @@ function pruneInputs(step: QueueStep): void {
   step.order('queue/prune', { kept });
 }
 
-function delivered(step: QueueStep, isComplete: boolean, { number, id }: TrainingEntry): void {
+function finishDelivery(step: QueueStep, isComplete: boolean, { number, id }: TrainingEntry): void {
   const { delivery } = step.state;
   if (isComplete) observeOwn(step, 'queue-delivered', { number, id });
 
@@ -66,4 +70,4 @@ function delivered(step: QueueStep, isComplete: boolean, { number, id }: Trainin
   step.set({ delivery: { ...delivery, untried: failed, failed: [], failedPasses: delivery.failedPasses + 1, dueAt } });
 }
 
-export const deliveryPart: QueuePart = { callbacks: { delivered }, advance };
+export const deliveryPart: QueuePart = { callbacks: { delivered: finishDelivery }, advance };

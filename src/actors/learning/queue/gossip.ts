@@ -1,8 +1,8 @@
 /**
  * Spreads the list of trainings, and brings each node's report to the registrar.
  *
- * Every follower polls the registrar, so a site needs only outgoing connections. While the registrar is down, it asks
- * the other members. None of them can forge the list, but one could pass it on without the roster's version.
+ * Every follower polls the registrar, so a site needs only outgoing connections. While the registrar is down, a
+ * follower asks the other members. None of them can forge the list, but one could pass it on without the roster's version.
  */
 import * as Schema from 'effect/Schema';
 import { compareWith } from '../../../authoring/actors/roster/gossip.ts';
@@ -13,15 +13,15 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { currentTrainingOf, hasBegun, currentTrainingNumberOf } from '../../../protocols/learning/queue/list.ts';
 import type { Inspection } from '../../../protocols/learning/queue/supervision.ts';
-import { hearNode, Report } from './attendance.ts';
+import { hearNode, NodeReport } from './attendance.ts';
 import { proposeToList } from './changes.ts';
-import { sourcesOf, type QueuePart, type QueueStep } from './step.ts';
+import { trainingSourcesOf, type QueuePart, type QueueStep } from './step.ts';
 
 /** The answer is a list that the asker lacks, or null. Earlier releases neither send nor read the optional fields. */
 const ListQuestion = Schema.Struct({
   version: Schema.Int,
   signature: Schema.optionalKey(Schema.String),
-  report: Schema.NullOr(Report),
+  report: Schema.NullOr(NodeReport),
   /** Whether the answer may wait for news. */
   waits: Schema.Boolean,
   /** For whom the asking node's actor waits. */
@@ -73,7 +73,7 @@ function pollRegistrar(step: QueueStep, { waiting }: Inspection): void {
   askForList(step, config.registrar, fields, ['takeList', ['pollEnded']]);
 }
 
-/** The callback gets why the answer was of no use, or null. */
+/** Takes the answer to a request for the list. The callback gets the reason why the answer was of no use, or null. */
 function takeList(step: QueueStep, { peer, body, failure }: Reply, callback: Callback = ['ignore']): void {
   if (failure !== null) return step.callBack(callback, { reason: failure });
   if (body === null) return step.callBack(callback, null);
@@ -83,12 +83,12 @@ function takeList(step: QueueStep, { peer, body, failure }: Reply, callback: Cal
     compareWith(step, peer);
     return step.callBack(callback, { reason: 'rosterBehind' });
   }
-  // It also reaches the disk first. Otherwise a restart would bring that site back beside the new list.
+  // The roster also reaches the disk first. Otherwise a restart would bring that site back beside the new list.
   if (step.state.saveRosterAt !== null) return step.callBack(callback, { reason: 'rosterUnsaved' });
   proposeToList(step, { kind: 'offer', peer, offered: body }, callback);
 }
 
-function pollEnded(step: QueueStep, problem: Pick<Declined, 'reason'> | null): void {
+function scheduleNextPoll(step: QueueStep, problem: Pick<Declined, 'reason'> | null): void {
   const { list, polling, firstUnbegun } = step.state;
   if (problem === null) {
     const current = currentTrainingOf(list);
@@ -101,7 +101,7 @@ function pollEnded(step: QueueStep, problem: Pick<Declined, 'reason'> | null): v
     polling: { dueAt: step.retryAt(failures), failures: failures + 1, disputes: problem.reason === 'contradiction' },
   });
 
-  const others = sourcesOf(step).slice(1);
+  const others = trainingSourcesOf(step).slice(1);
   const other = others[failures % others.length];
   if (other !== undefined && !isAsking(step, other)) askForList(step, other, {}, ['takeList']);
 }
@@ -138,14 +138,14 @@ function answerHeldQuestions(step: QueueStep): void {
 }
 
 /** A follower that waits after a failure asks at once when the registrar is back. */
-function linkChanged(step: QueueStep, peer: NodeId, isUp: boolean): void {
+function pollIfReconnected(step: QueueStep, peer: NodeId, isUp: boolean): void {
   const { polling, config } = step.state;
   if (isUp && peer === config.registrar && polling.dueAt !== null) step.set({ polling: { ...polling, dueAt: 0 } });
 }
 
 export const listGossipPart: QueuePart = {
   questions: { trainings: takeQuestion },
-  callbacks: { pollRegistrar, takeList, pollEnded },
-  linkChanged,
+  callbacks: { pollRegistrar, takeList, pollEnded: scheduleNextPoll },
+  linkChanged: pollIfReconnected,
   advance,
 };

@@ -13,7 +13,7 @@ import {
   type ListedTraining,
   type trainingOperations,
 } from '../../../protocols/learning/training-operations.ts';
-import { declinesOf, isSilent } from './attendance.ts';
+import { declinesOf, isNodeSilent } from './attendance.ts';
 import { proposeToList } from './changes.ts';
 import { reportedResults } from './peer-results.ts';
 import { listAwaitedNodes } from './registrar.ts';
@@ -26,8 +26,8 @@ type Stored = ResultOf<QueueOrders['queue/store']>;
 type Call = { readonly call: string; readonly id: string };
 
 /**
- * The nodes of a training that is submitted now: the members, and the invited ones while the first waits for them. Without
- * a client the invited ones always count, because they could not enter otherwise.
+ * The nodes of a training that is submitted now: the members, and also the invited nodes while the first training waits
+ * for them. In a network without a client, invited nodes always count, because they could not enter otherwise.
  */
 function nextNodes({ state }: QueueStep): NodeId[] {
   const [first] = state.list.trainings;
@@ -44,7 +44,7 @@ function describeWaits(step: QueueStep, training: TrainingEntry): Pick<ListedTra
 
   const excused = new Set([config.node, ...declinesOf(step, training.number).map(({ node }) => node)]);
   const expected = memberIdsOf(roster!).filter((id) => followsTrainings(id, roster!) && !excused.has(id));
-  const waitsFor = expected.filter((id) => isSilent(step, id));
+  const waitsFor = expected.filter((id) => isNodeSilent(step, id));
   const waits = expected
     .filter((id) => isAggregator(id) && !waitsFor.includes(id) && attendees[id]?.number === training.number)
     .flatMap((id) => attendees[id]!.waiting ?? []);
@@ -61,7 +61,7 @@ function describeTraining(step: QueueStep, training: TrainingEntry, inspection: 
   return { number, name, state, round, reason, files, ...describeWaits(step, training), declined };
 }
 
-function list(step: QueueStep, _: Input<'training.list'>, call: string): void {
+function listTrainings(step: QueueStep, _: Input<'training.list'>, call: string): void {
   step.order('queue/inspect', null, ['answerList', call]);
 }
 
@@ -79,7 +79,7 @@ function submit(step: QueueStep, input: Input<'training.submit'>, call: string):
   step.order('queue/store', { ...input, nodes: nextNodes(step) }, ['submissionStored', call]);
 }
 
-function submissionStored(step: QueueStep, stored: Stored, call: string): void {
+function drawIdOfSubmission(step: QueueStep, stored: Stored, call: string): void {
   if ('declined' in stored) step.declineWith(call, stored.declined);
   else step.act(drawTrainingId.call({}), ['addSubmission', { ...stored, call }]);
 }
@@ -113,7 +113,7 @@ function stop(step: QueueStep, { number, force = false }: Input<'training.stop'>
   else proposeToList(step, { kind: 'stop', id, isForced: force }, ['trainingChanged', { call, id }]);
 }
 
-function trainingChanged(step: QueueStep, declined: Declined | null, { call, id }: Call): void {
+function answerChange(step: QueueStep, declined: Declined | null, { call, id }: Call): void {
   const training = step.state.list.trainings.find((entry) => entry.id === id);
   if (declined !== null) step.declineWith(call, declined);
   else if (training === undefined) step.decline(call, 'noSuchTraining');
@@ -129,6 +129,12 @@ function answerTraining(
 }
 
 export const operationsPart: QueuePart = {
-  operations: { 'training.list': list, 'training.submit': submit, 'training.stop': stop },
-  callbacks: { answerList, submissionStored, addSubmission, trainingChanged, answerTraining },
+  operations: { 'training.list': listTrainings, 'training.submit': submit, 'training.stop': stop },
+  callbacks: {
+    answerList,
+    submissionStored: drawIdOfSubmission,
+    addSubmission,
+    trainingChanged: answerChange,
+    answerTraining,
+  },
 };

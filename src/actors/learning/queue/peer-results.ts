@@ -9,7 +9,7 @@ import { resultRecord, type OwnResult, type PlayResult } from '../../../protocol
 import { declinesOf, reportOwn } from './attendance.ts';
 import type { QueuePart, QueueStep } from './step.ts';
 
-/** Once half of the peers have finished, the others get so long. One that was down may find no peer left to train with. */
+/** Once half of the peers have finished, the others get this long. A peer that was down may find no partner left. */
 const stragglersUsMax = 60_000_000;
 
 /** The result with which the node's own peer has finished a training, in any incarnation. */
@@ -23,12 +23,12 @@ export function saveResult(step: QueueStep, { id, number }: TrainingEntry, resul
   step.store(resultRecord, ownResult, ['resultSaved', number]);
 }
 
-function resultSaved(step: QueueStep, failure: string | null, number: number): void {
+function reportSavedResult(step: QueueStep, failure: string | null, number: number): void {
   if (failure !== null) step.warnOnce(`cannot store that it has finished training ${number}: ${failure}`);
   if (step.state.turn!.number === number) reportResult(step, step.state.list.trainings[number - 1]!);
 }
 
-/** A peer that has left the training early keeps its reason. */
+/** Reports the result of the node's own peer. If that peer has left the training early, the report keeps its reason. */
 export function reportResult(step: QueueStep, training: TrainingEntry): void {
   const { number, name } = training;
   const result = ownResultOf(step, training);
@@ -69,5 +69,5 @@ export const peerResultsPart: QueuePart = {
     const ownResult = (records[resultRecord] ?? null) as OwnResult | null;
     if (ownResult !== null) step.set({ ownResult });
   },
-  callbacks: { resultSaved },
+  callbacks: { resultSaved: reportSavedResult },
 };

@@ -1,4 +1,13 @@
-/** The queue of trainings, as an extension of the stewards of learning's nodes. */
+/**
+ * The queue of trainings, by which a deployed network runs one submitted training after another.
+ *
+ * Each live node has a steward: an actor beside the node's role that manages its membership (authoring/actors/roster).
+ * The queue extends that steward. One steward, the registrar, signs the list of trainings and decides when each begins
+ * and ends (registrar.ts). The others follow the list (gossip.ts), and take their nodes through it (turn.ts).
+ *
+ * A steward does no input or output itself. It gives orders to the node's supervisor with `step.order`, and names a
+ * callback for the result. The names of callbacks are stored, so they may differ from those of their functions.
+ */
 import type { StewardExtension } from '../../../authoring/actors/roster/steward.ts';
 import { drawTrainingId, signList, verifyList } from '../../../protocols/learning/queue/acts.ts';
 import { emptyList } from '../../../protocols/learning/queue/list.ts';
@@ -45,8 +54,8 @@ const parts = [
   listChangesPart,
 ];
 
-/** A site begins nothing before it has joined, and a carrier never does. */
-const onceJoined = (part: QueuePart): QueuePart => ({
+/** A node takes no part in the queue before it has joined the network, and the node of a carrier never does. */
+const advancingOnceJoined = (part: QueuePart): QueuePart => ({
   ...part,
   advance(step) {
     if (step.hasJoined && followsTrainings(step.state.config.node, step.state.roster!)) part.advance?.(step);
@@ -62,5 +71,5 @@ export const trainingQueue: StewardExtension = {
   operations,
   state,
   omittedFromBackups: [resultRecord],
-  parts: parts.map(onceJoined),
+  parts: parts.map(advancingOnceJoined),
 };

@@ -1,4 +1,7 @@
-/** The registrar's decisions: when the current training is announced, begins and ends. */
+/**
+ * The registrar's decisions about the current training. A `queued` training is announced, and is then `preparing` while
+ * the nodes load it. It is `running` once they are ready, and ends with the result of its committee or its peers.
+ */
 import { diskRetryUs } from '../../../authoring/actors/roster/changes.ts';
 import type { Declined } from '../../../authoring/protocols/roster/acts.ts';
 import { listedIdsOf, roleOf, workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
@@ -17,15 +20,15 @@ import { declinesOf, silentAt } from './attendance.ts';
 import { proposeToList } from './changes.ts';
 import { awaitPeers } from './peer-results.ts';
 import { followsTrainings, type QueuePart, type QueueStep } from './step.ts';
-import { declineTurn, isIndispensable, updateTurn, withinTurn, type Turn } from './turn.ts';
+import { declineTurn, isIndispensable, updateTurn, withinTurn, type TrainingTurn } from './turn.ts';
 
-/** A training begins without a node that needs so long to load it, or to get its owner's answer. */
+/** A training begins without a node that needs longer than this to load it, or to get its owner's answer. */
 export const loadingUsMax = 600_000_000;
 
-/** A restored registrar asks its peers so often for the files of an announced training: for about a minute. */
+/** A restored registrar asks its peers this many times for the files of an announced training: for about a minute. */
 const downloadsMax = 32;
 
-/** A training fails so long after its last worker has declined. Until then its committee may end it with a model. */
+/** A training fails this long after its last worker has declined. Until then its committee may end it with a model. */
 const withoutWorkersUsMax = 30_000_000;
 
 function advance(step: QueueStep): void {
@@ -41,7 +44,11 @@ function advance(step: QueueStep): void {
   if (training !== undefined && turn?.id === training.id) decide(step, training, turn);
 }
 
-function decide(step: QueueStep, training: TrainingEntry, { phase, refusal, end, failedDownloads }: Turn): void {
+function decide(
+  step: QueueStep,
+  training: TrainingEntry,
+  { phase, refusal, end, failedDownloads }: TrainingTurn,
+): void {
   const { state } = training;
   // A training that has begun keeps its records, because its nodes may be mended.
   if (refusal !== null && isIndispensable(step, training)) return fail(step, refusal);
@@ -54,7 +61,7 @@ function decide(step: QueueStep, training: TrainingEntry, { phase, refusal, end,
   } else if (state === 'preparing' && (phase === 'loaded' || refusal !== null)) {
     beginIfReady(step);
   } else if (hasBegun(training) && isAmongPeers(step.state.roster!)) {
-    endIfPeersHave(step, training);
+    endIfPeersAreDone(step, training);
   } else if (state === 'stopping' && phase === 'playing') {
     updateTurn(step, { phase: 'stopping' });
     step.order('queue/stop', null);
@@ -79,7 +86,7 @@ function followDeclines(step: QueueStep, training: TrainingEntry): void {
   if (endAt !== null && step.isDueElseWake(endAt)) fail(step, 'every worker has declined it');
 }
 
-function endIfPeersHave(step: QueueStep, training: TrainingEntry): void {
+function endIfPeersAreDone(step: QueueStep, training: TrainingEntry): void {
   const end = awaitPeers(step, training);
   if (end === undefined) return;
 
@@ -95,7 +102,7 @@ function updateCurrent(step: QueueStep, changes: Partial<TrainingEntry>): void {
   proposeToList(step, { kind: 'update', from: currentTrainingOf(step.state.list)!, changes }, ['decisionEnded']);
 }
 
-function decisionEnded(step: QueueStep, declined: Declined | null): void {
+function pauseIfDeclined(step: QueueStep, declined: Declined | null): void {
   if (declined !== null) step.set({ decideAt: step.mono + diskRetryUs });
 }
 
@@ -171,4 +178,7 @@ function beginIfReady(step: QueueStep): void {
   else fail(step, failure);
 }
 
-export const decisionsPart: QueuePart = { callbacks: { addDeployed, announce, decisionEnded }, advance };
+export const decisionsPart: QueuePart = {
+  callbacks: { addDeployed, announce, decisionEnded: pauseIfDeclined },
+  advance,
+};

@@ -7,35 +7,37 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { SignedList } from '../../../protocols/learning/queue/list.ts';
 import type { QueueData } from '../../../protocols/learning/queue/observations.ts';
 import type { Decline, OwnResult, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
-import type { Attendee, Report } from './attendance.ts';
+import type { Attendee, NodeReport } from './attendance.ts';
 import type { ListChange } from './changes.ts';
 import type { CommitteeCheck } from './committee.ts';
-import type { Delivery } from './delivery.ts';
+import type { ResultDelivery } from './delivery.ts';
 import type { HeldQuestion, Polling } from './gossip.ts';
-import type { Turn } from './turn.ts';
+import type { TrainingTurn } from './turn.ts';
 
 export interface QueueState {
   list: SignedList;
-  /** The first one is under way. */
+  /** Proposed changes of the list, in order. The first one is under way. */
   listChanges: readonly ListChange[];
   /** The registrar decides nothing before this time, because its disk has failed. */
   decideAt: Micros;
   polling: Polling;
+  /** Requests for the list that this steward answers when the list changes, or after a while. */
   heldQuestions: readonly HeldQuestion[];
   /** The first training that had not begun when the registrar first answered this incarnation. */
   firstUnbegun: number | null;
-  turn: Turn | null;
+  /** This node's progress with the current training. */
+  turn: TrainingTurn | null;
   /** This node's latest report, and whether the registrar has yet to be told of it. */
-  report: Report | null;
+  report: NodeReport | null;
   isReportNew: boolean;
   /** At the registrar: the nodes that this incarnation has heard. */
   attendees: Readonly<Record<NodeId, Attendee>>;
-  /** The registrar knows those of all nodes, and a follower those of its own. */
+  /** Why nodes have declined trainings. The registrar knows the reasons of all nodes, and a follower only its own. */
   declines: readonly Decline[];
-  /** Only a peer that has finished a training has one. */
+  /** The result of this node's peer, once it has finished a training without aggregators. */
   ownResult?: OwnResult;
   committeeCheck: CommitteeCheck | null;
-  delivery: Delivery;
+  delivery: ResultDelivery;
 }
 
 export type QueueStep = StewardStep<Steward & QueueState, QueueOrders>;
@@ -46,7 +48,7 @@ export const followsTrainings = (id: NodeId, { roles }: SignedRoster): boolean =
   roles[roleOf({ id })]?.keepsScenario !== true;
 
 /** The members that may have the list or the files of a training, beginning with the registrar. */
-export function sourcesOf(step: QueueStep): NodeId[] {
+export function trainingSourcesOf(step: QueueStep): NodeId[] {
   const others = otherMembers(step).filter((id) => followsTrainings(id, step.state.roster!));
   return step.isRegistrar ? others : [step.state.config.registrar, ...others];
 }

@@ -1,8 +1,8 @@
 /**
  * Takes a steward's node through the trainings of the list.
  *
- * For each one, the node empties its records, downloads and loads the scenario, and plays its role until the registrar
- * has signed the end. Its key and its vault stay.
+ * Its part in one training is a turn. In each turn, the node empties its records, downloads and loads the
+ * scenario, and plays its role until the registrar has signed the end. The node's key and its vault stay.
  */
 import type { Callback } from '../../../authoring/actors/roster/step.ts';
 import { listedIdsOf } from '../../../authoring/protocols/roster/signed-roster.ts';
@@ -19,11 +19,11 @@ import { isAggregator, isAmongPeers } from '../../../protocols/learning/queue/ru
 import type { PlayEnd, PlayResult, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
 import { reportOwn } from './attendance.ts';
 import { ownResultOf, reportResult, saveResult } from './peer-results.ts';
-import { observeOwn, sourcesOf, type QueuePart, type QueueStep } from './step.ts';
+import { observeOwn, trainingSourcesOf, type QueuePart, type QueueStep } from './step.ts';
 
 /** The node's progress with the current training. */
-export type Turn = {
-  /** Counts the turns of this incarnation, so that the result of an interrupted order is known as that. */
+export type TrainingTurn = {
+  /** Counts the turns of this incarnation, so that the late result of an earlier turn's order is ignored. */
   readonly serial: number;
   readonly number: number;
   /** Null until the list has a training of this number. */
@@ -36,10 +36,10 @@ export type Turn = {
   readonly nodes: readonly NodeId[];
   readonly loadedAt: Micros;
   readonly crashes: number;
-  /** Once it is `over`: why the node could not load the training, or how its actor ended. */
+  /** Once the turn is `over`: why the node could not load the training, or how its actor ended. */
   readonly refusal: string | null;
   readonly end: PlayEnd | null;
-  /** The decliners that the playing actor knows of; left out while there have been none. */
+  /** The nodes that the playing actor knows to have declined; left out while there have been none. */
   readonly toldDecliners?: readonly NodeId[];
   /** At a registrar: when it stops waiting for unfinished peers, or for a training that all workers decline. */
   readonly endAt?: Micros | null;
@@ -48,7 +48,7 @@ export type Turn = {
 /** After so many crashes of its actor, a node sits the training out. A service manager would restart it for ever. */
 const crashesMax = 3;
 
-export function updateTurn(step: QueueStep, changes: Partial<Turn>): void {
+export function updateTurn(step: QueueStep, changes: Partial<TrainingTurn>): void {
   step.set({ turn: { ...step.state.turn!, ...changes } });
 }
 
@@ -71,6 +71,7 @@ function advance(step: QueueStep): void {
   const training = currentTrainingOf(list);
   const isCurrent = turn?.number === currentTrainingNumberOf(list) && (turn.id === null || turn.id === training?.id);
   if (!isCurrent) {
+    // The list has moved on to another training, so this turn ends.
     if (turn?.phase === 'entering') return;
     if (!awaitsRegistrar(step, training)) return enter(step);
     if (turn !== null && turn.phase !== 'over') updateTurn(step, { serial: turn.serial + 1, phase: 'over' });
@@ -98,13 +99,14 @@ function tellDecliners(step: QueueStep, { decliners }: TrainingEntry): void {
 
 /**
  * An aggregator votes only if its empty records are known to be new, and only the registrar can confirm that. No training
- * begins without the registrar, so to wait for it delays none.
+ * begins without the registrar, so this wait delays no training.
  */
 function awaitsRegistrar({ state }: QueueStep, training: TrainingEntry | undefined): boolean {
   const isUnsure = !state.isNew && state.firstUnbegun === null;
   return isUnsure && isAggregator(state.config.node) && (training === undefined || !hasBegun(training));
 }
 
+/** Begins the turn of the current training. The supervisor empties the records of an earlier one. */
 function enter(step: QueueStep): void {
   const { list, turn } = step.state;
   const number = currentTrainingNumberOf(list);
@@ -114,7 +116,7 @@ function enter(step: QueueStep): void {
   step.order('queue/enter', { number, hasNeverRun: hasNeverRun(step, number) }, ['entered']);
 }
 
-function entered(step: QueueStep, numberOfRecords: number): void {
+function finishEntering(step: QueueStep, numberOfRecords: number): void {
   const isAhead = numberOfRecords > step.state.turn!.number;
   if (isAhead) step.log('warn', 'has the records of a later training, and waits for its list');
   updateTurn(step, { phase: isAhead ? 'ahead' : 'entered' });
@@ -125,10 +127,10 @@ function download(step: QueueStep, training: TrainingEntry): void {
     step.log('info', `loads training ${training.number} (${training.name}), with any data and trainer of this node`);
   }
   updateTurn(step, { phase: 'loading' });
-  step.order('queue/download', { training, peers: sourcesOf(step) }, withinTurn(step, 'downloaded'));
+  step.order('queue/download', { training, peers: trainingSourcesOf(step) }, withinTurn(step, 'downloaded'));
 }
 
-function downloaded(step: QueueStep, isComplete: boolean): void {
+function finishDownload(step: QueueStep, isComplete: boolean): void {
   if (isComplete) return load(step);
 
   const { failedDownloads } = step.state.turn!;
@@ -154,7 +156,7 @@ function awaitOwner(step: QueueStep): void {
   step.order('queue/await-owner', { training }, withinTurn(step, 'load'));
 }
 
-function loaded(step: QueueStep, result: ResultOf<QueueOrders['queue/load']>): void {
+function finishLoading(step: QueueStep, result: ResultOf<QueueOrders['queue/load']>): void {
   if ('needsApproval' in result) return awaitOwner(step);
   if ('refusal' in result) {
     // The registrar still has to begin the training, and does not know its nodes.
@@ -170,7 +172,7 @@ function loaded(step: QueueStep, result: ResultOf<QueueOrders['queue/load']>): v
   reportOwn(step, { number, reason: null, ...limit });
 }
 
-/** Whether a training fails if this node declines it. Peers go on without the registrar's, once it is announced. */
+/** Whether a training fails if this node declines it. Once announced, peers go on without the registrar's own peer. */
 export function isIndispensable(step: QueueStep, training: TrainingEntry): boolean {
   return step.isRegistrar && (isAmongPeers(step.state.roster!) ? training.state === 'queued' : !hasBegun(training));
 }
@@ -201,7 +203,7 @@ function finishAsPeer(step: QueueStep, result: PlayResult): void {
   saveResult(step, step.state.list.trainings[step.state.turn!.number - 1]!, result);
 }
 
-function played(step: QueueStep, end: PlayEnd): void {
+function finishPlaying(step: QueueStep, end: PlayEnd): void {
   if ('files' in end && isAmongPeers(step.state.roster!)) return finishAsPeer(step, end);
   if (end.how !== 'crashed') return updateTurn(step, { phase: 'over', end });
 
@@ -210,4 +212,14 @@ function played(step: QueueStep, end: PlayEnd): void {
   else declineTurn(step, 'its actor keeps crashing: see its log');
 }
 
-export const turnPart: QueuePart = { callbacks: { continueTurn, entered, downloaded, load, loaded, played }, advance };
+export const turnPart: QueuePart = {
+  callbacks: {
+    continueTurn,
+    entered: finishEntering,
+    downloaded: finishDownload,
+    load,
+    loaded: finishLoading,
+    played: finishPlaying,
+  },
+  advance,
+};

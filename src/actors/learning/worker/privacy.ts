@@ -45,7 +45,7 @@ import {
   type WorkerEvent,
 } from './context.ts';
 import type { EventOf, WorkerStep } from './step.ts';
-import { trainingInput, trainTask } from './training.ts';
+import { trainingInput, trainTaskName } from './training.ts';
 
 type VaultAnswer = EventOf<'vaultDone' | 'vaultRefused'>;
 
@@ -209,7 +209,7 @@ export function hidesFailures({ options, requiresMasks }: WorkerContext): boolea
 /** Whether the training of the round has failed at such a site. */
 export function mustHideFailure({ context, event }: WorkerArguments): boolean {
   const hasFailed =
-    event.type === 'computeFailed' && event.task === trainTask && event.key === `round-${context.round}`;
+    event.type === 'computeFailed' && event.task === trainTaskName && event.key === `round-${context.round}`;
   return hasFailed && hidesFailures(context);
 }
 

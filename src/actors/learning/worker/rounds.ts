@@ -15,7 +15,7 @@ import { afterAnAnswer, aggregatorOf, protectsUpdate, type WorkerContext } from 
 import { reportFailure } from './joining.ts';
 import { publicFailureReason, statedSpending, trainPrivately } from './privacy.ts';
 import type { EventOf, WorkerStep } from './step.ts';
-import { selectionMetrics, trainingInput, trainTask } from './training.ts';
+import { selectionMetrics, trainingInput, trainTaskName } from './training.ts';
 
 // Opening a round.
 
@@ -61,7 +61,7 @@ function train(step: WorkerStep): void {
   const { trial, options, round } = step.state;
   if (trial === 'running' || trial === 'failed') return;
   if (protectsUpdate(step.state) || isAtSites(options)) return trainPrivately(step);
-  step.compute(trainTask, `round-${round}`, trainingInput(step.state));
+  step.compute(trainTaskName, `round-${round}`, trainingInput(step.state));
 }
 
 /** Takes the result of a training that gave only an update. `takeTrained` of training.ts takes the other results. */

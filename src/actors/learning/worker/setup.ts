@@ -48,7 +48,7 @@ import {
   isLocalEvaluation,
   isSaveOfRound,
   trainingActions,
-  trainTask,
+  trainTaskName,
 } from './training.ts';
 import { isTrial, trialActions } from './trial.ts';
 
@@ -80,7 +80,7 @@ const isReceiptOfRound = ({ context, event }: WorkerArguments): boolean =>
 
 const isTrainingOfRound = ({ context, event }: WorkerArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') &&
-  [trainTask, trainPrivatelyTask.name, zeroUpdateTask.name].includes(event.task) &&
+  [trainTaskName, trainPrivatelyTask.name, zeroUpdateTask.name].includes(event.task) &&
   event.key === `round-${context.round}`;
 
 /** Whether a restarted worker is asked for the round whose update it has on disk. */

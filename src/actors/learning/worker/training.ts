@@ -25,7 +25,7 @@ import {
 } from './context.ts';
 import type { EventOf, WorkerStep } from './step.ts';
 
-export const trainTask = 'learning/train';
+export const trainTaskName = 'learning/train';
 const evaluateTask = 'learning/evaluate';
 
 /** The input of `learning/train` for the present round. */

@@ -1,6 +1,6 @@
 /** What a node needs to take part in one training after another, and the idle role that it plays in between. */
 import { dirname, resolve } from 'node:path';
-import { takingRevocations } from '../../../actors/learning/idle-learner.ts';
+import { withRevocations } from '../../../actors/learning/idle-learner.ts';
 import { followsTrainings } from '../../../actors/learning/queue/step.ts';
 import { roleSetup, type RoleDefinition } from '../../../authoring/actors/define.ts';
 import type { RoleDuties, WorkDefinition } from '../../../authoring/actors/system.ts';
@@ -144,7 +144,7 @@ async function loadIdleNode(configuration: NodeConfiguration, membership: Member
   const loaded = await loadScenario({
     file: 'idle',
     text: JSON.stringify({ name: 'idle', nodes: { [name]: [index] } }),
-    givenRoles: [isSite || hasPersons(configuration.data) ? takingRevocations(idle) : idle],
+    givenRoles: [isSite || hasPersons(configuration.data) ? withRevocations(idle) : idle],
     overrides: [],
     systems: [],
     isUnjudged: true,

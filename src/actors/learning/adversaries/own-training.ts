@@ -8,12 +8,12 @@ import { trainPrivatelyTask } from '../../../protocols/learning/private-training
 import type { TrainingOptions } from '../../../protocols/learning/training/options.ts';
 import { updateFields } from '../../../protocols/learning/training/strategy.ts';
 
-export const trainTask = 'learning/train';
+export const trainTaskName = 'learning/train';
 
-const isTraining = (task: Value | undefined): boolean => task === trainTask || task === trainPrivatelyTask.name;
+const isTraining = (task: Value | undefined): boolean => task === trainTaskName || task === trainPrivatelyTask.name;
 
 /** The training that a worker has asked for. */
-export type Training = {
+export type RequestedTraining = {
   /** The task key of its result. */
   readonly key: string;
   readonly round: number;
@@ -23,14 +23,14 @@ export type Training = {
 };
 
 /** The training that a command asks for; undefined for any other command. */
-export function trainingOf(command: IssuedCommand): Training | undefined {
+export function findRequestedTraining(command: IssuedCommand): RequestedTraining | undefined {
   if (command.type !== 'compute' || !isTraining(command.task)) return undefined;
-  const { round, model, seed, worker } = command.input as unknown as Training;
+  const { round, model, seed, worker } = command.input as unknown as RequestedTraining;
   return { key: command.key, round, model, seed, worker };
 }
 
 /** Whether the event is the result of the worker's latest training task. The worker ignores older results. */
-export function isTrained(event: InputEvent, training: Training | null): boolean {
+export function isResultOfTraining(event: InputEvent, training: RequestedTraining | null): boolean {
   return event.type === 'computed' && isTraining(event['task']) && event['key'] === training?.key;
 }
 
@@ -41,8 +41,8 @@ export function compressedFormOf({ training = {} }: ValueMap): ValueMap | undefi
   return options.compression && { compression: options.compression, ...updateFields(options) };
 }
 
-/** The update of such an event. */
-export function updateOf(event: InputEvent): BlobRef {
+/** The update in the result of a training. */
+export function updateInResult(event: InputEvent): BlobRef {
   return (event['result'] as ValueMap)['update'] as unknown as BlobRef;
 }
 
