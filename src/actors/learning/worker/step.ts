@@ -28,7 +28,7 @@ export type EventOf<Type extends WorkerEvent['type']> = Extract<WorkerEvent, { r
 /** The data of each kind of observation. Only the kinds that properties read have a schema. */
 type Observations = PrivateTrainingData & Record<string, ValueMap>;
 
-/** `CopyingStep` has one merger for all roles. With many workers, one that meets only their contexts is faster. */
+/** `CopyingStep` shares one merger among all roles. V8 copies fastest where it meets few shapes, so workers have their own. */
 const merger = new Merger();
 
 /** One step of a worker. `set` replaces `state` by a copy, so read `step.state` again after it. */
