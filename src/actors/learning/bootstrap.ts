@@ -30,7 +30,7 @@ import {
   type KnownPeer,
 } from '../../protocols/learning/membership/rules.ts';
 import { viewDigest } from '../../protocols/learning/membership/view-digest.ts';
-import { findRow, putRow, rowsIn, sizeOf, treeFilter, type RosterTree } from './roster-tree.ts';
+import { findRow, putRow, rowsIn, rowCountOf, treeFilter, type RosterTree } from './roster-tree.ts';
 import { rosterOf } from './roster.ts';
 
 /** `struckOff` is set once a peer has been observed as expired, so that it is not reported twice. */
@@ -172,7 +172,7 @@ function mergeEntry(step: BootstrapStep, entry: PeerEntry, source: 'itself' | 'e
   const { node, role, life, announcement, departed } = entry;
   const known = findRow(peers, node);
   if (!isNewer(entry, known)) return;
-  if (known === undefined && sizeOf(peers) >= limits.nodesMax) return step.reject('tooManyPeers', node);
+  if (known === undefined && rowCountOf(peers) >= limits.nodesMax) return step.reject('tooManyPeers', node);
 
   step.set({ peers: putRow(peers, { node, role, life, announcement, departed, heardUs, struckOff: false }) });
   const isNews = known === undefined || known.struckOff || known.life !== life || known.departed !== departed;

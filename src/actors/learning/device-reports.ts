@@ -6,14 +6,14 @@
  */
 import { parseNodeId } from '../../kernel/ids.ts';
 import type { AggregatorStep, EventOf } from './aggregator/step.ts';
-import { findRow, putRow, sizeOf } from './roster-tree.ts';
+import { findRow, putRow, rowCountOf } from './roster-tree.ts';
 import { rosterOf } from './roster.ts';
 
 /** A worker may report only its own device, and a member passes on what its workers have reported. */
 export function takeDeviceReport(step: AggregatorStep, { from, message }: EventOf<'DeviceReported'>): void {
   const { options, agreement, devices = rosterOf([]), declaredWorkers } = step.state;
   const { worker, device } = message;
-  const hasRoom = findRow(devices, worker) !== undefined || sizeOf(devices) < declaredWorkers;
+  const hasRoom = findRow(devices, worker) !== undefined || rowCountOf(devices) < declaredWorkers;
   const isFirstHand = from === worker;
   const isCredible = parseNodeId(worker)?.role === 'worker' && (isFirstHand || agreement.members.includes(from));
   if (options.selection?.devices === undefined || !isCredible || !hasRoom) {

@@ -20,7 +20,7 @@ interface Branch<R extends RosterRow> {
 /** Rows of a leaf, and children of a branch. */
 const widthMax = 64;
 
-export const sizeOf = (tree: RosterTree<RosterRow>): number => ('rows' in tree ? tree.rows.length : tree.size);
+export const rowCountOf = (tree: RosterTree<RosterRow>): number => ('rows' in tree ? tree.rows.length : tree.size);
 
 /** All rows, in id order. */
 export function rowsIn<R extends RosterRow>(tree: RosterTree<R>): readonly R[] {
@@ -65,7 +65,11 @@ function putBelow<R extends RosterRow>(tree: RosterTree<R>, row: R): RosterTree<
   const place = childFor(tree, row.node);
   const child = putBelow(children[place]!, row);
   if (isTooWide(child)) return branchOf(children.toSpliced(place, 1, ...halvesOf(child)));
-  return { children: children.with(place, child), borders, size: size + sizeOf(child) - sizeOf(children[place]!) };
+  return {
+    children: children.with(place, child),
+    borders,
+    size: size + rowCountOf(child) - rowCountOf(children[place]!),
+  };
 }
 
 const isTooWide = (tree: RosterTree<RosterRow>): boolean =>
@@ -83,6 +87,6 @@ function branchOf<R extends RosterRow>(children: readonly RosterTree<R>[]): Bran
   return {
     children,
     borders: children.slice(1).map(firstNodeOf),
-    size: children.reduce((sum, child) => sum + sizeOf(child), 0),
+    size: children.reduce((sum, child) => sum + rowCountOf(child), 0),
   };
 }

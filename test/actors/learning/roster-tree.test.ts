@@ -3,7 +3,7 @@ import {
   findRow,
   putRow,
   rowsIn,
-  sizeOf,
+  rowCountOf,
   treeFilter,
   type RosterTree,
 } from '../../../src/actors/learning/roster-tree.ts';
@@ -27,7 +27,7 @@ it('every version of a tree of three levels holds what a roster of the same rows
   }
   for (const [version, rows] of versions) {
     expect(rowsIn(version)).toEqual(rows);
-    expect(sizeOf(version)).toBe(rows.length);
+    expect(rowCountOf(version)).toBe(rows.length);
     expect(even(version)).toEqual(rows.filter(isEven));
     expect(rows.filter((row) => findRow(version, row.node) !== row)).toEqual([]);
     for (const absent of ['aggregator-00', 'worker-07', 'constructor']) {

@@ -18,7 +18,7 @@ import type { JoinRequested } from '../../../protocols/learning/training/message
 import { quorumOf } from '../../../protocols/learning/training/rules.ts';
 import { isUnderWay, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
-import { putRow, rowsIn, sizeOf } from '../roster-tree.ts';
+import { putRow, rowsIn, rowCountOf } from '../roster-tree.ts';
 import { rosterOf, rowOf, withRow } from '../roster.ts';
 import {
   cutManyTaskName,
@@ -114,7 +114,8 @@ export function admitLateWorkers(step: AggregatorStep): void {
   // The workers of the first admission may all have been removed from the roster since.
   const hasBegun =
     countTakingPart(ledger) > 0 || removedWorkers.some((node) => admissionOf(ledger, node) !== undefined);
-  if (leads(context) && sizeOf(applicantsOf(context)) > 0 && hasBegun && !ledgerLags(context)) admitApplicants(step);
+  if (leads(context) && rowCountOf(applicantsOf(context)) > 0 && hasBegun && !ledgerLags(context))
+    admitApplicants(step);
 }
 
 /**
@@ -159,9 +160,9 @@ const areEnoughToBegin = (count: number, { options, declaredWorkers }: Aggregato
   count >= quorumOf(options.quorum, declaredWorkers) && refusalOf(options.aggregate, count) === undefined;
 
 export const everybodyApplied = ({ context }: AggregatorArguments): boolean =>
-  sizeOf(applicantsOf(context)) >= context.declaredWorkers;
+  rowCountOf(applicantsOf(context)) >= context.declaredWorkers;
 export const enoughApplied = ({ context }: Pick<AggregatorArguments, 'context'>): boolean =>
-  areEnoughToBegin(sizeOf(applicantsOf(context)), context);
+  areEnoughToBegin(rowCountOf(applicantsOf(context)), context);
 export const somebodyTakesPart = ({ context }: AggregatorArguments): boolean => countTakingPart(context.ledger) > 0;
 
 // Shards.

@@ -8,7 +8,7 @@ import { countTakingPart } from '../../../protocols/learning/round-commit/ledger
 import { progressOf } from '../../../protocols/learning/training/early-stopping.ts';
 import { evaluationOf, joinPools, shownEvaluation } from '../../../protocols/learning/training/site-figures.ts';
 import { hasQuorum } from '../../../protocols/learning/work-sharing/rules.ts';
-import { sizeOf } from '../roster-tree.ts';
+import { rowCountOf } from '../roster-tree.ts';
 import { rowOf } from '../roster.ts';
 import { applicantsOf, leads, type AggregatorArguments, type AggregatorContext } from './context.ts';
 import { firstMergeIsEmpty } from './contributions.ts';
@@ -77,7 +77,7 @@ function endDelivery(step: AggregatorStep): void {
 
 function noteAbsentSites(step: AggregatorStep): void {
   const context = step.state;
-  const absent = context.declaredWorkers - sizeOf(applicantsOf(context));
+  const absent = context.declaredWorkers - rowCountOf(applicantsOf(context));
   if (context.options.sites === undefined || absent <= 0) return;
   const plan = 'Rounds begin with a quorum, and others join later; training.joinTimeout: off waits for all';
   step.observe('sites-absent', { absent, warning: `${counted(absent, 'site')} did not come yet. ${plan}` });
