@@ -53,9 +53,9 @@ class RoundsReader implements ReportReader {
     if (number === undefined) return;
     if (kind === 'round-opened') this.#ensureRound(number).openedUs ??= at;
     else if (kind === 'round-overdue') this.#ensureRound(number).overdueUs ??= at;
-    else if (kind === 'round-closed' || kind === 'round-finished')
+    else if (kind === 'round-closed' || kind === 'round-finished') {
       this.#noteClosing(this.#ensureRound(number), at, data);
-    else if (kind === 'update-counted') {
+    } else if (kind === 'update-counted') {
       const round = this.#ensureRound(number);
       if (round.closedUs === undefined) round.lastUpdateUs = at;
     }

@@ -114,8 +114,9 @@ export function admitLateWorkers(step: AggregatorStep): void {
   // The workers of the first admission may all have been removed from the roster since.
   const hasBegun =
     countTakingPart(ledger) > 0 || removedWorkers.some((node) => admissionOf(ledger, node) !== undefined);
-  if (leads(context) && rowCountOf(applicantsOf(context)) > 0 && hasBegun && !ledgerLags(context))
+  if (leads(context) && rowCountOf(applicantsOf(context)) > 0 && hasBegun && !ledgerLags(context)) {
     admitApplicants(step);
+  }
 }
 
 /**
