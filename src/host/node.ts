@@ -169,7 +169,7 @@ export class HostedNode implements ChartPosition, CommandingNode {
   }
 
   /** Sets the number of earlier incarnations in other processes, so that numbering continues. */
-  livedBefore(lives: number): void {
+  setEarlierIncarnations(lives: number): void {
     assert(this.#incarnation === -1, `${this.id} has lived in this process already`);
     this.#incarnation = lives - 1;
   }

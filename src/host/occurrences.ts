@@ -1,8 +1,8 @@
 /**
- * How often each name was used before, so that repeated uses differ.
+ * Counts how often an incarnation has used each name for a frame, save or task. The count is the *occurrence*, which
+ * gives a repeated use its own identity and its own random draws.
  *
- * Frames, saves and tasks of one incarnation are counted by what they are about. Memory stays bounded however
- * long a run is, and at least the last `occurrenceKeysMax / 2` different names of a group are known.
+ * Memory stays bounded however long a run is. At least the last `occurrenceKeysMax / 2` names of a group are known.
  */
 import type { Value } from '../kernel/codec.ts';
 import { limits } from '../kernel/limits.ts';
@@ -31,11 +31,11 @@ const zero = 0x30;
 const nine = 0x39; // "0" and "9" in ASCII
 
 /**
- * The counts of one group.
+ * The counts of one group of keys.
  *
- * Most keys are one number that grows with each use, as `round=5` does. Of those only the stretches are kept in which
- * none is missing, and a use within them counts as one more. All other keys are in two generations: when the young one
- * is full it becomes the old one, and the old one is forgotten. Uses without a key are merely counted.
+ * Most keys are one number that grows with each use, as `round=5` does. For those, only the *stretches* of consecutive
+ * numbers are stored, and a number within a stretch has been used once. All other keys are in two generations: when the
+ * young one is full it becomes the old one, and the old one is forgotten. Uses without a key share one counter.
  */
 export class KeyCounts {
   #withoutKey = 0;
@@ -63,7 +63,7 @@ export class KeyCounts {
     return this.#withoutKey - 1;
   }
 
-  /** The same for a key as a number: from 0 on it is the key's own, below 0 its hash. */
+  /** Like `next`, for a key as a number. A number from 0 on is the key's own value, and a negative one is its hash. */
   nextOfNumber(key: number): number {
     if (key < 0) return this.#nextOfHash(key);
     const number = (key | 0) === key ? key | 0 : key; // Hashes make the engine box every key.

@@ -31,12 +31,12 @@ export class CompiledChart implements TransitionTables {
   #first: Microstep | undefined;
 
   /** Throws `NotCompiled` for a chart that is not covered. */
-  constructor(surroundings: StepperDependencies) {
-    this.machine = surroundings.machine;
+  constructor(dependencies: StepperDependencies) {
+    this.machine = dependencies.machine;
     if (Object.getPrototypeOf(this.machine) !== StateMachine.prototype) {
       throw new NotCompiled('its steps were altered by hand');
     }
-    this.#compile(this.machine.root, surroundings);
+    this.#compile(this.machine.root, dependencies);
     this.#rehearsal = new MicrostepRecorder(this.machine);
   }
 
@@ -80,7 +80,9 @@ export class CompiledChart implements TransitionTables {
 
   readonly #operationOf = (cue: RecordedEffect): CompiledAction => {
     if ('action' in cue) return this.#operations.get(cue.action)!;
-    return (progress) => void raisedIn(progress).push(cue.raised);
+    return (progress) => {
+      raisedIn(progress).push(cue.raised);
+    };
   };
 
   /**
@@ -109,14 +111,14 @@ export class CompiledChart implements TransitionTables {
     this.#first = undefined;
   }
 
-  #compile(node: AnyStateNode, surroundings: StepperDependencies): void {
+  #compile(node: AnyStateNode, dependencies: StepperDependencies): void {
     if (node.invoke.length > 0) throw new NotCompiled(`its state "${node.id}" invokes an actor`);
     if (node.type === 'history') throw new NotCompiled(`its state "${node.id}" is a history`);
     if (node.output !== undefined) throw new NotCompiled(`its state "${node.id}" has an output`);
     const transitions = [...[...node.transitions.values()].flat(), ...(node.always ?? [])] as AnyTransitionDefinition[];
     const initial = node.type === 'compound' ? node.initial.actions : [];
     for (const action of [...node.entry, ...node.exit, ...initial, ...transitions.flatMap(({ actions }) => actions)]) {
-      if (!this.#operations.has(action)) this.#operations.set(action, compileAction(action, surroundings));
+      if (!this.#operations.has(action)) this.#operations.set(action, compileAction(action, dependencies));
     }
     for (const transition of transitions) {
       if ((transition.target?.length ?? 0) > 1) {
@@ -126,7 +128,7 @@ export class CompiledChart implements TransitionTables {
         transition.guard === undefined ? noGuard : compileGuard(transition.guard, this.machine);
       this.#candidates.set(transition, { transition, condition, composed, marks });
     }
-    for (const child of Object.values(node.states)) this.#compile(child as AnyStateNode, surroundings);
+    for (const child of Object.values(node.states)) this.#compile(child as AnyStateNode, dependencies);
   }
 }
 

@@ -8,7 +8,7 @@ import type { CompiledAction } from './actions.ts';
 import type { CompiledGuard } from './guards.ts';
 import type { Snapshot } from './stepper.ts';
 
-/** A transition that is taken if its guard agrees and no other comes first. */
+/** A transition that is taken if its guard holds and no earlier candidate's does. */
 export interface CandidateTransition extends CompiledGuard {
   readonly transition: AnyTransitionDefinition;
 }
@@ -75,9 +75,9 @@ export class StateConfiguration {
   readonly eventless: readonly (readonly CandidateTransition[])[];
   readonly isActive: boolean;
   readonly #tables: TransitionTables;
-  readonly #respondents = new NameTable<EventHandlers>();
+  readonly #handlersByType = new NameTable<EventHandlers>();
   /** Where each choice of transitions begins. */
-  nothing = new TransitionChoice([]);
+  emptyChoice = new TransitionChoice([]);
   #isForgotten = false;
 
   constructor(states: Snapshot, tables: TransitionTables) {
@@ -94,21 +94,23 @@ export class StateConfiguration {
       .filter(({ length }) => length > 0);
   }
 
-  /** Whether it is one of those that a chart remembers. */
+  /** Whether the chart with these tables still has this configuration in its cache. */
   isKnownTo(tables: TransitionTables): boolean {
     return this.#tables === tables && !this.#isForgotten;
   }
 
-  /** Lets go of the configurations that it leads to, which an old snapshot would otherwise keep alive. */
+  /** Drops the references to later configurations, which an old snapshot would otherwise keep from being collected. */
   forget(): void {
-    this.nothing = new TransitionChoice([]);
+    this.emptyChoice = new TransitionChoice([]);
     this.#isForgotten = true;
   }
 
   /** The handlers of an event type. */
-  respondentsTo(type: string): EventHandlers {
-    const known = this.#respondents.get(type);
-    return known ?? this.#respondents.add(type, this.#respondentsIn(this.states.machine.root, this.states.value, type));
+  handlersOf(type: string): EventHandlers {
+    const known = this.#handlersByType.get(type);
+    return (
+      known ?? this.#handlersByType.add(type, this.#findHandlers(this.states.machine.root, this.states.value, type))
+    );
   }
 
   microstep(choice: TransitionChoice): Microstep {
@@ -119,11 +121,11 @@ export class StateConfiguration {
     return withContext(this.states, context);
   }
 
-  #respondentsIn(node: AnyStateNode, value: StateValue, type: string): EventHandlers {
+  #findHandlers(node: AnyStateNode, value: StateValue, type: string): EventHandlers {
     const active: readonly (readonly [string, StateValue])[] =
       typeof value === 'string' ? [[value, {}]] : Object.entries(value as object);
     const inside = active
-      .map(([key, within]) => this.#respondentsIn(node.states[key] as AnyStateNode, within, type))
+      .map(([key, within]) => this.#findHandlers(node.states[key] as AnyStateNode, within, type))
       .filter((one) => one.inside.length > 0 || one.candidates.length > 0);
     const candidates = this.#tables.candidatesOn(node, type);
     // One state inside that holds no regions of its own is asked first, which is the same as one longer list.

@@ -37,7 +37,7 @@ export class FoldedLife {
     };
     this.#journal = new NodeJournal({ append, flush: () => {}, close: () => {} }, () => 0, life);
     this.#hosted = new HostedNode(specification, portsOf(this.#journal, hear), root);
-    this.#hosted.livedBefore(life.incarnation);
+    this.#hosted.setEarlierIncarnations(life.incarnation);
   }
 
   /** The folded node after its latest input. */

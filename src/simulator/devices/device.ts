@@ -38,11 +38,8 @@ export class Device {
 
   /** `draw` is uniform in [0, 1), and sets the first charge. */
   constructor(model: DeviceModel, draw: number) {
-    const {
-      batteryJoules,
-      charge: { least, most },
-      ambientCelsius,
-    } = model;
+    const { batteryJoules, ambientCelsius } = model;
+    const { least, most } = model.charge;
     this.model = model;
     this.#state = {
       settledAt: 0,
@@ -56,16 +53,16 @@ export class Device {
     };
   }
 
-  #faulted<Key extends keyof DeviceFault>(key: Key): DeviceFault[Key] | undefined {
+  #valueFromFaults<Key extends keyof DeviceFault>(key: Key): DeviceFault[Key] | undefined {
     return this.#state.faults.findLast(([, fault]) => fault[key] !== undefined)?.[1][key];
   }
 
   get #isMetered(): boolean {
-    return this.#faulted('metered') ?? this.model.isMetered;
+    return this.#valueFromFaults('metered') ?? this.model.isMetered;
   }
 
   get #isPlugged(): boolean {
-    return this.model.batteryJoules === null || (this.#faulted('plugged') ?? this.model.isPlugged);
+    return this.model.batteryJoules === null || (this.#valueFromFaults('plugged') ?? this.model.isPlugged);
   }
 
   /** The share of its full speed. It changes only in `step`. */
@@ -108,6 +105,7 @@ export class Device {
     state.use.batteryJoules += drawn;
   }
 
+  /** Accounts for the energy and the metered bytes of a transfer. */
   carry(bytes: number, way: 'sendJoulesPerByte' | 'receiveJoulesPerByte'): void {
     if (!this.#state.isOn) return;
     this.spend(bytes * this.model[way]);
@@ -115,7 +113,7 @@ export class Device {
   }
 
   /** Accounts for the time since the last change, in which power and speed were constant. */
-  #settle(now: Micros): void {
+  #accountUntil(now: Micros): void {
     const state = this.#state;
     const speed = this.#speed;
     const { idleWatts, computeWatts, chargerWatts, batteryJoules } = this.model;
@@ -133,51 +131,52 @@ export class Device {
 
   /** Updates the temperature by the mean power of the last `stepUs`. */
   step(now: Micros, stepUs: Micros): void {
-    this.#settle(now);
+    this.#accountUntil(now);
     const state = this.#state;
     const { ambientCelsius, celsiusPerWatt, coolingUs } = this.model;
     const steadyCelsius =
-      (this.#faulted('ambient') ?? ambientCelsius) + (celsiusPerWatt * state.heatJoules * microsPerSecond) / stepUs;
+      (this.#valueFromFaults('ambient') ?? ambientCelsius) +
+      (celsiusPerWatt * state.heatJoules * microsPerSecond) / stepUs;
     state.celsius = steadyCelsius + (state.celsius - steadyCelsius) * exp(-stepUs / coolingUs);
     state.heatJoules = 0;
   }
 
-  /** Its node starts or stops. A device that is off draws nothing; it still cools and charges. */
+  /** Switches the device on or off with its node. A device that is off draws no power, but still cools and charges. */
   turn(now: Micros, isOn: boolean): void {
-    this.#settle(now);
+    this.#accountUntil(now);
     this.#state.isOn = isOn;
     this.#state.tasks = [];
   }
 
   /** One of its nodes starts or stops while another one runs. The tasks whose names begin with `prefix` end. */
   endTasks(now: Micros, prefix: string): void {
-    this.#settle(now);
+    this.#accountUntil(now);
     this.#state.tasks = this.#state.tasks.filter(([name]) => !name.startsWith(prefix));
   }
 
   beginTask(now: Micros, name: string, durationUs: Micros): void {
-    this.#settle(now);
+    this.#accountUntil(now);
     this.#state.tasks = [...this.#state.tasks, [name, durationUs]];
   }
 
   /** How long a task still takes at the present speed. At 0 it has ended. */
   continueTask(now: Micros, name: string): Micros {
-    this.#settle(now);
+    this.#accountUntil(now);
     const leftUs = this.#state.tasks.find(([other]) => other === name)?.[1] ?? 0;
     if (leftUs >= 1) return Math.ceil(leftUs / this.#speed);
     this.#state.tasks = this.#state.tasks.filter(([other]) => other !== name);
     return 0;
   }
 
-  /** Null ends the fault. */
+  /** Begins a fault of the device; null ends it. */
   fault(now: Micros, id: string, fault: DeviceFault | null): void {
-    this.#settle(now);
+    this.#accountUntil(now);
     const others = this.#state.faults.filter(([other]) => other !== id);
     this.#state.faults = fault === null ? others : [...others, [id, fault]];
   }
 
   useUntil(now: Micros): DeviceUse {
-    this.#settle(now);
+    this.#accountUntil(now);
     return { ...this.#state.use };
   }
 

@@ -1,6 +1,5 @@
 /**
- * The listener of one simulated node: what hostile load costs it, with and without the guard of live nodes
- * (host/guard).
+ * Models what a flood costs the node that it attacks, with or without the guard of live nodes (host/guard.ts).
  *
  * Hostile frames take time on the node's link and processor, but never reach its role.
  */
@@ -22,12 +21,12 @@ const cost = (processorUs: Micros, inBytes: number, outBytes: number): Readonly<
   inBytes,
   outBytes,
 });
-const accepting = cost(100, 200, 100);
-const handshake = cost(3_000, 1_000, 1_000);
+const acceptCost = cost(100, 200, 100);
+const handshakeCost = cost(3_000, 1_000, 1_000);
 const costs: Readonly<Record<FloodKind, Readonly<Cost>>> = {
-  sybil: handshake,
-  eclipse: accepting,
-  slowloris: accepting,
+  sybil: handshakeCost,
+  eclipse: acceptCost,
+  slowloris: acceptCost,
   replay: cost(2_000, 1_000, 500),
   dials: cost(1_000, 300, 300),
   wants: cost(1_500, 200, 250_000),
@@ -37,9 +36,9 @@ const costs: Readonly<Record<FloodKind, Readonly<Cost>>> = {
   forgeries: cost(150, 300, 0),
 };
 /** The part of an oversized frame that has arrived when its length is read. */
-const oversizeCut = cost(300, limits.frameBytesMax, 0);
+const oversizeCutCost = cost(300, limits.frameBytesMax, 0);
 
-const ofStrangers: ReadonlySet<FloodKind> = new Set(['sybil', 'eclipse', 'slowloris', 'replay', 'dials']);
+const floodsWithoutKey: ReadonlySet<FloodKind> = new Set(['sybil', 'eclipse', 'slowloris', 'replay', 'dials']);
 
 /**
  * As in a live transport: how long the debt of streams may grow, and how much is read from peers before other inputs
@@ -61,7 +60,7 @@ export type ListenerState = {
 export interface FloodedListenerParts {
   readonly isGuarded: boolean;
   readonly now: () => Micros;
-  readonly rejected: (reason: string) => void;
+  readonly onRejected: (reason: string) => void;
 }
 
 export class FloodedListener {
@@ -86,9 +85,12 @@ export class FloodedListener {
     }
     const begun =
       this.#guard?.begin(address) ?? (this.#stalled.length < guardLimits.handshakesMax ? { ticket: 0 } : 'full');
-    if (typeof begun === 'string') return void this.#parts.rejected(begun);
+    if (typeof begun === 'string') {
+      this.#parts.onRejected(begun);
+      return undefined;
+    }
     if (begun.evicted === undefined) return begun.ticket;
-    this.#parts.rejected('evicted');
+    this.#parts.onRejected('evicted');
     const index = this.#stalled.findIndex(([ticket]) => ticket === begun.evicted);
     if (index < 0) this.#evicted.add(begun.evicted);
     else this.#stalled.splice(index, 1);
@@ -99,7 +101,7 @@ export class FloodedListener {
   prove(peer: NodeId, ticket: number): boolean {
     if (this.#evicted.delete(ticket)) return false;
     const refusal = this.#guard?.prove(peer, ticket);
-    if (refusal !== undefined) this.#parts.rejected(refusal);
+    if (refusal !== undefined) this.#parts.onRejected(refusal);
     return refusal === undefined;
   }
 
@@ -115,7 +117,7 @@ export class FloodedListener {
 
   #fail(ticket: number, reason: string): void {
     this.#guard?.fail(ticket);
-    this.#parts.rejected(reason);
+    this.#parts.onRejected(reason);
   }
 
   #spend({ processorUs, inBytes, outBytes }: Readonly<Cost>): void {
@@ -131,20 +133,22 @@ export class FloodedListener {
   take(flood: Flood, from: number, to: number, isBusy: boolean): Cost {
     const spent = (this.#spent = { ...cost(0, 0, 0) });
     // `waiting` counts peers in a row that may not send yet. Once all of them wait, the rest of the step is skipped.
-    for (let [number, waiting] = [from, 0]; number < to && waiting < flood.sources; number += 1) {
+    let waiting = 0;
+    for (let number = from; number < to && waiting < flood.sources; number += 1) {
       const source = number % flood.sources;
-      if (ofStrangers.has(flood.with)) this.#call(flood.with, source, Math.floor(number / flood.sources));
-      else if (this.#guard === undefined) this.#spend(costs[flood.with]);
+      if (floodsWithoutKey.has(flood.with)) {
+        this.#attemptAsStranger(flood.with, source, Math.floor(number / flood.sources));
+      } else if (this.#guard === undefined) this.#spend(costs[flood.with]);
       else if (isBusy || spent.processorUs >= turnUs || Math.max(spent.inBytes, spent.outBytes) >= turnBytes) break;
-      else waiting = this.#read(this.#guard, flood.with, source) ? 0 : waiting + 1;
+      else waiting = this.#attemptAsPeer(this.#guard, flood.with, source) ? 0 : waiting + 1;
     }
     return spent;
   }
 
-  #call(kind: FloodKind, source: number, round: number): void {
+  #attemptAsStranger(kind: FloodKind, source: number, round: number): void {
     const host = kind === 'sybil' || kind === 'eclipse' ? 1 + (round % 250) : 1;
     const ticket = this.begin(`10.${source >> 8}.${source & 255}.${host}`);
-    this.#spend(ticket === undefined ? accepting : costs[kind]);
+    this.#spend(ticket === undefined ? acceptCost : costs[kind]);
     if (ticket === undefined) return;
     const until = this.#parts.now() + guardLimits.handshakeTimeoutMs * 1_000;
     if (kind === 'eclipse' || kind === 'slowloris') this.#stalled.push([ticket, until]);
@@ -155,30 +159,34 @@ export class FloodedListener {
    * One attempt of a peer with a key. One without a connection dials instead. Returns false if it has to wait or is
    * refused.
    */
-  #read(guard: AbuseGuard, kind: FloodKind, source: number): boolean {
+  #attemptAsPeer(guard: AbuseGuard, kind: FloodKind, source: number): boolean {
     const peer = `flooder ${source}`;
     const now = this.#parts.now();
     const { isConnected, readAt } = this.#members.get(peer) ?? { isConnected: false, readAt: 0 };
     if (readAt > now) return false;
     if (!isConnected) {
       const ticket = this.begin(`11.${source >> 8}.${source & 255}.1`);
-      this.#spend(ticket === undefined ? accepting : handshake);
+      this.#spend(ticket === undefined ? acceptCost : handshakeCost);
       const isIn = ticket !== undefined && this.prove(peer, ticket);
       this.#members.set(peer, { isConnected: isIn, readAt });
       return isIn;
     }
-    const { waitMs = 0, offence, endsLink = false } = this.#judge(guard, kind, peer);
-    if (offence !== undefined) this.#parts.rejected(offence);
+    const { waitMs = 0, offence, endsLink = false } = this.#applyAllowance(guard, kind, peer);
+    if (offence !== undefined) this.#parts.onRejected(offence);
     const isListed = offence !== undefined && guard.offend(peer);
-    if (isListed) this.#parts.rejected('greylisted');
+    if (isListed) this.#parts.onRejected('greylisted');
     this.#members.set(peer, { isConnected: !endsLink && !isListed, readAt: now + Math.ceil(waitMs * 1_000) });
     return true;
   }
 
-  #judge(guard: AbuseGuard, kind: FloodKind, peer: NodeId): { waitMs?: number; offence?: string; endsLink?: boolean } {
+  #applyAllowance(
+    guard: AbuseGuard,
+    kind: FloodKind,
+    peer: NodeId,
+  ): { waitMs?: number; offence?: string; endsLink?: boolean } {
     const allowance = guard.allowanceOf(peer);
     if (kind === 'oversize') {
-      this.#spend(oversizeCut);
+      this.#spend(oversizeCutCost);
       return { offence: 'tooLarge', endsLink: true };
     }
     if (kind === 'wants') {
@@ -192,7 +200,7 @@ export class FloodedListener {
     if (kind === 'duplicates') return { waitMs: allowance.frames.borrow() };
     const { waitMs, isOffence } = allowance.refused('badSignature');
     if (isOffence) return { waitMs, offence: 'badSignature' };
-    this.#parts.rejected('badSignature');
+    this.#parts.onRejected('badSignature');
     return { waitMs };
   }
 

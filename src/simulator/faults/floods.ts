@@ -97,7 +97,7 @@ export class Floods implements WorldExtension {
     const listener = new FloodedListener({
       isGuarded,
       now: () => timeline.now,
-      rejected: (reason) => recorder.reject(id, reason),
+      onRejected: (reason) => recorder.reject(id, reason),
     });
     this.#listeners.set(id, { incarnation, listener });
     return listener;

@@ -254,7 +254,7 @@ export class Lifecycle {
   store(node: SimNode, command: SaveCommand): string {
     const { timeline, chance, recorder } = this.#parts;
     const { now } = timeline;
-    if (node.disk instanceof FileDisk && node.disk.caches(command, now)) return '';
+    if (node.disk instanceof FileDisk && node.disk.tryCache(command, now)) return '';
     const { incarnation } = node.hosted;
     const { key, ticket } = command;
     const what = sourceOfSave(key, ticket);

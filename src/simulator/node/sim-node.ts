@@ -201,7 +201,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     const { role, incarnation, timers } = this.hosted;
     if (version === role.versionFile && this.assignment === this.hosted.assignment) return;
     this.hosted = this.#createHost(asStarted(this.specification, { version, assignment: this.assignment }));
-    this.hosted.livedBefore(incarnation + 1);
+    this.hosted.setEarlierIncarnations(incarnation + 1);
     this.hosted.timers.load(timers.save()); // The generations of timers count on, as after any restart.
   }
 

@@ -1,10 +1,10 @@
 /**
- * A node's disk: keyed records, saved in order, each acknowledged after a while.
+ * A simulated node's disk. It stores records by key, and acknowledges saves in order, each after a delay.
  *
- * A crash keeps a prefix of the unacknowledged saves that the seed draws (`reorder`: any subset).
- * A torn write or bit rot brings a key back as damaged, a full disk fails the save, and a lying disk
- * may lose what it has acknowledged. Each loss that a declared fault caused is named, so that the
- * built-in invariant can tell it from a bug. A save of several records is kept, lost or torn as a whole.
+ * A crash keeps a random prefix of the unacknowledged saves, or any subset under the fault `reorder`. A torn write or
+ * bit rot brings a key back as damaged, a full disk fails the save, and a disk with `lyingSync` may lose what it has
+ * acknowledged. The disk reports each loss that a fault caused, so that the built-in invariant can tell it from a bug.
+ * A save of several records is kept, lost or torn as a whole.
  */
 import type { FromBackup } from '../../faults/backups.ts';
 import type { DiskEnvironment } from '../../faults/environment.ts';
@@ -41,7 +41,7 @@ export interface UnsettledSave {
    */
   readonly dropsTombstones: boolean;
   readonly acknowledged: boolean;
-  /** The fault for which the disk acknowledged it without having it; empty when there was none. */
+  /** The id of the `lyingSync` fault under which the save was acknowledged but not stored; empty if there was none. */
   readonly lie: string;
 }
 
@@ -58,7 +58,7 @@ export interface Recovery {
 
 /** What a crash has done. */
 export interface Crash {
-  /** How many saves it could have undone. */
+  /** How many saves the crash could have undone. */
   readonly atStake: number;
   readonly tornKeys: readonly string[];
   /** For each acknowledged save that is gone, the fault that had lied. */
@@ -158,7 +158,7 @@ export class Disk {
     return taken;
   }
 
-  /** When it answers the last save that it has taken, unless it stalls. */
+  /** When the disk will answer its last save, unless it stalls. */
   get busyUntil(): Micros {
     return this.#nextFree;
   }
@@ -173,7 +173,9 @@ export class Disk {
     return record !== undefined && record.value !== null;
   }
 
-  /** The save of a revision, to be acknowledged; a disk that a fault makes lie keeps it undoable. */
+  /**
+   * Acknowledges the save with this revision, and returns it. If `lie` names a fault, a crash can still undo the save.
+   */
   acknowledge(revision: number, lie: string): UnsettledSave {
     const save = this.#unsettled.get(revision);
     assert(save !== undefined, () => `save ${revision} is acknowledged but unknown`);
@@ -392,8 +394,11 @@ export class FileDisk extends Disk {
     this.#damage = damage;
   }
 
-  /** Takes a save if it is for the page cache. Each record gets its true time, since a node's clock may drift. */
-  caches(command: SaveCommand, atUs: Micros): boolean {
+  /**
+   * Stores a save at once if it is for the page cache, and returns whether it was. Each record gets the world's time,
+   * since a node's clock may drift.
+   */
+  tryCache(command: SaveCommand, atUs: Micros): boolean {
     if (command.ticket !== cachedTicket) return false;
     assert(command.refused === undefined, () => `the files of a program cannot be stored: ${command.refused}`);
     this.put(changesOf(command).map(([key, value]) => [key, value && { ...(value as ValueMap), atUs }]));

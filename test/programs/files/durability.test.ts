@@ -36,7 +36,7 @@ class Computer {
   call(work: (machine: Machine) => unknown): this {
     this.machine.drive.call(() => work(this.machine));
     for (const command of this.machine.endStep(Infinity)) {
-      if (command.type === 'save' && this.disk.caches(command, this.#nowUs)) {
+      if (command.type === 'save' && this.disk.tryCache(command, this.#nowUs)) {
         this.savedBytes += encodedSize(command.changes!);
       }
     }

@@ -155,7 +155,7 @@ export class LiveNode {
     });
     this.#sender = new SenderPort(this.#senderWorld(), environment.network);
     this.#hosted = new HostedNode(specification, this.#ports(), root);
-    this.#hosted.livedBefore(folder.lives - 1);
+    this.#hosted.setEarlierIncarnations(folder.lives - 1);
     this.#arrivals = new Arrivals({
       hosted: this.#hosted,
       journal,
