@@ -14,7 +14,7 @@ import { withDefault } from '../src/authoring/protocols/schemas/quantities.ts';
 import type { ValueMap } from '../src/kernel/codec.ts';
 import type { Message, Stamp, StartInput } from '../src/kernel/contract.ts';
 import { inIdOrder, type NodeId } from '../src/kernel/ids.ts';
-import { satisfied, type Observation, type Outcome, type Property } from '../src/kernel/properties.ts';
+import { satisfied, type Observation, type PropertyOutcome, type Property } from '../src/kernel/properties.ts';
 
 /** Any event that a role here receives, `restored` first. Fields are read by the kind that the event has. */
 export type Heard = Stamp & {
@@ -84,7 +84,7 @@ export function always<State extends ValueMap>(
   name: string,
   watches: readonly string[],
   start: () => State,
-  observe: (state: State, observation: Observation) => Outcome,
+  observe: (state: State, observation: Observation) => PropertyOutcome,
 ): Property<State> {
   return { name, kind: 'always', watches, start, observe };
 }

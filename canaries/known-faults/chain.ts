@@ -1,5 +1,5 @@
 /** The accounts of the hunt, and the first ledger of its validator and its replicas. */
-import { rememberedByText } from '../../src/authoring/protocols/remembered.ts';
+import { memoizeByText } from '../../src/authoring/protocols/remembered.ts';
 import type { StartInput } from '../../src/kernel/contract.ts';
 import { digestOf, type Ledger } from '../../src/protocols/chain/ledger/blocks.ts';
 import { genesisOf } from '../../src/protocols/chain/ledger/genesis.ts';
@@ -14,7 +14,7 @@ export type Participant = {
   readonly side: 'sponsor' | 'worker' | 'auditor' | 'stranger';
 };
 
-const accountOf = rememberedByText(1_024, (name) => {
+const accountOf = memoizeByText(1_024, (name) => {
   const stranger = /^stranger-(?<index>\d+)$/u.exec(name)?.groups?.['index'];
   return stranger === undefined ? digestOf('known-faults', name) : 'f0123456789abcde'[Number(stranger)]!.repeat(64);
 });

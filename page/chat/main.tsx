@@ -1,7 +1,7 @@
 /** The chat page of `orrery serve`. What a model writes is shown as text, never as markup. */
 import { render, type JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { grouped, printable, printableLines } from '../../src/kernel/text/plain-words.ts';
+import { groupDigits, printable, printableLines } from '../../src/kernel/text/plain-words.ts';
 import { followTheme } from '../state/theme.ts';
 import type { ModelCard } from './client.ts';
 import { clear, connect, exchanges, model, needsKey, problem, running, send } from './conversation.ts';
@@ -18,7 +18,7 @@ function App(): JSX.Element {
     <>
       <header>
         <h1>{printable(card?.id ?? 'Orrery')}</h1>
-        <small>{card && `context of ${grouped(card.context_length)} tokens`}</small>
+        <small>{card && `context of ${groupDigits(card.context_length)} tokens`}</small>
         <button type="button" disabled={last === undefined || running.value !== undefined} onClick={clear}>
           New chat
         </button>

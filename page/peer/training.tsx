@@ -2,7 +2,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { shortName, type Distribution, type Training } from '../../src/apps/peers/views.ts';
-import { capitalized, counted, grouped } from '../../src/kernel/text/plain-words.ts';
+import { capitalized, counted, groupDigits } from '../../src/kernel/text/plain-words.ts';
 import { Field, Panel, useAction } from './controls.tsx';
 import { base64Of, download } from './files.ts';
 import { call, type View } from './state.ts';
@@ -122,7 +122,7 @@ export function TrainingPanel({ training, work }: View): JSX.Element {
         <details>
           <summary>Submit a gradient</summary>
           <form class="row ends" onSubmit={submitGradient} aria-busy={isBusy}>
-            <Field label={`Safetensors, ${grouped(parameters)} numbers`}>
+            <Field label={`Safetensors, ${groupDigits(parameters)} numbers`}>
               <input type="file" required />
             </Field>
             <button>Submit</button>

@@ -1,7 +1,7 @@
 /** Cells, tables and their paging in a system's view. */
 import type { JSX } from 'preact';
 import type { ShownCell, ShownTable } from '../../src/explorer/view-api.ts';
-import { grouped } from '../../src/kernel/text/plain-words.ts';
+import { groupDigits } from '../../src/kernel/text/plain-words.ts';
 
 /** What the links of a view do. */
 export interface Links {
@@ -12,7 +12,7 @@ export interface Links {
 export const secondsText = (atUs: number): string => `${(atUs / 1_000_000).toFixed(3)} s`;
 
 export function Cell({ cell, links }: { readonly cell: ShownCell; readonly links: Links }): JSX.Element {
-  if (typeof cell !== 'object') return <>{Number.isSafeInteger(cell) ? grouped(cell) : cell}</>;
+  if (typeof cell !== 'object') return <>{Number.isSafeInteger(cell) ? groupDigits(cell) : cell}</>;
   if ('event' in cell) {
     const inspect = (): void => links.toEvent(cell.event, cell.atUs);
     return (
@@ -56,7 +56,7 @@ export function PartHead({ part: { title, from, step, total }, last, move }: Par
       {total <= step ? null : (
         <>
           <small>
-            {grouped(from + 1)}–{grouped(Math.min(from + step, total))} of {grouped(total)}
+            {groupDigits(from + 1)}–{groupDigits(Math.min(from + step, total))} of {groupDigits(total)}
           </small>
           {moves.map(([name, sign, wanted]) => {
             const to = Math.max(0, Math.min(wanted, last));

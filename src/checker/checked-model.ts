@@ -15,11 +15,11 @@ import {
   aString,
   aValue,
   callUser,
-  checkedAnswer,
+  checkAnswer,
   isObject,
   thrownBy,
   UserMistake,
-  valueWords,
+  describeValue,
   warnOnce,
   withCheckedCalls,
   type Expected,
@@ -134,7 +134,7 @@ function watcherOf<State>(model: Model<State, unknown>, reordering: Set<string>)
       if (callsLeft <= 0 && reordering.size === 0) {
         try {
           const answer = call(state, ...rest);
-          return takesBooleans && typeof answer === 'boolean' ? answer : checkedAnswer(what, answer, expected);
+          return takesBooleans && typeof answer === 'boolean' ? answer : checkAnswer(what, answer, expected);
         } catch (error) {
           throw thrownBy(what, error);
         }
@@ -186,7 +186,7 @@ function checkedNext<State, Action>(
     }
     try {
       const after = next(state, action);
-      return after === undefined ? checkedAnswer(what, after, aSuccessor) : after;
+      return after === undefined ? checkAnswer(what, after, aSuccessor) : after;
     } catch (error) {
       throw thrownBy(what, error);
     }
@@ -210,7 +210,7 @@ function checkedFingerprint<State>(fingerprint: Fingerprint<State>): Fingerprint
   return (state, words) => {
     try {
       const answer = fingerprint(state, words);
-      if (answer !== undefined) checkedAnswer(what, answer);
+      if (answer !== undefined) checkAnswer(what, answer);
     } catch (error) {
       throw thrownBy(what, error);
     }
@@ -232,7 +232,10 @@ function condition<State>(
   return (state) => {
     const answer = watched(state);
     if (typeof answer === 'boolean') return answer;
-    warnOnce(`${what} returned ${valueWords(answer)}, which counts as ${Boolean(answer)}: return true or false`, what);
+    warnOnce(
+      `${what} returned ${describeValue(answer)}, which counts as ${Boolean(answer)}: return true or false`,
+      what,
+    );
     return Boolean(answer);
   };
 }

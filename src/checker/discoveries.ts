@@ -3,7 +3,7 @@
  *
  * Properties of kind `eventually` do not depend on single states; liveness.ts judges them.
  */
-import { aBoolean, checkedAnswer } from '../kernel/user-code/user-calls.ts';
+import { aBoolean, checkAnswer } from '../kernel/user-code/user-calls.ts';
 import type { Model, ModelProperty } from './model.ts';
 
 /** The first state that decides about a property of kind `always` or `sometimes`. */
@@ -32,7 +32,7 @@ export class Discoveries<State> {
   judge(state: State, number: number): void {
     for (const property of this.open) {
       const holds = property.holds(state);
-      if (typeof holds !== 'boolean') checkedAnswer(`\`holds\` of the expectation "${property.name}"`, holds, aBoolean);
+      if (typeof holds !== 'boolean') checkAnswer(`\`holds\` of the expectation "${property.name}"`, holds, aBoolean);
       if (holds === (property.kind === 'always')) continue;
       const kind = property.kind === 'always' ? 'violation' : 'witness';
       this.found.push({ property: property.name, kind, state: number });

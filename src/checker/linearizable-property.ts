@@ -15,7 +15,7 @@ import {
   satisfied,
   violated,
   type Observation,
-  type Outcome,
+  type PropertyOutcome,
   type Property,
 } from '../kernel/properties.ts';
 import { linearize, type HistoricOperation, type SequentialSpecification } from './linearizability.ts';
@@ -67,7 +67,7 @@ export function linearizableProperty<State, Operation extends Value, Result exte
   declaration: LinearizableDeclaration<State, Operation, Result>,
 ): Property {
   const { name, specification, stepsMax = stepsDefault } = declaration;
-  const judge = (history: History, observation: Observation): Outcome => {
+  const judge = (history: History, observation: Observation): PropertyOutcome => {
     const { operations, clients } = inOneList<Operation, Result>(history);
     const found = linearize({ ...specification, sameResult: isSameValue, operations, stepsMax });
     const unjudged = (): string =>

@@ -1,7 +1,7 @@
 /** The words by which a model tells its states apart: its own, or those of the canonical bytes. */
 import { encode, type Value } from '../kernel/codec.ts';
 import { UserMistake } from '../kernel/user-code/user-calls.ts';
-import { namingField } from '../kernel/values/plain-values.ts';
+import { nameFieldInError } from '../kernel/values/plain-values.ts';
 import type { Model } from './model.ts';
 import type { WordWriter } from './words.ts';
 
@@ -15,7 +15,7 @@ function bytesOf(state: unknown): Uint8Array {
   try {
     return encode(state as Value);
   } catch (error) {
-    throw namingField(error, state, 'state', ', or give the model a `fingerprint`');
+    throw nameFieldInError(error, state, 'state', ', or give the model a `fingerprint`');
   }
 }
 

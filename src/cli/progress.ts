@@ -5,7 +5,7 @@
  * It has no effect on the run.
  */
 import { styleText } from 'node:util';
-import { abridged, grouped, printable } from '../kernel/text/plain-words.ts';
+import { abridged, groupDigits, printable } from '../kernel/text/plain-words.ts';
 import type { RunProgress } from '../run/result.ts';
 import type { Screen, Terminal } from '../terminal/terminal.ts';
 import { learningParts } from './progress-words.ts';
@@ -93,7 +93,7 @@ export function progressLine(progress: RunProgress): string {
   const { virtualUs, events, wallSeconds } = progress;
   const times = [
     `virtual ${(virtualUs / 1_000_000).toFixed(1)} s`,
-    `${grouped(events)} events`,
+    `${groupDigits(events)} events`,
     `${wallSeconds.toFixed(1)} s`,
   ];
   return [...learningParts(progress), ...times].join(' · ');
@@ -151,19 +151,19 @@ export class StatusBlock {
 /** The state of a run, with the number of events in the last second; undefined before the first second is over. */
 export function statusLines(progress: RunProgress, eventsPerSecond: number | undefined): StatusLine[] {
   const { virtualUs, events, wallSeconds, standing } = progress;
-  const speed = eventsPerSecond === undefined ? [] : [`${grouped(Math.round(eventsPerSecond))} a second`];
+  const speed = eventsPerSecond === undefined ? [] : [`${groupDigits(Math.round(eventsPerSecond))} a second`];
   const learning = learningParts(progress).join(' · ') || (progress.rounds === null ? '' : 'no round yet');
   const lines: StatusLine[] = learning === '' ? [] : [{ text: learning, style: 'bold' }];
   if (standing !== undefined) {
     const { nodesUp, activeFaults } = standing();
     const faults = activeFaults.length === 0 ? 'no faults' : `faults: ${activeFaults.join(', ')}`;
     lines.push({
-      text: `${grouped(nodesUp)} nodes up · ${faults}`,
+      text: `${groupDigits(nodesUp)} nodes up · ${faults}`,
       style: activeFaults.length === 0 ? 'dim' : 'yellow',
     });
   }
   const times = [
-    `${grouped(events)} events`,
+    `${groupDigits(events)} events`,
     ...speed,
     `virtual ${(virtualUs / 1_000_000).toFixed(1)} s`,
     `${wallSeconds.toFixed(1)} s`,

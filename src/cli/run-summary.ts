@@ -9,7 +9,7 @@ import { callMeasures } from '../faults/calls/measures.ts';
 import { accelerationLines } from '../judge/acceleration.ts';
 import { wrapped } from '../judge/failure-report.ts';
 import { headingOf } from '../judge/verdict.ts';
-import { counted, grouped, printable } from '../kernel/text/plain-words.ts';
+import { counted, groupDigits, printable } from '../kernel/text/plain-words.ts';
 import { listSetFlags } from '../platform/masking.ts';
 import { shellWord } from '../platform/user-shell.ts';
 import { describeOperations, findUnanswered } from '../run/call-outcomes.ts';
@@ -119,7 +119,7 @@ const withoutCalls = (measures: Readonly<Record<string, number>>): Record<string
   );
 
 function callsLine({ answered, declined, open, medianMs, p99Ms }: NonNullable<RunResult['calls']>): string {
-  const ends = `calls: ${grouped(answered)} answered, ${grouped(declined)} declined, ${grouped(open)} left open`;
+  const ends = `calls: ${groupDigits(answered)} answered, ${groupDigits(declined)} declined, ${groupDigits(open)} left open`;
   if (medianMs === undefined || p99Ms === undefined) return ends;
   return `${ends}; median latency ${medianMs.toFixed(1)} ms, 99th percentile ${p99Ms.toFixed(1)} ms`;
 }
@@ -144,7 +144,7 @@ function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
   const { verdict, measures = {}, folder, calls, stopReason, artifactLines = [], reportLines = [] } = result;
   if (verdict.verdict === 'invalid') return [];
   const { events, messages, virtualSeconds, world, rounds, faultHits, findings, recreation } = verdict;
-  const many = (count: number, noun: string): string => `${grouped(count)} ${noun}${count === 1 ? '' : 's'}`;
+  const many = (count: number, noun: string): string => `${groupDigits(count)} ${noun}${count === 1 ? '' : 's'}`;
   const time = `${virtualSeconds.toFixed(3)} s${world === 'sim' ? ' of virtual time' : ''}`;
   const hits = Object.values(faultHits);
   const faults =

@@ -1,5 +1,5 @@
 /** Starts the kernels and the accelerator that the systems bring, in a process or thread of Node. */
-import { BackendUnavailable, type Placement } from '../kernel/node/tasks.ts';
+import { BackendUnavailable, type TaskPlacement } from '../kernel/node/tasks.ts';
 import { useByteCopy } from '../kernel/storage/shared-bytes.ts';
 import { copyNatively } from '../platform/byte-copy.ts';
 import { compileWide, enableWideVectors } from '../platform/wide-vectors.ts';
@@ -25,7 +25,7 @@ export async function startBackends(modules: WideModules = []): Promise<void> {
 }
 
 /** An accelerator that has no device yet. Rejects with `BackendUnavailable` if no system has one. */
-export async function createAccelerator(changed?: (placement: Placement) => void): Promise<Accelerator> {
+export async function createAccelerator(changed?: (placement: TaskPlacement) => void): Promise<Accelerator> {
   const [create] = systemServices.flatMap(({ accelerator }) => accelerator ?? []);
   if (create === undefined) throw new BackendUnavailable('no system computes through WebGPU: run without it');
   return create(changed);

@@ -14,7 +14,7 @@ import { TaskRefused, type TaskContext, type TaskDefinition } from '../kernel/no
 import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/storage/blobs.ts';
 import { counted } from '../kernel/text/plain-words.ts';
 import {
-  withProgram,
+  runWithProgram,
   type ProgramAnswer,
   type ProgramCall,
   type ProgramRequest,
@@ -318,7 +318,7 @@ function attempt(
     wanted ??= request;
     throw waitsForProgram;
   };
-  const answer = withProgram(call, () =>
+  const answer = runWithProgram(call, () =>
     runTask(task, input, {
       get: (ref) => present(known.get(ref.blob), `the blob ${ref.blob.slice(0, 12)}`),
       put: (bytes) => {

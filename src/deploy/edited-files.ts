@@ -8,7 +8,7 @@ import { hash } from 'node:crypto';
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import { isMap, parseDocument } from 'yaml';
-import { foundersOf, isSignedFormat } from '../authoring/protocols/roster/signed-roster.ts';
+import { listFoundingPeers, isSignedFormat } from '../authoring/protocols/roster/signed-roster.ts';
 import { fromHex, toHex } from '../kernel/encoding/bytes.ts';
 import { isShareFile } from '../live/service/data/share-files.ts';
 import { parseRosterText } from '../live/service/membership/roster-store.ts';
@@ -53,7 +53,7 @@ export function rosterEntries(content: Content): (typeof Roster.Type)['nodes'] |
   if (!isSignedFormat(text)) return Option.getOrUndefined(Schema.decodeUnknownOption(Roster)(text))?.nodes;
   const roster = parseRosterText(text);
   if (typeof roster === 'string') return undefined;
-  return foundersOf(roster).map((peer) => ({ ...peer, publicKey: toHex(peer.publicKey) }));
+  return listFoundingPeers(roster).map((peer) => ({ ...peer, publicKey: toHex(peer.publicKey) }));
 }
 
 const isRoster = (name: string): boolean => /(?:^|\/)roster\.json$/u.test(name);

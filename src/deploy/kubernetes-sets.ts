@@ -4,7 +4,7 @@
  * share of the data is a set by itself, because a template would give its volume to every pod.
  */
 import { parseNodeId, type NodeId } from '../kernel/ids.ts';
-import type { Machine } from '../kernel/network/machines.ts';
+import type { MachineNodes } from '../kernel/network/machines.ts';
 import { processesOf, processOf, sharesOf, type NetworkPlan } from './network-plan.ts';
 
 export interface PodSet {
@@ -14,14 +14,14 @@ export interface PodSet {
   readonly roles: readonly string[];
   readonly firstIndex: number;
   /** The nodes of each pod. */
-  readonly pods: readonly Machine[];
+  readonly pods: readonly MachineNodes[];
 }
 
 /** How many letters the name of a further set may have beyond that of its role. */
 export const componentLettersMore = '-from999999'.length;
 
 export function podSetsOf(plan: Pick<NetworkPlan, 'nodes' | 'machines' | 'shares'>): readonly PodSet[] {
-  const sets: (PodSet & { readonly pods: Machine[] })[] = [];
+  const sets: (PodSet & { readonly pods: MachineNodes[] })[] = [];
   for (const first of processesOf(plan)) {
     const members = processOf(plan, first);
     const { role, index } = parseNodeId(first)!;

@@ -7,7 +7,7 @@
  */
 import type { RoleDuties } from '../authoring/actors/system.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import type { Machine } from '../kernel/network/machines.ts';
+import type { MachineNodes } from '../kernel/network/machines.ts';
 import { addressAt, addressOfPeer, type NodePlace } from '../live/node/node-address.ts';
 import type { WrittenNodeWords } from '../live/service/configuration/node-words.ts';
 import { summaryFile } from '../live/service/data/data-summary.ts';
@@ -30,7 +30,7 @@ export interface NetworkPlan extends ImageUse {
   readonly memoryMib: number;
   readonly nodes: ResolvedScenario['nodes'];
   /** The nodes that share a process. It has the name of its first node. */
-  readonly machines?: readonly Machine[] | undefined;
+  readonly machines?: readonly MachineNodes[] | undefined;
   /** The nodes that never listen, because all their frames are local or carried. */
   readonly unlinked?: ReadonlySet<NodeId>;
   readonly duties: readonly RoleDuties[];
@@ -92,7 +92,7 @@ export const mountedFiles = ({ mountsSummary = false, added }: NetworkPlan): rea
 type Placing = Pick<NetworkPlan, 'nodes' | 'machines'>;
 
 /** The nodes of the process that runs a node, in id order. */
-export const processOf = ({ machines }: Placing, id: NodeId): Machine =>
+export const processOf = ({ machines }: Placing, id: NodeId): MachineNodes =>
   machines?.find((machine) => machine.includes(id)) ?? [id];
 
 /** The processes of these nodes, each by the id of its first node. By default, those of all nodes. */

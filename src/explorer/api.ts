@@ -153,7 +153,7 @@ export const FaultBand = Schema.Struct({
 });
 export type FaultBand = typeof FaultBand.Type;
 
-export const Fact = Schema.Struct({ event: Sequence, atUs: Micros, node: NodeName, words: Schema.String });
+export const ShownFact = Schema.Struct({ event: Sequence, atUs: Micros, node: NodeName, words: Schema.String });
 
 export const RunFinding = Schema.Struct({
   class: Verdict,
@@ -162,7 +162,7 @@ export const RunFinding = Schema.Struct({
   node: NodeName.annotate(about('Empty where no single node is concerned.')),
   event: Sequence.annotate(about('The event at which it was detected.')),
   message: Schema.String,
-  facts: Schema.Array(Fact),
+  facts: Schema.Array(ShownFact),
   timeline: Schema.optionalKey(TimelineEntry),
 });
 export type RunFinding = typeof RunFinding.Type;

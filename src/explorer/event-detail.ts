@@ -7,11 +7,11 @@ import { readFrameIdentity } from '../host/frames.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { InputEvent } from '../kernel/contract.ts';
 import { parseNodeId } from '../kernel/ids.ts';
-import { labelsOf } from '../kernel/node/labels.ts';
+import { chartLabelsOf } from '../kernel/node/labels.ts';
 import { abridgedValue } from '../kernel/text/abridged-values.ts';
 import { abridged, counted } from '../kernel/text/plain-words.ts';
-import { titleOf } from '../kernel/user-code/modules.ts';
-import { payloadOf } from '../kernel/user-code/program-payloads.ts';
+import { roleTitleOf } from '../kernel/user-code/modules.ts';
+import { programPayloadOf } from '../kernel/user-code/program-payloads.ts';
 import { isRecord, withoutTrees } from '../kernel/values/rich-values.ts';
 import { jsonOf } from '../platform/json-value.ts';
 import { FolderRefused } from '../platform/refused.ts';
@@ -64,7 +64,7 @@ async function inputDetail(opened: ShownRun, event: StoredEvent, common: Common)
     return {
       ...base,
       ...payloadsOf([input.event, ...step.commands], traffic),
-      ...(upgraded && { role: titleOf(upgraded) }),
+      ...(upgraded && { role: roleTitleOf(upgraded) }),
       words: describeInput(input.event, keyFieldsOf(registry), traffic),
       commands: step.commands.map((command) => toJson(command as unknown as Value, traffic)),
       arrivals: arrivalsOf(opened.events, event, step.commands as unknown as readonly Value[]),
@@ -113,7 +113,7 @@ const payloadLettersMax = 8_192;
 function payloadsOf(holders: readonly object[], traffic: Traffic | undefined): Pick<EventDetail, 'payloads'> {
   const payloads = holders.flatMap((holder) => {
     const { message, from, to } = holder as ValueMap;
-    const bytes = isRecord(message) ? payloadOf(message) : undefined;
+    const bytes = isRecord(message) ? programPayloadOf(message) : undefined;
     const text = bytes && traffic?.describeInFull(message as ValueMap);
     if (bytes === undefined || !text) return [];
     const way = to === undefined ? (from === undefined ? 'Lost' : `From ${String(from)}`) : `To ${String(to)}`;
@@ -127,7 +127,7 @@ function payloadsOf(holders: readonly object[], traffic: Traffic | undefined): P
 
 function stateOf(state: ActorState | undefined, traffic: Traffic | undefined): NodeState | null {
   if (state === undefined) return null;
-  const labels = [...new Set(snapshotsOfActor(state).flatMap(labelsOf))];
+  const labels = [...new Set(snapshotsOfActor(state).flatMap(chartLabelsOf))];
   return {
     active: activeStates(state),
     ...(labels.length > 0 && { labels }),

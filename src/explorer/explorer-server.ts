@@ -22,7 +22,7 @@ import { FolderRefused } from '../platform/refused.ts';
 import type { Refusal } from './api.ts';
 import type { Explorer } from './explorer.ts';
 import { serveLive } from './live-socket.ts';
-import { listening, send } from './loopback.ts';
+import { listening, sendResponse } from './loopback.ts';
 import type { PageFile } from './page-files.ts';
 import { Query } from './query.ts';
 import { RequestRefused } from './request-refused.ts';
@@ -113,7 +113,7 @@ async function answer(
     }
     const asked = askedOf(request);
     if (asked === null) throw new RequestRefused(400, 'the URL is not valid');
-    send(response, 200, await make(asked.pathname, asked.searchParams), policy);
+    sendResponse(response, 200, await make(asked.pathname, asked.searchParams), policy);
   } catch (error) {
     const [status, message] = refusalOf(error);
     if (response.headersSent) return;
@@ -124,7 +124,7 @@ async function answer(
     const [type, bytes] = isForProgram
       ? ['application/json', JSON.stringify(refusal)]
       : ['text/plain; charset=utf-8', message];
-    send(response, status, { type, bytes }, policy);
+    sendResponse(response, status, { type, bytes }, policy);
   }
 }
 

@@ -23,6 +23,6 @@ export async function listening(server: Server, port: number): Promise<number> {
 }
 
 /** Sends content that no other site may use; `policy` limits what it may load itself (Content-Security-Policy). */
-export function send(response: ServerResponse, status: number, content: Content, policy: string): void {
+export function sendResponse(response: ServerResponse, status: number, content: Content, policy: string): void {
   response.writeHead(status, sameOriginHeaders(content, policy)).end(content.bytes);
 }

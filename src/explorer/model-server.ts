@@ -15,7 +15,7 @@ import { isAskedByLoopbackName } from '../live/node/control/loopback.ts';
 import { GatedServer, type GatingOptions } from '../platform/http/gated-server.ts';
 import { closeServer } from '../platform/http/serving.ts';
 import { firstStatesPage, modelPage, refusalPage, type ServedPage } from '../report/model-page.ts';
-import { listening, send } from './loopback.ts';
+import { listening, sendResponse } from './loopback.ts';
 
 /** The longest path that a page may have. */
 const stepsMax = 10_000;
@@ -70,5 +70,5 @@ function answer(request: IncomingMessage, response: ServerResponse, loaded: Load
 }
 
 function show(response: ServerResponse, status: number, { html, policy }: ServedPage): void {
-  send(response, status, { type: 'text/html; charset=utf-8', bytes: html }, policy);
+  sendResponse(response, status, { type: 'text/html; charset=utf-8', bytes: html }, policy);
 }

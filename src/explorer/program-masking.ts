@@ -2,7 +2,7 @@
 import { sentBy } from '../analysis/time-travel/frame-of-event.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
-import { payloadOf, payloadText } from '../kernel/user-code/program-payloads.ts';
+import { programPayloadOf, payloadText } from '../kernel/user-code/program-payloads.ts';
 import { isRecord } from '../kernel/values/rich-values.ts';
 import { mask, type Masker } from '../programs/wire/masker.ts';
 import { Traffic } from '../programs/wire/traffic.ts';
@@ -26,7 +26,7 @@ export const maskForRun = <Data>(run: ShownRun, data: Data): Data => maskerOfRun
 
 /** Whether the decoded text of a message has all its bytes as they are, so that they reveal nothing more. */
 function isShownVerbatim(message: ValueMap, traffic: Traffic): boolean {
-  const bytes = payloadOf(message);
+  const bytes = programPayloadOf(message);
   if (bytes === undefined) return false;
 
   const shown = traffic.describeInFull(message) ?? '';

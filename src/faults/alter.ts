@@ -3,7 +3,7 @@ import { decodeMessage, type Frame } from '../host/frames.ts';
 import { encode } from '../kernel/codec.ts';
 import type { Message } from '../kernel/contract.ts';
 import { drawUniform, purposes } from '../kernel/draws.ts';
-import { payloadOf } from '../kernel/user-code/program-payloads.ts';
+import { programPayloadOf } from '../kernel/user-code/program-payloads.ts';
 
 /** What a receiver finds when the bytes no longer decode. No role knows its kind. */
 const garbage: Message = { kind: '' };
@@ -23,7 +23,7 @@ export function alter(frame: Frame): Frame {
 
 /** A segment of a program with a bit of its data flipped, if it has any. Its other fields stand for the kernel. */
 export function alterPayload(frame: Frame): Frame {
-  const payload = payloadOf(frame.message);
+  const payload = programPayloadOf(frame.message);
   if (payload === undefined) return frame;
   const message = { ...frame.message, bytes: flipped(payload, frame) };
   return { ...frame, bytes: encode(message), message, isChecked: false };

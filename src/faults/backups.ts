@@ -1,5 +1,5 @@
 /** What the simulator and live runs share of the fault `restore`. */
-import { asItWas, restoredFrom, type RecoveryRule, type Stored } from '../kernel/storage/recovery.ts';
+import { asItWas, restoreStorage, type RecoveryRule, type NodeStorage } from '../kernel/storage/recovery.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { RestoreFault } from './faults.ts';
 
@@ -13,12 +13,16 @@ export type FromBackup = {
 export const ruleFor = (rule: RecoveryRule | undefined, { how }: RestoreFault): RecoveryRule | undefined =>
   how === 'plainCopy' ? asItWas : rule;
 
-export const storedAfter = (rule: RecoveryRule, backup: Stored, { how }: RestoreFault, atUs: Micros): Stored =>
-  restoredFrom(rule, backup, { atUs, rewinds: how === 'rewind' });
+export const storedAfter = (
+  rule: RecoveryRule,
+  backup: NodeStorage,
+  { how }: RestoreFault,
+  atUs: Micros,
+): NodeStorage => restoreStorage(rule, backup, { atUs, rewinds: how === 'rewind' });
 
 export const fromBackup = (
   lostKeys: readonly string[],
-  { records }: Stored,
+  { records }: NodeStorage,
   { recoversWithin }: RestoreFault,
 ): FromBackup => ({
   lost: [...new Set([...lostKeys, ...Object.keys(records)])].sort(),

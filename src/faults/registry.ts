@@ -16,7 +16,7 @@ import {
 import { copyOf } from '../kernel/values/plain-values.ts';
 import type { BasicEffect, FaultKind } from './define.ts';
 import { clock } from './kinds/clock.ts';
-import { compute } from './kinds/compute.ts';
+import { computeFault } from './kinds/compute.ts';
 import { disk } from './kinds/disk.ts';
 import { dns, isDnsEffect } from './kinds/dns.ts';
 import { flood } from './kinds/flood.ts';
@@ -41,7 +41,7 @@ const builtinKinds = [
   restart,
   pause,
   slow,
-  compute,
+  computeFault,
   clock,
   disk,
   partition,

@@ -1,7 +1,7 @@
 /** Decides which observation begins a fault, alike for the fault engine and for reports. */
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Micros } from '../kernel/time.ts';
-import { digitsOf } from '../kernel/values/rich-values.ts';
+import { readBigIntDigits } from '../kernel/values/rich-values.ts';
 import type { Trigger } from './faults.ts';
 
 type ObservationTrigger = Extract<Trigger, { kind: 'record' }>;
@@ -31,4 +31,4 @@ export class TriggerMatches {
 
 /** A scenario writes a BigInt as a number or as its digits, with or without `n`. */
 export const isWritten = (observed: Value | undefined, written: Value): boolean =>
-  observed === written || digitsOf(observed) === String(written).replace(/n$/u, '');
+  observed === written || readBigIntDigits(observed) === String(written).replace(/n$/u, '');

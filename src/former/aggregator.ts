@@ -1,3 +1,4 @@
+/** The aggregator's actions and functions, with the `Draft` that earlier programs pass in place of a step. */
 import * as assessing from '../actors/learning/aggregator/assessing.ts';
 import * as assigning from '../actors/learning/aggregator/assigning-workers.ts';
 import * as bypassing from '../actors/learning/aggregator/bypassing-members.ts';
@@ -7,7 +8,6 @@ import * as failures from '../actors/learning/aggregator/failures.ts';
 import * as fetching from '../actors/learning/aggregator/fetching-updates.ts';
 import * as joining from '../actors/learning/aggregator/joining.ts';
 import * as listTasks from '../actors/learning/aggregator/list-tasks.ts';
-/** The aggregator's actions and functions, with the `Draft` that earlier programs pass in place of a step. */
 import * as raftMember from '../actors/learning/aggregator/raft-member.ts';
 import * as removing from '../actors/learning/aggregator/removing.ts';
 import * as serving from '../actors/learning/aggregator/serving-members.ts';
@@ -15,7 +15,7 @@ import { aggregatorHandlers as handlers } from '../actors/learning/aggregator/se
 import { storeRaftOutcome, type AggregatorStep } from '../actors/learning/aggregator/step.ts';
 import * as deviceReports from '../actors/learning/device-reports.ts';
 import { act, stampOf, type IssuedCommand, type RoleAction } from '../authoring/actors/define.ts';
-import type { Handler } from '../authoring/actors/step-actions.ts';
+import type { StepHandler } from '../authoring/actors/step-actions.ts';
 import type { Dice } from '../kernel/draws.ts';
 import { CopyingStep } from '../kernel/step.ts';
 import type { Micros } from '../kernel/time.ts';
@@ -28,7 +28,7 @@ export interface Draft {
 }
 
 type Action = RoleAction<AggregatorContext, AggregatorEvent>;
-type AggregatorHandler = Handler<AggregatorStep, AggregatorEvent>;
+type AggregatorHandler = StepHandler<AggregatorStep, AggregatorEvent>;
 
 /** Makes an action from a function that changes a draft. */
 export const step = (write: (draft: Draft, event: AggregatorEvent) => void): Action =>

@@ -2,7 +2,7 @@
  * One interface for stepping the two kinds of actors: the chart of an honest role, and an adversary that runs copies of
  * that chart. A hosted node and the replay of a journal need not know which kind they have.
  */
-import type { Wrapping } from '../authoring/actors/adversaries/define.ts';
+import type { AdversaryWrapping } from '../authoring/actors/adversaries/define.ts';
 import type { RoleDefinition } from '../authoring/actors/define.ts';
 import { present } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
@@ -11,14 +11,14 @@ import type { NodeId } from '../kernel/ids.ts';
 import { AdversaryActor, type AdversaryState } from './adversary.ts';
 import type { NodeSpecification } from './node-specification.ts';
 import { persistSnapshot, prepareMachine, reviveSnapshot, RoleSteps, stampedEvent } from './step.ts';
-import type { Snapshot, StepCommand } from './stepper/stepper.ts';
+import type { ChartSnapshot, HostedCommand } from './stepper/stepper.ts';
 
 /** The state of an actor between two inputs. */
-export type ActorState = Snapshot | AdversaryState;
+export type ActorState = ChartSnapshot | AdversaryState;
 
 export interface ActorStep {
   readonly state: ActorState;
-  readonly commands: readonly StepCommand[];
+  readonly commands: readonly HostedCommand[];
 }
 
 export interface Actor {
@@ -32,7 +32,7 @@ export interface Actor {
 }
 
 /** The actor of a role. With a `wrapping`, it is an adversary. */
-export function actorOf(role: RoleDefinition, wrapping: Wrapping | undefined): Actor {
+export function actorOf(role: RoleDefinition, wrapping: AdversaryWrapping | undefined): Actor {
   return wrapping === undefined ? new ChartActor(role) : (new AdversaryActor(role, wrapping) as Actor);
 }
 
@@ -52,12 +52,12 @@ class ChartActor implements Actor {
   }
 
   step(node: NodeId, state: ActorState, input: Input): ActorStep {
-    const { snapshot, commands } = this.#steps.step(node, state as Snapshot, stampedEvent(input));
+    const { snapshot, commands } = this.#steps.step(node, state as ChartSnapshot, stampedEvent(input));
     return { state: snapshot, commands };
   }
 
   persist(state: ActorState): Value {
-    return persistSnapshot(this.#role, state as Snapshot);
+    return persistSnapshot(this.#role, state as ChartSnapshot);
   }
 
   revive(persisted: Value): ActorState {
@@ -66,7 +66,7 @@ class ChartActor implements Actor {
 }
 
 /** The charts of an actor: one, or those of an adversary's copies. */
-export function snapshotsOfActor(state: ActorState): readonly Snapshot[] {
+export function snapshotsOfActor(state: ActorState): readonly ChartSnapshot[] {
   return 'copies' in state ? state.copies : [state];
 }
 

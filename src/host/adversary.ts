@@ -5,23 +5,28 @@
  * copy, its twin, has its own dice, and its own timers, tasks and records under a prefix. Both copies share one
  * identity on the network, and one vault.
  */
-import { ownPrefix, type Given, type Turn, type Wrapping } from '../authoring/actors/adversaries/define.ts';
+import {
+  ownPrefix,
+  type EventForCopy,
+  type AdversaryReaction,
+  type AdversaryWrapping,
+} from '../authoring/actors/adversaries/define.ts';
 import type { IssuedCommand, RoleDefinition } from '../authoring/actors/define.ts';
 import { assert } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Input, InputEvent, StartInput } from '../kernel/contract.ts';
 import { expand, type Dice } from '../kernel/draws.ts';
 import { persistSnapshot, prepareMachine, reviveSnapshot, startStep, step, type ChartStepResult } from './step.ts';
-import type { Snapshot, StepCommand } from './stepper/stepper.ts';
+import type { ChartSnapshot, HostedCommand } from './stepper/stepper.ts';
 
 export interface AdversaryState {
-  readonly copies: readonly Snapshot[];
+  readonly copies: readonly ChartSnapshot[];
   readonly memory: Value;
 }
 
 export interface AdversaryStep {
   readonly state: AdversaryState;
-  readonly commands: readonly StepCommand[];
+  readonly commands: readonly HostedCommand[];
 }
 
 /** Marks timers, tasks and records of the second copy. */
@@ -36,9 +41,9 @@ function diceOf(dice: Dice, copy: number): Dice {
 
 export class AdversaryActor {
   readonly #role: RoleDefinition;
-  readonly #wrapping: Wrapping;
+  readonly #wrapping: AdversaryWrapping;
 
-  constructor(role: RoleDefinition, wrapping: Wrapping) {
+  constructor(role: RoleDefinition, wrapping: AdversaryWrapping) {
     this.#role = role;
     this.#wrapping = wrapping;
     prepareMachine(role.machine);
@@ -47,7 +52,7 @@ export class AdversaryActor {
   /** Every copy takes its first step. */
   start(input: StartInput): AdversaryStep {
     const { definition, options, liars, honest } = this.#wrapping;
-    const commands: StepCommand[] = [];
+    const commands: HostedCommand[] = [];
     let memory = definition.start({ ...input, options, liars, honest });
     const copies = Array.from({ length: definition.copies }, (_, copy) => {
       const { snapshot, commands: wanted } = startStep(this.#role, { ...input, dice: diceOf(input.dice, copy) });
@@ -69,7 +74,7 @@ export class AdversaryActor {
       for (const given of noticed.give ?? []) this.#stepCopy(node, turn, given, input);
     } else {
       for (const given of routeToCopies(input.event, definition.copies)) {
-        const heard: Turn<Value> = definition.hear?.(turn.memory, given, input) ?? {};
+        const heard: AdversaryReaction<Value> = definition.hear?.(turn.memory, given, input) ?? {};
         turn.take(heard);
         for (const one of heard.give ?? [given]) this.#stepCopy(node, turn, one, input);
       }
@@ -77,7 +82,7 @@ export class AdversaryActor {
     return { state: { copies: turn.copies, memory: turn.memory }, commands: turn.commands };
   }
 
-  #stepCopy(node: string, turn: AdversaryTurn, { copy, event }: Given, input: Input): void {
+  #stepCopy(node: string, turn: AdversaryTurn, { copy, event }: EventForCopy, input: Input): void {
     const before = turn.copies[copy];
     assert(before !== undefined, () => `the adversary ${this.#wrapping.definition.name} has no copy ${copy}`);
     const result: ChartStepResult = step(this.#role, node, before, { ...input, dice: diceOf(input.dice, copy), event });
@@ -88,10 +93,10 @@ export class AdversaryActor {
   /** Lets the adversary replace each command of a copy, and appends the results to `issued`. Returns its new memory. */
   #interceptCommands(
     memory: Value,
-    wanted: readonly StepCommand[],
+    wanted: readonly HostedCommand[],
     copy: number,
     stamp: StartInput | Input,
-    issued: StepCommand[],
+    issued: HostedCommand[],
   ): Value {
     const { speak } = this.#wrapping.definition;
     let after = memory;
@@ -115,23 +120,23 @@ export class AdversaryActor {
 
 /** A step in progress. */
 class AdversaryTurn {
-  readonly copies: Snapshot[];
+  readonly copies: ChartSnapshot[];
   memory: Value;
-  readonly commands: StepCommand[] = [];
+  readonly commands: HostedCommand[] = [];
 
   constructor({ copies, memory }: AdversaryState) {
     this.copies = [...copies];
     this.memory = memory;
   }
 
-  take({ memory, say }: Turn<Value>): void {
+  take({ memory, say }: AdversaryReaction<Value>): void {
     if (memory !== undefined) this.memory = memory;
     this.commands.push(...(say ?? []));
   }
 }
 
 /** Commands that an adversary may change; chart timers are excluded. */
-function isIssued(command: StepCommand): command is IssuedCommand {
+function isIssued(command: HostedCommand): command is IssuedCommand {
   return command.type !== 'arm' && command.type !== 'cancel' && command.type !== 'act';
 }
 
@@ -151,7 +156,7 @@ function twinName(name: string): string {
 }
 
 /** A command of the second copy, with its names prefixed. */
-function withTwinNames(command: StepCommand): StepCommand {
+function withTwinNames(command: HostedCommand): HostedCommand {
   switch (command.type) {
     case 'arm':
       return { ...command, id: twinName(command.id), event: twinName(command.event) };
@@ -174,7 +179,7 @@ function withTwinNames(command: StepCommand): StepCommand {
 const answers: ReadonlySet<string> = new Set(['computed', 'computeFailed', 'saved', 'saveFailed']);
 
 /** Which copies an event is for, in the form that each of them knows. */
-function routeToCopies(event: InputEvent, copies: 1 | 2): readonly Given[] {
+function routeToCopies(event: InputEvent, copies: 1 | 2): readonly EventForCopy[] {
   if (copies === 1) return [{ copy: 0, event }];
   if (event.type.startsWith(twinPrefix)) {
     return [{ copy: 1, event: { ...event, type: event.type.slice(twinPrefix.length) } }];

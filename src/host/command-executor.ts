@@ -4,9 +4,9 @@
  * Each command is first reported to the observer, which writes the trace, and then handed to its port. A `send` takes
  * the most work: its message is encoded, sealed or signed if necessary, and put into a frame.
  */
-import type { Wrapping } from '../authoring/actors/adversaries/define.ts';
+import type { AdversaryWrapping } from '../authoring/actors/adversaries/define.ts';
 import type { RoleDefinition } from '../authoring/actors/define.ts';
-import { bytesToSign } from '../authoring/protocols/signed-frames.ts';
+import { frameBytesToSign } from '../authoring/protocols/signed-frames.ts';
 import { ActRefused } from '../crypto/acts.ts';
 import { signatureBytes } from '../crypto/identity.ts';
 import { usesVault } from '../crypto/vault.ts';
@@ -19,7 +19,7 @@ import { CanonicalWriter } from '../kernel/encoding/canonical-writer.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { blobBytesIn } from '../kernel/storage/blobs.ts';
-import { admittedSave, changesOf } from '../kernel/storage/saves.ts';
+import { admitSave, listRecordChanges } from '../kernel/storage/saves.ts';
 import { sealedKind, vaultRecord, type VaultCommand, type VaultEvent } from '../kernel/vault.ts';
 import type { Destination, Destinations } from './destinations.ts';
 import {
@@ -36,9 +36,9 @@ import type { NodeSpecification } from './node-specification.ts';
 import { endOperation, shownResult } from './operations.ts';
 import { checkObservations, isolateCommands, mistakeInCommands } from './own-commands.ts';
 import type { HostPorts, SignerPort } from './ports.ts';
-import { surveyBlobs } from './reception.ts';
+import { surveyMessageBlobs } from './reception.ts';
 import { sealMessage } from './sealing.ts';
-import type { StepCommand } from './stepper/stepper.ts';
+import type { HostedCommand } from './stepper/stepper.ts';
 import type { TimerTable } from './timers.ts';
 
 /** What the executor needs of the node whose commands it carries out. */
@@ -46,7 +46,7 @@ export interface CommandingNode {
   readonly id: NodeId;
   readonly role: RoleDefinition;
   readonly config: ValueMap;
-  readonly wrapping: Wrapping | undefined;
+  readonly wrapping: AdversaryWrapping | undefined;
   readonly vocabulary: Vocabulary;
   readonly timers: TimerTable;
   readonly incarnation: number;
@@ -61,7 +61,7 @@ export interface CommandingNode {
 
 /** Signed frames keep this function, also in a checkpoint. It therefore must not hold on to the node or its world. */
 function signingAs(node: NodeId, signer: SignerPort): SignStatement {
-  return (statement) => toHex(signer.sign(node, bytesToSign(statement)));
+  return (statement) => toHex(signer.sign(node, frameBytesToSign(statement)));
 }
 
 /** The outgoing side of a `HostedNode`. */
@@ -88,7 +88,7 @@ export class CommandExecutor {
   }
 
   /** Carries out the commands of one step. `mono` is the time of the step's input, and `cause` its number in the trace. */
-  execute(commands: readonly StepCommand[], mono: number, cause: number): void {
+  execute(commands: readonly HostedCommand[], mono: number, cause: number): void {
     const { id, role, isIsolated } = this.#node;
     try {
       if (this.#checksObservations) checkObservations(role, commands, this.#throwsForObservations);
@@ -99,7 +99,7 @@ export class CommandExecutor {
   }
 
   /** Handles the three most frequent commands itself, and leaves the others to `#executeOther`. */
-  #executeAll(commands: readonly StepCommand[], mono: number, cause: number): void {
+  #executeAll(commands: readonly HostedCommand[], mono: number, cause: number): void {
     const node = this.#node;
     const ports = this.#ports;
     let content: MessageContent | undefined;
@@ -129,7 +129,7 @@ export class CommandExecutor {
   }
 
   /** Returns false if the command has triggered a fault that stopped the node. */
-  #executeOther(command: Exclude<StepCommand, { type: 'send' | 'arm' | 'cancel' }>): boolean {
+  #executeOther(command: Exclude<HostedCommand, { type: 'send' | 'arm' | 'cancel' }>): boolean {
     const { id, role, wrapping } = this.#node;
     const { observer, compute } = this.#ports;
     switch (command.type) {
@@ -168,10 +168,10 @@ export class CommandExecutor {
   #save(command: SaveCommand): void {
     const node = this.#node;
     assert(
-      changesOf(command).every(([key]) => key !== vaultRecord) || !usesVault(node),
+      listRecordChanges(command).every(([key]) => key !== vaultRecord) || !usesVault(node),
       'the record "$vault" belongs to the vault: save under another key',
     );
-    const save = admittedSave(command);
+    const save = admitSave(command);
     this.#ports.observer.command(node.id, save, 0, undefined);
     this.#ports.store.save(node.id, save);
   }
@@ -217,7 +217,7 @@ export class CommandExecutor {
     assert(!definition.signed, () => `${id} sent the signed kind ${definition.kind} under a session: send it without`);
 
     const plain = { session, message: content.message, bytes: content.bytes };
-    const lacksBlob = content.blobBytes > 0 && !surveyBlobs(this.#ports, plain.message).areThere;
+    const lacksBlob = content.blobBytes > 0 && !surveyMessageBlobs(this.#ports, plain.message).areThere;
     let refusal = lacksBlob ? 'missingBlob' : undefined;
     let message: Message = { kind: sealedKind };
     try {
@@ -313,7 +313,7 @@ function prepareContent(
   const messageType = vocabulary.requireMessageType(message);
   const key = messageType.keyOf(message);
   const bytes = messageWriter.begin().value(message).take();
-  const blobs = messageWriter.mayNameBlobs ? surveyBlobs(ports, message) : noBlobs;
+  const blobs = messageWriter.mayNameBlobs ? surveyMessageBlobs(ports, message) : noBlobs;
   const isData = !blobs.areThere && vocabulary.mayBeData(message.kind);
   const blobBytes = isData ? 0 : blobs.blobBytes;
   // Only the receiver knows which size its blobs must have.

@@ -2,7 +2,7 @@
  * Counts the frames that one incarnation has sent, by receiver and kind, and derives the key of each frame's random
  * draws. The edition decides how the key is derived (`numberedFrameKeys`).
  */
-import { rememberedByText } from '../authoring/protocols/remembered.ts';
+import { memoizeByText } from '../authoring/protocols/remembered.ts';
 import type { Value } from '../kernel/codec.ts';
 import { NameTable } from '../kernel/collections/name-table.ts';
 import { childKey, numberedKey, type DrawKey } from '../kernel/draws.ts';
@@ -36,7 +36,7 @@ export class Destination extends KeyCounts {
   }
 }
 
-const hashOfKind = rememberedByText(1_024, hashOfText);
+const hashOfKind = memoizeByText(1_024, hashOfText);
 
 /**
  * A transport that accepts strangers gives each connection a new name. Their counts are dropped after this many new

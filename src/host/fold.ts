@@ -2,14 +2,14 @@
  * Replays a node's journal without a world. An actor is a fold over its inputs, so the same inputs must give the same
  * commands and snapshots, bit for bit. This is how the journal of a live node is checked.
  */
-import type { Wrapping } from '../authoring/actors/adversaries/define.ts';
+import type { AdversaryWrapping } from '../authoring/actors/adversaries/define.ts';
 import type { RoleDefinition } from '../authoring/actors/define.ts';
 import { assert } from '../kernel/assert.ts';
 import { encode, type Value, type ValueMap } from '../kernel/codec.ts';
 import type { Input } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { actorOf, type Actor, type ActorState, type ActorStep } from './actor.ts';
-import type { StepCommand } from './stepper/stepper.ts';
+import type { HostedCommand } from './stepper/stepper.ts';
 
 /** One incarnation of one node, as a journal holds it. */
 export interface Incarnation {
@@ -21,7 +21,7 @@ export interface Incarnation {
 }
 
 export interface FoldedStep {
-  readonly commands: readonly StepCommand[];
+  readonly commands: readonly HostedCommand[];
   /** Canonical bytes of the snapshot after the step. */
   readonly snapshot: Uint8Array;
 }
@@ -33,14 +33,14 @@ export class Fold {
   readonly #config: ValueMap;
   #state: ActorState | undefined;
 
-  constructor(role: RoleDefinition, node: NodeId, config: ValueMap, wrapping?: Wrapping) {
+  constructor(role: RoleDefinition, node: NodeId, config: ValueMap, wrapping?: AdversaryWrapping) {
     this.#actor = actorOf(role, wrapping);
     this.#node = node;
     this.#config = config;
   }
 
   /** Steps through one input and returns what the actor asked for. */
-  take(input: Input): readonly StepCommand[] {
+  take(input: Input): readonly HostedCommand[] {
     const result = input.event.type === 'start' ? this.#start(input) : this.#step(input);
     this.#state = result.state;
     return result.commands;
@@ -74,6 +74,6 @@ export function* foldIncarnation(role: RoleDefinition, journal: Incarnation): Ge
 }
 
 /** Commands as canonical bytes, for comparison. */
-export function encodeCommands(commands: readonly StepCommand[]): Uint8Array {
+export function encodeCommands(commands: readonly HostedCommand[]): Uint8Array {
   return encode(commands as unknown as Value);
 }

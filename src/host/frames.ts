@@ -17,7 +17,7 @@ import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { forEachBlobRef, namesBlobs } from '../kernel/storage/blobs.ts';
 import { addLate, makerOf } from '../kernel/values/late-fields.ts';
-import { digitsOf } from '../kernel/values/rich-values.ts';
+import { readBigIntDigits } from '../kernel/values/rich-values.ts';
 import type { Plain } from './sealing.ts';
 
 export interface Frame {
@@ -106,7 +106,7 @@ const recentKeys = 256;
 
 /** Normalizes a key field, so that `5` and `'5'` give the same identity. Scenarios write identities as text. */
 function keyField(value: Value | undefined): Value | undefined {
-  if (typeof value === 'object') return keyField(digitsOf(value));
+  if (typeof value === 'object') return keyField(readBigIntDigits(value));
   const mayBeNumber = typeof value === 'string' && value !== '' && value.charCodeAt(0) <= 0x39;
   return mayBeNumber && String(Number(value)) === value ? Number(value) : value;
 }

@@ -7,9 +7,9 @@
  * key of the roster uses up no budget.
  */
 import type { NodeId } from '../kernel/ids.ts';
-import { Gate, addressPrefixOf, type GateRequest, type GateState } from '../kernel/network/admission.ts';
-import { mostCrowded, networkOf } from '../kernel/network/crowding.ts';
-import { TokenBucket, type BucketState, type Clock, type Rate } from '../kernel/network/token-bucket.ts';
+import { AdmissionGate, addressPrefixOf, type GateRequest, type GateState } from '../kernel/network/admission.ts';
+import { mostCrowded, subnetOf } from '../kernel/network/crowding.ts';
+import { TokenBucket, type BucketState, type MonotonicClock, type TokenRate } from '../kernel/network/token-bucket.ts';
 import { PeerAllowance, type AllowanceLimits, type AllowanceState } from './peer-allowance.ts';
 
 /**
@@ -28,18 +28,18 @@ export interface GuardLimits extends AllowanceLimits {
   /** Handshakes under way, in all and from one address. A further one takes the place of another. */
   readonly handshakesMax: number;
   readonly handshakesOfAddressMax: number;
-  readonly connectionsOfAddress: Rate;
-  readonly connectionsOfPeer: Rate;
+  readonly connectionsOfAddress: TokenRate;
+  readonly connectionsOfPeer: TokenRate;
   /**
    * Failed and pending handshakes of all addresses of one standing. This bounds the processor time that strangers can
    * take.
    */
-  readonly handshakeBudgets: Readonly<Record<Budgeted, Rate>>;
+  readonly handshakeBudgets: Readonly<Record<Budgeted, TokenRate>>;
   /** The share of a /24 or /48 in the budget of unknown addresses. */
-  readonly handshakesOfNetwork: Rate;
+  readonly handshakesOfNetwork: TokenRate;
   /** More offences put an address or a peer on the greylist for `greylistMs`. */
-  readonly offencesOfAddress: Rate;
-  readonly offencesOfPeer: Rate;
+  readonly offencesOfAddress: TokenRate;
+  readonly offencesOfPeer: TokenRate;
   readonly greylistMs: number;
 }
 
@@ -96,8 +96,8 @@ const trusted = (identity: string): GateRequest => ({ address: '', identity, isT
 
 export class AbuseGuard {
   readonly #limits: GuardLimits;
-  readonly #now: Clock;
-  readonly #gates: Readonly<Record<'addresses' | 'networks' | 'peers' | 'peerRates', Gate>>;
+  readonly #now: MonotonicClock;
+  readonly #gates: Readonly<Record<'addresses' | 'networks' | 'peers' | 'peerRates', AdmissionGate>>;
   readonly #budgets: Readonly<Record<Budgeted, TokenBucket>>;
   /** The oldest comes first. */
   #handshakes: Handshake[] = [];
@@ -108,11 +108,11 @@ export class AbuseGuard {
   readonly #allowances = new Map<NodeId, PeerAllowance>();
 
   /** `peers` is the size of the roster. */
-  constructor(limits: GuardLimits, peers: number, now: Clock) {
+  constructor(limits: GuardLimits, peers: number, now: MonotonicClock) {
     const { greylistMs } = limits;
     const { suspect, unknown, greylisted } = limits.handshakeBudgets;
-    const gate = (rate: Rate | null, offences: Rate | null, callersMax: number): Gate =>
-      new Gate({
+    const gate = (rate: TokenRate | null, offences: TokenRate | null, callersMax: number): AdmissionGate =>
+      new AdmissionGate({
         perAddress: rate,
         perIdentity: rate,
         offences,
@@ -131,14 +131,14 @@ export class AbuseGuard {
       peers: gate(null, limits.offencesOfPeer, peers),
       peerRates: gate(limits.connectionsOfPeer, null, peers),
     };
-    const bucket = (rate: Rate): TokenBucket => new TokenBucket(rate, now);
+    const bucket = (rate: TokenRate): TokenBucket => new TokenBucket(rate, now);
     this.#budgets = { suspect: bucket(suspect), unknown: bucket(unknown), greylisted: bucket(greylisted) };
   }
 
   /** Decides about a new connection from an IP address, before any cryptography. */
   begin(from: string): AdmittedHandshake | GuardRefusal {
     const address = addressPrefixOf(from);
-    const network = networkOf(address);
+    const network = subnetOf(address);
     const standing = this.#reputationOf(address, network);
     if (standing === undefined) return 'flood';
     const budget = standing === 'known' ? undefined : this.#budgets[standing];

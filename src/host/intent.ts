@@ -6,10 +6,10 @@
  * they run a watched role (authoring/actors/chart/watched.ts).
  */
 import type { ChartPlaces } from '../authoring/actors/chart/places.ts';
-import { watchedRole, type ChartMarks, type WatchedRole } from '../authoring/actors/chart/watched.ts';
+import { watchRole, type ChartMarks, type WatchedRole } from '../authoring/actors/chart/watched.ts';
 import type { RoleDefinition } from '../authoring/actors/define.ts';
 import { fromHex, toHex } from '../kernel/encoding/bytes.ts';
-import { titleOf } from '../kernel/user-code/modules.ts';
+import { roleTitleOf } from '../kernel/user-code/modules.ts';
 
 /** What one run covered of one role's chart. The bits follow the order of the chart, and are written in hexadecimal. */
 export interface RoleSeen {
@@ -39,7 +39,7 @@ export class IntentWatch {
   /** The role that honest nodes get in place of a registered one: the same, watched. */
   readonly honestRole = (role: RoleDefinition): RoleDefinition => {
     let watched = this.#watched.get(role);
-    if (watched === undefined) this.#watched.set(role, (watched = watchedRole(role)));
+    if (watched === undefined) this.#watched.set(role, (watched = watchRole(role)));
     return watched;
   };
 
@@ -71,7 +71,7 @@ export class IntentWatch {
   take(): IntentSeen {
     const seen: Record<string, RoleSeen> = {};
     for (const [role, { watch }] of this.#watched) {
-      if (watch.starts > 0) seen[titleOf(role)] = seenOf(watch);
+      if (watch.starts > 0) seen[roleTitleOf(role)] = seenOf(watch);
       watch.clear();
     }
     return seen;
@@ -140,7 +140,7 @@ class RoleCounts {
   #runs = 0;
 
   constructor(role: RoleDefinition) {
-    this.#places = watchedRole(role).watch.places;
+    this.#places = watchRole(role).watch.places;
     const { transitions, states } = this.#places;
     for (const name of Object.keys(role.buggifyPoints ?? {})) this.#points.set(name, { runs: 0, fired: 0 });
     this.#taken = zeros(transitions);

@@ -7,7 +7,7 @@
 import { encodedSize } from '../kernel/encoding/encoded-size.ts';
 import { hasMoreItems } from '../kernel/encoding/shared-parts.ts';
 import { limits } from '../kernel/limits.ts';
-import { grouped } from '../kernel/text/plain-words.ts';
+import { groupDigits } from '../kernel/text/plain-words.ts';
 import { warnOnce } from '../kernel/user-code/user-calls.ts';
 import type { Frame } from './frames.ts';
 
@@ -23,7 +23,7 @@ export function isWithinLimits(frame: Frame): boolean {
   } else if (frame.bulkBytes === undefined) {
     warnOfSize(frame, 'a frame', 'define its kind with `large: true`');
   } else if (isTooLarge(frame.bytes)) {
-    const limit = `${grouped(limits.messageBytesMax)} bytes and ${grouped(limits.messageItemsMax)} values`;
+    const limit = `${groupDigits(limits.messageBytesMax)} bytes and ${groupDigits(limits.messageItemsMax)} values`;
     warnOfSize(frame, `the limit of ${limit}`, 'send it in several messages');
   } else {
     return true;
@@ -35,7 +35,7 @@ export function isWithinLimits(frame: Frame): boolean {
 export function warnOfSize({ kind, message, plain, bytes }: Frame, room: string, remedy: string): void {
   const sizes = Object.entries(plain?.message ?? message).map(([name, part]) => ({ name, bytes: encodedSize(part) }));
   const largest = sizes.reduce((most, field) => (field.bytes > most.bytes ? field : most));
-  const problem = `a message ${kind} of ${grouped(bytes.length)} bytes is too large for ${room}`;
+  const problem = `a message ${kind} of ${groupDigits(bytes.length)} bytes is too large for ${room}`;
   warnOnce(`${problem}, so its sender gets sendRefused: shorten "${largest.name}", or ${remedy}`, `${kind} ${room}`);
 }
 

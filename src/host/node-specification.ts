@@ -1,5 +1,5 @@
 /** What a hosted node is made from. */
-import type { Wrapping } from '../authoring/actors/adversaries/define.ts';
+import type { AdversaryWrapping } from '../authoring/actors/adversaries/define.ts';
 import type { RoleDefinition } from '../authoring/actors/define.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { Edition } from '../kernel/editions.ts';
@@ -13,7 +13,7 @@ export interface NodeSpecification {
   readonly role: RoleDefinition;
   readonly config: ValueMap;
   /** If present, the node is an adversary that wraps the role. */
-  readonly wrapping?: Wrapping;
+  readonly wrapping?: AdversaryWrapping;
   /** Whether the role is a user's, whose commands are checked and whose data are copied (own-commands.ts). */
   readonly isOwn?: boolean;
   /**

@@ -7,7 +7,7 @@
  * Its state is the actor's snapshot, the armed timers, and the counts of sent frames. That state lasts for one
  * incarnation, from a start to the next stop. Saved records outlast it, because the world's store keeps them.
  */
-import type { Wrapping } from '../authoring/actors/adversaries/define.ts';
+import type { AdversaryWrapping } from '../authoring/actors/adversaries/define.ts';
 import type { RoleDefinition } from '../authoring/actors/define.ts';
 import { assert, InvariantViolation } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
@@ -38,7 +38,7 @@ import { stepTwice } from './purity.ts';
 import { openSealed, refusalOfFrame, sealedBlobBounds, type OpenedFrame } from './reception.ts';
 import { forgetReceived } from './sealing.ts';
 import { RoleSteps, stampedEvent, type ChartPosition } from './step.ts';
-import type { Snapshot, StampedEvent } from './stepper/stepper.ts';
+import type { ChartSnapshot, StampedEvent } from './stepper/stepper.ts';
 import { TimerTable } from './timers.ts';
 
 export type { NodeSpecification };
@@ -65,7 +65,7 @@ export class HostedNode implements ChartPosition, CommandingNode {
   readonly id: NodeId;
   readonly role: RoleDefinition;
   readonly config: ValueMap;
-  readonly wrapping: Wrapping | undefined;
+  readonly wrapping: AdversaryWrapping | undefined;
   readonly publicKeyOf: NodeSpecification['publicKeyOf'];
   readonly assignment: ValueMap | undefined;
   readonly timers = new TimerTable();
@@ -146,7 +146,7 @@ export class HostedNode implements ChartPosition, CommandingNode {
   }
 
   /** The snapshot of the chart, or those of an adversary's copies. The list is empty while the node is down. */
-  get charts(): readonly Snapshot[] {
+  get charts(): readonly ChartSnapshot[] {
     return this.#state === undefined ? [] : snapshotsOfActor(this.#state);
   }
 
@@ -238,7 +238,7 @@ export class HostedNode implements ChartPosition, CommandingNode {
     const steps = this.#steps!;
     const { compiled } = steps;
     if (compiled !== undefined && this.configuration === undefined) {
-      const snapshot = this.#fullState as Snapshot;
+      const snapshot = this.#fullState as ChartSnapshot;
       this.configuration = compiled.configurationOf(snapshot);
       this.context = snapshot.context as object;
       this.#fullState = undefined;
@@ -248,7 +248,7 @@ export class HostedNode implements ChartPosition, CommandingNode {
       return this.#executor.execute(steps.advance(this.id, this, event, type), mono, sequence);
     }
 
-    const { snapshot, commands } = steps.step(this.id, this.#state as Snapshot, event);
+    const { snapshot, commands } = steps.step(this.id, this.#state as ChartSnapshot, event);
     this.#state = snapshot;
     this.#executor.execute(commands, mono, sequence);
   }

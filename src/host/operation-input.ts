@@ -2,14 +2,14 @@
 import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
 import type { OperationDefinition, OperationDefinitions } from '../authoring/actors/define.ts';
-import { acceptanceOf } from '../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../authoring/protocols/schemas/acceptance.ts';
 import { formatMisfits, fromJsonForm, jsonFormRemedy } from '../authoring/protocols/schemas/json-form.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { utf8Length } from '../kernel/encoding/encoded-size.ts';
 import { limits } from '../kernel/limits.ts';
-import { abridged, grouped, printable } from '../kernel/text/plain-words.ts';
-import { isObject, valueWords } from '../kernel/user-code/user-calls.ts';
-import { isMap, isRecord, isSet, isTypedArray, toPlain } from '../kernel/values/rich-values.ts';
+import { abridged, groupDigits, printable } from '../kernel/text/plain-words.ts';
+import { isObject, describeValue } from '../kernel/user-code/user-calls.ts';
+import { isPlainMap, isRecord, isSet, isTypedArray, toPlain } from '../kernel/values/rich-values.ts';
 
 /** Why an operation is declined before its actor sees it. */
 export type InputRefusal = {
@@ -44,10 +44,10 @@ export function inputRefusalAt(
 export function judgeInput(operations: OperationDefinitions | undefined, name: string, given: unknown): JudgedInput {
   if (operations === undefined || !Object.hasOwn(operations, name)) {
     const names = Object.keys(operations ?? {}).join(', ') || 'none';
-    const message = `there is no operation ${valueWords(name)}: the role has ${names}`;
+    const message = `there is no operation ${describeValue(name)}: the role has ${names}`;
     return { declined: 'unknownOperation', field: '', message };
   }
-  if (!isRecord(given)) return inputRefusalAt([], `is ${valueWords(given)}: give an object with the fields`);
+  if (!isRecord(given)) return inputRefusalAt([], `is ${describeValue(given)}: give an object with the fields`);
   const { input: schema, isTyped = false } = operations[name]!;
   try {
     const fields = withDefaults(schema, given);
@@ -74,7 +74,11 @@ export const tooDeep = (path: Path, levels: number): InputRefusal =>
   inputRefusalAt(path.slice(0, 1), `nests deeper than ${levels} levels: flatten it`);
 
 export const tooManyItems = (path: Path): InputRefusal =>
-  inputRefusalAt(path.slice(0, 1), `goes past the ${grouped(limits.inputItemsMax)} values of one input`, 'tooLarge');
+  inputRefusalAt(
+    path.slice(0, 1),
+    `goes past the ${groupDigits(limits.inputItemsMax)} values of one input`,
+    'tooLarge',
+  );
 
 /** Finds what no message, record or state could hold, even if the schema allows it. */
 class InputWalk {
@@ -98,10 +102,10 @@ class InputWalk {
     if (isTypedArray(value)) return this.#ofSize(value.byteLength);
     if (typeof value === 'number') return inputRefusalAt(this.#path, `is ${value}: give a finite number`);
     if (typeof value === 'bigint') return this.#ofDigits(String(value).length);
-    if (isMap(value) || isSet(value)) return this.#ofParts([...value].entries());
+    if (isPlainMap(value) || isSet(value)) return this.#ofParts([...value].entries());
     if (Array.isArray(value)) return this.#ofParts(value.entries());
     if (isRecord(value)) return this.#ofParts(Object.entries(value));
-    return inputRefusalAt(this.#path, `is ${valueWords(value)}, which cannot be stored`);
+    return inputRefusalAt(this.#path, `is ${describeValue(value)}, which cannot be stored`);
   }
 
   #ofParts(parts: Iterable<readonly [string | number, unknown]>): InputRefusal | undefined {
@@ -128,7 +132,7 @@ class InputWalk {
 
   #ofDigits(digits: number): InputRefusal | undefined {
     if (digits <= limits.bigIntDigitsMax) return this.#ofSize(digits);
-    return inputRefusalAt(this.#path, `has more than ${grouped(limits.bigIntDigitsMax)} digits`, 'tooLarge');
+    return inputRefusalAt(this.#path, `has more than ${groupDigits(limits.bigIntDigitsMax)} digits`, 'tooLarge');
   }
 
   #ofText(text: string): InputRefusal | undefined {
@@ -139,7 +143,7 @@ class InputWalk {
   #ofSize(bytes: number): InputRefusal | undefined {
     const { inputValueBytesMax, inputBytesMax } = limits;
     if (bytes > inputValueBytesMax) {
-      const problem = `has ${grouped(bytes)} bytes, and may have ${mebibytes(inputValueBytesMax)}: split it`;
+      const problem = `has ${groupDigits(bytes)} bytes, and may have ${mebibytes(inputValueBytesMax)}: split it`;
       return inputRefusalAt(this.#path, problem, 'tooLarge');
     }
     this.#bytes += bytes;
@@ -155,7 +159,7 @@ const acceptances = new WeakMap<InputSchema, (value: unknown) => boolean>();
 function bySchema(schema: InputSchema, given: Readonly<Record<string, unknown>>, isTyped: boolean): JudgedInput {
   const depthMax = depthMaxOf(isTyped);
   let accepts = acceptances.get(schema);
-  if (accepts === undefined) acceptances.set(schema, (accepts = acceptanceOf(schema, 'refused')));
+  if (accepts === undefined) acceptances.set(schema, (accepts = makeValidator(schema, 'refused')));
   const rich = accepts(given) ? given : Object.assign({}, fromJsonForm(schema, given));
   if (rich !== given && !accepts(rich)) return whyRefused(schema, rich);
   // A list has the limit of a typed array only once it has become one.

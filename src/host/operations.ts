@@ -10,7 +10,7 @@ import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { AnswerCommand, DeclineCommand, InputEvent } from '../kernel/contract.ts';
 import { isPrivateRef, privateHandle } from '../kernel/vault.ts';
 
-export interface Operation {
+export interface OwnerOperation {
   readonly id: string;
   readonly name: string;
   readonly input: ValueMap;
@@ -31,13 +31,13 @@ const prefixOf = (id: string): string => privateHandle(`operation/${id}/`);
 const utf8 = new TextEncoder();
 
 /** An input as its actor and all records see it: with a reference in place of each private field. */
-export function shownInput({ id, input, privateFields }: Operation): ValueMap {
+export function shownInput({ id, input, privateFields }: OwnerOperation): ValueMap {
   const fields = privateFields.filter((field) => input[field] !== undefined);
   return { ...input, ...Object.fromEntries(fields.map((field) => [field, { private: prefixOf(id) + field }])) };
 }
 
 /** The event for an operation. Throws `ActRefused`. */
-export function beginOperation(vault: Vault | undefined, operation: Operation): InputEvent {
+export function beginOperation(vault: Vault | undefined, operation: OwnerOperation): InputEvent {
   const { id, name, input, privateFields } = operation;
   const fields = privateFields.filter((field) => input[field] !== undefined);
   if (fields.length > 0 && vault === undefined) throw new ActRefused('noVault');

@@ -4,15 +4,15 @@
 import * as Schema from 'effect/Schema';
 import * as SchemaAST from 'effect/SchemaAST';
 import type { RoleDefinition } from '../authoring/actors/define.ts';
-import { wrongFields } from '../authoring/actors/handlers/mistakes.ts';
+import { makeFieldsError } from '../authoring/actors/handlers/mistakes.ts';
 import type { Message, SaveCommand } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { changesOf, savesConstants } from '../kernel/storage/saves.ts';
-import { isObject, UserMistake, valueWords, warnOnce } from '../kernel/user-code/user-calls.ts';
+import { listRecordChanges, holdsOnlyConstants } from '../kernel/storage/saves.ts';
+import { isObject, UserMistake, describeValue, warnOnce } from '../kernel/user-code/user-calls.ts';
 import { isConstant, knownConstant } from '../kernel/values/constant-values.ts';
 import { copyOf, unencodableIn } from '../kernel/values/plain-values.ts';
 import { fromPlain } from '../kernel/values/rich-values.ts';
-import type { StepCommand } from './stepper/stepper.ts';
+import type { HostedCommand } from './stepper/stepper.ts';
 
 /**
  * Returns the commands with data that the role cannot change any more, and warns of fields that no schema declares.
@@ -20,9 +20,9 @@ import type { StepCommand } from './stepper/stepper.ts';
  */
 export function isolateCommands(
   role: RoleDefinition,
-  commands: readonly StepCommand[],
+  commands: readonly HostedCommand[],
   isTrusted = false,
-): readonly StepCommand[] {
+): readonly HostedCommand[] {
   // A message to many receivers stays one object, so that it is encoded once.
   let sent: { readonly original: Message; readonly copy: Message } | undefined;
   return commands.map((command) => {
@@ -46,7 +46,7 @@ function isolateMessage(role: RoleDefinition, message: Message): Message {
 }
 
 function isolateSave(save: SaveCommand): SaveCommand {
-  if (!savesConstants(save)) return copyOf(save);
+  if (!holdsOnlyConstants(save)) return copyOf(save);
   const own = { ...save };
   if (own.changes !== undefined) own.changes = own.changes.map(([key, value]) => [key, value]);
   return own;
@@ -73,7 +73,7 @@ function schemasOf(role: RoleDefinition): Schemas {
  * Names each observation among some commands whose declared fields have wrong values: by an error if `throws`, and
  * otherwise by a warning. A measure would skip such a value, and a bound would then judge an earlier one.
  */
-export function checkObservations(role: RoleDefinition, commands: readonly StepCommand[], throws: boolean): void {
+export function checkObservations(role: RoleDefinition, commands: readonly HostedCommand[], throws: boolean): void {
   for (const command of commands) {
     if (command?.type !== 'record') continue;
     const { kind } = command;
@@ -84,7 +84,7 @@ export function checkObservations(role: RoleDefinition, commands: readonly StepC
     const fields = role.protocols.findLast(({ recordFields }) => recordFields?.[kind])!.recordFields![kind]!;
     const declared = Object.entries(data ?? {}).filter(([name]) => Object.hasOwn(fields, name));
     const subject = `the observation "${kind}" of the role ${role.name}`;
-    const { message } = wrongFields(subject, fields, Object.fromEntries(declared));
+    const { message } = makeFieldsError(subject, fields, Object.fromEntries(declared));
     if (throws) throw new UserMistake(message);
     // Each wrong field gets one warning, whatever its values are.
     warnOnce(`${message}. With "edition: 6", this ends the run`, message.split(':')[0]);
@@ -195,19 +195,19 @@ function fits(schema: SchemaAST.AST, value: unknown): boolean {
 }
 
 /** What is wrong in commands that could not be carried out; undefined if the cause lies elsewhere. */
-export function mistakeInCommands(node: NodeId, commands: readonly StepCommand[]): UserMistake | undefined {
+export function mistakeInCommands(node: NodeId, commands: readonly HostedCommand[]): UserMistake | undefined {
   const mistake = commands.map(mistakeIn).find((text) => text !== undefined);
   return mistake === undefined ? undefined : new UserMistake(`${mistake} (node ${node})`, { node });
 }
 
-function mistakeIn(command: StepCommand | undefined): string | undefined {
+function mistakeIn(command: HostedCommand | undefined): string | undefined {
   switch (command?.type) {
     case 'send':
       return unencodableIn(command.message, command.message?.kind ?? 'message');
     case 'record':
       return unencodableIn(command.data, command.kind);
     case 'save':
-      return changesOf(command)
+      return listRecordChanges(command)
         .map(([key, value]) => unencodableIn(value, key))
         .find((text) => text !== undefined);
     case 'compute':
@@ -222,6 +222,6 @@ function mistakeIn(command: StepCommand | undefined): string | undefined {
     case 'act':
       return undefined;
     default:
-      return `\`commands\` holds ${valueWords(command)}, which is no command: list only results of send, observe, save and the like`;
+      return `\`commands\` holds ${describeValue(command)}, which is no command: list only results of send, observe, save and the like`;
   }
 }

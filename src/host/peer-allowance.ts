@@ -1,14 +1,14 @@
 /** What one authenticated peer may ask of a node. A peer that asks for more is served more slowly. */
-import { TokenBucket, type BucketState, type Clock, type Rate } from '../kernel/network/token-bucket.ts';
+import { TokenBucket, type BucketState, type MonotonicClock, type TokenRate } from '../kernel/network/token-bucket.ts';
 
 export interface AllowanceLimits {
-  readonly framesOfPeer: Rate;
+  readonly framesOfPeer: TokenRate;
   /** A cluster's links settle on a few streams each. */
-  readonly streamsOfPeer: Rate;
+  readonly streamsOfPeer: TokenRate;
   /** Frames that the host refuses after it has checked them. */
-  readonly refusalsOfPeer: Rate;
+  readonly refusalsOfPeer: TokenRate;
   /** Bytes of blobs that the peer has requested `freeRequests` times already. */
-  readonly repeatedBytesOfPeer: Rate;
+  readonly repeatedBytesOfPeer: TokenRate;
 }
 
 /** An honest peer requests a blob again after a broken connection, a restart, or when it has dropped the blob. */
@@ -36,9 +36,9 @@ export class PeerAllowance {
   readonly #repeatedBytes: TokenBucket;
   /** The number of requests for each blob; the least recent comes first. */
   #requests = new Map<string, Requests>();
-  readonly #now: Clock;
+  readonly #now: MonotonicClock;
 
-  constructor(limits: AllowanceLimits, now: Clock) {
+  constructor(limits: AllowanceLimits, now: MonotonicClock) {
     this.#now = now;
     this.frames = new TokenBucket(limits.framesOfPeer, now);
     this.streams = new TokenBucket(limits.streamsOfPeer, now);

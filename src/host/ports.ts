@@ -10,7 +10,7 @@ import type { BlobRef } from '../kernel/storage/blobs.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Frame, Vocabulary } from './frames.ts';
 import type { OperationOutcome } from './operations.ts';
-import type { StepCommand } from './stepper/stepper.ts';
+import type { HostedCommand } from './stepper/stepper.ts';
 import type { Timer } from './timers.ts';
 
 /** A node of a world that has all its nodes in one process. */
@@ -62,7 +62,7 @@ export interface ObserverPort {
    */
   input(node: NodeId, input: Input, bytes: Uint8Array | undefined): number;
   /** Records a command before it is carried out. `generation` belongs to an `arm`, and `frame` to a `send`. */
-  command(node: NodeId, command: StepCommand, generation: number, frame: Frame | undefined): void;
+  command(node: NodeId, command: HostedCommand, generation: number, frame: Frame | undefined): void;
 }
 
 export interface BlobPort {

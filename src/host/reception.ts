@@ -1,6 +1,6 @@
 /** Checks and opens the frames that reach a hosted node, before its actor sees them. */
 import type { RoleDefinition } from '../authoring/actors/define.ts';
-import { bytesToSign, isSignatureText } from '../authoring/protocols/signed-frames.ts';
+import { frameBytesToSign, isSignatureText } from '../authoring/protocols/signed-frames.ts';
 import { ActRefused } from '../crypto/acts.ts';
 import { tagBytes } from '../crypto/primitives.ts';
 import type { ValueMap } from '../kernel/codec.ts';
@@ -42,7 +42,7 @@ export function refusalOfFrame(node: Receiver, ports: HostPorts, frame: Received
   if (node.vocabulary.isSigned(message.kind) !== hasSignature) return 'badSignature';
   if (node.vocabulary.hasWrongSize(message, node.config)) return 'wrongSize';
   if (frame.isData === true) return node.vocabulary.mayBeData(message.kind) ? undefined : 'malformed';
-  return namesBlobs(message) && !surveyBlobs(ports, message).areThere ? 'missingBlob' : undefined;
+  return namesBlobs(message) && !surveyMessageBlobs(ports, message).areThere ? 'missingBlob' : undefined;
 }
 
 /** Opens a sealed message, and checks what was inside. */
@@ -63,7 +63,7 @@ export function openSealed(
     if (node.vocabulary.hasWrongSize(message, node.config)) return 'wrongSize';
     const { blobsMax, bytesMax } = node.blobsOf(kind);
     if (blobs.length > blobsMax || blobs.some(({ bytes }) => bytes > bytesMax)) return 'tooLarge';
-    return surveyBlobs(ports, sealed).areThere ? undefined : 'missingBlob';
+    return surveyMessageBlobs(ports, sealed).areThere ? undefined : 'missingBlob';
   };
 
   try {
@@ -79,7 +79,7 @@ export function openSealed(
 }
 
 /** The size of the blobs that a message names, and whether the node has them all. */
-export function surveyBlobs(ports: HostPorts, message: Message): { blobBytes: number; areThere: boolean } {
+export function surveyMessageBlobs(ports: HostPorts, message: Message): { blobBytes: number; areThere: boolean } {
   const found = { blobBytes: 0, areThere: true };
   forEachBlobRef(message, (ref) => {
     found.blobBytes += ref.bytes;
@@ -91,7 +91,7 @@ export function surveyBlobs(ports: HostPorts, message: Message): { blobBytes: nu
 /** Whether the frame's bytes, as received, are signed by its claimed sender. */
 function isSigned(ports: HostPorts, frame: ReceivedFrame, signature: string): boolean {
   if (!isSignatureText(signature)) return false;
-  return ports.signer.verify(frame.from, bytesToSign(frame, frame.bytes), fromHex(signature));
+  return ports.signer.verify(frame.from, frameBytesToSign(frame, frame.bytes), fromHex(signature));
 }
 
 /** The kind inside a sealed message is not known yet, so the widest limits apply until it is opened. */

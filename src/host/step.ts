@@ -23,14 +23,14 @@ import type { StateConfiguration } from './stepper/configuration.ts';
 import { StepOutput } from './stepper/output.ts';
 import type { StepProgress } from './stepper/progress.ts';
 import { scopeOf } from './stepper/reference.ts';
-import type { Snapshot, StampedEvent, StepCommand, Stepper, StepperName } from './stepper/stepper.ts';
+import type { ChartSnapshot, StampedEvent, HostedCommand, Stepper, StepperName } from './stepper/stepper.ts';
 import { Steppers } from './stepper/steppers.ts';
 import { armTripwires, disarmTripwires, runWithTripwires, type StepSubject } from './tripwires.ts';
 
 /** The chart's snapshot after a step, and the commands that the step has issued. */
 export interface ChartStepResult {
-  readonly snapshot: Snapshot;
-  readonly commands: readonly StepCommand[];
+  readonly snapshot: ChartSnapshot;
+  readonly commands: readonly HostedCommand[];
 }
 
 // Steps are synchronous and never nested, so all of them share these objects.
@@ -130,7 +130,7 @@ export function stopAtNextStep(): void {
 function stopBefore(
   role: RoleDefinition,
   node: string,
-  snapshot: Snapshot | undefined,
+  snapshot: ChartSnapshot | undefined,
   event: StampedEvent | StartInput,
 ): unknown {
   stopsAtNextStep = false;
@@ -196,7 +196,7 @@ export class RoleSteps {
   }
 
   /** Takes one step. A chart that has reached its final state ignores the event. */
-  step(node: string, snapshot: Snapshot, event: StampedEvent): ChartStepResult {
+  step(node: string, snapshot: ChartSnapshot, event: StampedEvent): ChartStepResult {
     this.#beginStep(node, event.type);
     if (stopsAtNextStep) stopBefore(this.#role, node, snapshot, event);
     return snapshot.status === 'active'
@@ -210,7 +210,7 @@ export class RoleSteps {
   }
 
   /** Like `step`, but with the `compiled` stepper, and in place. The position must be active. `type` is the event's. */
-  advance(node: string, position: ChartPosition, event: StampedEvent, type: string): readonly StepCommand[] {
+  advance(node: string, position: ChartPosition, event: StampedEvent, type: string): readonly HostedCommand[] {
     this.#beginStep(node, type);
     let progress: StepProgress;
     try {
@@ -239,13 +239,13 @@ export class RoleSteps {
     output.begin(this.#watch);
   }
 
-  #runStepper(take: (stepper: Stepper) => Snapshot): ChartStepResult {
+  #runStepper(take: (stepper: Stepper) => ChartSnapshot): ChartStepResult {
     if (this.#stepperName !== chosenStepper) {
       this.#stepper = steppers.of(this.#machine, chosenStepper).stepper;
       this.#compiled = this.#stepper instanceof CompiledStepper ? this.#stepper : undefined;
       this.#stepperName = chosenStepper;
     }
-    let snapshot: Snapshot;
+    let snapshot: ChartSnapshot;
     try {
       snapshot = runWithTripwires(subject, () => take(this.#stepper!));
     } catch (error) {
@@ -262,7 +262,7 @@ export function startStep(role: RoleDefinition, input: StartInput): ChartStepRes
 }
 
 /** Takes the step for one input. An event that the chart does not await gives the same snapshot and no command. */
-export function step(role: RoleDefinition, node: string, snapshot: Snapshot, input: Input): ChartStepResult {
+export function step(role: RoleDefinition, node: string, snapshot: ChartSnapshot, input: Input): ChartStepResult {
   return stepStamped(role, node, snapshot, stampedEvent(input));
 }
 
@@ -292,14 +292,14 @@ export function stampedEvent({ event, at, mono, dice }: Input): StampedEvent {
 export function stepStamped(
   role: RoleDefinition,
   node: string,
-  snapshot: Snapshot,
+  snapshot: ChartSnapshot,
   event: StampedEvent,
 ): ChartStepResult {
   return RoleSteps.of(role).step(node, snapshot, event);
 }
 
 /** A snapshot as a plain value, without fields that are undefined. */
-export function persistSnapshot(role: RoleDefinition, snapshot: Snapshot): Value {
+export function persistSnapshot(role: RoleDefinition, snapshot: ChartSnapshot): Value {
   // xstate would search the context for child actors, byte by byte. Roles have none.
   const persisted = role.machine.getPersistedSnapshot({ ...snapshot, context: {} }) as unknown as Record<
     string,
@@ -314,16 +314,16 @@ export function persistSnapshot(role: RoleDefinition, snapshot: Snapshot): Value
 }
 
 /** Caches `reviveSnapshot`, because many runs may begin with one saved value, and snapshots never change. */
-const revived = new WeakMap<object, Snapshot>();
+const revived = new WeakMap<object, ChartSnapshot>();
 
 /** The inverse of `persistSnapshot`. The result takes the same steps as the original. */
-export function reviveSnapshot({ machine }: RoleDefinition, persisted: Value): Snapshot {
+export function reviveSnapshot({ machine }: RoleDefinition, persisted: Value): ChartSnapshot {
   const known = revived.get(persisted as object);
   if (known?.machine === machine) return known;
   // As in `persistSnapshot`, xstate must not search the context.
   const { context, ...chart } = persisted as ValueMap;
   const restored = machine.restoreSnapshot({ ...chart, context: {} } as never, scopeOf(output) as never);
-  const snapshot = { ...restored, context } as Snapshot;
+  const snapshot = { ...restored, context } as ChartSnapshot;
   revived.set(persisted as object, snapshot);
   return snapshot;
 }

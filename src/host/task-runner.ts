@@ -6,7 +6,7 @@
 import type { Value } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { TaskDefinition } from '../kernel/node/tasks.ts';
-import { titleOf } from '../kernel/user-code/modules.ts';
+import { roleTitleOf } from '../kernel/user-code/modules.ts';
 
 /** The answer of a task: its result, or why it was refused. */
 export type TaskAnswer = { readonly result: Value } | { readonly refused: string };
@@ -45,6 +45,6 @@ export function taskAskedFor(
   name: string,
   version?: string,
 ): TaskDefinition | undefined {
-  const role = titleOf({ name: node.slice(0, node.lastIndexOf('-')), versionFile: version });
+  const role = roleTitleOf({ name: node.slice(0, node.lastIndexOf('-')), versionFile: version });
   return tasks.get(taskNameOf(role, name)) ?? tasks.get(name);
 }

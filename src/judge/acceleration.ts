@@ -1,5 +1,5 @@
 /** What the verdict of a run through WebGPU says: its numerics tag, and where each node trained. */
-import type { Placement } from '../kernel/node/tasks.ts';
+import type { TaskPlacement } from '../kernel/node/tasks.ts';
 import { counted, printable } from '../kernel/text/plain-words.ts';
 
 /** A node's trainings on a device and on WebAssembly, with its last device and its last failure. */
@@ -24,7 +24,7 @@ export class PlacementTally {
   }
 
   /** `user` is a node, or the browser. */
-  add(user: string, placement: Placement): void {
+  add(user: string, placement: TaskPlacement): void {
     const known = this.#devices[user] ?? { trainings: 0, fallbacks: 0 };
     const count = 'device' in placement ? { trainings: known.trainings + 1 } : { fallbacks: known.fallbacks + 1 };
     this.#devices[user] = { ...known, ...placement, ...count };

@@ -13,8 +13,8 @@ import {
   satisfied,
   violated,
   type Observation,
-  type ObservationOf,
-  type Outcome,
+  type ObservationOfKind,
+  type PropertyOutcome,
   type Property,
 } from '../kernel/properties.ts';
 import type { WorldData } from '../kernel/verdicts/world-kinds.ts';
@@ -72,13 +72,13 @@ function noteRemoval(state: DiskState, node: string, key: string): void {
 function checkRestored(
   state: DiskState,
   promises: { [key: string]: Promised },
-  observation: ObservationOf<WorldData, 'world-restored'>,
-): Outcome {
+  observation: ObservationOfKind<WorldData, 'world-restored'>,
+): PropertyOutcome {
   const restored = observation.data;
   const keys = Object.keys(promises).sort(compareText);
   const lost = new Set(restored.lost);
   const damaged = new Set(restored.damaged);
-  let outcome: Outcome = keys.length === 0 ? irrelevant : satisfied;
+  let outcome: PropertyOutcome = keys.length === 0 ? irrelevant : satisfied;
   for (const key of keys) {
     const promise = promises[key]!;
     // After a restore, `lost` lacks a key whose removal was on the disk but not yet acknowledged.

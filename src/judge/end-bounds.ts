@@ -11,7 +11,7 @@ import {
   satisfied,
   unmet,
   type Fact,
-  type Outcome,
+  type PropertyOutcome,
   type Property,
 } from '../kernel/properties.ts';
 import { compares, measureWords, readMeasure, type MeasureBound, type MeasureSource } from './measures.ts';
@@ -57,7 +57,12 @@ export function endProperty(measure: MeasureSource, bound: MeasureBound, isOfMod
   };
 }
 
-function judgeFinalValue(name: string, bound: MeasureBound, end: FinalMeasures, ofModel: Measurement | null): Outcome {
+function judgeFinalValue(
+  name: string,
+  bound: MeasureBound,
+  end: FinalMeasures,
+  ofModel: Measurement | null,
+): PropertyOutcome {
   const [gone, ...others] = end.abandoned ?? [];
   if (gone !== undefined) {
     // No protocol can finish once the faults have removed these nodes, so the run neither meets the bound nor fails.

@@ -13,13 +13,13 @@ import {
   PropertyFailed,
   checkKind,
   factOf,
-  outcomeOf,
+  applyProperty,
   type Fact,
   type Observation,
-  type Outcome,
+  type PropertyOutcome,
   type Property,
 } from '../kernel/properties.ts';
-import { checkedAnswer, UserMistake } from '../kernel/user-code/user-calls.ts';
+import { checkAnswer, UserMistake } from '../kernel/user-code/user-calls.ts';
 import { fromPlain, toPlain } from '../kernel/values/rich-values.ts';
 import { isWorldKind } from '../kernel/verdicts/world-kinds.ts';
 import { runEndedKind } from './measures.ts';
@@ -149,9 +149,9 @@ export class Evaluation {
     const { property } = slot;
     if (property.kind === 'eventually' && (slot.held > 0 || slot.expired)) return; // The property is already decided.
     if (slot.finding?.class === 'crash') return;
-    let outcome: Outcome;
+    let outcome: PropertyOutcome;
     try {
-      outcome = outcomeOf(property, slot.state, observation, this.#edition);
+      outcome = applyProperty(property, slot.state, observation, this.#edition);
     } catch (error) {
       slot.finding = this.#mistakeIn(property, observation, error);
       return;
@@ -192,7 +192,7 @@ export class Evaluation {
     };
     try {
       checkKind(property.name, property.kind);
-      return { ...slot, state: checkedAnswer('its `start`', property.start()) };
+      return { ...slot, state: checkAnswer('its `start`', property.start()) };
     } catch (error) {
       const cause =
         error instanceof UserMistake
@@ -310,7 +310,7 @@ export class Evaluation {
   }
 }
 
-function findingOf(property: Property, observation: Observation, outcome: Outcome): Finding {
+function findingOf(property: Property, observation: Observation, outcome: PropertyOutcome): Finding {
   const { at, node, sequence } = outcome.failedAt ?? observation;
   const { timeline, signature } = outcome;
   const verdict = outcome.isUndecided === true ? 'bounded' : (outcome.verdict ?? 'fail');

@@ -17,14 +17,14 @@ import {
   violated,
   type Fact,
   type Observation,
-  type Outcome,
+  type PropertyOutcome,
   type Property,
   type PropertyKind,
   type Scorer,
 } from '../kernel/properties.ts';
 import { toSecondsText, type Micros } from '../kernel/time.ts';
 import { warnOnce } from '../kernel/user-code/user-calls.ts';
-import { numberOf } from '../kernel/values/rich-values.ts';
+import { toNearestNumber } from '../kernel/values/rich-values.ts';
 
 export type MeasureComparison = '>=' | '>' | '<=' | '<' | '==' | '!=';
 
@@ -171,7 +171,7 @@ function observeValue(
   observation: Observation,
   measure: MeasureSource,
   bound: MeasureBound,
-): Outcome {
+): PropertyOutcome {
   const read = readMeasure(observation, measure);
   if (read === undefined) return irrelevant;
   const { value, round, words } = read;
@@ -188,7 +188,7 @@ export function readMeasure(
   measure: MeasureSource,
 ): { value: number; round: number | null; words: string } | undefined {
   const field = observation.data[measure.field];
-  const value = numberOf(measure.entry === undefined ? field : (field as ValueMap | undefined)?.[measure.entry]);
+  const value = toNearestNumber(measure.entry === undefined ? field : (field as ValueMap | undefined)?.[measure.entry]);
   if (typeof value !== 'number') return undefined;
   const round = roundOf(observation, measure);
   return { value, round, words: `${measure.name} was ${value}${round === null ? '' : ` in round ${round}`}` };
@@ -208,7 +208,7 @@ function isTooLate(at: Micros, round: number | null, bound: MeasureBound): boole
  * At the end a bound has expired when its last round was measured, its time has passed or the work is finished; a
  * run that stopped earlier did not miss the bound.
  */
-function atTheEnd(state: MeasureState, end: Observation, bound: MeasureBound): Outcome {
+function atTheEnd(state: MeasureState, end: Observation, bound: MeasureBound): PropertyOutcome {
   const { last } = state;
   if (last === null) return irrelevant;
   const allRounds = bound.withinRounds !== undefined && last.round !== null && last.round >= bound.withinRounds;
@@ -217,7 +217,7 @@ function atTheEnd(state: MeasureState, end: Observation, bound: MeasureBound): O
   return isOver ? expired(state) : { ...unmet, because: last.fact.words, facts: [last.fact] };
 }
 
-function expired({ last }: MeasureState): Outcome {
+function expired({ last }: MeasureState): PropertyOutcome {
   const because = last === null ? 'nothing was measured in time' : `last measurement: ${last.fact.words}`;
   return { applies: true, holds: false, expired: true, because, facts: last === null ? [] : [last.fact] };
 }

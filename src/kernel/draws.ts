@@ -21,7 +21,7 @@ import { loadWasm } from './compiling/web-assembly.ts';
 import { philoxCode } from './numbers/philox-code.ts';
 
 /** Four 32-bit words: the counter or the result of one Philox call. */
-export type Block = [number, number, number, number];
+export type PhiloxBlock = [number, number, number, number];
 
 /** A 64-bit key as two signed 32-bit words, which engines store efficiently. */
 export interface DrawKey {
@@ -88,7 +88,7 @@ const mixed = new Uint32Array(memory.buffer, 0, 4);
 const mixedWithSign = new Int32Array(memory.buffer, 0, 2);
 
 /** Philox4x32 with ten rounds; writes the result over `block`. */
-export function philox(block: Block, keyLow: number, keyHigh: number): Block {
+export function philox(block: PhiloxBlock, keyLow: number, keyHigh: number): PhiloxBlock {
   mix(block[0], block[1], block[2], block[3], keyLow, keyHigh);
   block[0] = mixed[0]!;
   block[1] = mixed[1]!;

@@ -20,7 +20,7 @@ export const firstEdition = 1 satisfies Edition;
 export const newestEdition = 6 satisfies Edition;
 
 /** Something that changed with an edition. */
-export interface Behaviour {
+export interface EditionBehaviour {
   /** The first edition that has it. */
   readonly since: Edition;
   /** What happens from then on, in whole sentences of Markdown. Links start from docs/reference. */
@@ -29,14 +29,14 @@ export interface Behaviour {
 
 /** A table of behaviours, with the function that reads it. */
 export interface BehaviourTable<Name extends string> {
-  readonly behaviours: Readonly<Record<Name, Behaviour>>;
+  readonly behaviours: Readonly<Record<Name, EditionBehaviour>>;
   /** Whether an edition has a behaviour. Undefined stands for the first edition. */
   readonly isEnabled: (name: Name, edition: number | undefined) => boolean;
 }
 
 /** Declares the behaviours of the framework or of one system. A file exports both parts of the result. */
 export function defineBehaviours<Name extends string>(
-  behaviours: Readonly<Record<Name, Behaviour>>,
+  behaviours: Readonly<Record<Name, EditionBehaviour>>,
 ): BehaviourTable<Name> {
   return { behaviours, isEnabled: (name, edition = firstEdition) => edition >= behaviours[name].since };
 }

@@ -6,7 +6,7 @@
  * locale.
  */
 import { assert } from './assert.ts';
-import { interned } from './collections/name-table.ts';
+import { intern } from './collections/name-table.ts';
 
 export type NodeId = string;
 
@@ -15,7 +15,7 @@ const pattern = /^([a-z][a-z0-9]*(?:-[a-z][a-z0-9]*)*)-(\d{2,6})$/u;
 export function makeNodeId(role: string, index: number): NodeId {
   const id = `${role}-${String(index).padStart(2, '0')}`;
   assert(pattern.test(id), () => `"${id}" is not a node id: role-NN expected`);
-  return interned(id);
+  return intern(id);
 }
 
 export interface NodeIdParts {
@@ -84,7 +84,7 @@ export function inIdOrder(ids: Iterable<NodeId>): NodeId[] {
 }
 
 /** A node with the key by which others know it. */
-export interface NodeKey {
+export interface KeyedNode {
   readonly id: NodeId;
   /** Its Ed25519 public key, 32 bytes. */
   readonly publicKey: Uint8Array;

@@ -10,7 +10,7 @@ import { isEnabled } from './editions.ts';
 import type { NodeId } from './ids.ts';
 import type { Micros } from './time.ts';
 import { isLostFailure, watchEvery } from './user-code/dropped-violations.ts';
-import { callUser, isPromise, UserMistake, valueWords, warnOnce } from './user-code/user-calls.ts';
+import { callUser, isPromise, UserMistake, describeValue, warnOnce } from './user-code/user-calls.ts';
 import type { CallTimeline } from './verdicts/call-timeline.ts';
 import type { WorldData } from './verdicts/world-kinds.ts';
 
@@ -42,7 +42,7 @@ export interface Fact {
  *   that holds is fulfilled.
  * - `expired`: an `eventually` that can no longer be fulfilled in its bound.
  */
-export interface Outcome {
+export interface PropertyOutcome {
   readonly applies: boolean;
   readonly holds: boolean;
   readonly expired?: boolean;
@@ -74,7 +74,7 @@ export type PropertyKind = 'always' | 'sometimes' | 'eventually';
 export function checkKind(name: string, kind: unknown): void {
   if (kind === 'always' || kind === 'sometimes' || kind === 'eventually') return;
   const remedy = "write 'always', 'sometimes' or 'eventually'";
-  throw new UserMistake(`\`kind\` of the expectation "${name}" is ${valueWords(kind)}: ${remedy}`);
+  throw new UserMistake(`\`kind\` of the expectation "${name}" is ${describeValue(kind)}: ${remedy}`);
 }
 
 /** A claim about a run, as a fold over its observations. `always`, `sometimes` and `eventually` make one. */
@@ -93,7 +93,7 @@ export interface Property<State extends Value = Value> {
   /** A fresh state for a run. */
   start(): State;
   /** Folds one observation; `state` is the property's own and may be changed in place. */
-  observe(state: State, observation: Observation): Outcome;
+  observe(state: State, observation: Observation): PropertyOutcome;
   /** The state as the paths of the checker show it; JSON by default. */
   stateText?(state: State): string;
   /** Present if the property reads the states of nodes. */
@@ -119,7 +119,7 @@ export interface OverStates {
 export type KindOf<Data> = keyof (Data & WorldData) & string;
 
 /** An observation of one of these kinds. Comparing its `kind` narrows its `data`. */
-export type ObservationOf<Data, Kind extends KindOf<Data> = KindOf<Data>> = {
+export type ObservationOfKind<Data, Kind extends KindOf<Data> = KindOf<Data>> = {
   [One in Kind]: Observation<One, (Data & WorldData)[One]>;
 }[Kind];
 
@@ -129,7 +129,7 @@ type TypedProperty<State extends Value, Data, Kind extends KindOf<Data>> = Omit<
 > & {
   readonly start: () => NoInfer<State>;
   readonly watches: readonly Kind[];
-  readonly observe: (state: State, observation: ObservationOf<Data, NoInfer<Kind>>) => Outcome;
+  readonly observe: (state: State, observation: ObservationOfKind<Data, NoInfer<Kind>>) => PropertyOutcome;
 };
 
 /** The result of `observing`. */
@@ -195,11 +195,11 @@ export interface Scorer {
 }
 
 /** The outcome for an observation that says nothing about the property. */
-export const irrelevant: Outcome = { applies: false, holds: true };
+export const irrelevant: PropertyOutcome = { applies: false, holds: true };
 /** The outcome for an observation at which the property holds. */
-export const satisfied: Outcome = { applies: true, holds: true };
+export const satisfied: PropertyOutcome = { applies: true, holds: true };
 /** The outcome for an observation at which a `sometimes` or an `eventually` does not hold yet. */
-export const unmet: Outcome = { applies: true, holds: false };
+export const unmet: PropertyOutcome = { applies: true, holds: false };
 
 /**
  * The fact of an observation, in words.
@@ -221,10 +221,10 @@ export function factOf(observation: Observation, words: string): Fact {
   return { sequence: observation.sequence, at: observation.at, node: observation.node, words };
 }
 
-/** Whether `outcomeOf` is inside a property's code. */
+/** Whether `applyProperty` is inside a property's code. */
 let isObserving = false;
 /** Violations whose `holds` no code has read. The error has the stack that made one, unless it is known to be lost. */
-type Unread = Map<Outcome, Error | 'lost'>;
+type Unread = Map<PropertyOutcome, Error | 'lost'>;
 /** Those that this code has made. */
 let unreadViolations: Unread | undefined;
 /** Those that other code has made since `forgetStrayViolation`. */
@@ -249,9 +249,9 @@ let isTolerant = false;
  * });
  * ```
  */
-export function violated(because: string, ...facts: readonly Fact[]): Outcome {
+export function violated(because: string, ...facts: readonly Fact[]): PropertyOutcome {
   const unread = isObserving ? (unreadViolations ??= new Map()) : (strayViolations ??= new Map());
-  const violation: Outcome = {
+  const violation: PropertyOutcome = {
     applies: true,
     // A property that wraps another may look at its violation, and excuse it on purpose.
     get holds() {
@@ -267,11 +267,11 @@ export function violated(because: string, ...facts: readonly Fact[]): Outcome {
 }
 
 function markLost(value: unknown): void {
-  if (unreadViolations?.has(value as Outcome)) unreadViolations.set(value as Outcome, 'lost');
+  if (unreadViolations?.has(value as PropertyOutcome)) unreadViolations.set(value as PropertyOutcome, 'lost');
 }
 
 /** The first of these violations that is a lost failure. If all were only made in advance, `maker` gets a warning. */
-function findLost(unread: Unread, maker: string, countsRisk: boolean = false): Outcome | undefined {
+function findLost(unread: Unread, maker: string, countsRisk: boolean = false): PropertyOutcome | undefined {
   for (const [violation, origin] of unread) {
     if (origin === 'lost' || isLostFailure(origin, countsRisk)) return violation;
   }
@@ -295,7 +295,7 @@ export function refuseStrayViolation(what: string, remedy: string): void {
   if (lost === undefined) return;
   const { because } = lost;
   if (isTolerant) return warnOnce(`${what} called violated(…), which has no effect there: ${remedy}`);
-  throw new UserMistake(`${what} called violated(${valueWords(because)}), which has no effect there: ${remedy}`);
+  throw new UserMistake(`${what} called violated(${describeValue(because)}), which has no effect there: ${remedy}`);
 }
 
 /** Runs a step in which a stray violation is only a warning: a deployed node must not stop for one. */
@@ -317,7 +317,7 @@ export function warnOfConstantViolation(owner: string, handlers: readonly unknow
   const [strayViolation] = strayViolations?.keys() ?? [];
   if (strayViolation === undefined || !handlers.some((one) => /\.(?:every|forEach)\(/u.test(String(one)))) return;
   warnOnce(
-    `violated(${valueWords(strayViolation.because)}) was called outside of a handler, and every(…) or forEach(…) in ` +
+    `violated(${describeValue(strayViolation.because)}) was called outside of a handler, and every(…) or forEach(…) in ` +
       `${owner} would lose it unnoticed: call violated(…) where you return it`,
   );
 }
@@ -329,13 +329,13 @@ export class PropertyFailed extends Error {
 }
 
 /** The first state of a property. Throws `UserMistake`. */
-export const startOf = (property: Property): Value =>
+export const startProperty = (property: Property): Value =>
   callUser(`\`start\` of the expectation "${property.name}"`, () => property.start()) ?? null;
 
 const isFact = (fact: Fact | undefined): boolean => typeof fact?.at === 'number';
 
 /** A violation stands even if what was given as its facts are none, such as `fact` in place of `fact()`. */
-function withSoundFacts(outcome: Outcome): Outcome {
+function withSoundFacts(outcome: PropertyOutcome): PropertyOutcome {
   if (outcome.holds || outcome.facts === undefined) return outcome;
   const facts = [outcome.facts ?? []].flat();
   if (facts.every(isFact)) return { ...outcome, facts };
@@ -347,8 +347,13 @@ function withSoundFacts(outcome: Outcome): Outcome {
 }
 
 /** Applies a property to an observation, by the rules of an edition. Throws `PropertyFailed`. */
-export function outcomeOf(property: Property, state: Value, observation: Observation, edition?: number): Outcome {
-  let outcome: Outcome;
+export function applyProperty(
+  property: Property,
+  state: Value,
+  observation: Observation,
+  edition?: number,
+): PropertyOutcome {
+  let outcome: PropertyOutcome;
   unreadViolations = undefined;
   isObserving = true;
   try {
@@ -371,12 +376,12 @@ function refuseDroppedViolation({ name }: Property, edition: number | undefined)
   const dropped = findLost(unreadViolations, `the expectation "${name}"`, isEnabled('riskedViolationsCrash', edition));
   if (dropped === undefined) return;
   throw new PropertyFailed(
-    `it called violated(${valueWords(dropped.because)}) and did not return that: ` +
+    `it called violated(${describeValue(dropped.because)}) and did not return that: ` +
       'return it at once, from an `if` or a `for` loop, because &&, every(…) and forEach(…) lose it',
   );
 }
 
-function checkOutcome(outcome: Outcome, observation: Observation): Outcome {
+function checkOutcome(outcome: PropertyOutcome, observation: Observation): PropertyOutcome {
   // A forgotten `return` or an `async` in user code would otherwise hide every violation.
   if (typeof outcome === 'object' && outcome !== null && 'applies' in outcome) {
     if (typeof outcome.holds === 'boolean') return withSoundFacts(outcome);

@@ -46,7 +46,7 @@ export function fillFromStream(key: DrawKey, into: Float64Array): void {
 }
 
 /** The next uniform in [low, high). */
-export function between(stream: Stream, low: number, high: number): number {
+export function drawBetween(stream: Stream, low: number, high: number): number {
   return low + (high - low) * stream();
 }
 

@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { Console } from 'node:console';
 import { Writable } from 'node:stream';
 import { runOutsideStep, stepUnderWay } from '../host/tripwires.ts';
-import { grouped, printableLines } from '../kernel/text/plain-words.ts';
+import { groupDigits, printableLines } from '../kernel/text/plain-words.ts';
 import { toSecondsText } from '../kernel/time.ts';
 import { readSourcesWith } from '../kernel/user-code/dropped-violations.ts';
 import { withoutColours } from '../kernel/user-code/program-lines.ts';
@@ -57,7 +57,7 @@ function writeLines(text: string): void {
     for (const line of printableLines(maskText(text)).replace(/\n$/u, '').split('\n')) {
       if (linesLeft > 0) output(`[${label}] ${line}\n`);
       if (linesLeft === 0) {
-        output(`After ${grouped(workerLinesMax)} log lines a worker shows no more: run one seed to see all.\n`);
+        output(`After ${groupDigits(workerLinesMax)} log lines a worker shows no more: run one seed to see all.\n`);
       }
       linesLeft -= 1;
     }
@@ -77,7 +77,7 @@ export function showProgramLog(lines: () => readonly string[]): void {
   programLinesLeft -= shown.length;
   for (const line of shown) writeLines(withoutColours(line));
   if (programLinesLeft > 0) return;
-  const notice = `After ${grouped(programLinesMax)} lines of programs no more are shown: "orrery ui" has all.\n`;
+  const notice = `After ${groupDigits(programLinesMax)} lines of programs no more are shown: "orrery ui" has all.\n`;
   runOutsideStep(() => output(notice));
 }
 

@@ -1,4 +1,4 @@
-import type { HttpWords } from '../authoring/protocols/http-calls.ts';
+import type { HttpOptions } from '../authoring/protocols/http-calls.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Machine } from './machine/machine.ts';
 
@@ -13,7 +13,7 @@ export interface ProgramOptions {
   readonly files?: readonly string[];
   readonly properties?: string;
   readonly kinds?: readonly string[];
-  readonly http?: HttpWords;
+  readonly http?: HttpOptions;
   readonly restart?: Policy | { readonly policy: Policy; readonly backOff?: string; readonly crashLoopAfter?: string };
   readonly hostAliases?: Readonly<Record<string, string>>;
 }

@@ -1,7 +1,7 @@
 /** A program as a role: a chart with one state, which hands each input to the program's process. */
 import { timerId } from '../authoring/actors/alarms.ts';
 import { act, defineRole, roleSetup, type IssuedCommand, type RoleDefinition } from '../authoring/actors/define.ts';
-import { byStanding } from '../authoring/actors/handlers/property.ts';
+import { splitInvariants } from '../authoring/actors/handlers/property.ts';
 import type { InputEvent, Stamp, StartInput } from '../kernel/contract.ts';
 import type { Edition } from '../kernel/editions.ts';
 import type { Property } from '../kernel/properties.ts';
@@ -109,7 +109,7 @@ export function programRole(
     fileDamage,
     recovery: asItWas,
     printedKinds: printedKindsOf(program, ownTexts),
-    ...byStanding(properties),
+    ...splitInvariants(properties),
     ...(program.options.http && { operations: definitionsOf(program.options.http) }),
     tasks: [],
     ticks: true,

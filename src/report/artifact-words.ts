@@ -3,20 +3,20 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
-import type { ArtifactWords } from '../authoring/protocols/define.ts';
+import type { ArtifactSummary } from '../authoring/protocols/define.ts';
 import { runFiles } from '../run/folder/place.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { PageSection } from './page.ts';
 
 const artifactBytesMax = 1_048_576;
-const damaged: ArtifactWords = {
+const damaged: ArtifactSummary = {
   title: 'Artifact',
   lines: [`${runFiles.artifact} is damaged or of a later Orrery.`],
   assumptions: [],
 };
 
 /** Undefined for a run without one. A damaged one does not prevent the report. */
-export function artifactWordsIn(folder: string, { protocols }: Registry): ArtifactWords | undefined {
+export function artifactWordsIn(folder: string, { protocols }: Registry): ArtifactSummary | undefined {
   const file = join(folder, runFiles.artifact);
   let document: unknown;
   try {
@@ -30,7 +30,7 @@ export function artifactWordsIn(folder: string, { protocols }: Registry): Artifa
   return [...protocols.values()].flatMap(({ outcome }) => outcome?.artifact?.describe(document) ?? [])[0] ?? damaged;
 }
 
-export function artifactSection({ title, lines, assumptions }: ArtifactWords): PageSection {
+export function artifactSection({ title, lines, assumptions }: ArtifactSummary): PageSection {
   const assumed = assumptions.map((line) => html`<li>${line.trim()}</li>`);
   const body = html`<div>${lines.map((line) => html`<p>${line}</p>`)}
     ${assumed.length > 0 && html`<details><summary>What this assumes</summary><ul>${assumed}</ul></details>`}</div>` as VNode;

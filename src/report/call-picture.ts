@@ -2,9 +2,9 @@
 import { h, type JSX } from 'preact';
 import { printable } from '../kernel/text/plain-words.ts';
 import {
-  omittedWords,
+  describeOmittedCalls,
   outcomeRemarks,
-  spanWords,
+  describeCallSpan,
   type CallTimeline,
   type TimelineCall,
 } from '../kernel/verdicts/call-timeline.ts';
@@ -22,7 +22,7 @@ const note = { color: 'var(--quiet)', fontSize: '12px' };
 export function CallPicture({ timeline: { calls, omitted } }: { readonly timeline: CallTimeline }): JSX.Element {
   const last = Math.max(1, ...calls.map(({ to }) => to));
   const style = { display: 'grid', gap: '8px', margin: '10px 0', maxWidth: '720px', overflowWrap: 'anywhere' };
-  const rest = omitted === 0 ? '' : `, ${omittedWords(omitted)} not shown`;
+  const rest = omitted === 0 ? '' : `, ${describeOmittedCalls(omitted)} not shown`;
   return h(
     'div',
     { role: 'group', 'aria-label': 'Timeline of the calls that matter', style },
@@ -44,7 +44,7 @@ function rowOf(call: TimelineCall, last: number): JSX.Element {
       'div',
       { style: heading },
       h('span', { style: { fontSize: '13px', ...emphasis } }, printable(words) + outcomeRemarks[outcome]),
-      h('span', { style: note }, printable(`${client} at ${node}, ${spanWords(call)}`)),
+      h('span', { style: note }, printable(`${client} at ${node}, ${describeCallSpan(call)}`)),
     ),
     h('div', { style: { background: 'var(--grid)', marginTop: '2px' } }, h('div', { style: bar })),
   );

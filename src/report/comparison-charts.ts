@@ -1,6 +1,6 @@
 /** The charts of two runs, either overlaid with one colour for each run, or one below the other. */
 import { capitalized } from '../kernel/text/plain-words.ts';
-import { tableOf, type Cell, type Table } from '../kernel/text/table.ts';
+import { tableOf, type TableCell, type Table } from '../kernel/text/table.ts';
 import { hasData, readChart, withClock, withTimeAxis, type ChartTables } from './chart.ts';
 import { slugOf, type PageChart } from './figure.ts';
 import type { PageSection } from './page.ts';
@@ -9,7 +9,7 @@ import { seconds } from './run-tables/reading.ts';
 import { recordsOf } from './table.ts';
 
 type Plan = Omit<PageChart, 'specification' | 'tables'>;
-type Rows = Readonly<Record<string, Cell>>[];
+type Rows = Readonly<Record<string, TableCell>>[];
 
 const trafficPlan: Plan = {
   name: 'compared-traffic',
@@ -129,7 +129,7 @@ function systemRows(a: RunMaterial, b: RunMaterial, name: string): Table {
 /** Columns: run, round, value. The last value of each round of each run. */
 function perRound(sides: readonly Rows[]): Table {
   const rows = sides.flatMap((records, index) => {
-    const last = new Map<Cell, Cell>();
+    const last = new Map<TableCell, TableCell>();
     for (const record of records) if (record['round'] !== null) last.set(record['round']!, record['value']!);
     return [...last].map(([round, value]) => ({ run: 'AB'[index]!, round, value }));
   });

@@ -12,7 +12,7 @@ import { describeDifference, firstDifference } from '../judge/first-difference.t
 import { findingTitle } from '../judge/verdict.ts';
 import { compareText } from '../kernel/ids.ts';
 import { withTimerNames } from '../kernel/node/timer-names.ts';
-import { grouped } from '../kernel/text/plain-words.ts';
+import { groupDigits } from '../kernel/text/plain-words.ts';
 import { toSecondsText } from '../kernel/time.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import type { Masker } from '../programs/wire/masker.ts';
@@ -55,7 +55,7 @@ type Row = readonly [name: string, value: (verdict: VerdictFile, tables: RunMate
 /** A dash where the trace was not kept, or not read to its end. */
 function bytesSent({ trafficByKind: { columns, rows }, traceReadUntilUs }: RunMaterial['tables']): string {
   if (rows.length === 0 || traceReadUntilUs !== undefined) return '–';
-  return grouped(rows.reduce((sum, row) => sum + Number(row[columns.indexOf('bytes')]), 0));
+  return groupDigits(rows.reduce((sum, row) => sum + Number(row[columns.indexOf('bytes')]), 0));
 }
 
 const rowsOf = (quality: string): readonly Row[] => [
@@ -65,8 +65,8 @@ const rowsOf = (quality: string): readonly Row[] => [
   ['bytes sent', (_, tables) => bytesSent(tables)],
   ['time', ({ virtualSeconds }) => `${toSecondsText(Math.round(virtualSeconds * 1_000_000))} s`],
   ['wall time', ({ wallSeconds }) => `${wallSeconds.toFixed(3)} s`],
-  ['events', ({ events }) => grouped(events)],
-  ['messages', ({ messages }) => grouped(messages)],
+  ['events', ({ events }) => groupDigits(events)],
+  ['messages', ({ messages }) => groupDigits(messages)],
   ['findings', ({ findings }) => findings.map(findingTitle).join('; ') || 'none'],
   ['id', ({ id }) => id],
   ['trace', ({ trace }) => trace.slice(0, 16)],

@@ -1,7 +1,7 @@
 /** The table of a report with the last numbers of each node. Of many nodes it shows both ends, and links to all. */
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
-import { grouped } from '../kernel/text/plain-words.ts';
+import { groupDigits } from '../kernel/text/plain-words.ts';
 import { csvLink, slugOf } from './figure.ts';
 import type { LatestOfNode, NodeMetrics } from './run-tables/node-metrics.ts';
 import { numberIn } from './run-tables/reading.ts';
@@ -36,7 +36,7 @@ export function nodeMetricsOf(metrics: NodeMetrics): VNode {
       <td>${node}${byzantine.has(node) ? ' (Byzantine)' : ''}</td><td class="number">${rounds}</td><td class="number">${round}</td>
       ${fields.map((field) => html`<td class="number">${numberText(numberIn(data, field), counts.has(field))}</td>`)}
     </tr>`;
-  const gap = html`<tr><td colspan=${fields.length + 3}>… ${grouped(all.length - worstShown - bestShown)} more …</td></tr>`;
+  const gap = html`<tr><td colspan=${fields.length + 3}>… ${groupDigits(all.length - worstShown - bestShown)} more …</td></tr>`;
   const rows =
     all.length <= rowsMax
       ? all.map(row)
@@ -48,7 +48,7 @@ export function nodeMetricsOf(metrics: NodeMetrics): VNode {
       <p>The last round of each ${noun}${order === undefined ? '' : `, the worst ${fieldWords(order.field)} first`}.</p>
       <div class="table"><table><thead><tr><th>${noun}</th>${heads}</tr></thead><tbody>${rows}</tbody></table></div>
       <p class="numbers">
-        All ${grouped(all.length)}: <a download=${file} href=${csvLink(csvOf(metrics.latestTable()))}>${file}</a>.${' '}
+        All ${groupDigits(all.length)}: <a download=${file} href=${csvLink(csvOf(metrics.latestTable()))}>${file}</a>.${' '}
         Every round: <code>orrery export --format csv</code>
       </p>
     </div>` as VNode;
@@ -56,5 +56,5 @@ export function nodeMetricsOf(metrics: NodeMetrics): VNode {
 
 function numberText(value: number | undefined, isCount: boolean): string {
   if (value === undefined) return '';
-  return isCount ? grouped(value) : value.toPrecision(4);
+  return isCount ? groupDigits(value) : value.toPrecision(4);
 }

@@ -3,20 +3,20 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
-import type { ResultWords } from '../authoring/protocols/results/result.ts';
+import type { ResultSummary } from '../authoring/protocols/results/result.ts';
 import { runFiles } from '../run/folder/place.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { listingOf } from './run-words.ts';
 
 const resultBytesMax = 4_194_304;
-const damaged: ResultWords = {
+const damaged: ResultSummary = {
   sentences: [`${runFiles.metrics} is damaged or of a later Orrery.`],
   tables: [],
   warnings: [],
 };
 
 /** Undefined for a run without a result. A damaged one does not prevent the report. */
-export function readResultWords(folder: string, { protocols }: Registry): ResultWords | undefined {
+export function readResultWords(folder: string, { protocols }: Registry): ResultSummary | undefined {
   const file = join(folder, runFiles.metrics);
   let document: unknown;
   try {
@@ -32,7 +32,7 @@ export function readResultWords(folder: string, { protocols }: Registry): Result
 }
 
 /** The figures of the delivered model and its warnings, with its tables folded. */
-export function renderResult({ sentences, tables, warnings }: ResultWords): VNode {
+export function renderResult({ sentences, tables, warnings }: ResultSummary): VNode {
   const folded = tables.map(
     (table) =>
       html`<details><summary>By ${table.columns[0]}, from ${runFiles.metrics}</summary>${listingOf(table)}</details>`,

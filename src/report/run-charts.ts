@@ -4,7 +4,7 @@
  * The specifications are reports/charts/*.json, the tables come from run-tables. A chart whose tables have no
  * rows is omitted, so that the report of a run with unknown roles has only the general charts.
  */
-import type { ResultWords } from '../authoring/protocols/results/result.ts';
+import type { ResultSummary } from '../authoring/protocols/results/result.ts';
 import { limitOf } from '../judge/end-bounds.ts';
 import { comparisonWords, measureWords, type MeasureBound } from '../judge/measures.ts';
 import { capitalized } from '../kernel/text/plain-words.ts';
@@ -40,7 +40,7 @@ export async function runChartsOf(
   scenario: StoredScenario,
   tables: RunTables,
   clock: Clock,
-  result?: ResultWords,
+  result?: ResultSummary,
 ): Promise<RunCharts> {
   const read = async (plans: readonly Plan[]): Promise<PageChart[]> => {
     const charts: PageChart[] = [];

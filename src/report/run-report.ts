@@ -7,8 +7,8 @@
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
 import { sketchStory, type FailureStory } from '../analysis/results/story.ts';
-import type { ArtifactWords } from '../authoring/protocols/define.ts';
-import type { ResultWords } from '../authoring/protocols/results/result.ts';
+import type { ArtifactSummary } from '../authoring/protocols/define.ts';
+import type { ResultSummary } from '../authoring/protocols/results/result.ts';
 import type { StatisticsSection } from '../authoring/protocols/results/statistics.ts';
 import { TraceRefused } from '../judge/trace-format.ts';
 import { capitalized, counted } from '../kernel/text/plain-words.ts';
@@ -56,8 +56,8 @@ export interface RunMaterial {
   readonly scenario: StoredScenario;
   readonly tables: RunTables;
   readonly story?: FailureStory | undefined;
-  readonly result?: ResultWords | undefined;
-  readonly artifact?: ArtifactWords | undefined;
+  readonly result?: ResultSummary | undefined;
+  readonly artifact?: ArtifactSummary | undefined;
   readonly statistics?: StatisticsSection | undefined;
 }
 

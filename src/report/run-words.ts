@@ -9,7 +9,7 @@ import type { Fault } from '../faults/faults.ts';
 import { measureWords } from '../judge/measures.ts';
 import type { VerdictClass } from '../judge/verdict.ts';
 import { withTimerNames } from '../kernel/node/timer-names.ts';
-import { counted, grouped } from '../kernel/text/plain-words.ts';
+import { counted, groupDigits } from '../kernel/text/plain-words.ts';
 import { toSecondsText } from '../kernel/time.ts';
 import { unnamedVersion } from '../kernel/verdicts/unnamed-version.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
@@ -109,8 +109,8 @@ function factsOf(
       value: `${toSecondsText(Math.round(verdict.virtualSeconds * 1_000_000))} s`,
     },
     { name: 'wall time', value: `${verdict.wallSeconds.toFixed(3)} s` },
-    { name: 'events', value: grouped(verdict.events) },
-    { name: 'messages', value: grouped(verdict.messages) },
+    { name: 'events', value: groupDigits(verdict.events) },
+    { name: 'messages', value: groupDigits(verdict.messages) },
   );
   for (const value of verdict.unexplored ?? []) facts.push({ name: 'not explored', value, form: 'long' });
   if (rounds !== null) facts.push({ name: 'rounds', value: String(rounds) });
@@ -187,7 +187,7 @@ export function faultsOf({ faults, endUs }: RunTables, verdict: VerdictFile): VN
       ...faults.map(
         (time) => html`<tr><td>${time.id}</td><td class="wide">${time.words}${restartWords(time.fault)}</td>
       <td class="number">${toSecondsText(time.beginUs)} s</td>
-      <td class="number">${describeEnd(time, endUs)}</td><td class="number">${grouped(time.hits)}</td></tr>`,
+      <td class="number">${describeEnd(time, endUs)}</td><td class="number">${groupDigits(time.hits)}</td></tr>`,
       ),
       ...missing.map(
         ([id]) => html`
@@ -216,7 +216,7 @@ export function observationsOf({ observationsByKind }: RunTables): VNode {
     recordsOf(observationsByKind).map(
       (row) => html`
     <tr><td><code>${row['kind']}</code></td><td class="wide">${row['about']}</td>
-      <td class="number">${grouped(Number(row['count']))}</td>
+      <td class="number">${groupDigits(Number(row['count']))}</td>
       <td class="number">${Number(row['first_s']).toFixed(3)} s</td><td class="number">${Number(row['last_s']).toFixed(3)} s</td></tr>`,
     ),
   );

@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import { faultWords } from '../faults/naming.ts';
 import { compareNodeIds, parseNodeId } from '../kernel/ids.ts';
 import { capitalized, counted } from '../kernel/text/plain-words.ts';
-import type { Cell, Table } from '../kernel/text/table.ts';
+import type { TableCell, Table } from '../kernel/text/table.ts';
 import type { JudgedSoak } from '../run/soak/judge-soak.ts';
 import { workParts, type NetworkHistory } from '../run/soak/soak-properties.ts';
 import { isLongLived, measures, pointsOf, type SampledProcess, type SoakSeries } from '../run/soak/soak-series.ts';
@@ -111,7 +111,7 @@ function thinned(points: readonly Point[], durationUs: number): Point[] {
 
 function faultsTable(histories: readonly NetworkHistory[]): Table {
   const rows = histories.flatMap(({ scenario, hitFaults }) =>
-    scenario.faults.flatMap((fault): Cell[][] => {
+    scenario.faults.flatMap((fault): TableCell[][] => {
       const { id, trigger, effect } = fault;
       if (trigger.kind !== 'time' || !hitFaults.includes(id)) return [];
       return [[scenario.name, minutesOf(trigger.atUs), effect.kind, faultWords(fault)]];

@@ -7,7 +7,7 @@
 import { assert } from '../kernel/assert.ts';
 import { formatCsvRow } from '../kernel/text/csv.ts';
 import { printableLines } from '../kernel/text/plain-words.ts';
-import type { Cell, Table } from '../kernel/text/table.ts';
+import type { TableCell, Table } from '../kernel/text/table.ts';
 
 /**
  * The table as comma-separated values with a line of names (RFC 4180, CRLF); null is an empty field, and a text
@@ -16,11 +16,11 @@ import type { Cell, Table } from '../kernel/text/table.ts';
 export function csvOf({ columns, rows }: Table): string {
   for (const row of rows) assert(row.length === columns.length, 'a row has a cell for each column');
   // Texts may come from an untrusted run, and `export` may print them.
-  const withoutControls = (cell: Cell): Cell => (typeof cell === 'string' ? printableLines(cell) : cell);
+  const withoutControls = (cell: TableCell): TableCell => (typeof cell === 'string' ? printableLines(cell) : cell);
   return [columns, ...rows].map((row) => `${formatCsvRow(row.map(withoutControls))}\r\n`).join('');
 }
 
 /** The rows as objects with a key for each column, in the form for vega. */
-export function recordsOf({ columns, rows }: Table): Record<string, Cell>[] {
+export function recordsOf({ columns, rows }: Table): Record<string, TableCell>[] {
   return rows.map((row) => Object.fromEntries(columns.map((column, index) => [column, row[index] ?? null])));
 }

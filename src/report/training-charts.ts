@@ -1,5 +1,5 @@
 /** The data of the charts that open a training's report: the faults on its learning curve, and each site's share. */
-import type { ResultWords } from '../authoring/protocols/results/result.ts';
+import type { ResultSummary } from '../authoring/protocols/results/result.ts';
 import { abridged, counted } from '../kernel/text/plain-words.ts';
 import { tableOf, type Table } from '../kernel/text/table.ts';
 import type { PageChart } from './figure.ts';
@@ -34,7 +34,7 @@ function labelFault({ id, words, nodes, fault }: FaultTime): string {
 }
 
 /** A bar for each site: its weight in the model or, where that is unknown, its part of the updates. */
-export function planSiteShares(tables: RunTables, result?: ResultWords): Omit<PageChart, 'specification'> {
+export function planSiteShares(tables: RunTables, result?: ResultSummary): Omit<PageChart, 'specification'> {
   const { faults, siteUpdates = [] } = tables;
   const sites = (result?.tables ?? siteUpdates).filter(({ columns }) => columns[0] === 'site').flatMap(recordsOf);
   const adversaries = new Set<unknown>(faults.flatMap(({ fault, nodes }) => (fault === undefined ? nodes : [])));

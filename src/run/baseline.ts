@@ -5,7 +5,7 @@
  * A bound such as `>= baseline - 0.03` needs the run of its own seed. A system's *learner* needs one run for a whole
  * hunt (analysis/hunt/baseline.ts).
  */
-import type { BaselineLearner, Settings } from '../authoring/actors/baseline-learner.ts';
+import type { BaselineLearner, SettingsByPath } from '../authoring/actors/baseline-learner.ts';
 import type { Finding } from '../judge/verdict.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Registry } from '../scenario/registry.ts';
@@ -75,7 +75,7 @@ export function isDecided(root: SourceNode, path: string): boolean {
 }
 
 /** Settings as values of `--set`, without those that the user has written. */
-export function listOverrides(settings: Settings, isWritten: (path: string) => boolean): string[] {
+export function listOverrides(settings: SettingsByPath, isWritten: (path: string) => boolean): string[] {
   return Object.entries(settings)
     .filter(([path]) => !isWritten(path))
     .map(([path, value]) => `${path}=${typeof value === 'string' ? value : JSON.stringify(value)}`);

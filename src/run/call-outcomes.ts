@@ -6,7 +6,7 @@ import type { Fault } from '../faults/faults.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import { compareText, type NodeId } from '../kernel/ids.ts';
 import { observing, type Observation } from '../kernel/properties.ts';
-import { grouped } from '../kernel/text/plain-words.ts';
+import { groupDigits } from '../kernel/text/plain-words.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { WorldData } from '../kernel/verdicts/world-kinds.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
@@ -151,8 +151,8 @@ export function describeOperations(operations: OperationCounts): string[] {
 
 function describePhase(counts: PhaseCounts[FaultPhase]): string {
   const seen = callOutcomes.filter((outcome) => counts[outcome] > 0);
-  const outcomes = seen.map((outcome) => `${grouped(counts[outcome])} ${outcome}`).join(', ') || 'no call';
-  return counts.retried === undefined ? outcomes : `${outcomes} (${grouped(counts.retried)} retried)`;
+  const outcomes = seen.map((outcome) => `${groupDigits(counts[outcome])} ${outcome}`).join(', ') || 'no call';
+  return counts.retried === undefined ? outcomes : `${outcomes} (${groupDigits(counts.retried)} retried)`;
 }
 
 /** The same as a table, with a row for each operation and phase that had calls. */

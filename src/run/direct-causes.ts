@@ -5,7 +5,7 @@
  * The world knows the sender of a message and the step that armed a timer; the step that asked for a save or a task is
  * remembered here until the answer comes.
  */
-import type { StepCommand } from '../host/stepper/stepper.ts';
+import type { HostedCommand } from '../host/stepper/stepper.ts';
 import type { Input } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 
@@ -20,7 +20,7 @@ export class DirectCauses {
   readonly #askedVault = new Map<NodeId, number[]>();
 
   /** A node asked its host for something; the answer to a save or a task is caused by the step that asked last. */
-  command(step: number, node: NodeId, command: StepCommand): void {
+  command(step: number, node: NodeId, command: HostedCommand): void {
     if (command.type === 'save') this.#asked.set(`${node} save ${command.key} ${command.ticket}`, step);
     else if (command.type === 'compute') this.#asked.set(`${node} task ${command.task} ${command.key}`, step);
     else if (command.type === 'vault') this.#askedVault.set(node, [...(this.#askedVault.get(node) ?? []), step]);

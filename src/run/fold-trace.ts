@@ -9,7 +9,7 @@
 import { asStarted } from '../host/actor.ts';
 import { Fold } from '../host/fold.ts';
 import type { NodeSpecification } from '../host/node.ts';
-import type { StepCommand } from '../host/stepper/stepper.ts';
+import type { HostedCommand } from '../host/stepper/stepper.ts';
 import { TimerTable } from '../host/timers.ts';
 import { firstDifferingPath, valueText } from '../judge/first-difference.ts';
 import type { TraceReader, TraceRecord } from '../judge/trace-reader.ts';
@@ -24,7 +24,7 @@ interface FoldedNode {
   fold: Fold;
   readonly timers: TimerTable;
   /** Commands of the latest step that the trace has not shown yet, the next one last. */
-  expected: StepCommand[];
+  expected: HostedCommand[];
 }
 
 /** The first record that does not follow from the inputs before it; undefined when all do. `crash` ended the run. */
@@ -85,12 +85,12 @@ function stepThrough(node: FoldedNode, record: TraceRecord, input: Input): strin
 }
 
 /** Observations have a chain of their own, and an adversary's acts are traced as fault hits. */
-function isTraced({ type }: StepCommand): boolean {
+function isTraced({ type }: HostedCommand): boolean {
   return type !== 'record' && type !== 'act';
 }
 
 /** A command as the trace holds it (see simulator/watching/recorder). */
-function recordOf(timers: TimerTable, command: StepCommand): Value {
+function recordOf(timers: TimerTable, command: HostedCommand): Value {
   if (command.type === 'arm') {
     const { generation } = timers.arm(command.id, 0, command.event);
     // Only the count of generations is needed here.

@@ -7,7 +7,7 @@
  */
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { StoredCheckpoint } from '../authoring/protocols/results/checkpoints.ts';
+import type { CheckpointFile } from '../authoring/protocols/results/checkpoints.ts';
 import type { RunStatistics } from '../authoring/protocols/results/statistics.ts';
 import type { MeasureSource } from '../judge/measures.ts';
 import type { ChainName } from '../judge/trace-format.ts';
@@ -181,7 +181,7 @@ export class RunFolder implements RunRecorder {
     this.#write(runFiles.statisticsText, `${lines.join('\n')}\n`);
   }
 
-  writeCheckpoint(checkpoint: StoredCheckpoint, stays: boolean): void {
+  writeCheckpoint(checkpoint: CheckpointFile, stays: boolean): void {
     writeCheckpointFiles(this.writtenPath, checkpoint, stays);
   }
 

@@ -21,7 +21,7 @@ import { inIdOrder } from '../kernel/ids.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { BlobStore, Sha256 } from '../kernel/storage/blobs.ts';
 import type { Micros } from '../kernel/time.ts';
-import { happeningOf } from '../kernel/user-code/program-chart.ts';
+import { describeProgramInput } from '../kernel/user-code/program-chart.ts';
 import { blockedKind, limitedKind } from '../kernel/user-code/program-lines.ts';
 import { isStateKind } from '../kernel/verdicts/node-states.ts';
 import { weakenedKind } from '../kernel/verdicts/notes.ts';
@@ -429,7 +429,7 @@ export class JudgedRun {
   }
 
   #told(cause: Cause): Cause {
-    return this.#programs.has(cause.node) ? { ...cause, happening: happeningOf(cause.event) } : cause;
+    return this.#programs.has(cause.node) ? { ...cause, happening: describeProgramInput(cause.event) } : cause;
   }
 }
 

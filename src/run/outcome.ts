@@ -24,7 +24,7 @@ import { limits } from '../kernel/limits.ts';
 import { factOf, type Fact, type Observation, type Scorer } from '../kernel/properties.ts';
 import type { BlobRef, BlobStore } from '../kernel/storage/blobs.ts';
 import { UserMistake, warnOnce } from '../kernel/user-code/user-calls.ts';
-import { numberOf } from '../kernel/values/rich-values.ts';
+import { toNearestNumber } from '../kernel/values/rich-values.ts';
 import type { JobWatch } from '../scenario/invitations/stewardship.ts';
 import { propertyOfPhrase } from '../scenario/properties/expectations.ts';
 import { findAdversary, vocabularyOf, type Registry } from '../scenario/registry.ts';
@@ -187,7 +187,7 @@ export class OutcomeWatch {
     for (const measure of this.#measures.get(kind) ?? []) {
       for (const [named, value] of namedValuesIn(measure, data)) this.#latest[named.name] = value;
       const { name, field, summary } = measure;
-      const value = numberOf(data[field]);
+      const value = toNearestNumber(data[field]);
       if (typeof value === 'number') {
         this.#latest[name] = summary === 'largest' ? Math.max(this.#latest[name] ?? value, value) : value;
       }

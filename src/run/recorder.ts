@@ -4,7 +4,7 @@
  * run/execute uses this interface only, so that it needs no file system and runs in a browser; run/folder.ts is the
  * recorder that writes a folder. All calls are synchronous and cheap.
  */
-import type { StoredCheckpoint } from '../authoring/protocols/results/checkpoints.ts';
+import type { CheckpointFile } from '../authoring/protocols/results/checkpoints.ts';
 import type { ChainName } from '../judge/trace-format.ts';
 import type { TraceHashes, TraceSegment } from '../judge/trace.ts';
 import type { InputEvent } from '../kernel/contract.ts';
@@ -50,7 +50,7 @@ export interface RunRecorder {
   /**
    * Keeps the newest checkpoint; one that `stays` is kept when the next one comes. Without this method none is made.
    */
-  writeCheckpoint?(checkpoint: StoredCheckpoint, stays: boolean): void;
+  writeCheckpoint?(checkpoint: CheckpointFile, stays: boolean): void;
   /** Ends the recording; `hashes` are those of the finished TraceWriter, null where no trace was opened. */
   finish(verdict: VerdictFile, hashes: TraceHashes | null): void;
   /** Gives the run up and leaves nothing. Does nothing after `finish`. */

@@ -2,10 +2,10 @@
 import type {
   Adjustment,
   BaselineLearner,
-  Lesson,
+  LearnedSettings,
   ObservedBaseline,
   ObservedRun,
-  Settings,
+  SettingsByPath,
 } from '../authoring/actors/baseline-learner.ts';
 import type { HostedOperation } from '../authoring/actors/role-definition.ts';
 import { isClientError, isLoginFailure, isRateLimited, readStatus } from '../authoring/protocols/http-callers.ts';
@@ -31,7 +31,7 @@ interface Service {
   /** Whether `recovers` is expected, by the scenario or by the hunt. */
   readonly hasProbes: boolean;
   /** The settings that add `recovers`; empty if the hunt does not add it. */
-  readonly settings: Settings;
+  readonly settings: SettingsByPath;
 }
 
 const { isKind } = observing<WorldData>();
@@ -106,7 +106,7 @@ function isList({ result }: Call): boolean {
   return Array.isArray(result) || (isRecord(result) && !('id' in result) && Object.values(result).some(Array.isArray));
 }
 
-function learn(service: Service, run: ObservedBaseline): Lesson | 'failed' {
+function learn(service: Service, run: ObservedBaseline): LearnedSettings | 'failed' {
   const calls = listCalls(run).filter(({ name }) => service.operations.has(name));
   const byName = Map.groupBy(calls, ({ name }) => name);
   const select = (accepts: (own: Call[], name: string) => boolean): string[] =>
@@ -158,7 +158,7 @@ function planChaos(
   { scenario, plan, operations, hasProbes }: Service,
   { isWritten }: ObservedRun,
   calls: readonly Call[],
-): Settings {
+): SettingsByPath {
   const isOwn = isWritten('chaos');
   if (!hasProbes || (!isOwn && (isWritten('faults') || isWritten('finally.heal')))) return {};
 

@@ -6,7 +6,7 @@
  * A signed frame also has its sender's incarnation. The signature is stored only for live runs; in a simulated run it
  * follows from the seed, and is recomputed when it is read.
  */
-import { bytesToSign } from '../authoring/protocols/signed-frames.ts';
+import { frameBytesToSign } from '../authoring/protocols/signed-frames.ts';
 import { sha256Pure } from '../crypto/digest.ts';
 import { ed25519Pure } from '../crypto/ed25519.ts';
 import { SimulatedIdentities } from '../crypto/simulated-identities.ts';
@@ -46,5 +46,5 @@ export class TracedInputs {
   }
 
   readonly #sign: SignStatement = (statement) =>
-    toHex(this.#identities.signerOf(statement.from).sign(bytesToSign(statement)));
+    toHex(this.#identities.signerOf(statement.from).sign(frameBytesToSign(statement)));
 }

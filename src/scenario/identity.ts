@@ -9,8 +9,8 @@ import { join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { encode, type Value, type ValueMap } from '../kernel/codec.ts';
 import { concatBytes, toHex } from '../kernel/encoding/bytes.ts';
-import type { NodeKey } from '../kernel/ids.ts';
-import { remembered, stampOf } from '../platform/code-cache/store.ts';
+import type { KeyedNode } from '../kernel/ids.ts';
+import { remembered, fileStampOf } from '../platform/code-cache/store.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { version } from '../platform/version.ts';
 import type { ResolvedScenario } from './resolved.ts';
@@ -32,7 +32,7 @@ function digestOfCode(): Uint8Array {
     .find(existsSync);
   if (lock !== undefined) files.push(lock);
   const digest = (): Uint8Array => sha256Node(concatBytes(...files.map((file) => sha256Node(readFileSync(file)))));
-  codeDigest = new Uint8Array(remembered('digest of the code', files.map(stampOf).join(), digest));
+  codeDigest = new Uint8Array(remembered('digest of the code', files.map(fileStampOf).join(), digest));
   return codeDigest;
 }
 
@@ -84,6 +84,6 @@ export function scenarioId(scenario: ResolvedScenario, roleFiles: readonly strin
  * keys of the roster and from what a person wrote into the scenario, its paths left out (`wordsWithoutPaths`), and so
  * outlast an upgrade from node to node: code is not part of them, nor are defaults, which code may change.
  */
-export function networkId(words: ValueMap, seed: number, peers: readonly NodeKey[]): string {
+export function networkId(words: ValueMap, seed: number, peers: readonly KeyedNode[]): string {
   return toHex(sha256Node(encode([words, seed, peers.map(({ id, publicKey }) => [id, publicKey])]))).slice(0, 12);
 }

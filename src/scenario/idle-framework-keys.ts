@@ -4,7 +4,7 @@ import {
   notWith,
   onlyBeside,
   type IdleKeys,
-  type Settings,
+  type SectionSettings,
 } from '../authoring/protocols/sections/idle-keys.ts';
 import { chaosKindsDefault } from './chaos/words.ts';
 import { hasFixedLinks } from './machines/radio.ts';
@@ -12,7 +12,7 @@ import { youngerKey, type Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
 
 function onlyIfDrawn(kinds: readonly string[], keys: readonly string[]): IdleKeys {
-  const isIdle = ({ at }: Settings): boolean => {
+  const isIdle = ({ at }: SectionSettings): boolean => {
     const drawn = new Set([at('chaos.kinds') ?? chaosKindsDefault().map(({ name }) => name)].flat());
     return !kinds.some((kind) => drawn.has(kind));
   };

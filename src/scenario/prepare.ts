@@ -4,7 +4,7 @@
  * Pure. A node is configured with the sections of the protocols that it speaks and of its role, with
  * the addresses and public keys of the roles that it knows, and with how many nodes each role has.
  */
-import { delayAdversary, type Wrapping } from '../authoring/actors/adversaries/define.ts';
+import { delayAdversary, type AdversaryWrapping } from '../authoring/actors/adversaries/define.ts';
 import type { RoleDefinition } from '../authoring/actors/define.ts';
 import { SectionRefused, withoutModules } from '../authoring/protocols/define.ts';
 import { allNewcomersOf } from '../faults/members.ts';
@@ -184,7 +184,7 @@ export function specificationsOf(
 }
 
 /** Every world makes a vault from a node's role, so only wrapped nodes get the acts of their adversary. */
-function withActsOf({ definition: { acts } }: Wrapping, role: RoleDefinition): RoleDefinition {
+function withActsOf({ definition: { acts } }: AdversaryWrapping, role: RoleDefinition): RoleDefinition {
   return acts === undefined ? role : { ...role, acts: [...(role.acts ?? []), ...acts] };
 }
 

@@ -7,7 +7,7 @@
  * the roles.
  */
 import type { AdversaryDefinition, AttackFile } from '../authoring/actors/adversaries/define.ts';
-import { adversariesOf } from '../authoring/actors/adversaries/general.ts';
+import { collectAdversaries } from '../authoring/actors/adversaries/general.ts';
 import type { RoleDefinition } from '../authoring/actors/define.ts';
 import type { PrintedKinds } from '../authoring/actors/role-definition.ts';
 import type { ProgressDefinition, SystemDefinition } from '../authoring/actors/system.ts';
@@ -287,7 +287,7 @@ function registryOf(
   const progress = counting.find(({ closed }) => records.has(closed)) ?? counting[0];
   return {
     systems,
-    adversaries: withAdapted(new Map([...adversariesOf(systems), ...adversaries.inNameOrder()]), definitions),
+    adversaries: withAdapted(new Map([...collectAdversaries(systems), ...adversaries.inNameOrder()]), definitions),
     roles: roles.inNameOrder(),
     protocols: protocols.inNameOrder(),
     sections: sections.inNameOrder(),

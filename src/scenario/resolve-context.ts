@@ -3,7 +3,7 @@ import type { Latency } from '../faults/environment.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { Ways, type Machine } from '../kernel/network/machines.ts';
+import { Ways, type MachineNodes } from '../kernel/network/machines.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { KeyPath, ReportProblem } from './problems.ts';
 import { printedKindsIn, type Registry } from './registry.ts';
@@ -23,7 +23,7 @@ export interface ResolveContext {
   /** Nodes that a number in a selector draws only where no others are left, because they may be absent. */
   readonly drawnLast?: ReadonlySet<NodeId>;
   /** Nodes that share a machine; absent where none do. */
-  readonly machines?: readonly Machine[];
+  readonly machines?: readonly MachineNodes[];
   readonly report: ReportProblem;
 }
 

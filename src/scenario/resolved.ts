@@ -12,7 +12,7 @@ import type { MeasureBound } from '../judge/measures.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { Edition, firstEdition } from '../kernel/editions.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import type { CarryRule, Machine } from '../kernel/network/machines.ts';
+import type { CarryRule, MachineNodes } from '../kernel/network/machines.ts';
 import type { PropertyKind } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { LinearizableWords } from './properties/linearizable.ts';
@@ -102,7 +102,7 @@ export interface ResolvedScenario {
   /** Stored in the headers of traces under this name. */
   readonly weather: Environment;
   /** Left out where every node has a machine to itself. */
-  readonly machines?: readonly Machine[];
+  readonly machines?: readonly MachineNodes[];
   /** Left out where no frame is carried. */
   readonly carry?: readonly CarryRule[];
   /** How default time-outs follow from the network; left out before edition 5, and where no section has any. */

@@ -7,7 +7,7 @@
  */
 import type { TaskRunner } from '../host/task-runner.ts';
 import type { ValueMap } from '../kernel/codec.ts';
-import type { Placement, TaskDefinition } from '../kernel/node/tasks.ts';
+import type { TaskPlacement, TaskDefinition } from '../kernel/node/tasks.ts';
 import type { BlobStore } from '../kernel/storage/blobs.ts';
 import type { JobQueue } from './invitations/stewardship.ts';
 import type { Registry } from './registry.ts';
@@ -22,7 +22,7 @@ export interface SystemServices {
   /** Loads the queue in which a scenario with `invite` runs the system's work. */
   readonly queue?: () => Promise<JobQueue>;
   /** `changed` is called when a device was taken, or has failed. */
-  readonly accelerator?: (changed?: (placement: Placement) => void) => Promise<Accelerator>;
+  readonly accelerator?: (changed?: (placement: TaskPlacement) => void) => Promise<Accelerator>;
 }
 
 export interface BrowserServices {
@@ -98,13 +98,13 @@ export interface Accelerator {
   /** The tag by which verdicts and the status of a node mark such results. */
   readonly numerics: string;
   /** Where the next task will be tried, as far as is known. */
-  readonly placement: Placement;
+  readonly placement: TaskPlacement;
   /** Takes a device. Rejects with `BackendUnavailable` if there is none, or the prepared sections give it no work. */
   open(sections: Readonly<Record<string, ValueMap>>, registry: Registry): Promise<void>;
   /** Asks for a device in the background, so that the first task need not wait for it. */
   warmUp(): void;
   /** A runner that leaves to `others` what the device cannot do. `placed` is called for each task meant for it. */
-  beside(others: TaskRunner, blobs: BlobStore, placed?: (placement: Placement) => void): TaskRunner;
+  beside(others: TaskRunner, blobs: BlobStore, placed?: (placement: TaskPlacement) => void): TaskRunner;
   /** Ends the task under way, and releases the device. */
   close(): Promise<void>;
 }

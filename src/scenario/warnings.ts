@@ -1,5 +1,10 @@
 /** Warnings about a valid scenario: keys that have no effect in it, and the advice of its sections. */
-import { stepsOf, valueAt, type IdleKeys, type Settings } from '../authoring/protocols/sections/idle-keys.ts';
+import {
+  splitPath,
+  valueAtPath,
+  type IdleKeys,
+  type SectionSettings,
+} from '../authoring/protocols/sections/idle-keys.ts';
 import { allNewcomersOf } from '../faults/members.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import { printable } from '../kernel/text/plain-words.ts';
@@ -45,23 +50,23 @@ function applyRule(
   { each, keys, on, why }: IdleKeys,
   base: KeyPath,
   values: unknown,
-  around: Omit<Settings, 'at'>,
+  around: Omit<SectionSettings, 'at'>,
   root: SourceNode,
 ): Problem[] {
   const warn = (path: KeyPath, value: unknown): Problem[] => {
-    const written = keys.map((key) => [...path, ...stepsOf(key)]).filter((key) => nodeAt(root, key) !== undefined);
+    const written = keys.map((key) => [...path, ...splitPath(key)]).filter((key) => nodeAt(root, key) !== undefined);
     if (written.length === 0) return [];
-    const idleness = why({ ...around, at: (key) => valueAt(value, key) }, String(path.at(-1)));
+    const idleness = why({ ...around, at: (key) => valueAtPath(value, key) }, String(path.at(-1)));
     if (idleness === undefined) return [];
     const remedy = idleness.remedy === undefined ? 'remove it' : `remove it, or ${idleness.remedy}`;
     const message = `has no effect${on === undefined ? '' : ` on ${on}`}, because ${idleness.because}: ${remedy}`;
     return written.map((key) => ({ ...placeOf(root, key), message }));
   };
   if (each === undefined) return warn(base, values);
-  const entries = valueAt(values, each);
+  const entries = valueAtPath(values, each);
   if (typeof entries !== 'object' || entries === null) return [];
   return Object.entries(entries).flatMap(([name, value]) =>
-    warn([...base, ...stepsOf(each), Array.isArray(entries) ? Number(name) : name], value),
+    warn([...base, ...splitPath(each), Array.isArray(entries) ? Number(name) : name], value),
   );
 }
 

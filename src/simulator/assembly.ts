@@ -31,7 +31,7 @@ import { NetworkWorld } from './network/network-parts.ts';
 import { SimNetwork } from './network/network.ts';
 import { Proxying } from './network/proxying.ts';
 import { SimCompute } from './node/compute.ts';
-import { Intake } from './node/intake.ts';
+import { InputIntake } from './node/intake.ts';
 import { Lifecycle, type LifecycleParts } from './node/lifecycle.ts';
 import { hasVault, SimNode, type NodeDependencies } from './node/sim-node.ts';
 import { diskFor } from './node/storage.ts';
@@ -68,7 +68,7 @@ export interface WorldParts {
   /** The nodes in id order. `byIndex` has the same nodes in the same order. */
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly byIndex: readonly SimNode[];
-  readonly intake: Intake;
+  readonly intake: InputIntake;
   readonly timers: SimTimers;
   readonly compute: SimCompute;
   readonly lifecycle: Lifecycle;
@@ -114,7 +114,7 @@ export function assembleWorld(options: SimWorldOptions, world: WorldListener): W
 
   // What happens on a single node: inputs, timers, tasks and its device.
   const onFinished = (node: SimNode): void => lifecycle.leave(node);
-  const intake: Intake = new Intake({ timeline, byIndex, recorder, serviceUs, wire, onFinished, playback });
+  const intake: InputIntake = new InputIntake({ timeline, byIndex, recorder, serviceUs, wire, onFinished, playback });
   const timers = new SimTimers({ timeline, chance, byIndex, recorder, intake, playback });
   const shared = { ...base, intake };
   const versionOf = (id: NodeId) => requireNode(nodes, id).hosted.role.versionFile;

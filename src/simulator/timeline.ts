@@ -2,7 +2,7 @@
 import type { Frame } from '../host/frames.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import type { Value } from '../kernel/codec.ts';
-import { EventQueue, type Queued } from '../kernel/collections/queue.ts';
+import { EventQueue, type QueuedEvent } from '../kernel/collections/queue.ts';
 import type { ComputeCommand, InputEvent } from '../kernel/contract.ts';
 import { drawWord, purposes, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
@@ -61,7 +61,7 @@ export class Timeline {
   }
 
   /** All that is yet to happen, in order. */
-  entries(): Queued<SimEvent>[] {
+  entries(): QueuedEvent<SimEvent>[] {
     return this.#queue.entries();
   }
 
@@ -103,7 +103,7 @@ export class Timeline {
     const { now, sequence, entries } = saved as unknown as {
       now: Micros;
       sequence: number;
-      entries: Queued<SimEvent>[];
+      entries: QueuedEvent<SimEvent>[];
     };
     this.#now = now;
     this.#queue.restore(entries, sequence);

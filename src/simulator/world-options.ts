@@ -8,7 +8,7 @@ import type { NodeSpecification } from '../host/node.ts';
 import type { SignerPort } from '../host/ports.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
 import type { Value } from '../kernel/codec.ts';
-import type { Machine, Placing } from '../kernel/network/machines.ts';
+import type { MachineNodes, Placing } from '../kernel/network/machines.ts';
 import type { TaskDefinition } from '../kernel/node/tasks.ts';
 import type { BlobStore } from '../kernel/storage/blobs.ts';
 import type { Micros } from '../kernel/time.ts';
@@ -46,7 +46,7 @@ export interface SimWorldOptions {
   readonly buggify?: number | undefined;
   readonly nodes: readonly NodeSpecification[];
   /** The nodes that share a process, a clock, a region and a device. */
-  readonly machines?: readonly Machine[] | undefined;
+  readonly machines?: readonly MachineNodes[] | undefined;
   readonly environment: Environment;
   readonly faults: readonly Fault[];
   /** When all faults end, in a run with `finally`. */

@@ -7,7 +7,7 @@
  * (input-script.ts). The vault answers at once, and its answers count as part of the input that asked.
  */
 import type { RoleDefinition } from '../authoring/actors/define.ts';
-import { bytesToSign } from '../authoring/protocols/signed-frames.ts';
+import { frameBytesToSign } from '../authoring/protocols/signed-frames.ts';
 import { scenarioSignatures } from '../crypto/scenario-keys.ts';
 import { SimulatedIdentities } from '../crypto/simulated-identities.ts';
 import { usesVault, Vault, type VaultEntry } from '../crypto/vault.ts';
@@ -16,7 +16,7 @@ import { HostedNode } from '../host/node.ts';
 import { KeyCounts } from '../host/occurrences.ts';
 import { beginOperation, type OperationOutcome } from '../host/operations.ts';
 import { persistSnapshot } from '../host/step.ts';
-import type { Snapshot, StepCommand } from '../host/stepper/stepper.ts';
+import type { ChartSnapshot, HostedCommand } from '../host/stepper/stepper.ts';
 import type { Timer } from '../host/timers.ts';
 import { blobsForActs, seededBytes } from '../host/vault-ports.ts';
 import { assert } from '../kernel/assert.ts';
@@ -25,10 +25,10 @@ import type { ComputeCommand, HostEvent, InputEvent, Message, RecordCommand, Sav
 import { childKey, drawDice, numberedKey, seedKey } from '../kernel/draws.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
 import { makeNodeId, type NodeId } from '../kernel/ids.ts';
-import { labelsOf } from '../kernel/node/labels.ts';
+import { chartLabelsOf } from '../kernel/node/labels.ts';
 import { firingOf } from '../kernel/node/timer-names.ts';
 import { BlobStore } from '../kernel/storage/blobs.ts';
-import { applySave, changesOf } from '../kernel/storage/saves.ts';
+import { applySave, listRecordChanges } from '../kernel/storage/saves.ts';
 import { richAs, toPlain } from '../kernel/values/rich-values.ts';
 import { ed25519Node } from '../platform/ed25519.ts';
 import { primitivesNode } from '../platform/primitives.ts';
@@ -154,7 +154,7 @@ export class ActorHarness {
     return { at: this.#nowUs, mono: this.#nowUs - this.#startedUs, dice: drawDice(key) };
   }
 
-  #give(event: InputEvent, identity: string, commands: StepCommand[] = []): void {
+  #give(event: InputEvent, identity: string, commands: HostedCommand[] = []): void {
     assert(this.#node.running, `${this.self} is down: call restart() first`);
     this.#asked.commands = commands;
     this.#node.handle({ ...this.#stamp(identity), event });
@@ -178,7 +178,7 @@ export class ActorHarness {
       .find(({ kind }) => kind === message.kind);
     const proof =
       definition?.signed === true
-        ? { signature: toHex(this.#identities.signerOf(from).sign(bytesToSign(frame, bytes))) }
+        ? { signature: toHex(this.#identities.signerOf(from).sign(frameBytesToSign(frame, bytes))) }
         : {};
     const isData = this.#node.vocabulary.mayBeData(message.kind);
     const refusal = this.#node.refusalOf({ ...frame, ...proof, isData });
@@ -249,7 +249,7 @@ export class ActorHarness {
   pass(ms: number): this {
     this.#script.add('pass', ms);
     const untilUs = this.#nowUs + ms * microsPerMs;
-    const passed: StepCommand[] = [];
+    const passed: HostedCommand[] = [];
     for (;;) {
       const due = this.timers.filter(({ dueMono }) => this.#startedUs + dueMono <= untilUs);
       const [next] = due.sort((a, b) => a.dueMono - b.dueMono);
@@ -279,7 +279,8 @@ export class ActorHarness {
   }
 
   #takeSave(key: string | undefined): SaveCommand {
-    const hasKey = (save: SaveCommand): boolean => save.key === key || changesOf(save).some(([name]) => name === key);
+    const hasKey = (save: SaveCommand): boolean =>
+      save.key === key || listRecordChanges(save).some(([name]) => name === key);
     return taken(this.#asked.saves, (save) => key === undefined || hasKey(save), 'save');
   }
 
@@ -322,7 +323,7 @@ export class ActorHarness {
   }
 
   /** Commands of the latest input, in their order; of `pass`, those of every timer that fired. */
-  get commands(): readonly StepCommand[] {
+  get commands(): readonly HostedCommand[] {
     return this.#asked.commands;
   }
 
@@ -406,7 +407,7 @@ export class ActorHarness {
     return (
       this.#chart._nodes.some((node) => node.key === name) ||
       this.#chart.hasTag(name as never) ||
-      labelsOf(this.#chart).includes(name)
+      chartLabelsOf(this.#chart).includes(name)
     );
   }
 
@@ -419,7 +420,7 @@ export class ActorHarness {
     return this.#script.text;
   }
 
-  get #chart(): Snapshot {
+  get #chart(): ChartSnapshot {
     const [chart] = this.#node.charts;
     assert(chart !== undefined, 'the actor is down');
     return chart;

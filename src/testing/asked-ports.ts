@@ -8,21 +8,21 @@ import type { SimulatedIdentities } from '../crypto/simulated-identities.ts';
 import type { Vault } from '../crypto/vault.ts';
 import type { OperationOutcome } from '../host/operations.ts';
 import type { HostPorts } from '../host/ports.ts';
-import type { StepCommand } from '../host/stepper/stepper.ts';
+import type { HostedCommand } from '../host/stepper/stepper.ts';
 import type { ComputeCommand, Message, SaveCommand } from '../kernel/contract.ts';
 import type { BlobStore } from '../kernel/storage/blobs.ts';
 
 export class AskedPorts {
   readonly ports: HostPorts;
   /** Commands since this list was last replaced. */
-  commands: StepCommand[] = [];
+  commands: HostedCommand[] = [];
   /** Saves and tasks that wait for an answer, oldest first. */
   readonly saves: SaveCommand[] = [];
   readonly tasks: ComputeCommand[] = [];
   /** Everything that the host has refused, in words. */
   readonly refusals: string[] = [];
   /** For each `send` that the host did not refuse, the message that travels. */
-  readonly onWire = new WeakMap<StepCommand, Message>();
+  readonly onWire = new WeakMap<HostedCommand, Message>();
   readonly outcomes = new Map<string, OperationOutcome>();
 
   constructor(blobs: BlobStore, identities: SimulatedIdentities, vault?: Vault) {

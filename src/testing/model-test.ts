@@ -7,7 +7,7 @@
  */
 import type * as FastCheck from 'fast-check';
 import { forgetStrayViolation, refuseStrayViolation } from '../kernel/properties.ts';
-import { anObject, callUser, checkedAnswer, warnOnce } from '../kernel/user-code/user-calls.ts';
+import { anObject, callUser, checkAnswer, warnOnce } from '../kernel/user-code/user-calls.ts';
 import type { ActorHarness } from './actor-harness.ts';
 import { fc } from './fast-check.ts';
 import { replayWords } from './replay-words.ts';
@@ -38,7 +38,7 @@ export interface ModelTestOptions<Model extends object> {
 }
 
 function checkAgreement(answer: unknown): void {
-  if (checkedAnswer('`agree`', answer) === false) throw new Error('`agree` returned false');
+  if (checkAnswer('`agree`', answer) === false) throw new Error('`agree` returned false');
   refuseStrayViolation('`agree`', 'throw an error, or return false');
 }
 
@@ -63,7 +63,7 @@ class StepCommand<Model extends object> implements FastCheck.Command<Model, Acto
 
   run(model: Model, actor: ActorHarness): void {
     const what = `\`take\` of the step "${this.#step.words}"`;
-    checkedAnswer(what, this.#step.take(model, actor));
+    checkAnswer(what, this.#step.take(model, actor));
     refuseStrayViolation(what, 'throw an error');
     checkAgreement(this.#agree?.(model, actor));
   }

@@ -11,7 +11,7 @@ import * as Effect from 'effect/Effect';
 import * as Schema from 'effect/Schema';
 import type * as SchemaAST from 'effect/SchemaAST';
 import type * as FastCheck from 'fast-check';
-import { collectionOf } from '../authoring/protocols/schemas/rich-schemas.ts';
+import { findCollectionSchema } from '../authoring/protocols/schemas/rich-schemas.ts';
 import { constraintsOf, integerRange, isBytes, lengthRange } from '../authoring/protocols/schemas/value-constraints.ts';
 import { assert, InvariantViolation } from '../kernel/assert.ts';
 import type { TypedArrayClass } from '../kernel/values/rich-values.ts';
@@ -130,7 +130,7 @@ class Compiler {
 
   /** Effect knows the checks of Maps and Sets, so it draws those that have any. */
   #declared(ast: SchemaAST.Declaration): Anything {
-    const collection = collectionOf(ast);
+    const collection = findCollectionSchema(ast);
     if (collection?.kind === 'TypedArray') return typedArrays(collection.Class, ast);
     if (collection === undefined || ast.checks !== undefined) return drawnByEffect(ast);
     if (collection.kind === 'Set') return this.#list(collection.item, { minLength: 0 }).map((items) => new Set(items));

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import type { AnyStateMachine } from 'xstate';
 import { ringMember } from '../../examples/ring/ring.ts';
 import { defineRole } from '../../src/authoring/actors/define.ts';
-import type { Snapshot } from '../../src/host/stepper/stepper.ts';
+import type { ChartSnapshot } from '../../src/host/stepper/stepper.ts';
 import { explore } from '../support/checker/explorer.ts';
 import { ringNodes } from './ring.ts';
 
@@ -49,9 +49,9 @@ describe('a planted bug', () => {
   /** The honest chart, whose memory of the turn that it took last is wiped before each input. */
   const forgetful = Object.create(ringMember.machine, {
     transition: {
-      value: (snapshot: Snapshot, ...rest: [never, never]) => {
+      value: (snapshot: ChartSnapshot, ...rest: [never, never]) => {
         const wiped = { ...snapshot, context: { ...snapshot.context, taken: 0 } };
-        return ringMember.machine.transition(wiped as Snapshot, ...rest);
+        return ringMember.machine.transition(wiped as ChartSnapshot, ...rest);
       },
     },
   }) as AnyStateMachine;

@@ -1,8 +1,8 @@
+/** What a live parameter server, one of its workers and a gossip learner left after five rounds (stored/learners). */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { ValueMap } from '../../src/kernel/codec.ts';
 import { limits } from '../../src/kernel/limits.ts';
-/** What a live parameter server, one of its workers and a gossip learner left after five rounds (stored/learners). */
 import { Step } from '../../src/kernel/step.ts';
 import { BlobStore } from '../../src/kernel/storage/blobs.ts';
 import { SqliteRecords } from '../../src/live/node/storage/records.ts';

@@ -3,7 +3,13 @@
  * and waits for nothing.
  */
 import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
-import { irrelevant, satisfied, type Observation, type Outcome, type Property } from '../../src/kernel/properties.ts';
+import {
+  irrelevant,
+  satisfied,
+  type Observation,
+  type PropertyOutcome,
+  type Property,
+} from '../../src/kernel/properties.ts';
 
 export type Cried = { kind: 'Cried'; number: number };
 
@@ -15,7 +21,7 @@ const heard = (name: string, holds: (last: number, number: number) => boolean): 
   kind: 'sometimes',
   watches: ['cry-heard'],
   start: () => ({ last: 0 }),
-  observe(state, { data }: Observation): Outcome {
+  observe(state, { data }: Observation): PropertyOutcome {
     const number = Number(data['number']);
     const { last } = state;
     state.last = number;

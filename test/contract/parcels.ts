@@ -17,7 +17,7 @@ import {
   unmet,
   violated,
   type Observation,
-  type Outcome,
+  type PropertyOutcome,
   type Property,
 } from '../../src/kernel/properties.ts';
 import type { BlobRef } from '../../src/kernel/storage/blobs.ts';
@@ -102,7 +102,7 @@ const seen = (
   kind: 'sometimes',
   watches: [kind],
   start: () => null,
-  observe: (_state, observation): Outcome => (holds(observation) ? satisfied : irrelevant),
+  observe: (_state, observation): PropertyOutcome => (holds(observation) ? satisfied : irrelevant),
 });
 
 const allArrive: Property<null> = {

@@ -1,12 +1,12 @@
 /** A live node signs frames and what its acts sign with one key. */
 import { expect, it } from 'vitest';
-import { bytesToSign } from '../../src/authoring/protocols/signed-frames.ts';
+import { frameBytesToSign } from '../../src/authoring/protocols/signed-frames.ts';
 import { signaturesOf } from '../../src/live/node/host/node-vault.ts';
 import { signerOf } from '../support/values/signatures.ts';
 
 const signer = signerOf(1);
 const [own, other] = [signaturesOf('worker-00', signer), signaturesOf('worker-01', signer)];
-const frame = bytesToSign({
+const frame = frameBytesToSign({
   from: 'worker-00',
   incarnation: 0,
   to: 'aggregator-00',

@@ -4,7 +4,7 @@ import { blobOf, modelNumber, roundCommand } from '../../src/apps/learning/model
 import * as former from '../../src/former/round-commit.ts';
 import {
   firstMember,
-  type Outcome,
+  type CommitteeOutcome,
   type RoundCommitState,
 } from '../../src/protocols/learning/round-commit/committee.ts';
 import { firstLedger } from '../../src/protocols/learning/round-commit/ledger.ts';
@@ -14,7 +14,7 @@ import { committedAfter } from '../../src/protocols/raft/rules.ts';
 import { committeeOptions } from '../support/committee/committee-world.ts';
 
 /** A committee of one, whose disk answers at once. */
-function settled({ state }: Outcome): RoundCommitState {
+function settled({ state }: CommitteeOutcome): RoundCommitState {
   const [owed] = state.owedSaves;
   return owed === undefined ? state : settled(former.takeSaved(state, owed.key, owed.ticket, committeeOptions, 0));
 }

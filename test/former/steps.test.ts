@@ -8,7 +8,7 @@ import { Step as ValidatorStep } from '../../src/actors/chain/validator/step.ts'
 import type { Phone } from '../../src/actors/mesh/step.ts';
 import { Step as PeerStep, type PeerContext } from '../../src/actors/peers/session-state.ts';
 import { answer, observe, reject, type RoleDefinition } from '../../src/authoring/actors/define.ts';
-import type { PendingSave } from '../../src/authoring/actors/handlers/pending-saves.ts';
+import type { AwaitedSave } from '../../src/authoring/actors/handlers/pending-saves.ts';
 import * as asynchronous from '../../src/former/asynchronous.ts';
 import * as handlers from '../../src/former/handlers.ts';
 import * as inference from '../../src/former/inference.ts';
@@ -133,7 +133,7 @@ it('the node of a role writes into a draft', () => {
   node.set({ term: 1 });
   expect(draft.context.state).toEqual({ term: 1 });
   for (let vote = 1; vote <= 300; vote += 1) Reflect.apply(node.save, node, ['vote', vote]);
-  const saving: Readonly<Record<string, PendingSave>> = draft.context.saving;
+  const saving: Readonly<Record<string, AwaitedSave>> = draft.context.saving;
   expect(saving['save-300']).toEqual({ value: 300, commands: [] });
 });
 

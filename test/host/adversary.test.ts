@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { compute, record, reject, save, send, type IssuedCommand } from '../../src/authoring/actors/define.ts';
 import { actorOf } from '../../src/host/actor.ts';
 import { encodeCommands, Fold } from '../../src/host/fold.ts';
-import type { StepCommand } from '../../src/host/stepper/stepper.ts';
+import type { HostedCommand } from '../../src/host/stepper/stepper.ts';
 import type { InputEvent } from '../../src/kernel/contract.ts';
 import { clerk, planted, SteppedAdversary, telling, wrappingOf } from '../support/actors/planted-adversary.ts';
 import { inputOf, stamp } from '../support/actors/planted-role.ts';
@@ -227,7 +227,7 @@ describe('an adversary of two copies', () => {
   });
 
   it('leaves the names of what it asks for itself, whichever copy made it ask', () => {
-    const own: readonly StepCommand[] = [
+    const own: readonly HostedCommand[] = [
       { type: 'arm', id: 'adversary/wait', delayUs: 5, event: 'adversary/wait' },
       { type: 'cancel', id: 'adversary/wait' },
       compute('test/read', 'adversary/page', {}),

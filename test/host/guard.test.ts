@@ -8,7 +8,7 @@ import {
   type GuardLimits,
 } from '../../src/host/guard.ts';
 import { decode, encode } from '../../src/kernel/codec.ts';
-import { mostCrowded, networkOf } from '../../src/kernel/network/crowding.ts';
+import { mostCrowded, subnetOf } from '../../src/kernel/network/crowding.ts';
 
 function guarded(changes: Partial<GuardLimits> = {}) {
   const clock = { ms: 0 };
@@ -186,7 +186,7 @@ describe('the allowance of a peer', () => {
 
 it('a full listener evicts the oldest connection of the most crowded network, and spared ones last', () => {
   const waiting = ['192.0.2.1', '2001:db8:1:100::', '198.51.100.1', '2001:db8:1:200::'];
-  expect(mostCrowded(waiting, networkOf)).toBe('2001:db8:1:100::');
-  expect(mostCrowded(waiting, networkOf, (one) => one.includes(':'))).toBe('192.0.2.1');
-  expect(mostCrowded(waiting, networkOf, () => true)).toBe('2001:db8:1:100::');
+  expect(mostCrowded(waiting, subnetOf)).toBe('2001:db8:1:100::');
+  expect(mostCrowded(waiting, subnetOf, (one) => one.includes(':'))).toBe('192.0.2.1');
+  expect(mostCrowded(waiting, subnetOf, () => true)).toBe('2001:db8:1:100::');
 });

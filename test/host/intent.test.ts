@@ -1,11 +1,11 @@
 /** Coverage of intent: a watched role steps as the role does, and what it took adds up in any order. */
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { watchedRole } from '../../src/authoring/actors/chart/watched.ts';
+import { watchRole } from '../../src/authoring/actors/chart/watched.ts';
 import type { RoleDefinition } from '../../src/authoring/actors/define.ts';
 import { IntentTally, IntentWatch, type IntentSeen } from '../../src/host/intent.ts';
 import { persistSnapshot, prepareMachine, startStep, step } from '../../src/host/step.ts';
-import type { Snapshot } from '../../src/host/stepper/stepper.ts';
+import type { ChartSnapshot } from '../../src/host/stepper/stepper.ts';
 import type { InputEvent } from '../../src/kernel/contract.ts';
 import { numberedKey, drawDice, seedKey, withBuggify } from '../../src/kernel/draws.ts';
 import { lamp } from '../authoring/actors/chart/charts.ts';
@@ -23,7 +23,7 @@ function course(role: RoleDefinition, places: readonly number[]): unknown[] {
   prepareMachine(role.machine);
   const dice = (index: number) => withBuggify(drawDice(numberedKey(seedKey(5, 0), index)), { run: 77, share: 1 });
   const first = startStep(role, { self: 'planted-00', incarnation: 0, config: {}, at: 0, mono: 0, dice: dice(0) });
-  let snapshot: Snapshot = first.snapshot;
+  let snapshot: ChartSnapshot = first.snapshot;
   const seen: unknown[] = [first.commands, persistSnapshot(role, snapshot)];
   for (const [index, place] of places.entries()) {
     const result = step(role, 'planted-00', snapshot, {
@@ -57,7 +57,7 @@ describe('a watched role', () => {
   it('takes the steps of the role, and asks for the same', () => {
     fc.assert(
       fc.property(courses, (places) => {
-        expect(course(watchedRole(lamp), places)).toEqual(course(lamp, places));
+        expect(course(watchRole(lamp), places)).toEqual(course(lamp, places));
       }),
     );
   });

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { send, type IssuedCommand } from '../../src/authoring/actors/define.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
-import { isSignedBy, type SignedFrame } from '../../src/authoring/protocols/signed-frames.ts';
+import { isFrameSignedBy, type SignedFrame } from '../../src/authoring/protocols/signed-frames.ts';
 import { envelopeBytes, decodeMessage, messageEvent, type Frame, type ReceivedFrame } from '../../src/host/frames.ts';
 import { HostedNode } from '../../src/host/node.ts';
 import type { HostPorts } from '../../src/host/ports.ts';
@@ -67,7 +67,7 @@ describe('a frame that leaves', () => {
     expect(frame.sizeBytes).toBe(frame.bytes.length + envelopeBytes + 64);
     const { from, incarnation, to, message, signature } = frame;
     const proof = { from, incarnation, to, message, signature: signature! };
-    expect(isSignedBy(proof, publicKeysOf([from])[from] as string, ed25519Node.verify)).toBe(true);
+    expect(isFrameSignedBy(proof, publicKeysOf([from])[from] as string, ed25519Node.verify)).toBe(true);
   });
 
   it('of any other kind carries none, and not even room for one', () => {

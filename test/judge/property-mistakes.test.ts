@@ -8,7 +8,7 @@ import {
   unmet,
   violated,
   type Observation,
-  type Outcome,
+  type PropertyOutcome,
   type Property,
 } from '../../src/kernel/properties.ts';
 import { labelUserLogs } from '../../src/platform/user-logs.ts';
@@ -107,11 +107,11 @@ it('facts need not be a list', () => {
 });
 
 const check = (balance: number) => balance >= 0 || violated(`a balance is ${balance}`);
-const ensure = (isRight: boolean, otherwise: Outcome): Outcome => (isRight ? satisfied : otherwise);
-const overdrawn = (balance: number): Outcome => violated(`a balance is ${balance}`);
-const ensureCovered = (balance: number): Outcome => ensure(balance >= 0, overdrawn(balance));
+const ensure = (isRight: boolean, otherwise: PropertyOutcome): PropertyOutcome => (isRight ? satisfied : otherwise);
+const overdrawn = (balance: number): PropertyOutcome => violated(`a balance is ${balance}`);
+const ensureCovered = (balance: number): PropertyOutcome => ensure(balance >= 0, overdrawn(balance));
 
-it.each<[string, (balances: number[]) => Outcome]>([
+it.each<[string, (balances: number[]) => PropertyOutcome]>([
   ['every', (balances) => ({ applies: true, holds: balances.every(check) })],
   ['every after map', (balances) => (balances.map(check).every(Boolean) ? satisfied : unmet)],
   ['every after `ensure`', (balances) => (balances.map(ensureCovered).every(Boolean) ? satisfied : unmet)],
@@ -150,7 +150,7 @@ it('a property may excuse a violation that it has looked at, or return one of se
   expect(findings).toMatchObject([{ class: 'fail', message: 'second' }]);
 });
 
-it.each<[string, (balance: number) => Outcome]>([
+it.each<[string, (balance: number) => PropertyOutcome]>([
   ['an argument', (balance) => ensure(balance >= 0, violated(`a balance (it's ${balance}) is negative`))],
   [
     'an argument beside every',
@@ -164,7 +164,7 @@ it.each<[string, (balance: number) => Outcome]>([
   [
     'a variable',
     (balance) => {
-      const failure: Outcome = violated('negative');
+      const failure: PropertyOutcome = violated('negative');
       return balance < 0 ? failure : satisfied;
     },
   ],
@@ -177,7 +177,7 @@ it.each<[string, (balance: number) => Outcome]>([
   [
     'an element that forEach keeps',
     (balance) => {
-      const all: Outcome[] = [];
+      const all: PropertyOutcome[] = [];
       [balance].forEach((one) => all.push(ensureCovered(one)));
       return all[0]!;
     },
@@ -196,7 +196,7 @@ it.each<[string, (balance: number) => Outcome]>([
 });
 
 it.each(['every', 'forEach'] as const)('a violation that is made in advance does not pass inside %s', (method) => {
-  const observe = (): Outcome => ([3, -5][method](ensureCovered) === false ? unmet : satisfied);
+  const observe = (): PropertyOutcome => ([3, -5][method](ensureCovered) === false ? unmet : satisfied);
   expect(findingsOf({ observe })).toMatchObject([{ class: 'crash' }]);
 });
 

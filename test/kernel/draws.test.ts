@@ -15,7 +15,7 @@ import {
   runLength,
   seedKey,
   uniform,
-  type Block,
+  type PhiloxBlock,
   type DrawKey,
 } from '../../src/kernel/draws.ts';
 
@@ -24,7 +24,7 @@ const nameOf = ({ low, high }: DrawKey): string => `${low},${high}`;
 
 describe('Philox4x32-10', () => {
   // Random123 1.14, tests/kat_vectors, lines "philox4x32 10".
-  it.each<[Block, [number, number], Block]>([
+  it.each<[PhiloxBlock, [number, number], PhiloxBlock]>([
     [
       [0, 0, 0, 0],
       [0, 0],
@@ -41,7 +41,7 @@ describe('Philox4x32-10', () => {
       [0xd16cfe09, 0x94fdcceb, 0x5001e420, 0x24126ea1],
     ],
   ])('gives the published words for counter %j and key %j', (counter, [low, high], words) => {
-    const block: Block = [...counter];
+    const block: PhiloxBlock = [...counter];
     expect(philox(block, low, high)).toEqual(words);
     expect(block).toEqual(words);
   });

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { childKey, seedKey } from '../../src/kernel/draws.ts';
-import { between, fillFromStream, permutation, streamOf } from '../../src/ml/streams.ts';
+import { drawBetween, fillFromStream, permutation, streamOf } from '../../src/ml/streams.ts';
 
 const key = childKey(seedKey(1, 0), 'test');
 
@@ -29,7 +29,7 @@ test('a permutation holds every index once', () => {
 
 test('uniforms fill their range evenly', () => {
   const stream = streamOf(key);
-  const values = Array.from({ length: 4_000 }, () => between(stream, -2, 6));
+  const values = Array.from({ length: 4_000 }, () => drawBetween(stream, -2, 6));
   expect(Math.min(...values)).toBeGreaterThanOrEqual(-2);
   expect(Math.max(...values)).toBeLessThan(6);
   expect(values.reduce((sum, value) => sum + value, 0) / 4_000).toBeCloseTo(2, 0);

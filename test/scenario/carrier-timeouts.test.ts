@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { resolveSubmission } from '../../src/apps/learning/simulated-queue/submissions.ts';
-import { valueAt } from '../../src/authoring/protocols/sections/idle-keys.ts';
+import { valueAtPath } from '../../src/authoring/protocols/sections/idle-keys.ts';
 import { BlobStore } from '../../src/kernel/storage/blobs.ts';
 import { gunzipData } from '../../src/platform/gunzip.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
@@ -32,7 +32,7 @@ async function prepared(source: ScenarioSource, set: Record<string, unknown> = {
     },
     new BlobStore(sha256Node),
   );
-  return { ...loaded, sections, warned, at: (path: string) => valueAt(sections, path) as number };
+  return { ...loaded, sections, warned, at: (path: string) => valueAtPath(sections, path) as number };
 }
 
 const waits = [

@@ -5,7 +5,7 @@ import { startNode } from 'orrery/live';
 import { actorHarness, assertScenario, modelTest, runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { checkedModel } from '../../src/checker/checked-model.ts';
-import { forgetStrayViolation, type Outcome } from '../../src/kernel/properties.ts';
+import { forgetStrayViolation, type PropertyOutcome } from '../../src/kernel/properties.ts';
 import { capturePrinted } from '../support/printed.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
@@ -105,13 +105,13 @@ test('a constant violation gets a warning only where a handler could drop it', (
   expect(printed().trim().split('\n')).toEqual([expect.stringMatching(/a balance is negative.*"drops it"/u)]);
 });
 
-type Claim = (a: boolean, b: boolean) => boolean | Outcome;
+type Claim = (a: boolean, b: boolean) => boolean | PropertyOutcome;
 
-const ensure = (isRight: boolean, otherwise: Outcome): true | Outcome => isRight || otherwise;
+const ensure = (isRight: boolean, otherwise: PropertyOutcome): true | PropertyOutcome => isRight || otherwise;
 const both: Claim = (a, b) => (a || violated('a is false')) && (b || violated('b is false'));
 
 /** Each function is itself a handler, so that Orrery's own code calls it. */
-const claimsOf = (a: boolean, b: boolean): Record<string, () => boolean | Outcome> => ({
+const claimsOf = (a: boolean, b: boolean): Record<string, () => boolean | PropertyOutcome> => ({
   '&&': () => (a || violated('a is false')) && (b || violated('b is false')),
   '&& in a block': () => {
     const answer = (a || violated('a is false')) && (b || violated('b is false'));
@@ -127,7 +127,7 @@ const claimsOf = (a: boolean, b: boolean): Record<string, () => boolean | Outcom
   'a helper whose result is compared': () => both(a, b) === true,
 });
 
-async function verdictsOf(handler: () => boolean | Outcome, edition = 5, name = 'is sound'): Promise<string[]> {
+async function verdictsOf(handler: () => boolean | PropertyOutcome, edition = 5, name = 'is sound'): Promise<string[]> {
   const properties = [
     always(name, { on: { closed: handler } }),
     always(name, { roles: { clerk: clerkWith() }, states: handler }),

@@ -7,7 +7,7 @@
  */
 import { applySum, sumUpdates } from '../../src/ml/merging/merge.ts';
 import { aggregateUpdates, aggregationRuleNames, aggregationRuleOf } from '../../src/ml/rules/aggregation-rule.ts';
-import { between, streamOf } from '../../src/ml/streams.ts';
+import { drawBetween, streamOf } from '../../src/ml/streams.ts';
 import type { Figure } from './figure.ts';
 import { bySize } from './size.ts';
 import { spreadOf } from './spread.ts';
@@ -21,7 +21,7 @@ const settings = { byzantine: 10, clippingRadius: 1, clippingIterations: 3, smoo
 function drawUpdates(): Float32Array[] {
   return Array.from({ length: vectors }, (_, row) => {
     const stream = streamOf({ low: row, high: 1 });
-    return Float32Array.from({ length: dimensions }, () => between(stream, -1, 1));
+    return Float32Array.from({ length: dimensions }, () => drawBetween(stream, -1, 1));
   });
 }
 

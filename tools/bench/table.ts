@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import Papa from 'papaparse';
 import { parseCsv } from '../../src/ml/data/csv-file.ts';
-import { between, streamOf } from '../../src/ml/streams.ts';
+import { drawBetween, streamOf } from '../../src/ml/streams.ts';
 import type { Figure } from './figure.ts';
 import { bySize } from './size.ts';
 import { spreadOf } from './spread.ts';
@@ -25,7 +25,7 @@ function tableBytes(): Uint8Array {
   const stream = streamOf({ low: 1, high: 1 });
   const lines = [`${Array.from({ length: columns }, (_, column) => `f${column}`).join(',')},label`];
   for (let row = 0; row < rows; row += 1) {
-    const numbers = Array.from({ length: columns }, () => between(stream, -50, 50).toFixed(4));
+    const numbers = Array.from({ length: columns }, () => drawBetween(stream, -50, 50).toFixed(4));
     lines.push(`${numbers.join(',')},${'abcde'[row % 5]}`);
   }
   return new TextEncoder().encode(`${lines.join('\n')}\n`);

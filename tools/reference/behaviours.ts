@@ -2,14 +2,14 @@
 import { globSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { Behaviour, BehaviourTable } from '../../src/kernel/editions.ts';
+import type { EditionBehaviour, BehaviourTable } from '../../src/kernel/editions.ts';
 
 /** A behaviour, with its name and the system that declares it. */
 export interface NamedBehaviour {
   readonly name: string;
   /** Undefined for the framework. */
   readonly system: string | undefined;
-  readonly behaviour: Behaviour;
+  readonly behaviour: EditionBehaviour;
 }
 
 const sourceFolder = join(import.meta.dirname, '../../src');

@@ -2,7 +2,7 @@
  * What a parameter server adds in a training with sites, noise or consents. It polls the sites, and so learns which are
  * alive, which train no more, and what they have measured. It sends them the models to evaluate, and the last one.
  */
-import type { Spending } from '../../authoring/protocols/results/artifacts.ts';
+import type { PrivacySpending } from '../../authoring/protocols/results/artifacts.ts';
 import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -13,16 +13,16 @@ import {
   describeLackOfSites,
   isExpected,
   sitesAbsent,
-  type LeftOut,
+  type LeftOutReason,
 } from '../../protocols/learning/learner/attendance.ts';
 import { observeFinalModel, siteRefused, type FinalModel } from '../../protocols/learning/learner/delivery.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
 import {
-  addReport,
+  addSiteReport,
   hasReported,
   poolReports,
   roundPooled,
-  type Reports,
+  type ReportsBySite,
 } from '../../protocols/learning/learner/pooling.ts';
 import { judgeSilence, ruleInPeriods } from '../../protocols/learning/learner/silence.ts';
 import { guardsRows } from '../../protocols/learning/learner/site.ts';
@@ -36,7 +36,7 @@ import type { EventOf } from './step.ts';
 interface Site {
   readonly hasAnswered: boolean;
   readonly silentPolls: number;
-  readonly leftOut: LeftOut | null;
+  readonly leftOut: LeftOutReason | null;
   readonly isFailing?: boolean;
   /** The last poll before a model was sent to it. The answer to a later poll shows whether that model was lost. */
   readonly servedAfterPoll: number;
@@ -48,7 +48,7 @@ export interface Attendance {
   /** The number of the latest poll. */
   readonly poll: number;
   /** The evaluation that the sites are making, and the poll after which it began. */
-  readonly pool: { readonly reports: Reports; readonly sincePoll: number } | null;
+  readonly pool: { readonly reports: ReportsBySite; readonly sincePoll: number } | null;
   readonly ending: Ending;
   /** Whether an earlier incarnation has ended the training. */
   readonly hasEndedBefore: boolean;
@@ -149,7 +149,7 @@ export function takeAnswer(step: ServerStep, event: EventOf<'SiteAnswered'>): vo
     const isMissed = poll > siteOf(state, from).servedAfterPoll && !hasReported(pool.reports, from, round);
     if (isMissed) sendForEvaluation(step, from);
   } else if (evaluation.report !== null) {
-    const reports = addReport(pool.reports, from, { round, report: evaluation.report }, state.options.sites!);
+    const reports = addSiteReport(pool.reports, from, { round, report: evaluation.report }, state.options.sites!);
     change(step, { pool: { ...pool, reports } });
   }
 }
@@ -195,7 +195,7 @@ export function closePool(step: ServerStep): void {
 // Ending
 
 /** The server has seen an update even if it never applies it, so the artifact must count its steps. */
-export function noteSpending(step: ServerStep, update: Spending): void {
+export function noteSpending(step: ServerStep, update: PrivacySpending): void {
   const before = step.state.attendance?.ending;
   if (before === undefined || !update.stepsCharged) return;
   change(step, { ending: replaceSpending(before, joinCounts([before, update])) });

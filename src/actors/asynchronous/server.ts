@@ -6,7 +6,7 @@ import { repeatingWhile } from '../../authoring/actors/alarms.ts';
 import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
 import { periodMs } from '../../authoring/actors/delays.ts';
 import { stepActions } from '../../authoring/actors/step-actions.ts';
-import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../authoring/protocols/schemas/acceptance.ts';
 import { deviceFailed } from '../../kernel/node/tasks.ts';
 import { Step } from '../../kernel/step.ts';
 import { asynchronousProtocol } from '../../protocols/asynchronous/protocol.ts';
@@ -251,7 +251,7 @@ export const parameterServer = defineRole({
   recovery: { about: 'goes on from the model of the backup; its workers train the later rounds again' },
   tasks: [
     ...learnerTasks,
-    ...[checkUpdateTask, applyBufferTask, readTallyTask].map((task) => task.checkedBy(acceptanceOf)),
+    ...[checkUpdateTask, applyBufferTask, readTallyTask].map((task) => task.checkedBy(makeValidator)),
   ],
   ticks: true,
 });

@@ -1,5 +1,5 @@
 /** What a parameter server knows, and what it does at each event. Its chart is in server.ts. */
-import { without } from '../../authoring/actors/handlers/node.ts';
+import { omitKey } from '../../authoring/actors/handlers/node.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -37,7 +37,7 @@ import { evaluateCommand, firstWeightsCommand } from '../../protocols/learning/l
 import { roundEvaluated, roundFinished, roundOpened } from '../../protocols/learning/learner/observations.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
 import { joinCounts } from '../../protocols/learning/private-training/spending.ts';
-import { countRound, firstLineage, type Lineage } from '../../protocols/learning/training/contributions.ts';
+import { countRound, firstLineage, type ModelLineage } from '../../protocols/learning/training/contributions.ts';
 import { hasFullResult } from '../../protocols/learning/training/site-metrics.ts';
 import { faultOfCount } from '../../protocols/learning/training/site-options.ts';
 import { mergeFields } from '../../protocols/learning/training/strategy.ts';
@@ -177,7 +177,7 @@ function close(step: ServerStep, worker: NodeId, { number, version }: Omit<Assig
   const { state } = step;
   step.set({
     latest: { ...state.latest, [worker]: { number, version, isOpen: false } },
-    training: without(state.training, worker),
+    training: omitKey(state.training, worker),
     waiting: state.waiting.filter((other) => other !== worker),
   });
 }
@@ -202,7 +202,7 @@ export function takeBack(step: ServerStep, { from, message }: EventOf<'Assignmen
 /** The worker may be dead, so another gets its place. Its assignment stays open, in case only the link was. */
 export function release(step: ServerStep, { peer }: EventOf<'linkDown'>): void {
   step.set({
-    training: without(step.state.training, peer),
+    training: omitKey(step.state.training, peer),
     waiting: step.state.waiting.filter((worker) => worker !== peer),
   });
   assign(step);
@@ -428,7 +428,7 @@ export function holdNext(step: ServerStep, { result }: EventOf<'computed'>): voi
 }
 
 /** Weighs the updates as `applyBufferTask` does. */
-function extendLineage(server: Server, next: SavedModel): Lineage {
+function extendLineage(server: Server, next: SavedModel): ModelLineage {
   const { lineage = firstLineage, weights, version: newest } = server.model!;
   const updates = fullBuffer(server).map(({ worker, version, samples = 1 }) => ({
     site: worker,

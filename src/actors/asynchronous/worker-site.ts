@@ -9,7 +9,7 @@ import {
   failedTrainingsMax,
   failedTrainingsReason,
   leaveTraining,
-  type LeftOut,
+  type LeftOutReason,
 } from '../../protocols/learning/learner/attendance.ts';
 import { observeFinalModel } from '../../protocols/learning/learner/delivery.ts';
 import {
@@ -19,7 +19,7 @@ import {
   releaseRefusal,
   requestEvaluation,
   type LearnerEvent,
-  type Refusal,
+  type LearnerRefusal,
 } from '../../protocols/learning/learner/local-learner.ts';
 import { taskFailed } from '../../protocols/learning/learner/observations.ts';
 import { failingReason } from '../../protocols/learning/training/contributions.ts';
@@ -32,7 +32,7 @@ type WorkerStep = AsynchronousStep<Worker>;
 
 /** The state of these duties. A restart loses it, and the server asks again. */
 export interface SiteState {
-  readonly leftOut: LeftOut | null;
+  readonly leftOut: LeftOutReason | null;
   /** Trainings in a row that the task has refused. */
   readonly failedTrainings: number;
   /** The latest evaluation. Its report is null while the task runs. */
@@ -65,7 +65,7 @@ export function answerServer(step: WorkerStep, poll: number = 0): void {
 }
 
 /** After a final refusal, the site trains no more. */
-export function leaveIfFinal(step: WorkerStep, refusal: Refusal | undefined): void {
+export function leaveIfFinal(step: WorkerStep, refusal: LearnerRefusal | undefined): void {
   if (refusal?.isFinal !== true) return;
   const { version, server, turn } = step.state;
   const leaving = { round: version + 1, to: server, reason: refusal.reason, hasTrained: turn > 0 };

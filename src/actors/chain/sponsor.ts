@@ -18,7 +18,7 @@ import { definePart, type Own } from './client/part.ts';
 import { read } from './client/reader.ts';
 import type { Step } from './client/step.ts';
 import { accountOf, mayOrder, placeAction } from './client/wallet.ts';
-import { computed, countShares, decline, makeFirstModel, makeNextModel, saved } from './sponsor/making.ts';
+import { computed, countShares, declineToSponsor, makeFirstModel, makeNextModel, saved } from './sponsor/making.ts';
 import {
   currentOf,
   jobIdOf,
@@ -77,7 +77,7 @@ function proved(step: Step, own: Own<State>, key: string, value: Value): void {
   const found = (value as readonly Contribution[]).find((one) => one.job === id && one.round === job.round + 1);
   if (found === undefined) return;
   // Pay and weight follow the samples that a contributor claims.
-  if (found.samples > shares[node]!) decline(step, own, node, 'tooManySamples');
+  if (found.samples > shares[node]!) declineToSponsor(step, own, node, 'tooManySamples');
   else own.set({ named: { ...named, [node]: { update: found.update, samples: found.samples } } });
 }
 

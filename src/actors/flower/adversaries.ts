@@ -6,7 +6,7 @@ import {
   type AdversaryCommand,
   type AdversaryDefinition,
   type FileAdversaryMaker,
-  type Turn,
+  type AdversaryReaction,
 } from '../../authoring/actors/adversaries/define.ts';
 import { compute, observe, type IssuedCommand } from '../../authoring/actors/define.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
@@ -31,7 +31,10 @@ const patienceDefaultUs: Micros = 60_000_000;
 /** `instruction` is the message that the ClientApp handles. */
 type Watcher = { readonly instruction: Instruction | null };
 
-function watchCalls<Memory extends Watcher>(memory: Memory, command: IssuedCommand): Turn<Memory> | undefined {
+function watchCalls<Memory extends Watcher>(
+  memory: Memory,
+  command: IssuedCommand,
+): AdversaryReaction<Memory> | undefined {
   if (command.type !== 'compute') return undefined;
   return { memory: { ...memory, instruction: (command.input as ClientInput).instruction } };
 }
@@ -59,7 +62,7 @@ function listHeard({ honest, overheard, instruction }: Forger): NodeId[] {
   return honest.filter((node) => overheard[node]?.askedUs === instruction!.createdUs);
 }
 
-function beginForging(memory: Forger, isPatient: boolean): Turn<Forger> {
+function beginForging(memory: Forger, isPatient: boolean): AdversaryReaction<Forger> {
   if (memory.held === null || memory.isForging) return { memory };
   const heard = listHeard(memory);
   if (isPatient && heard.length < memory.honest.length) return { memory };
@@ -71,7 +74,7 @@ function beginForging(memory: Forger, isPatient: boolean): Turn<Forger> {
 }
 
 /** Gives the node the forged result, or the honest one if nothing could be forged. */
-function finishForging(memory: Forger, event: InputEvent): Turn<Forger> {
+function finishForging(memory: Forger, event: InputEvent): AdversaryReaction<Forger> {
   const attack = readAttackName(memory.input['attack'] as ValueMap);
   const held = memory.held!;
   const note = (weakening: Weakening): AdversaryCommand =>

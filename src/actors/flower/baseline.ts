@@ -2,7 +2,7 @@
 import type {
   Adjustment,
   BaselineLearner,
-  Lesson,
+  LearnedSettings,
   ObservedBaseline,
   ObservedRun,
 } from '../../authoring/actors/baseline-learner.ts';
@@ -147,7 +147,7 @@ function learnRules(run: ObservedBaseline): Adjustment {
   return { settings: { 'flower.baseline': baseline }, notes };
 }
 
-function learn(run: ObservedBaseline): Lesson | 'failed' {
+function learn(run: ObservedBaseline): LearnedSettings | 'failed' {
   // The user's own expectations may need the faults.
   const isImplied = (property: string): boolean => flowerInvariants.some(({ name }) => name === property);
   if (run.failed.some((property) => property === '' || isImplied(property))) return 'failed';

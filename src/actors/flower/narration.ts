@@ -1,6 +1,6 @@
 /** The lines of `why` for a Flower run: the app's messages, the nodes that come and go, and its exceptions. */
-import type { Narrated, SeenObservation } from '../../authoring/actors/system.ts';
-import type { ObservationOf } from '../../kernel/properties.ts';
+import type { NodeNarration, SeenObservation } from '../../authoring/actors/system.ts';
+import type { ObservationOfKind } from '../../kernel/properties.ts';
 import { counted } from '../../kernel/text/plain-words.ts';
 import type { FlowerData } from '../../protocols/flower/observations.ts';
 
@@ -17,10 +17,10 @@ const errorNames = [
   'CLIENT_APP_CRASHED',
 ];
 
-const unusual = (words: string): Narrated => ({ words, isUnusual: true });
+const unusual = (words: string): NodeNarration => ({ words, isUnusual: true });
 const withSummary = (words: string, summary: string): string => (summary === '' ? words : `${words}: ${summary}`);
 
-function narrateReply({ round, node, code, summary }: FlowerData['flower-replied']): Narrated {
+function narrateReply({ round, node, code, summary }: FlowerData['flower-replied']): NodeNarration {
   if (code === null) return { words: withSummary(`round ${round}: reply of ${node}`, summary) };
   return unusual(
     withSummary(`round ${round}: error ${code} (${errorNames[code] ?? 'of the app'}) for ${node}`, summary),
@@ -28,7 +28,7 @@ function narrateReply({ round, node, code, summary }: FlowerData['flower-replied
 }
 
 /** A node may get several messages, and one that has restarted is online under two ids for a while. */
-function narratePush(data: FlowerData['flower-pushed'], online: ReadonlyMap<number, string>): Narrated {
+function narratePush(data: FlowerData['flower-pushed'], online: ReadonlyMap<number, string>): NodeNarration {
   const { round, type, count, summary } = data;
   const nodes = new Set(online.values()).size;
   const ids = online.size > nodes ? ` under ${online.size} ids` : '';
@@ -40,8 +40,8 @@ function narratePush(data: FlowerData['flower-pushed'], online: ReadonlyMap<numb
 }
 
 /** See `SystemDefinition.narrate`. `online` has the nodes by Flower's ids. */
-export function narrate(observation: SeenObservation, online = new Map<number, string>()): Narrated | undefined {
-  const { kind, data } = observation as ObservationOf<FlowerData, keyof FlowerData>;
+export function narrate(observation: SeenObservation, online = new Map<number, string>()): NodeNarration | undefined {
+  const { kind, data } = observation as ObservationOfKind<FlowerData, keyof FlowerData>;
   switch (kind) {
     case 'flower-node-online':
       online.set(data.nodeId, data.node);

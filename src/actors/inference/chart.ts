@@ -1,7 +1,7 @@
 /** The chart of both roles of inference: a list of parts that share one state and one alarm. */
 import { alarm } from '../../authoring/actors/alarms.ts';
 import { roleSetup, type RoleEvent } from '../../authoring/actors/define.ts';
-import { joinParts, type AnyPart, type Part } from '../../authoring/actors/parts.ts';
+import { joinParts, type AnyPart, type RolePart } from '../../authoring/actors/parts.ts';
 import { stepActions } from '../../authoring/actors/step-actions.ts';
 import type { Message, StartInput } from '../../kernel/contract.ts';
 import { Step } from '../../kernel/step.ts';
@@ -10,7 +10,7 @@ import type { InferenceMessage } from '../../protocols/inference/messages.ts';
 import type { InferenceObservations } from '../../protocols/inference/observations.ts';
 
 export type InferenceStep<State extends object> = Step<State, InferenceMessage, InferenceObservations>;
-export type InferencePart<State extends object, Received extends Message = never> = Part<
+export type InferencePart<State extends object, Received extends Message = never> = RolePart<
   InferenceStep<State>,
   Received
 >;

@@ -9,7 +9,7 @@
 import { defineRole, roleSetup, type RoleEvent } from '../../authoring/actors/define.ts';
 import { perhapsSooner, periodMs } from '../../authoring/actors/delays.ts';
 import { stepActions } from '../../authoring/actors/step-actions.ts';
-import { rememberedByText } from '../../authoring/protocols/remembered.ts';
+import { memoizeByText } from '../../authoring/protocols/remembered.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -24,17 +24,17 @@ import { membershipProtocol } from '../../protocols/learning/membership/protocol
 import {
   exchangeParts,
   isNewer,
-  isOverdue,
+  isPeerOverdue,
   isPresent,
   peersOfRole,
-  type KnownPeer,
+  type AnnouncedPeer,
 } from '../../protocols/learning/membership/rules.ts';
 import { viewDigest } from '../../protocols/learning/membership/view-digest.ts';
-import { findRow, putRow, rowsIn, rowCountOf, treeFilter, type RosterTree } from './roster-tree.ts';
-import { rosterOf } from './roster.ts';
+import { findRow, putRow, listRosterRows, rowCountOf, treeFilter, type RosterTree } from './roster-tree.ts';
+import { makeNodeTable } from './roster.ts';
 
 /** `struckOff` is set once a peer has been observed as expired, so that it is not reported twice. */
-type Peer = KnownPeer & { readonly struckOff: boolean };
+type Peer = AnnouncedPeer & { readonly struckOff: boolean };
 
 interface BootstrapContext {
   readonly self: NodeId;
@@ -93,7 +93,7 @@ function bootstrapChart() {
 function firstContext({ self, config }: StartInput): BootstrapContext {
   const known = config['known'] as { readonly [role: string]: readonly NodeId[] };
   const others = (known['bootstrap'] ?? []).filter((bootstrap) => bootstrap !== self);
-  return { self, others, options: membershipOptionsOf(config), peers: rosterOf<Peer>([]), round: 0 };
+  return { self, others, options: membershipOptionsOf(config), peers: makeNodeTable<Peer>([]), round: 0 };
 }
 
 function observeStart(step: BootstrapStep): void {
@@ -109,7 +109,7 @@ function takeAnnouncement(step: BootstrapStep, { from, message }: EventOf<'Prese
 }
 
 const rolesRememberedMax = 16;
-const filterForRole = rememberedByText(rolesRememberedMax, (role) => treeFilter<Peer>((peer) => peer.role === role));
+const filterForRole = memoizeByText(rolesRememberedMax, (role) => treeFilter<Peer>((peer) => peer.role === role));
 
 function answerPeersRequest(
   step: BootstrapStep,
@@ -130,7 +130,7 @@ function beginExchange(step: BootstrapStep): void {
   const present = presentPeers(step.state, step.mono);
   const digest = viewDigest(present);
   // The digest covers only ids. A peer that is about to expire here may have announced itself to another bootstrap.
-  const refresh = present.some((peer) => isOverdue(peer, step.mono, options));
+  const refresh = present.some((peer) => isPeerOverdue(peer, step.mono, options));
   step.observe('view-held', { present: present.length, digest, everyUs: options.exchangeEvery! });
   const message = { kind: 'ViewCompared', round, digest, refresh } as const;
   for (const other of others) step.send(other, message);
@@ -138,7 +138,7 @@ function beginExchange(step: BootstrapStep): void {
 
 function expireSilentPeers(step: BootstrapStep): void {
   const { mono } = step;
-  for (const peer of rowsIn(step.state.peers)) {
+  for (const peer of listRosterRows(step.state.peers)) {
     if (peer.struckOff || peer.departed || isPresent(peer, mono, step.state.options.presenceTimeout)) continue;
     step.set({ peers: putRow(step.state.peers, { ...peer, struckOff: true }) });
     step.observe('peer-expired', { peer: peer.node });
@@ -151,13 +151,13 @@ function answerDigest(step: BootstrapStep, { from, message }: EventOf<'ViewCompa
   const { round, digest, refresh } = message;
   if (!others.includes(from)) return step.reject('foreignExchange', from);
   if (!refresh && digest === viewDigest(presentPeers(step.state, step.mono))) return;
-  const parts = exchangeParts(rowsIn(peers), step.mono, options.presenceTimeout);
+  const parts = exchangeParts(listRosterRows(peers), step.mono, options.presenceTimeout);
   for (const [part, entries] of parts.entries()) step.send(from, { kind: 'PeersExchanged', round, part, entries });
 }
 
 /** The present peers, in id order. */
 function presentPeers({ peers, options }: BootstrapContext, nowUs: Micros): readonly Peer[] {
-  return rowsIn(peers).filter((peer) => isPresent(peer, nowUs, options.presenceTimeout));
+  return listRosterRows(peers).filter((peer) => isPresent(peer, nowUs, options.presenceTimeout));
 }
 
 /** Merges the entries that another bootstrap has sent. */

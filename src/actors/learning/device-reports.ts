@@ -7,11 +7,11 @@
 import { parseNodeId } from '../../kernel/ids.ts';
 import type { AggregatorStep, EventOf } from './aggregator/step.ts';
 import { findRow, putRow, rowCountOf } from './roster-tree.ts';
-import { rosterOf } from './roster.ts';
+import { makeNodeTable } from './roster.ts';
 
 /** A worker may report only its own device, and a member passes on what its workers have reported. */
 export function takeDeviceReport(step: AggregatorStep, { from, message }: EventOf<'DeviceReported'>): void {
-  const { options, agreement, devices = rosterOf([]), declaredWorkers } = step.state;
+  const { options, agreement, devices = makeNodeTable([]), declaredWorkers } = step.state;
   const { worker, device } = message;
   const hasRoom = findRow(devices, worker) !== undefined || rowCountOf(devices) < declaredWorkers;
   const isFirstHand = from === worker;

@@ -3,11 +3,11 @@
  *
  * Adding or replacing a row copies one path, where a roster copies all rows. A small tree is a roster.
  */
-import { rememberedByIdentity } from '../../authoring/protocols/remembered.ts';
+import { memoizeByIdentity } from '../../authoring/protocols/remembered.ts';
 import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
-import { rosterOf, rowOf, withRow, type Roster, type RosterRow } from './roster.ts';
+import { makeNodeTable, rowOf, withRow, type NodeTable, type RosterRow } from './roster.ts';
 
-export type RosterTree<R extends RosterRow> = Roster<R> | Branch<R>;
+export type RosterTree<R extends RosterRow> = NodeTable<R> | Branch<R>;
 
 interface Branch<R extends RosterRow> {
   readonly children: readonly RosterTree<R>[];
@@ -23,15 +23,15 @@ const widthMax = 64;
 export const rowCountOf = (tree: RosterTree<RosterRow>): number => ('rows' in tree ? tree.rows.length : tree.size);
 
 /** All rows, in id order. */
-export function rowsIn<R extends RosterRow>(tree: RosterTree<R>): readonly R[] {
-  return 'rows' in tree ? tree.rows : concatenate(tree.children.map(rowsIn));
+export function listRosterRows<R extends RosterRow>(tree: RosterTree<R>): readonly R[] {
+  return 'rows' in tree ? tree.rows : concatenate(tree.children.map(listRosterRows));
 }
 
 const concatenate = <R>(lists: readonly (readonly R[])[]): readonly R[] => ([] as R[]).concat(...lists);
 
 /** A filter of rows that looks only at the leaves that have changed since it last saw a tree. */
 export function treeFilter<R extends RosterRow>(isWanted: (row: R) => boolean): (tree: RosterTree<R>) => readonly R[] {
-  const filter = rememberedByIdentity((tree: RosterTree<R>): readonly R[] =>
+  const filter = memoizeByIdentity((tree: RosterTree<R>): readonly R[] =>
     'rows' in tree ? tree.rows.filter(isWanted) : concatenate(tree.children.map(filter)),
   );
   return filter;
@@ -79,7 +79,7 @@ const firstNodeOf = (tree: RosterTree<RosterRow>): NodeId =>
 
 function halvesOf<R extends RosterRow>(tree: RosterTree<R>): readonly RosterTree<R>[] {
   const half = widthMax / 2;
-  if ('rows' in tree) return [rosterOf(tree.rows.slice(0, half)), rosterOf(tree.rows.slice(half))];
+  if ('rows' in tree) return [makeNodeTable(tree.rows.slice(0, half)), makeNodeTable(tree.rows.slice(half))];
   return [branchOf(tree.children.slice(0, half)), branchOf(tree.children.slice(half))];
 }
 

@@ -9,17 +9,17 @@ import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
 
 export type RosterRow = { readonly node: NodeId };
 
-export interface Roster<R extends RosterRow> {
+export interface NodeTable<R extends RosterRow> {
   readonly rows: readonly R[];
   readonly place: { readonly [node: NodeId]: number };
 }
 
 /** A roster of some rows, one per node, in any order. */
-export function rosterOf<R extends RosterRow>(rows: readonly R[]): Roster<R> {
+export function makeNodeTable<R extends RosterRow>(rows: readonly R[]): NodeTable<R> {
   return ofOrdered([...rows].sort((a, b) => compareNodeIds(a.node, b.node)));
 }
 
-function ofOrdered<R extends RosterRow>(rows: readonly R[]): Roster<R> {
+function ofOrdered<R extends RosterRow>(rows: readonly R[]): NodeTable<R> {
   // Without a prototype V8 begins with a hash table, and makes no hidden class for each set of nodes: 6 times as fast.
   const place = Object.create(null) as Record<NodeId, number>;
   for (let index = 0; index < rows.length; index += 1) place[rows[index]!.node] = index;
@@ -27,13 +27,13 @@ function ofOrdered<R extends RosterRow>(rows: readonly R[]): Roster<R> {
   return { rows, place };
 }
 
-export function rowOf<R extends RosterRow>(roster: Roster<R>, node: NodeId): R | undefined {
+export function rowOf<R extends RosterRow>(roster: NodeTable<R>, node: NodeId): R | undefined {
   const index = roster.place[node];
   return typeof index === 'number' ? roster.rows[index] : undefined; // Nothing that an object inherits is a number.
 }
 
 /** The roster with this row in place of its node's, or added. */
-export function withRow<R extends RosterRow>(roster: Roster<R>, row: R): Roster<R> {
+export function withRow<R extends RosterRow>(roster: NodeTable<R>, row: R): NodeTable<R> {
   const rows = roster.rows.slice();
   const known = roster.place[row.node];
   if (typeof known !== 'number') {
@@ -47,11 +47,11 @@ export function withRow<R extends RosterRow>(roster: Roster<R>, row: R): Roster<
   return { rows, place: roster.place };
 }
 
-export function withoutRow<R extends RosterRow>(roster: Roster<R>, node: NodeId): Roster<R> {
+export function withoutRow<R extends RosterRow>(roster: NodeTable<R>, node: NodeId): NodeTable<R> {
   return ofOrdered(roster.rows.filter((row) => row.node !== node));
 }
 
 /** The roster with every row changed; nodes stay as they are. */
-export function mapRows<R extends RosterRow>(roster: Roster<R>, change: (row: R) => R): Roster<R> {
+export function mapRows<R extends RosterRow>(roster: NodeTable<R>, change: (row: R) => R): NodeTable<R> {
   return { rows: roster.rows.map(change), place: roster.place };
 }

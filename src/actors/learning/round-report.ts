@@ -7,7 +7,7 @@
  */
 import type { ReportDefinition, ReportReader, SeenObservation, TimelineSpan } from '../../authoring/actors/system.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { tableOf, type Cell, type Table } from '../../kernel/text/table.ts';
+import { tableOf, type TableCell, type Table } from '../../kernel/text/table.ts';
 import { microsPerMs, microsPerSecond, type Micros } from '../../kernel/time.ts';
 
 /** What was observed of one round, which may be unfinished. */
@@ -154,7 +154,7 @@ class RoundsReader implements ReportReader {
    * closed round that counted updates.
    */
   #commitDelays(): Table {
-    const rows: Record<string, Cell>[] = [];
+    const rows: Record<string, TableCell>[] = [];
     for (const { round, lastUpdateUs, closedUs, everywhereUs } of this.#inOrder()) {
       if (lastUpdateUs === undefined || closedUs === undefined) continue;
       const from = { round, last_update_s: lastUpdateUs / microsPerSecond };

@@ -1,7 +1,7 @@
 /** The report's sections on sites: the figures of each site's last evaluation, and the warnings about sites. */
 import type { ReportDefinition, ReportReader, SeenObservation } from '../../authoring/actors/system.ts';
 import { compareNodeIds } from '../../kernel/ids.ts';
-import { tableOf, type Cell, type Table } from '../../kernel/text/table.ts';
+import { tableOf, type TableCell, type Table } from '../../kernel/text/table.ts';
 import { isKind, type SiteEvaluated } from '../../protocols/learning/training/site-delivery.ts';
 
 const warningKinds: ReadonlySet<string> = new Set([
@@ -29,7 +29,7 @@ function tableOfSites(latest: ReadonlyMap<string, Row>): Table {
     .slice(0, figuresMax);
   const sorted = [...latest.values()].sort((a, b) => a.training - b.training || compareNodeIds(a.site, b.site));
   const hasSeveral = sorted.some(({ training }) => training > 1);
-  const rows = sorted.map(({ training, site, round, samples, figures = {} }): Cell[] => {
+  const rows = sorted.map(({ training, site, round, samples, figures = {} }): TableCell[] => {
     return [
       ...(hasSeveral ? [training] : []),
       site,

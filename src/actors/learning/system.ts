@@ -6,7 +6,7 @@ import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { backdoor } from './adversaries/backdoor.ts';
 import { curious } from './adversaries/curious.ts';
 import { equivocation } from './adversaries/equivocation.ts';
-import { forgeries } from './adversaries/forging.ts';
+import { forgingAdversaries } from './adversaries/forging.ts';
 import { labelFlip } from './adversaries/label-flip.ts';
 import { silence } from './adversaries/silence.ts';
 import { splitView } from './adversaries/split-view.ts';
@@ -21,6 +21,6 @@ import { worker } from './worker.ts';
 export const learning: SystemDefinition = {
   ...learningOutline,
   roles: [aggregator, bootstrap, client, worker],
-  adversaries: [...forgeries, staleReplay, labelFlip, backdoor, equivocation, silence, splitView, curious],
+  adversaries: [...forgingAdversaries, staleReplay, labelFlip, backdoor, equivocation, silence, splitView, curious],
   gauges: privacyGauges,
 };

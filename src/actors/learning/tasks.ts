@@ -1,5 +1,5 @@
 /** The tasks that workers and aggregators may start. `checkedBy` checks a task's input against its schema. */
-import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../authoring/protocols/schemas/acceptance.ts';
 import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import { leakageTask } from '../../ml/tasks/leakage-task.ts';
 import {
@@ -17,7 +17,7 @@ export const roleTasks: readonly TaskDefinition[] = frequentTasks;
 
 export const workerTasks: readonly TaskDefinition[] = [
   ...roleTasks,
-  trainPrivatelyTask.checkedBy(acceptanceOf),
+  trainPrivatelyTask.checkedBy(makeValidator),
   zeroUpdateTask,
   tryTrainerTask,
 ];
@@ -32,6 +32,6 @@ export const aggregatorTasks: readonly TaskDefinition[] = [
   selectTask,
   noteTrialsTask,
   addMaskedTask,
-  mergeTotalsTask.checkedBy(acceptanceOf),
+  mergeTotalsTask.checkedBy(makeValidator),
   leakageTask,
 ];

@@ -2,7 +2,7 @@
  * How a live node shows a training in its status and metrics. The view follows the round, the phase and the accuracy
  * from what the node's actor observes, sends and hears.
  */
-import type { WorkDefinition, WorkState, WorkView } from '../../authoring/actors/system.ts';
+import type { WorkDefinition, WorkProgress, WorkView } from '../../authoring/actors/system.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
@@ -22,7 +22,7 @@ const roundKeys: Readonly<Record<string, string>> = {
 };
 
 /** What observations say about whether the training runs. */
-const phaseByKind: Readonly<Record<string, WorkState['phase']>> = {
+const phaseByKind: Readonly<Record<string, WorkProgress['phase']>> = {
   'training-started': 'running',
   'round-opened': 'running',
   'update-sent': 'running',
@@ -34,8 +34,8 @@ const phaseByKind: Readonly<Record<string, WorkState['phase']>> = {
 class TrainingView implements WorkView {
   #round: number | null = null;
   #accuracy: number | null = null;
-  #metrics: WorkState['metrics'];
-  #phase: WorkState['phase'] = 'unknown';
+  #metrics: WorkProgress['metrics'];
+  #phase: WorkProgress['phase'] = 'unknown';
   /** Whether the node is a client that follows the training, and so learns of rounds from the aggregators. */
   #follows = false;
   #reason: string | undefined;
@@ -90,7 +90,7 @@ class TrainingView implements WorkView {
     else this.#show((evaluation as PooledEvaluation).means.map(({ name, mean }) => [name, mean]));
   }
 
-  get state(): WorkState {
+  get state(): WorkProgress {
     return {
       phase: this.#phase,
       round: this.#round,

@@ -3,7 +3,7 @@
  * has no consensus, network or signatures, so a study can afford thousands of runs.
  */
 import { act, defineRole, reject, roleSetup, type Effects, type RoleEvent } from '../../authoring/actors/define.ts';
-import { sometimes } from '../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../authoring/protocols/sometimes.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { ledgerProtocol } from '../../protocols/chain/ledger/protocol.ts';
 import { economyProtocol } from '../../protocols/market/economy/economy.ts';
@@ -65,6 +65,6 @@ export const marketplace = defineRole({
   records: {
     'market-closed': 'the last job of a marketplace has ended: the profits by strategy, and what became of the jobs',
   },
-  phrases: [sometimes('a worker of the marketplace died', 'participant-absent', ({ is }) => is === 'dead')],
+  phrases: [sometimesObserved('a worker of the marketplace died', 'participant-absent', ({ is }) => is === 'dead')],
   measures: marketplaceMeasures,
 });

@@ -70,7 +70,7 @@ import {
 import { finishIntentSave, leavingRecord } from './party/leaving.ts';
 import { paymentLabel, payments } from './party/payments.ts';
 import { partyRecovery } from './party/recovery.ts';
-import { without } from './party/state.ts';
+import { withoutEntry } from './party/state.ts';
 
 /** How often the pause after a refused call may double. */
 const doublingsMax = 6;
@@ -118,7 +118,7 @@ function sendDueCall(step: Step, own: Own<OwnerState>, dues: readonly (DueCall |
 
 function finishCall(step: Step, own: Own<OwnerState>, reason: string | null): void {
   const { ordered, refused, offers, leases, account } = own.state;
-  own.set({ ordered: '', endedAt: step.height, refused: without(refused, ordered) });
+  own.set({ ordered: '', endedAt: step.height, refused: withoutEntry(refused, ordered) });
   if (reason === null || !(ordered in offers || ordered in leases || ordered === account)) return;
   const times = Math.min(doublingsMax, (refused[ordered]?.times ?? -1) + 1);
   own.set({ refused: { ...refused, [ordered]: { reason, times, until: step.context.ticks + (1 << times) } } });

@@ -2,7 +2,7 @@
 import type { ReportDefinition, ReportReader } from '../../authoring/actors/system.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { compareText } from '../../kernel/ids.ts';
-import { tableOf, type Cell, type Table } from '../../kernel/text/table.ts';
+import { tableOf, type TableCell, type Table } from '../../kernel/text/table.ts';
 import {
   book,
   bookedKinds,
@@ -21,7 +21,7 @@ const sums = ['earned', 'received', 'charged', 'fees', 'effort', 'interest', 'pr
 const costs: ReadonlySet<string> = new Set(['charged', 'fees', 'effort', 'interest']);
 
 /** Costs are negative, so that a row adds up to its profit. */
-const signed = (record: Readonly<Record<string, Cell>>): Record<string, Cell> =>
+const signed = (record: Readonly<Record<string, TableCell>>): Record<string, TableCell> =>
   Object.fromEntries(
     Object.entries(record).map(([name, cell]) => [
       name,

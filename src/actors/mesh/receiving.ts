@@ -2,7 +2,7 @@
  * What a phone does with a frame. A signed packet enters no store, and is not passed on, before the vault has verified
  * it.
  */
-import { rememberedByIdentity } from '../../authoring/protocols/remembered.ts';
+import { memoizeByIdentity } from '../../authoring/protocols/remembered.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { checkAnnounce, read, receiptBytes, type Read } from '../../protocols/mesh/acts.ts';
@@ -34,8 +34,8 @@ import {
 import { answerSync, warnOfClock } from './sync.ts';
 
 /** All receivers of one frame share its packet and id. */
-const decoded = rememberedByIdentity(decodePacket);
-const idOf = rememberedByIdentity(packetId);
+const decoded = memoizeByIdentity(decodePacket);
+const idOf = memoizeByIdentity(packetId);
 
 export function receiveFrame(step: PhoneStep, from: NodeId, bytes: Uint8Array): void {
   const neighbour = neighbourOf(step, from);

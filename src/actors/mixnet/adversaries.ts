@@ -7,7 +7,7 @@ import {
   type AdversaryDefinition,
 } from '../../authoring/actors/adversaries/define.ts';
 import { observe, send, type IssuedCommand } from '../../authoring/actors/define.ts';
-import { without } from '../../authoring/actors/handlers/node.ts';
+import { omitKey } from '../../authoring/actors/handlers/node.ts';
 import { choose, type Dice } from '../../kernel/draws.ts';
 import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -45,7 +45,7 @@ const linkObserver = defineAdversary<boolean>({
   isCurious: true,
   start: () => false,
   notice(hasSeen, event) {
-    const seen = observe('mix-link-seen', without(event, 'type'));
+    const seen = observe('mix-link-seen', omitKey(event, 'type'));
     return { memory: true, say: hasSeen ? [seen] : [seen, hit('watched the links')] };
   },
 });

@@ -10,7 +10,7 @@ import { repeating } from '../../authoring/actors/alarms.ts';
 import { carryReceive, carrySend, isCarrying } from '../../authoring/actors/carrier.ts';
 import { defineRole, roleSetup } from '../../authoring/actors/define.ts';
 import { periodMs } from '../../authoring/actors/delays.ts';
-import { without } from '../../authoring/actors/handlers/node.ts';
+import { omitKey } from '../../authoring/actors/handlers/node.ts';
 import { stepActions } from '../../authoring/actors/step-actions.ts';
 import { ownMessageOperations } from '../../authoring/protocols/own-messages.ts';
 import type { Value } from '../../kernel/codec.ts';
@@ -122,7 +122,7 @@ function resume(step: ClientStep): void {
   const { state } = step;
   const withoutRoute = Object.keys(state.probes).filter((id) => state.probes[id]!.mixes.length === 0);
   for (const id of withoutRoute.sort()) {
-    step.set({ probes: without(state.probes, id) });
+    step.set({ probes: omitKey(state.probes, id) });
     enqueue(step, id);
   }
   sendUnpaced(step);
@@ -165,7 +165,7 @@ function read(step: ClientStep, opened: Opened): void {
   if (partOf === undefined) step.observe('mix-message-answered', { id, text: toHex(text.subarray(0, textBytes)) });
   // A reply to an earlier attempt says nothing about the mixes of the latest.
   if (message?.attempts === 1) settleProbe(step, id, 'returned');
-  else step.set({ probes: without(state.probes, id) });
+  else step.set({ probes: omitKey(state.probes, id) });
   close(step, id);
   if (partOf !== undefined) partAnswered(step, partOf, text);
 }

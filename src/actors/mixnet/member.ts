@@ -3,7 +3,7 @@
  * mixes.
  */
 import { periodMs } from '../../authoring/actors/delays.ts';
-import { without } from '../../authoring/actors/handlers/node.ts';
+import { omitKey } from '../../authoring/actors/handlers/node.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { expand, exponential, uniform, type Dice } from '../../kernel/draws.ts';
@@ -209,11 +209,11 @@ export function settleProbe(step: MixnetStep<Member>, id: string, fate: 'lost' |
   for (const mix of state.probes[id]?.mixes ?? []) {
     const before = state.losses[mix] ?? 0;
     if (fate === 'lost') step.set({ losses: { ...state.losses, [mix]: before + 1 } });
-    else if (before > 0) step.set({ losses: without(state.losses, mix) });
+    else if (before > 0) step.set({ losses: omitKey(state.losses, mix) });
     if (fate === 'lost' && before + 1 === suspectAfter) step.observe('mix-suspected', { mix });
     if (fate === 'returned' && before >= suspectAfter) step.observe('mix-trusted-again', { mix });
   }
-  step.set({ probes: without(state.probes, id) });
+  step.set({ probes: omitKey(state.probes, id) });
 }
 
 export const noText = new Uint8Array(0);

@@ -1,5 +1,5 @@
 /** The letters of a client that need a reply, and the queue in which they and replies wait for their turn. */
-import { without } from '../../authoring/actors/handlers/node.ts';
+import { omitKey } from '../../authoring/actors/handlers/node.ts';
 import type { VaultCall } from '../../kernel/vault.ts';
 import { forgetReplies, wrapAnswer, wrapLetter, type Wrapping } from '../../protocols/mixnet/packet-acts.ts';
 import { wrapPrivate } from '../../protocols/mixnet/private-acts.ts';
@@ -64,6 +64,6 @@ export function sendNext(step: ClientStep): boolean {
 }
 
 export function close(step: ClientStep, id: string): void {
-  step.set({ outbox: without(step.state.outbox, id), queue: step.state.queue.filter((item) => item !== id) });
+  step.set({ outbox: omitKey(step.state.outbox, id), queue: step.state.queue.filter((item) => item !== id) });
   ask(step, { for: 'forgetting' }, forgetReplies.call({ id }));
 }

@@ -1,5 +1,5 @@
 /** The operation `send` of a mix client. Each part of the message is a letter of the outbox. */
-import { without } from '../../authoring/actors/handlers/node.ts';
+import { omitKey } from '../../authoring/actors/handlers/node.ts';
 import { outcomeUnknown } from '../../authoring/actors/handlers/operations.ts';
 import { tooLong } from '../../authoring/protocols/own-messages.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -50,10 +50,10 @@ function openParts({ sends, outbox }: Client, id: string): string[] {
 function endSend(step: ClientStep, id: string): string {
   const sends = step.state.sends!;
   for (const part of openParts(step.state, id)) {
-    step.set({ probes: without(step.state.probes, part) });
+    step.set({ probes: omitKey(step.state.probes, part) });
     close(step, part);
   }
-  step.set({ sends: without(sends, id) });
+  step.set({ sends: omitKey(sends, id) });
   return sends[id]!.operation;
 }
 

@@ -4,7 +4,7 @@ import { CountSchema } from '../../authoring/protocols/define.ts';
 import { described } from '../../authoring/protocols/schemas/quantities.ts';
 import { ChatIdSchema, departures, membersMax, textBytesMax } from '../../protocols/peers/chat/messages.ts';
 import { chatModes } from '../../protocols/peers/sessions/contacts.ts';
-import type { OperationDefinition } from './part.ts';
+import type { PeerOperation } from './part.ts';
 
 const chat = described(ChatIdSchema, 'The id of the chat.');
 const mode = Schema.Literals(chatModes);
@@ -30,14 +30,14 @@ const ChatView = Schema.Struct({
 
 export type ChatView = typeof ChatView.Type;
 
-export const chatStart: OperationDefinition = {
+export const chatStart: PeerOperation = {
   name: 'chat.start',
   about: 'Starts a chat with accepted peers, in the mode that encryption.get shows.',
   input: Schema.Struct({ peers: described(Peers, `The names of 1 to ${membersMax - 1} peers.`) }),
   result: Schema.Struct({ chat, mode }),
 };
 
-export const chatSend: OperationDefinition = {
+export const chatSend: PeerOperation = {
   name: 'chat.send',
   about: 'Stores a message, and sends it until every member has acknowledged it.',
   input: Schema.Struct({ chat, text: described(Schema.String, `Up to ${textBytesMax} bytes of UTF-8.`) }),
@@ -45,7 +45,7 @@ export const chatSend: OperationDefinition = {
   privateFields: ['text'],
 };
 
-export const chatReceive: OperationDefinition = {
+export const chatReceive: PeerOperation = {
   name: 'chat.receive',
   about: 'Lists chats and their new messages, and erases the messages that were read before.',
   input: Schema.Struct({
@@ -63,7 +63,7 @@ export const chatReceive: OperationDefinition = {
   }),
 };
 
-export const chatClose: OperationDefinition = {
+export const chatClose: PeerOperation = {
   name: 'chat.close',
   about: 'Leaves a chat and erases its keys and messages. Its founder ends it for all members.',
   input: Schema.Struct({ chat }),

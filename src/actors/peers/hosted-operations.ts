@@ -3,7 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { HostedOperation } from '../../authoring/actors/role-definition.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { errorCodes } from '../../protocols/peers/requests/messages.ts';
-import type { OperationDefinition } from './part.ts';
+import type { PeerOperation } from './part.ts';
 
 /** A request to another peer may have arrived although no reply came. */
 const isInDoubt = (reason: string): boolean => reason.includes(`(error ${errorCodes.timeout})`);
@@ -22,7 +22,7 @@ function withTexts(result: Value): Value {
 /**
  * Only `orrery peer` puts files into a node's store, so such fields are left out, with the operations that need one.
  */
-export function hostedOperationsOf(operations: readonly OperationDefinition[]): Record<string, HostedOperation> {
+export function hostedOperationsOf(operations: readonly PeerOperation[]): Record<string, HostedOperation> {
   const hosted: Record<string, HostedOperation> = {};
   for (const { name, about, input: whole, readOnly = false, privateFields = [] } of operations) {
     const files = Object.values(whole.fields).filter(isFile);

@@ -78,7 +78,7 @@ export interface PartNode<State> {
 }
 
 /** What the owner of a node can ask for. The HTTP routes and the command line are derived from it. */
-export interface OperationDefinition {
+export interface PeerOperation {
   /** `area.verb`. */
   readonly name: string;
   readonly about: string;
@@ -94,7 +94,7 @@ export interface OperationDefinition {
   readonly readOnly?: boolean;
 }
 
-export interface Operation<State> extends OperationDefinition {
+export interface Operation<State> extends PeerOperation {
   readonly run: (node: PartNode<State>, input: never, id: string) => void;
 }
 

@@ -7,7 +7,7 @@ import * as Schema from 'effect/Schema';
 import type { AnyStateMachine } from 'xstate';
 import { defineRole, roleSetup, type RoleDefinition } from '../../authoring/actors/define.ts';
 import { stepActions, type EventOf } from '../../authoring/actors/step-actions.ts';
-import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../authoring/protocols/schemas/acceptance.ts';
 import { ownKey } from '../../authoring/protocols/security.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -33,7 +33,7 @@ import {
 } from './discovery-addresses.ts';
 import { hostedOperationsOf } from './hosted-operations.ts';
 import { PartView } from './part-node.ts';
-import type { OperationDefinition, Part } from './part.ts';
+import type { PeerOperation, Part } from './part.ts';
 import { parts as builtinParts } from './parts.ts';
 import { restoreContacts } from './session-contacts.ts';
 import {
@@ -223,11 +223,11 @@ function answerHandlers(parts: readonly Part[]): Handlers {
 }
 
 function checked(
-  { name, input: { fields }, privateFields = [] }: OperationDefinition,
+  { name, input: { fields }, privateFields = [] }: PeerOperation,
   run: RunOperation,
 ): [string, RunOperation] {
   const unchecked = Object.fromEntries(privateFields.map((field) => [field, Schema.optionalKey(Schema.Unknown)]));
-  const accepts = acceptanceOf(Schema.Struct({ ...fields, ...unchecked }));
+  const accepts = makeValidator(Schema.Struct({ ...fields, ...unchecked }));
   const required = privateFields.filter((field) => fields[field]!.ast.context?.isOptional !== true);
   const isValid = (input: ValueMap): boolean =>
     accepts(input) &&
@@ -320,7 +320,7 @@ function chartOf(parts: readonly Part[]): AnyStateMachine {
   });
 }
 
-const operationsWith = (parts: readonly Part[]): readonly OperationDefinition[] => [
+const operationsWith = (parts: readonly Part[]): readonly PeerOperation[] => [
   ...sessionOperations,
   ...parts.flatMap((part) => part.operations ?? []),
 ];
@@ -355,4 +355,4 @@ export function peerWith(parts: readonly Part[]): RoleDefinition {
 export const peer: RoleDefinition = peerWith(builtinParts);
 
 /** All that the owner of a peer can ask for. */
-export const operations: readonly OperationDefinition[] = operationsWith(builtinParts);
+export const operations: readonly PeerOperation[] = operationsWith(builtinParts);

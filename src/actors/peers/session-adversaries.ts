@@ -4,8 +4,8 @@ import {
   ownPrefix,
   type AdversaryCommand,
   type AdversaryDefinition,
-  type Overheard,
-  type Turn,
+  type OverheardFrame,
+  type AdversaryReaction,
 } from '../../authoring/actors/adversaries/define.ts';
 import { send, vault } from '../../authoring/actors/define.ts';
 import { forgetEntries } from '../../crypto/acts.ts';
@@ -48,7 +48,7 @@ const placeOf = ({ victims }: Caller, call: number): { link: NodeId; session: st
   session: `call.${call}`,
 });
 
-function callNext(memory: Caller): Turn<Caller> {
+function callNext(memory: Caller): AdversaryReaction<Caller> {
   const { calls, handshake, keys } = memory;
   const command = vault(
     `${ownPrefix}hello ${calls}`,
@@ -60,7 +60,7 @@ function callNext(memory: Caller): Turn<Caller> {
   return { memory: { ...memory, calls: calls + 1 }, say: [command, nextCall] };
 }
 
-function sendWritten(memory: Caller, { ticket, results }: InputEvent, { spoil }: Calling): Turn<Caller> {
+function sendWritten(memory: Caller, { ticket, results }: InputEvent, { spoil }: Calling): AdversaryReaction<Caller> {
   const [what, call] = (ticket as string).slice(ownPrefix.length).split(' ');
   const result = (results as readonly Value[]).at(-1);
   if (what === 'keys') return { memory: { ...memory, keys: result as Uint8Array[] }, say: [nextCall] };
@@ -115,7 +115,7 @@ function repeater(name: string, about: string, end: 'from' | 'to'): AdversaryDef
     reads: {},
     start: ({ honest }) => honest,
     notice(honest, event) {
-      const heard = event as unknown as Overheard;
+      const heard = event as unknown as OverheardFrame;
       return honest.includes(heard[end])
         ? { say: [send(heard[end], heard.message), { type: 'act', what: 'repeated a message' }] }
         : {};

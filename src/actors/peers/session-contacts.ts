@@ -1,6 +1,6 @@
 /** A peer's contacts and settings, and their records on the disk. */
 import * as Schema from 'effect/Schema';
-import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../authoring/protocols/schemas/acceptance.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { fromHex } from '../../kernel/encoding/bytes.ts';
 import { compareText } from '../../kernel/ids.ts';
@@ -27,8 +27,8 @@ export const EncryptionSchema = Schema.Struct({
   handshake: Schema.Literals(handshakes),
   mode: Schema.Literals(chatModes),
 });
-const isEncryption = acceptanceOf(EncryptionSchema);
-export const isContact = acceptanceOf(
+const isEncryption = makeValidator(EncryptionSchema);
+export const isContact = makeValidator(
   Schema.Struct({
     name: PeerNameSchema,
     key: KeySchema,

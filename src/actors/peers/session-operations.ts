@@ -24,7 +24,7 @@ import {
 } from '../../protocols/peers/sessions/contacts.ts';
 import { closeCodes } from '../../protocols/peers/sessions/messages.ts';
 import { endSearch, maySearch } from './discovery-search.ts';
-import type { OperationDefinition } from './part.ts';
+import type { PeerOperation } from './part.ts';
 import {
   contactNamed,
   contactRecord,
@@ -42,7 +42,7 @@ import { dial } from './session-handshake.ts';
 import { abort, close, dialFailed, identityResult, incoming, isDialling, welcome } from './session-life.ts';
 import type { Change, Step } from './session-state.ts';
 
-export interface SessionOperation extends OperationDefinition {
+export interface SessionOperation extends PeerOperation {
   readonly run: (step: Step, input: never, id: string) => void;
 }
 

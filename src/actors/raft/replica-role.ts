@@ -9,28 +9,28 @@ import {
   checkHandlers,
   checkKeys,
   checkSchemas,
-  explained,
-  wrongFields,
+  addAdviceToError,
+  makeFieldsError,
 } from '../../authoring/actors/handlers/mistakes.ts';
-import { speakerInto, without, type Speaker } from '../../authoring/actors/handlers/node.ts';
-import { byStanding } from '../../authoring/actors/handlers/property.ts';
+import { makeSpeaker, omitKey, type Speaker } from '../../authoring/actors/handlers/node.ts';
+import { splitInvariants } from '../../authoring/actors/handlers/property.ts';
 import {
   checkProtocol,
-  commandsOf,
+  makeCheckedCommands,
   sectionOf,
   withPlainForm,
   type DataOf,
-  type Fields,
+  type SchemaFields,
   type Kinds,
   type Protocol,
 } from '../../authoring/actors/handlers/protocol.ts';
 import { defineProtocol, type ProtocolDefinition } from '../../authoring/protocols/define.ts';
-import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../authoring/protocols/schemas/acceptance.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import type { Property } from '../../kernel/properties.ts';
-import { anObject, checkedAnswer } from '../../kernel/user-code/user-calls.ts';
-import { copyOf, frozenWithOwnBytes } from '../../kernel/values/plain-values.ts';
+import { anObject, checkAnswer } from '../../kernel/user-code/user-calls.ts';
+import { copyOf, freezeWithOwnBytes } from '../../kernel/values/plain-values.ts';
 import { readOnlyFromPlain } from '../../kernel/values/read-only.ts';
 import { fromPlain, toPlain } from '../../kernel/values/rich-values.ts';
 import { raftInvariants, raftObservations, raftPhrases } from '../../protocols/raft/invariants.ts';
@@ -40,7 +40,7 @@ import { replicated } from '../../protocols/raft/state-machine.ts';
 import { replicaChart } from './replica.ts';
 import { seatPoints } from './seat.ts';
 
-export interface ReplicaParts<Messages extends Kinds, Observations extends Kinds, State extends Fields> {
+export interface ReplicaParts<Messages extends Kinds, Observations extends Kinds, State extends SchemaFields> {
   readonly about?: string;
   /**
    * What clients and replicas say to each other. A request names its client in a field, because a follower passes it
@@ -67,10 +67,10 @@ export interface ReplicaParts<Messages extends Kinds, Observations extends Kinds
 
 /** What `apply` and `answer` get for a request or a state. */
 function richOf(plain: ValueMap, field: string): Readonly<Record<string, unknown>> {
-  return Object.freeze({ ...readOnlyFromPlain(frozenWithOwnBytes(plain, field), field) });
+  return Object.freeze({ ...readOnlyFromPlain(freezeWithOwnBytes(plain, field), field) });
 }
 
-const fieldsOf = (request: Message): ReturnType<typeof richOf> => richOf(without(request, 'kind'), request.kind);
+const fieldsOf = (request: Message): ReturnType<typeof richOf> => richOf(omitKey(request, 'kind'), request.kind);
 
 const raftSection = sectionOf('raft', raftOptionFields);
 
@@ -112,7 +112,7 @@ function raftProtocolOf(
  * });
  * ```
  */
-export function replica<Messages extends Kinds, Observations extends Kinds, State extends Fields>(
+export function replica<Messages extends Kinds, Observations extends Kinds, State extends SchemaFields>(
   name: string,
   parts: ReplicaParts<Messages, Observations, State>,
 ): RoleDefinition {
@@ -123,7 +123,7 @@ export function replica<Messages extends Kinds, Observations extends Kinds, Stat
     state: first,
     apply = {},
     answer = {},
-  } = parts as unknown as ReplicaParts<Kinds, Kinds, Fields>;
+  } = parts as unknown as ReplicaParts<Kinds, Kinds, SchemaFields>;
   const owner = `the role "${name}"`;
   if (Array.isArray(parts.protocol)) throw new Error(`${owner} is a replica, which takes one protocol and no list`);
   checkProtocol(owner, protocol);
@@ -131,9 +131,9 @@ export function replica<Messages extends Kinds, Observations extends Kinds, Stat
   checkKeys(`the protocol "${protocol.name}" has no message`, apply, Object.keys(protocol.fields.messages));
   checkKeys(`\`apply\` of ${owner} has no request`, answer, Object.keys(apply));
   for (const handlers of [apply, answer]) checkHandlers(owner, handlers);
-  const accepts = acceptanceOf(Schema.Struct(schema));
+  const accepts = makeValidator(Schema.Struct(schema));
   const checkedState = (state: object, what: string): ValueMap => {
-    if (!accepts(state)) throw wrongFields(what, schema, { ...state });
+    if (!accepts(state)) throw makeFieldsError(what, schema, { ...state });
     return toPlain({ ...state });
   };
   const machine = replicated<Message, ValueMap>({
@@ -143,15 +143,15 @@ export function replica<Messages extends Kinds, Observations extends Kinds, Stat
     apply(state, request) {
       try {
         const after = apply[request.kind]!(fieldsOf(request), richOf(state, 'state'));
-        checkedAnswer(`apply.${request.kind}`, after, { ...anObject, words: 'the new state' });
+        checkAnswer(`apply.${request.kind}`, after, { ...anObject, words: 'the new state' });
         return checkedState(after, `the state that apply.${request.kind} returns`);
       } catch (error) {
-        throw explained(error, 'return a new state');
+        throw addAdviceToError(error, 'return a new state');
       }
     },
   });
   const raft = raftProtocolOf(name, protocol.version, machine.messages);
-  const checked = commandsOf(protocol);
+  const checked = makeCheckedCommands(protocol);
   return defineRole({
     name,
     about: parts.about ?? 'Replicates a state machine with Raft.',
@@ -161,17 +161,17 @@ export function replica<Messages extends Kinds, Observations extends Kinds, Stat
     ticks: true,
     recovery: raftRecovery,
     buggifyPoints: seatPoints,
-    ...byStanding(parts.properties),
+    ...splitInvariants(parts.properties),
     machine: replicaChart<Message, ValueMap, Message>({
       machine,
       section: 'raft',
       asks: Object.fromEntries(Object.keys(apply).map((kind) => [kind, (request: Message) => request])),
       answer(request, state) {
         const commands: IssuedCommand[] = [];
-        const leader = { ...speakerInto(commands, checked), state: richOf(state, 'state') };
-        checkedAnswer(
+        const leader = { ...makeSpeaker(commands, checked), state: richOf(state, 'state') };
+        checkAnswer(
           `answer.${request.kind}`,
-          answer[request.kind]?.(Object.assign({}, fromPlain(copyOf(without(request, 'kind')))), leader),
+          answer[request.kind]?.(Object.assign({}, fromPlain(copyOf(omitKey(request, 'kind')))), leader),
         );
         return commands;
       },

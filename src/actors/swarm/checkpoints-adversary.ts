@@ -1,5 +1,5 @@
 /** Holders of shared checkpoints that train honestly, and deceive the peers that fetch. */
-import { defineAdversary, ownPrefix, type Turn } from '../../authoring/actors/adversaries/define.ts';
+import { defineAdversary, ownPrefix, type AdversaryReaction } from '../../authoring/actors/adversaries/define.ts';
 import { compute, send } from '../../authoring/actors/define.ts';
 import { choose } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -23,11 +23,11 @@ type Memory = {
 const stepsAhead = 1_000;
 const forgeryKey = `${ownPrefix}forge `;
 
-const instead = (to: NodeId, message: CheckpointMessage, what: string): Turn<Memory> => ({
+const instead = (to: NodeId, message: CheckpointMessage, what: string): AdversaryReaction<Memory> => ({
   say: [send(to, message), { type: 'act', what }],
 });
 
-function falsify({ shares }: Memory, to: NodeId, given: CheckpointShareGiven, way: number): Turn<Memory> {
+function falsify({ shares }: Memory, to: NodeId, given: CheckpointShareGiven, way: number): AdversaryReaction<Memory> {
   const other = shares.find(({ blob }) => blob !== given.share.blob);
   if (way === 0 && other !== undefined) return instead(to, { ...given, share: other }, 'gave a false share');
   if (way === 1) return instead(to, { ...given, share: given.manifest }, 'gave a share of a wrong length');

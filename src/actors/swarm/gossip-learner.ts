@@ -5,7 +5,7 @@ import { repeating } from '../../authoring/actors/alarms.ts';
 import { defineRole, roleSetup, type RoleEvent } from '../../authoring/actors/define.ts';
 import { periodMs } from '../../authoring/actors/delays.ts';
 import { stepActions } from '../../authoring/actors/step-actions.ts';
-import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../authoring/protocols/schemas/acceptance.ts';
 import { deviceFailed } from '../../kernel/node/tasks.ts';
 import { Step } from '../../kernel/step.ts';
 import { asItWas } from '../../kernel/storage/recovery.ts';
@@ -192,7 +192,7 @@ export const gossipLearner = defineRole({
   protocols: [gossipAveragingProtocol, localLearnerProtocol],
   knows: ['gossip-learner'],
   ...learnerRole('gossip-averaging', asItWas),
-  tasks: [...learnerTasks, gossipDifferenceTask.checkedBy(acceptanceOf), gossipMixTask.checkedBy(acceptanceOf)],
+  tasks: [...learnerTasks, gossipDifferenceTask.checkedBy(makeValidator), gossipMixTask.checkedBy(makeValidator)],
   concludes: true,
   ticks: true,
 });

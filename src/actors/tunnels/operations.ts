@@ -2,7 +2,7 @@
 import * as Schema from 'effect/Schema';
 import type { HostedOperation } from '../../authoring/actors/role-definition.ts';
 import { PrivateRefSchema } from '../../authoring/protocols/define.ts';
-import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../authoring/protocols/schemas/acceptance.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
 import { tunnelInputs } from '../../protocols/tunnels/tunnel/operations.ts';
@@ -12,7 +12,7 @@ export type OperationName = keyof typeof tunnelInputs;
 export type InputOf<Name extends OperationName> = (typeof tunnelInputs)[Name]['Type'];
 export type OperationEvent = { readonly id: string; readonly name: string; readonly input: ValueMap };
 
-const checks = new Map(Object.entries(tunnelInputs).map(([name, schema]) => [name, acceptanceOf(schema)]));
+const checks = new Map(Object.entries(tunnelInputs).map(([name, schema]) => [name, makeValidator(schema)]));
 
 const PrivateContent = Schema.Union([Schema.String, Schema.Uint8Array]);
 

@@ -6,7 +6,7 @@
  * the server's own machine, where the registrar is.
  */
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
-import { without } from '../../authoring/actors/handlers/node.ts';
+import { omitKey } from '../../authoring/actors/handlers/node.ts';
 import { role } from '../../authoring/actors/handlers/role.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
@@ -145,7 +145,7 @@ class ServerStep extends Step<ServerLink, ServerState> {
 
   override endSession(key: number, reason: string): void {
     for (const [client, { session }] of this.#guests) {
-      if (session === key) this.state.guests = without(this.state.guests, client);
+      if (session === key) this.state.guests = omitKey(this.state.guests, client);
     }
     super.endSession(key, reason);
   }

@@ -1,5 +1,5 @@
 /** A session at either end: its numbered pieces, and the flows that they carry. It knows nothing of links. */
-import { without } from '../../authoring/actors/handlers/node.ts';
+import { omitKey } from '../../authoring/actors/handlers/node.ts';
 import { privateHandle } from '../../kernel/vault.ts';
 import { keepContent, type Content } from '../../protocols/tunnels/tunnel/acts.ts';
 import {
@@ -266,7 +266,7 @@ export class Session {
     if (reader !== null) this.#step.decline(reader, reason);
     if (writer !== null) this.#step.decline(writer.id, reason);
     this.#step.forget(unread);
-    this.state.flows = without(this.state.flows, String(number));
+    this.state.flows = omitKey(this.state.flows, String(number));
     this.state.unaccepted = this.state.unaccepted.filter((one) => one !== number);
   }
 }

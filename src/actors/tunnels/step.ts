@@ -2,7 +2,7 @@
  * One step of either end. It collects what the step sends and erases, and hands that to the vault when the step is
  * over.
  */
-import { without, type RoleNode } from '../../authoring/actors/handlers/node.ts';
+import { omitKey, type RoleNode } from '../../authoring/actors/handlers/node.ts';
 import { forgetEntries } from '../../crypto/acts.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -188,7 +188,7 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
     if (session === undefined) return;
     session.end(reason);
     this.#sessions.delete(key);
-    this.state.sessions = without(this.state.sessions, String(key));
+    this.state.sessions = omitKey(this.state.sessions, String(key));
     for (const link of this.links) if (link.session === key) this.close(link.id, 'sessionEnded');
   }
 
@@ -243,7 +243,7 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
   close(id: number, reason: string, farewell: 'Close' | 'Refused' | null = 'Close'): void {
     const link = this.state.links[id];
     if (link === undefined) return;
-    this.state.links = without(this.state.links, String(id));
+    this.state.links = omitKey(this.state.links, String(id));
     if (farewell !== null) this.node.send(link.peer, farewell, { link: link.number });
     this.node.vault({ what: 'erase', about: id }, dropLink.call({ link: id }));
     const session = this.session(link.session);

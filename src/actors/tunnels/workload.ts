@@ -3,7 +3,7 @@
  * serve a live owner. The server ends a flow only after the client has, so a client that reads the end knows that both
  * directions are complete.
  */
-import { without } from '../../authoring/actors/handlers/node.ts';
+import { omitKey } from '../../authoring/actors/handlers/node.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
 import { digestContents, digestOf } from '../../protocols/tunnels/tunnel/acts.ts';
@@ -107,7 +107,7 @@ export class Workload {
 
   declined(id: string): void {
     const { state } = this.#step;
-    state.workload = { ...state.workload, flows: without(state.workload.flows, id.split(' ')[1]!) };
+    state.workload = { ...state.workload, flows: omitKey(state.workload.flows, id.split(' ')[1]!) };
   }
 
   digested({ session, flow, ended }: Extract<Ticket, { what: 'digests' }>, digests: readonly string[]): void {
@@ -138,7 +138,7 @@ export class Workload {
     const isOver = job.writing === 'ended' && job.reading === 'ended';
     state.workload = {
       ...state.workload,
-      flows: isOver ? without(state.workload.flows, name) : { ...state.workload.flows, [name]: job },
+      flows: isOver ? omitKey(state.workload.flows, name) : { ...state.workload.flows, [name]: job },
     };
   }
 }

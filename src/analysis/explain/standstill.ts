@@ -6,7 +6,7 @@
  * observation that the property watches or, if there is none, the last one that introduced a new key, such as
  * `round=5`. What a node repeats forever is not progress.
  */
-import type { StepCommand } from '../../host/stepper/stepper.ts';
+import type { HostedCommand } from '../../host/stepper/stepper.ts';
 import type { Input } from '../../kernel/contract.ts';
 import { compareNodeIds, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { computedTimerOf, isComputedTimer } from '../../kernel/node/timer-names.ts';
@@ -118,7 +118,7 @@ export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'obs
     for (const [id, event] of standing.timers) if (event === type) standing.timers.delete(id);
   }
 
-  command(_step: number, node: NodeId, command: StepCommand): void {
+  command(_step: number, node: NodeId, command: HostedCommand): void {
     if (command.type !== 'arm' && command.type !== 'cancel') return;
     const { timers, computed } = this.#standing(node);
     if (command.type === 'cancel') {

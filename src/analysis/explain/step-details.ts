@@ -8,12 +8,12 @@
  */
 import { calledKind, endedKind } from '../../faults/calls/plan.ts';
 import { frameIdentityText, type Frame } from '../../host/frames.ts';
-import type { StepCommand } from '../../host/stepper/stepper.ts';
+import type { HostedCommand } from '../../host/stepper/stepper.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { Input, InputEvent } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Observation } from '../../kernel/properties.ts';
-import { changesOf } from '../../kernel/storage/saves.ts';
+import { listRecordChanges } from '../../kernel/storage/saves.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Traffic } from '../../programs/wire/traffic.ts';
 import type { Witness } from '../../simulator/watching/recorder.ts';
@@ -93,7 +93,7 @@ interface OpenStep {
   readonly node: NodeId;
   readonly event: InputEvent;
   readonly settles: boolean;
-  readonly commands: StepCommand[];
+  readonly commands: HostedCommand[];
   records: Pick<Observation, 'kind' | 'data'>[] | undefined;
 }
 
@@ -155,7 +155,7 @@ export class StepDetails implements Witness {
     this.#current = { sequence: step, at, node, event, settles, commands: [], records: undefined };
   }
 
-  command(step: number, _node: NodeId, command: StepCommand): void {
+  command(step: number, _node: NodeId, command: HostedCommand): void {
     if (command.type === 'save' || command.type === 'send') this.#at(step)?.commands.push(command);
   }
 
@@ -235,7 +235,7 @@ function detailOf(
   for (const command of commands) {
     if (command.type === 'send') addKeyPairs(command.message as Value, keyFields, pairs);
     if (command.type !== 'save') continue;
-    const changes = changesOf(command);
+    const changes = listRecordChanges(command);
     for (const [key, value] of changes.slice(0, changesShownMax)) {
       saves.push(key);
       addKeyPairs(value, keyFields, pairs);

@@ -6,7 +6,7 @@
  * not kept (see step-details.ts). Memory is bounded: in a run with more than `stepsMax` steps the oldest are dropped,
  * 65,536 at a time, and `forgotten` counts them.
  */
-import type { StepCommand } from '../../host/stepper/stepper.ts';
+import type { HostedCommand } from '../../host/stepper/stepper.ts';
 import { assertInteger } from '../../kernel/assert.ts';
 import type { Input } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -97,7 +97,7 @@ export class StepLog {
   }
 
   /** A node asked its host for something. */
-  command(step: number, node: NodeId, command: StepCommand): void {
+  command(step: number, node: NodeId, command: HostedCommand): void {
     this.#causes.command(step, node, command);
   }
 

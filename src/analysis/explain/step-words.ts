@@ -10,9 +10,9 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import { computedTimerOf } from '../../kernel/node/timer-names.ts';
 import { abridged, printable } from '../../kernel/text/plain-words.ts';
-import { happeningOf } from '../../kernel/user-code/program-chart.ts';
-import { loggedFieldsIn, logKind, partedFields, withoutColours } from '../../kernel/user-code/program-lines.ts';
-import { payloadOf, payloadWords } from '../../kernel/user-code/program-payloads.ts';
+import { describeProgramInput } from '../../kernel/user-code/program-chart.ts';
+import { loggedFieldsIn, logKind, separateLoggerFields, withoutColours } from '../../kernel/user-code/program-lines.ts';
+import { programPayloadOf, describePayload } from '../../kernel/user-code/program-payloads.ts';
 import type { Traffic } from '../../programs/wire/traffic.ts';
 import type { Registry } from '../../scenario/registry.ts';
 
@@ -73,8 +73,8 @@ export function inputWords(event: InputEvent, fields: ReadonlySet<string>, traff
   const { type } = event;
   if ('message' in event) {
     const message = event['message'] as ValueMap;
-    const bytes = payloadOf(message);
-    const payload = bytes && (traffic?.describeMessage(message, payloadLettersMax) ?? payloadWords(bytes));
+    const bytes = programPayloadOf(message);
+    const payload = bytes && (traffic?.describeMessage(message, payloadLettersMax) ?? describePayload(bytes));
     if (payload !== undefined) return short(`${payload} from ${String(event['from'])}`);
     let words = type;
     for (const field in message) {
@@ -130,11 +130,11 @@ export function inputWords(event: InputEvent, fields: ReadonlySet<string>, traff
 
 /** The input of a program, as a clause in the terms of its author: `an fsync ended`. */
 export function programInputWords(event: InputEvent, traffic?: Traffic): string {
-  const happening = happeningOf(event.type);
+  const happening = describeProgramInput(event.type);
   const given = inputWords(event, new Set(), traffic);
   if (event.type === 'operation') return short(`${happening}: ${given}`);
   if (!('message' in event)) return happening;
-  const hasPayload = payloadOf(event['message'] as ValueMap) !== undefined;
+  const hasPayload = programPayloadOf(event['message'] as ValueMap) !== undefined;
   return hasPayload ? `it received ${given}` : `${happening} (${String(event['from'])})`;
 }
 
@@ -151,7 +151,7 @@ export function observationWords(kind: string, data: Readonly<Record<string, Val
     const { call, outcome, reason, result } = data;
     return short(`${String(call)} ${String(outcome)}: ${bareText(reason ?? result)}`);
   }
-  return short(withFields(kind, partedFields(data).own));
+  return short(withFields(kind, separateLoggerFields(data).own));
 }
 
 function printWords(line: string): string {

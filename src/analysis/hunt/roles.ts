@@ -1,7 +1,7 @@
 /** The roles that the scenarios of a hunt use: the built-in ones and those of their own files. */
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import type { SystemDefinition } from '../../authoring/actors/system.ts';
-import { titleOf } from '../../kernel/user-code/modules.ts';
+import { roleTitleOf } from '../../kernel/user-code/modules.ts';
 import { loadSystems, roleNamesIn } from '../../scenario/needed-systems.ts';
 import { openScenario } from '../../scenario/resolve.ts';
 import { importKnownFiles } from '../../scenario/roles/role-files.ts';
@@ -19,5 +19,5 @@ export async function rolesOfPlan(
     return opened.kind === 'opened' ? roleNamesIn(opened.root) : [];
   });
   const needed = await loadSystems(systems, names);
-  return new Map([...needed.flatMap(({ roles }) => roles), ...own].map((role) => [titleOf(role), role]));
+  return new Map([...needed.flatMap(({ roles }) => roles), ...own].map((role) => [roleTitleOf(role), role]));
 }

@@ -9,7 +9,7 @@
  */
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { IntentTally, type RoleTally } from '../../host/intent.ts';
-import { titleOf } from '../../kernel/user-code/modules.ts';
+import { roleTitleOf } from '../../kernel/user-code/modules.ts';
 import { isFailedRun } from '../hunt/tally.ts';
 import type { HuntPlan } from '../hunt/work.ts';
 import { lostFigures } from '../processes/lost.ts';
@@ -111,7 +111,7 @@ export class MutantHunt {
     const coverage = await this.#asItIs();
     // With incomplete coverage it is unknown which mutations are reached.
     if (signal.aborted) return { all: [], coverage, runs: this.#runs, interrupted: true, hunted: [] };
-    const saves = coverage.find((tally) => tally.role === titleOf(role))?.saves ?? [];
+    const saves = coverage.find((tally) => tally.role === roleTitleOf(role))?.saves ?? [];
     const all = mutantsOf(role, saves);
     const courses = choose(all).map((mutant): Course => {
       const reached = isReached(mutant, coverage);

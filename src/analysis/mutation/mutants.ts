@@ -5,10 +5,10 @@
  * They follow from the chart alone, so a user's own role has them as well. A chart does not show which kinds of records
  * a role saves; a watched run does (host/intent.ts).
  */
-import { alteredRole, type ChartChange } from '../../authoring/actors/chart/altered.ts';
-import { placesOf } from '../../authoring/actors/chart/places.ts';
+import { alterRole, type ChartChange } from '../../authoring/actors/chart/altered.ts';
+import { listChartPlaces } from '../../authoring/actors/chart/places.ts';
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
-import { titleOf } from '../../kernel/user-code/modules.ts';
+import { roleTitleOf } from '../../kernel/user-code/modules.ts';
 
 /** Which role is altered, and how. */
 export interface MutantChange {
@@ -23,7 +23,7 @@ export interface Mutant extends MutantChange {
 
 /** All mutants of a role, in the order of its chart; `saves` are the kinds of records that it saves. */
 export function mutantsOf(role: RoleDefinition, saves: readonly string[]): readonly Mutant[] {
-  const { transitions, timers } = placesOf(role.machine);
+  const { transitions, timers } = listChartPlaces(role.machine);
   const changes: { readonly words: string; readonly change: ChartChange }[] = [];
   for (const { name, guard } of transitions) {
     if (guard === null) continue;
@@ -37,7 +37,11 @@ export function mutantsOf(role: RoleDefinition, saves: readonly string[]): reado
   for (const records of saves) {
     changes.push({ words: `no wait for saved: ${records}`, change: { kind: 'save', records } });
   }
-  return changes.map(({ words, change }) => ({ name: `${titleOf(role)}: ${words}`, role: titleOf(role), change }));
+  return changes.map(({ words, change }) => ({
+    name: `${roleTitleOf(role)}: ${words}`,
+    role: roleTitleOf(role),
+    change,
+  }));
 }
 
 /** Roles with one of them mutated. */
@@ -45,5 +49,5 @@ export function withMutant(
   roles: readonly RoleDefinition[],
   { role, change }: MutantChange,
 ): readonly RoleDefinition[] {
-  return roles.map((one) => (titleOf(one) === role ? alteredRole(one, change) : one));
+  return roles.map((one) => (roleTitleOf(one) === role ? alterRole(one, change) : one));
 }

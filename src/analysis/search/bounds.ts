@@ -4,7 +4,7 @@
  * The defaults of `lasting`, `strikes` and `strength.delay` are no claims about a protocol, so only written values
  * bind.
  */
-import { rememberedByText } from '../../authoring/protocols/remembered.ts';
+import { memoizeByText } from '../../authoring/protocols/remembered.ts';
 import { networkSpanUsMax } from '../../faults/bounds.ts';
 import type { ChaosField } from '../../faults/drawn-kind.ts';
 import { present } from '../../kernel/assert.ts';
@@ -59,7 +59,7 @@ export function boundsOf(file: SourceNode, registry: Registry, assumed?: SourceV
   const isWritten = (...path: string[]): boolean => nodeAt(root, ['chaos', ...path]) !== undefined;
   const cold = withoutKey(root, youngerKey('warm', registry));
   const [asDrawn, asCold] = [root, cold].map((one) => resolverOfSeeds(one, registry));
-  const asDense = rememberedByText(densitiesMax, (keys) =>
+  const asDense = memoizeByText(densitiesMax, (keys) =>
     resolverOfSeeds(keys.split(' ').reduce(withSetting, cold), registry),
   );
   let bounds: Bounds | undefined;

@@ -7,7 +7,7 @@
 import { withRunClock } from '../../host/tripwires.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { logKind, shapeOf } from '../../kernel/user-code/program-lines.ts';
+import { logKind, lineTemplateOf } from '../../kernel/user-code/program-lines.ts';
 import { shapeOfPayload } from '../../kernel/user-code/program-payloads.ts';
 import type { ChaosKind } from '../../scenario/chaos/words.ts';
 import type { Witness } from '../../simulator/watching/recorder.ts';
@@ -366,7 +366,7 @@ export class Brancher {
       observed: ({ kind, node, data }) => {
         // Which fault has hit a step's messages is no situation of the system.
         if (kind === 'world-fault-hit') return;
-        const hash = hashOfName(kind === logKind ? shapeOf(String(data['line'])) : kind);
+        const hash = hashOfName(kind === logKind ? lineTemplateOf(String(data['line'])) : kind);
         if (node === this.#step?.node.id && note(hash)) this.#step.observed ^= hash;
       },
       hit: (_at, _node, fault, what, frame) => {

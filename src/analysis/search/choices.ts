@@ -1,5 +1,5 @@
 /** The random choices of a search, and the hash of its situations. */
-import { rememberedByText } from '../../authoring/protocols/remembered.ts';
+import { memoizeByText } from '../../authoring/protocols/remembered.ts';
 import { drawUniform, numberedKey, purposes, seedKey, type DrawKey } from '../../kernel/draws.ts';
 import { hashOfText } from '../../kernel/hashing/short-hash.ts';
 
@@ -11,7 +11,7 @@ export function mix(hash: number, value: number): number {
 }
 
 /** The hash of a name that recurs. */
-export const hashOfName: (name: string) => number = rememberedByText(4_096, (name) => hashOfText(name) | 0);
+export const hashOfName: (name: string) => number = memoizeByText(4_096, (name) => hashOfText(name) | 0);
 
 /** A sequence of draws. Unlike those of a run, they are not keyed by their subject: nothing replays a part of them. */
 export class Choices {

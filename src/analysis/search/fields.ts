@@ -1,5 +1,5 @@
 /** Reads the state of a node as a list of counts, words and collections, without knowing what they mean. */
-import { rememberedByIdentity, rememberedByText } from '../../authoring/protocols/remembered.ts';
+import { memoizeByIdentity, memoizeByText } from '../../authoring/protocols/remembered.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { isList, itemsFrom } from '../../kernel/collections/sparse-tree.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -63,12 +63,12 @@ export const isCount = (value: unknown): value is number =>
   typeof value === 'number' && Number.isInteger(value) && Math.abs(value) < countMax;
 
 /** Ids and values have numbers in them. A phase has at most one digit, as `phase1` does. */
-export const isNumbered: (text: string) => boolean = rememberedByText(
+export const isNumbered: (text: string) => boolean = memoizeByText(
   4_096,
   (text) => /\d.*\d|\d$/u.test(text) && !/^[a-z]{4,}.?\d$/iu.test(text),
 );
 
-const isFieldName = rememberedByText(4_096, (key) => /^[a-zA-Z]+$/u.test(key));
+const isFieldName = memoizeByText(4_096, (key) => /^[a-zA-Z]+$/u.test(key));
 
 function firstKeyOf(record: ValueMap): string {
   for (const key in record) return key;
@@ -273,7 +273,7 @@ function prefixesOf(items: readonly Value[], { raw, content }: Reading): number[
 
 /** Remembering a hash costs more than computing it, and pays only where a long list shifts its items. */
 const rehashedItemsMax = 24;
-const hashOfItem = rememberedByIdentity((item: Value & object) => hashOf(item, depthMax));
+const hashOfItem = memoizeByIdentity((item: Value & object) => hashOf(item, depthMax));
 
 function tableOf(entries: readonly Value[], { content }: Reading): Table {
   const table: Table = new Map();

@@ -7,7 +7,7 @@
  */
 import { actorOf, snapshotsOfActor, asStarted, type Actor, type ActorState, type ActorStep } from '../../host/actor.ts';
 import type { NodeSpecification } from '../../host/node.ts';
-import type { StepCommand } from '../../host/stepper/stepper.ts';
+import type { HostedCommand } from '../../host/stepper/stepper.ts';
 import { firstDifferingPath } from '../../judge/first-difference.ts';
 import type { TraceRecord } from '../../judge/trace-reader.ts';
 import { InvariantViolation, present } from '../../kernel/assert.ts';
@@ -25,7 +25,7 @@ import type { TraceRecords } from './trace-records.ts';
 /** One step, taken again. */
 export interface StepAgain {
   readonly input: Input;
-  readonly commands: readonly StepCommand[];
+  readonly commands: readonly HostedCommand[];
   /** Undefined before a start. */
   readonly before: ActorState | undefined;
   /** Undefined where the step threw. */
@@ -165,7 +165,7 @@ export class NodeStates {
 }
 
 /** Whether `commands` start with the traced commands of the step, which a fault may have cut short (run/fold-trace). */
-function asksAsTraced(commands: readonly StepCommand[], records: Iterable<TraceRecord>, node: NodeId): boolean {
+function asksAsTraced(commands: readonly HostedCommand[], records: Iterable<TraceRecord>, node: NodeId): boolean {
   const asked = commands.filter(({ type }) => type !== 'record' && type !== 'act').values();
   for (const { kind, node: by, value } of records) {
     if (kind !== 'commands' || by !== node) continue;
@@ -179,7 +179,7 @@ function asksAsTraced(commands: readonly StepCommand[], records: Iterable<TraceR
  * A command as the trace has it (simulator/watching/recorder). Only the host knows a timer's generation, so it is
  * copied from the trace.
  */
-function tracedForm(command: StepCommand, traced: Value): Value {
+function tracedForm(command: HostedCommand, traced: Value): Value {
   if (command.type !== 'arm') return tracedCommand(command);
   const generation = Array.isArray(traced) ? ((traced as readonly Value[])[2] ?? null) : null;
   return ['arm', command.id, generation, command.delayUs, command.event];

@@ -6,7 +6,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { unescape } from 'node:querystring';
-import { listening, send } from '../../explorer/loopback.ts';
+import { listening, sendResponse } from '../../explorer/loopback.ts';
 import { isAskedByLoopbackName, isFromForeignOrigin } from '../../live/node/control/loopback.ts';
 import {
   GatedServer,
@@ -62,7 +62,7 @@ const modelsPath = '/v1/models';
 
 const pathOf = ({ url = '' }: IncomingMessage): string => url.split('?', 1)[0]!;
 const sendJson = (response: ServerResponse, status: number, value: object): void =>
-  send(response, status, { type: 'application/json', bytes: JSON.stringify(value) }, policy);
+  sendResponse(response, status, { type: 'application/json', bytes: JSON.stringify(value) }, policy);
 
 const errorsOfCodes = {
   RATE_LIMITED: 'rate_limit_exceeded',
@@ -197,11 +197,11 @@ class Api {
       return sendJson(response, 200, card);
     }
     if (path === '/metrics') {
-      return send(response, 200, { type: 'text/plain; version=0.0.4', bytes: this.#metrics() }, policy);
+      return sendResponse(response, 200, { type: 'text/plain; version=0.0.4', bytes: this.#metrics() }, policy);
     }
     const file = path.startsWith('/v1/') ? undefined : (await pageFiles()).get(path === '/' ? '/index.html' : path);
     if (file === undefined) throw unknownUrl();
-    send(response, 200, file, policy);
+    sendResponse(response, 200, file, policy);
   }
 
   /** In the text format of Prometheus. */

@@ -16,7 +16,7 @@ import { workFields } from '../../live/node/control/answers.ts';
 import { chainOperations } from '../../protocols/chain/operations.ts';
 import { inferenceOperations } from '../../protocols/inference/operations.ts';
 import { clientReceiptOperations } from '../../protocols/inference/receipts/operations.ts';
-import { trainingOperations, type ListedTraining } from '../../protocols/learning/training-operations.ts';
+import { trainingQueueOperations, type ListedTraining } from '../../protocols/learning/training-operations.ts';
 import { leaseOperations } from '../../protocols/market/data-leases/operations.ts';
 import { memberOperations, walletOperations } from '../../protocols/market/exchange/party-operations.ts';
 import { ownerOperations } from '../../protocols/market/home/operations.ts';
@@ -52,7 +52,7 @@ export const shippedOperations = {
   ...inferenceOperations,
   ...clientReceiptOperations,
   ...rosterOperations,
-  ...trainingOperations,
+  ...trainingQueueOperations,
   ...revocationOperations,
   ...leaseOperations,
   ...requesterOperations,

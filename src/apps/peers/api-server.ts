@@ -6,7 +6,7 @@
  * and cannot use up the owner's.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { OperationDefinition } from '../../actors/peers/part.ts';
+import type { PeerOperation } from '../../actors/peers/part.ts';
 import { decodeText } from '../../kernel/text/text-encoding.ts';
 import { isAskedByLoopbackName, isFromForeignOrigin } from '../../live/node/control/loopback.ts';
 import { OperationRouter, type OperationRoute } from '../../live/node/control/operation-router.ts';
@@ -33,7 +33,7 @@ export interface ApiOptions {
   /** 0 takes any free port. */
   readonly port: number;
   readonly token: string;
-  readonly operations: readonly OperationDefinition[];
+  readonly operations: readonly PeerOperation[];
   readonly call: Call;
   readonly pageFiles: () => Promise<ReadonlyMap<string, Content>>;
   readonly gating?: GatingOptions;
@@ -83,7 +83,7 @@ export function serveApi(options: ApiOptions): Promise<RunningServer> {
 }
 
 function peerRouter({ token, operations, call }: ApiOptions): OperationRouter {
-  const routeOf = ({ name, readOnly }: OperationDefinition): OperationRoute => ({
+  const routeOf = ({ name, readOnly }: PeerOperation): OperationRoute => ({
     changes: readOnly !== true,
     methods: readOnly === true ? ['GET', 'POST'] : ['POST'],
     run: async (body, gone) => reply(200, json(await call(name, inputOf(body), gone))),

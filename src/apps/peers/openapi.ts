@@ -1,6 +1,6 @@
 /** Describes the operations of a peer in OpenAPI 3.1. */
 import * as Schema from 'effect/Schema';
-import type { OperationDefinition } from '../../actors/peers/part.ts';
+import type { PeerOperation } from '../../actors/peers/part.ts';
 import { refusalStatuses } from '../../kernel/network/admission.ts';
 import { opened } from '../../live/node/control/json-schemas.ts';
 import { refusals } from './refused.ts';
@@ -12,7 +12,7 @@ const refusal = Schema.Struct({
   code: Schema.optionalKey(Schema.Literals(Object.keys(refusalStatuses))),
 });
 
-export function openApiOf(operations: readonly OperationDefinition[]): Json {
+export function openApiOf(operations: readonly PeerOperation[]): Json {
   const schemas: Record<string, unknown> = {};
   // Answers may gain fields; inputs take none but their own.
   const contentOf = (source: Schema.Top, isInput = false): Json => {

@@ -2,16 +2,16 @@
 import * as Schema from 'effect/Schema';
 import * as AST from 'effect/SchemaAST';
 import { chatReceive } from '../../actors/peers/chat-operations.ts';
-import type { OperationDefinition } from '../../actors/peers/part.ts';
+import type { PeerOperation } from '../../actors/peers/part.ts';
 import { operations as ofRole } from '../../actors/peers/peer.ts';
 import { CountSchema } from '../../authoring/protocols/define.ts';
 import { described } from '../../authoring/protocols/schemas/quantities.ts';
 
 const shortText = Schema.String.check(Schema.isMaxLength(2_048));
 const textOrNull = Schema.NullOr(Schema.String);
-const after = (about: string): OperationDefinition['input'] =>
+const after = (about: string): PeerOperation['input'] =>
   Schema.Struct({ after: described(Schema.optionalKey(CountSchema), about) });
-const chat = (chatReceive.result.fields['chats'] as Schema.$Array<OperationDefinition['result']>).value;
+const chat = (chatReceive.result.fields['chats'] as Schema.$Array<PeerOperation['result']>).value;
 const invitation = described(
   Schema.optionalKey(shortText),
   'The invitation of the peer, instead of its address and key.',
@@ -25,7 +25,7 @@ const proxyState = Schema.Struct({
 });
 
 /** The role takes and gives a file as a reference to a blob, and the owner as bytes. */
-function withFiles({ fields }: OperationDefinition['input']): Schema.Struct.Fields {
+function withFiles({ fields }: PeerOperation['input']): Schema.Struct.Fields {
   return Object.fromEntries(
     Object.entries(fields).map(([name, field]) => {
       const { ast } = field;
@@ -38,7 +38,7 @@ function withFiles({ fields }: OperationDefinition['input']): Schema.Struct.Fiel
   );
 }
 
-export const operations: readonly OperationDefinition[] = [
+export const operations: readonly PeerOperation[] = [
   ...ofRole.map((one) => ({
     ...one,
     input: Schema.Struct({ ...(one.name === 'keyExchange.start' ? { invitation } : {}), ...withFiles(one.input) }),

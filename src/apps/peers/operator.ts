@@ -1,6 +1,6 @@
 /** Checks the input of an operation and carries it out, for the HTTP API and for a terminal in the same process. */
 import * as Schema from 'effect/Schema';
-import type { OperationDefinition } from '../../actors/peers/part.ts';
+import type { PeerOperation } from '../../actors/peers/part.ts';
 import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { truncated } from '../../kernel/text/plain-words.ts';
@@ -48,7 +48,7 @@ const receivesMax = 4;
 /** They change nothing that another client sees. */
 const quiet = new Set(['chat.receive', 'chat.history']);
 
-const definitionOf = (name: string): OperationDefinition =>
+const definitionOf = (name: string): PeerOperation =>
   present(
     operations.find((one) => one.name === name),
     `the operation ${name}`,
@@ -212,7 +212,7 @@ export class Operator {
 }
 
 /** The message quotes no value of a private field. */
-function decodedInput({ input: schema, privateFields = [] }: OperationDefinition, input: Json): ValueMap {
+function decodedInput({ input: schema, privateFields = [] }: PeerOperation, input: Json): ValueMap {
   const isObject = typeof input === 'object' && input !== null && !Array.isArray(input);
   if (!isObject) throw new OperationRefused('invalid', 'the input must be a JSON object');
   const fields = Object.keys(schema.fields);

@@ -4,7 +4,7 @@ import type { Observation } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
 
 /** Values of a scenario by the paths that `--set` takes. None replaces a value that the user has written. */
-export type Settings = ValueMap;
+export type SettingsByPath = ValueMap;
 
 /** A finished run, as a learner sees it. */
 export interface ObservedRun {
@@ -25,14 +25,14 @@ export interface ObservedBaseline extends ObservedRun {
 
 /** Settings, and the sentences that tell the user of them. */
 export interface Adjustment {
-  readonly settings: Settings;
+  readonly settings: SettingsByPath;
   readonly notes: readonly string[];
 }
 
 /** What the runs of a hunt take from its baseline run. */
-export interface Lesson extends Adjustment {
+export interface LearnedSettings extends Adjustment {
   /** Further settings, which only judge a run. They also replace those in the files of earlier finds. */
-  readonly criteria: Settings;
+  readonly criteria: SettingsByPath;
   /** The rounds of a project's run. The hunt names those that no fault has reached. */
   readonly rounds?: readonly number[];
 }
@@ -40,11 +40,11 @@ export interface Lesson extends Adjustment {
 /** Learns from the baseline run, which a hunt makes once. */
 export interface BaselineLearner {
   /** The settings of the baseline run itself. */
-  readonly settings: Settings;
+  readonly settings: SettingsByPath;
   /** The kinds of observation that it reads. */
   readonly watches: readonly string[];
   /** Corrects a default that did not fit a run, which is then made again. `orrery run` asks too. */
   readonly adjust?: (run: ObservedRun) => Adjustment | undefined;
   /** With `failed`, the findings of the baseline run are the hunt's result. */
-  readonly learn: (run: ObservedBaseline) => Lesson | 'failed';
+  readonly learn: (run: ObservedBaseline) => LearnedSettings | 'failed';
 }

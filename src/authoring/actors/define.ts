@@ -22,7 +22,7 @@ import type {
   StartInput,
 } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { anObject, checkedAnswer, warnOnce, type Expected } from '../../kernel/user-code/user-calls.ts';
+import { anObject, checkAnswer, warnOnce, type Expected } from '../../kernel/user-code/user-calls.ts';
 import { merged } from '../../kernel/values/merging.ts';
 import { sealedKind, type VaultCall, type VaultCommand } from '../../kernel/vault.ts';
 import type { ProtocolDefinition } from '../protocols/define.ts';
@@ -175,7 +175,7 @@ const isEmpty = (effects: Effects<object> | undefined): boolean =>
 
 /** Throws or warns where an action has returned something other than effects. */
 export function checkEffects(effects: Effects<object>): void {
-  checkedAnswer('an action', effects, someEffects);
+  checkAnswer('an action', effects, someEffects);
   for (const key in effects) {
     if (key === 'context' || key === 'wholeContext' || key === 'commands') continue;
     const found = Array.isArray(effects) ? 'an array' : `the key "${key}"`;
@@ -217,7 +217,7 @@ export function raise<Context extends object, Event extends { type: string }>(
   const action = xstateRaise<Context, Event, Event, undefined, never, never>(({ context, event }) => {
     return stampedLike(
       stampOf(event),
-      checkedAnswer('the function of `raise`', make({ context, event }), anObject),
+      checkAnswer('the function of `raise`', make({ context, event }), anObject),
     ) as unknown as Event;
   });
   return action as RoleAction<Context, Event>;

@@ -1,7 +1,7 @@
 /** A large role is a list of parts. They take each step together, and share one alarm (authoring/actors/alarms). */
 import type { HostEvent, Message } from '../../kernel/contract.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { EventOf, Handler } from './step-actions.ts';
+import type { EventOf, StepHandler } from './step-actions.ts';
 
 type AnyStep = { readonly state: object; readonly mono: Micros };
 type AnyEvent = { readonly type: string };
@@ -25,7 +25,7 @@ export interface AnyPart<RoleStep extends AnyStep, On = AnyHandlers<RoleStep>> {
 }
 
 /** One concern of a role. `Messages` are those that it receives. */
-export type Part<RoleStep extends AnyStep, Messages extends Message = never> = AnyPart<
+export type RolePart<RoleStep extends AnyStep, Messages extends Message = never> = AnyPart<
   RoleStep,
   Handlers<RoleStep, Messages>
 >;
@@ -39,7 +39,7 @@ export interface JoinedParts<RoleStep extends AnyStep> extends Required<Omit<Any
 }
 
 export function joinParts<RoleStep extends AnyStep>(parts: readonly AnyPart<RoleStep>[]): JoinedParts<RoleStep> {
-  const handlers = new Map<string, readonly Handler<RoleStep, AnyEvent>[]>();
+  const handlers = new Map<string, readonly StepHandler<RoleStep, AnyEvent>[]>();
   for (const { on = {} } of parts) {
     for (const [type, handler] of Object.entries(on)) handlers.set(type, [...(handlers.get(type) ?? []), handler]);
   }

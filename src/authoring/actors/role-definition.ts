@@ -15,7 +15,7 @@ import type { AdversaryDefinition, FileAdversaryMaker } from './adversaries/defi
 import type { CarrierDefinition } from './carrier.ts';
 
 /** Who decides in a committee, as one of its nodes knows it. */
-export type CommitteeView = {
+export type CommitteeMembership = {
   readonly commitIndex: number;
   /** The committed members, and those of each change that is under way. */
   readonly configurations: readonly { readonly members: readonly NodeId[]; readonly quorum: number }[];
@@ -78,7 +78,7 @@ export interface RoleMembership {
   /** @internal Whether it needs `rosterChanged` only in a network with invitations. Other runs keep their traces. */
   readonly followsOnlySignedRoster?: boolean;
   /** What a node with this context tells the registrar before one of its role is removed; null while it may not vote. */
-  readonly committeeView?: (context: unknown) => CommitteeView | null;
+  readonly committeeView?: (context: unknown) => CommitteeMembership | null;
   /** @internal How many nodes of this role may be absent while the others still do submitted work. */
   readonly absentMax?: (config: ValueMap) => number;
 }

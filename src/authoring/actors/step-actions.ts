@@ -10,15 +10,15 @@ export type EventOf<Type extends Messages['kind'] | HostEvent['type'], Messages 
 >;
 
 /** A handler declares the events that it takes, and the chart runs it only for those. */
-export type Handler<RoleStep, Event> = { handle(step: RoleStep, event: Event): void }['handle'];
+export type StepHandler<RoleStep, Event> = { handle(step: RoleStep, event: Event): void }['handle'];
 
 type Taken<Context> = { readonly state: Context; readonly commands: readonly StepCommand[] };
 
 export interface StepActions<RoleStep, Context extends object, Event extends { type: string }> {
-  readonly action: (handler: Handler<RoleStep, Event>) => RoleAction<Context, Event>;
+  readonly action: (handler: StepHandler<RoleStep, Event>) => RoleAction<Context, Event>;
   /** One action for each handler, under its name. */
   readonly actions: <Name extends string>(
-    handlers: Readonly<Record<Name, Handler<RoleStep, Event>>>,
+    handlers: Readonly<Record<Name, StepHandler<RoleStep, Event>>>,
   ) => Record<Name, RoleAction<Context, Event>>;
 }
 
@@ -43,7 +43,7 @@ export function stepActions<Context extends object, Event extends { type: string
   settle?: (step: RoleStep, event: Event, before: Context) => void,
 ): StepActions<RoleStep, Context, Event> {
   type Action = RoleAction<Context, Event>;
-  const action = (handler: Handler<RoleStep, Event>): Action =>
+  const action = (handler: StepHandler<RoleStep, Event>): Action =>
     act<Context, Event>(({ context, event }) => {
       const step = begin(context, event);
       handler(step, event);
@@ -52,7 +52,7 @@ export function stepActions<Context extends object, Event extends { type: string
       const commands = step.commands as readonly IssuedCommand[];
       return step.state === context ? { commands } : { wholeContext: step.state, commands };
     });
-  const actions = (handlers: Readonly<Record<string, Handler<RoleStep, Event>>>): Record<string, Action> =>
+  const actions = (handlers: Readonly<Record<string, StepHandler<RoleStep, Event>>>): Record<string, Action> =>
     Object.fromEntries(Object.entries(handlers).map(([name, handler]) => [name, action(handler)]));
   return { action, actions };
 }

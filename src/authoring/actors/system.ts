@@ -35,11 +35,11 @@ export interface SystemDefinition extends SystemOutline {
    * An observation as a line of `why`; undefined for one that is not worth a line. These lines replace the steps of the
    * system's roles, which mean nothing to a user whose own code runs in their tasks. `memory` lasts for one run.
    */
-  readonly narrate?: (observation: SeenObservation, memory?: Map<number, string>) => Narrated | undefined;
+  readonly narrate?: (observation: SeenObservation, memory?: Map<number, string>) => NodeNarration | undefined;
 }
 
 /** What a node did, in the terms of the user's code. */
-export interface Narrated {
+export interface NodeNarration {
   readonly words: string;
   /** Whether a run without faults has no such line. These are the last to be left out. */
   readonly isUnusual?: boolean;
@@ -127,23 +127,23 @@ export interface SystemOutline {
 export interface AttackLadder {
   readonly rungs: readonly Rung[];
   /** By attack. The others have no strength, or search for it themselves. */
-  readonly strengths: ReadonlyMap<string, Strength>;
+  readonly strengths: ReadonlyMap<string, AttackStrength>;
 }
 
 /** Which nodes of a role attack, in the order of their ids. A flawed rule may trust a position, or merge neighbours. */
-export type Placement = 'first' | 'last' | 'spread' | 'neighbours' | 'drawn';
+export type AttackerPlacement = 'first' | 'last' | 'spread' | 'neighbours' | 'drawn';
 
 /** One attack, with the options in which it differs from its defaults. */
 export interface Rung {
   readonly as: string;
   readonly options?: OptionValues;
-  readonly placement: Placement;
+  readonly placement: AttackerPlacement;
   /** Whether the attackers are honest in the first half of the rounds. */
   readonly isLate?: boolean;
 }
 
 /** The option that says how strong an attack is, and the range from which it is drawn. */
-export interface Strength {
+export interface AttackStrength {
   readonly option: 'factor' | 'deviation' | 'deviations';
   readonly min: number;
   readonly max: number;
@@ -298,10 +298,10 @@ export interface WorkView {
   observed(kind: string, data: ValueMap): void;
   sent(message: Message): void;
   heard(from: NodeId, message: Message): void;
-  readonly state: WorkState;
+  readonly state: WorkProgress;
 }
 
-export interface WorkState {
+export interface WorkProgress {
   readonly phase: 'unknown' | 'running' | 'finished' | 'stopped';
   readonly round: number | null;
   readonly quality: number | null;

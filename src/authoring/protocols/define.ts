@@ -16,14 +16,14 @@ import { limits } from '../../kernel/limits.ts';
 import type { Property, Scorer } from '../../kernel/properties.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import type { OwnModule } from '../../kernel/user-code/modules.ts';
-import { digitsOf } from '../../kernel/values/rich-values.ts';
+import { readBigIntDigits } from '../../kernel/values/rich-values.ts';
 import type { RadioUse } from './radio-use.ts';
 import type { ArtifactDefinition } from './results/artifacts.ts';
 import type { CheckpointDefinition } from './results/checkpoints.ts';
 import type { DeliveryDefinition } from './results/delivery.ts';
 import type { OrderedWork, ResultDefinition } from './results/result.ts';
 import type { StatisticsDefinition } from './results/statistics.ts';
-import { acceptanceOf } from './schemas/acceptance.ts';
+import { makeValidator } from './schemas/acceptance.ts';
 import type { BlobSize } from './schemas/sized-blobs.ts';
 import type { CarriedTimeout } from './sections/carried-timeouts.ts';
 import type { IdleKeys } from './sections/idle-keys.ts';
@@ -160,7 +160,7 @@ export function defineMessage(
   const names = new Set(['kind', ...Object.keys(fields)]);
   // Roles pass parts of a message on to tasks and acts, where an undeclared field could break a limit of size or depth.
   const exact = sealed || options.exact === true;
-  const accepts = acceptanceOf(schema, exact ? 'refused' : 'ignored');
+  const accepts = makeValidator(schema, exact ? 'refused' : 'ignored');
   return Object.freeze({
     kind,
     fields: names,
@@ -401,7 +401,7 @@ export function withoutModules(path: string): never {
   throw new SectionRefused(`${path} cannot be imported here: run the scenario with \`orrery run\``, []);
 }
 
-export type { ArtifactDefinition, ArtifactWords, RunArtifact, RunWithModel } from './results/artifacts.ts';
+export type { ArtifactDefinition, ArtifactSummary, RunArtifact, RunWithModel } from './results/artifacts.ts';
 
 /** Where a run's final model is reported, for verdict.json and the run folder. */
 export interface RunOutcome {
@@ -519,7 +519,7 @@ function keyText(text: string): string {
 export function declaredKey(definition: MessageDefinition, message: ValueMap): string {
   let text = '';
   for (const field of definition.key) {
-    const value: Value | undefined = digitsOf(message[field]) ?? message[field];
+    const value: Value | undefined = readBigIntDigits(message[field]) ?? message[field];
     if (typeof value !== 'string' && typeof value !== 'number') {
       throw new InvariantViolation(`key field "${field}" needs text or a number`);
     }

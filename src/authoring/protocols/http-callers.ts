@@ -13,7 +13,7 @@ export type Ids = Readonly<Record<string, KeptValue>>;
 export type Cookie = { readonly name: string; readonly value: string; readonly path: string };
 
 /** One caller's standing with one service. */
-export type Session = {
+export type CallerSession = {
   /** The value of `{caller}`. */
   readonly caller: string;
   readonly stage: 'new' | 'signedUp' | 'loggedIn';
@@ -27,7 +27,7 @@ export const sessionField = '$session';
 /** What the client tells the driver besides an outcome. */
 export type CallerReport = {
   /** Present if the call has changed it. */
-  readonly session?: Session;
+  readonly session?: CallerSession;
   readonly ids?: readonly Ids[];
   /** Present if the result is null for the status 404. */
   readonly isAbsent?: true;

@@ -66,17 +66,17 @@ export const httpWords = Schema.Struct({
   ),
 });
 
-export type HttpWords = typeof httpWords.Type;
+export type HttpOptions = typeof httpWords.Type;
 
 export type HttpOperation = typeof operationWords.Type & { readonly method: string; readonly path: string };
 
 /** An operation in its long form, with the headers of all. */
-export function operationIn(http: HttpWords, name: string): HttpOperation {
+export function operationIn(http: HttpOptions, name: string): HttpOperation {
   const written = http.operations[name]!;
   return spellOut(http, typeof written === 'string' ? { request: written } : written);
 }
 
-function spellOut(http: HttpWords, words: typeof operationWords.Type): HttpOperation {
+function spellOut(http: HttpOptions, words: typeof operationWords.Type): HttpOperation {
   const [method = '', path = ''] = words.request.split(' ');
   return { ...words, method, path, headers: { ...http.headers, ...words.headers } };
 }
@@ -88,7 +88,7 @@ export const unroutedWords = ': the program may have no such route';
 export const fieldPattern = /\{(\{[A-Za-z_]\w*\})\}|\{([A-Za-z_]\w*)\}/gu;
 
 /** The names in braces in an operation. */
-export function fieldsOf({ path, headers, body }: Partial<HttpOperation>): string[] {
+export function listPlaceholders({ path, headers, body }: Partial<HttpOperation>): string[] {
   const found = JSON.stringify([path, headers, body]).matchAll(fieldPattern);
   return [...new Set(Array.from(found).flatMap(([, , field]) => field ?? []))];
 }
@@ -98,10 +98,10 @@ const loginParts = ['signUp', 'logIn'] as const;
 export type LoginPart = (typeof loginParts)[number];
 
 /** The requests of `signUp` or `logIn`. They have no inputs, so they leave out the common headers that need one. */
-export function listLoginSteps(http: HttpWords, part: LoginPart): HttpOperation[] {
+export function listLoginSteps(http: HttpOptions, part: LoginPart): HttpOperation[] {
   const tokens = listTokens(http);
   const common = Object.entries(http.headers ?? {}).filter(([, body]) =>
-    fieldsOf({ body }).every((name) => tokens.includes(name)),
+    listPlaceholders({ body }).every((name) => tokens.includes(name)),
   );
   return [http[part] ?? []].flat().map((step) => spellOut({ ...http, headers: Object.fromEntries(common) }, step));
 }
@@ -109,32 +109,32 @@ export function listLoginSteps(http: HttpWords, part: LoginPart): HttpOperation[
 /** By name, where the values are that callers take from an answer. */
 export const keptBy = ({ keep, share }: Partial<HttpOperation>): Record<string, string> => ({ ...keep, ...share });
 
-const listOperations = (http: HttpWords): HttpOperation[] =>
+const listOperations = (http: HttpOptions): HttpOperation[] =>
   Object.keys(http.operations).map((name) => operationIn(http, name));
 const listKept = (operations: readonly Partial<HttpOperation>[]): string[] =>
   operations.flatMap((one) => Object.keys(keptBy(one)));
 
-const hasSessions = (http: HttpWords): boolean =>
+const hasSessions = (http: HttpOptions): boolean =>
   http.cookies === true || loginParts.some((part) => part in http) || listKept(listOperations(http)).length > 0;
 
 /** The names of which a caller has one value: `caller`, what its login keeps, and what is kept for authorization. */
-export function listTokens(http: HttpWords): string[] {
+export function listTokens(http: HttpOptions): string[] {
   if (!hasSessions(http)) return [];
   const operations = listOperations(http);
   const authorizations = operations
     .flatMap(({ headers = {} }) => Object.entries(headers))
     .filter(([name]) => /auth|token|cookie/iu.test(name));
-  const sent = fieldsOf({ body: [http.headers ?? {}, authorizations] });
+  const sent = listPlaceholders({ body: [http.headers ?? {}, authorizations] });
   const ofLogin = listKept(loginParts.flatMap((part) => http[part] ?? []));
   return ['caller', ...ofLogin, ...listKept(operations).filter((name) => sent.includes(name))];
 }
 
 /** How an operation deals with sessions and ids. */
-export function traitsOf(http: HttpWords, operation: HttpOperation): HttpTraits {
+export function traitsOf(http: HttpOptions, operation: HttpOperation): HttpTraits {
   const { method, path, share } = operation;
   const tokens = listTokens(http);
   const ids = new Set(listKept(listOperations(http)).filter((name) => !tokens.includes(name)));
-  const needs = fieldsOf(operation)
+  const needs = listPlaceholders(operation)
     .filter((name) => ids.has(name))
     .sort();
   return {
@@ -166,7 +166,7 @@ function* mistakesOfOperation(operation: HttpOperation): Generator<Mistake> {
     const remedy = `write '{${unquoted}}' in quotes, or the whole body as a text of JSON`;
     yield { path: ['body'], message: `has {${unquoted}}, which is a map in YAML: ${remedy}` };
   }
-  for (const name of integers.filter((one) => !fieldsOf(operation).includes(one))) {
+  for (const name of integers.filter((one) => !listPlaceholders(operation).includes(one))) {
     yield { path: ['integers'], message: `names "${name}", but the request has no {${name}}` };
   }
   for (const status of Object.keys(results).filter((key) => !/^[2-5]\d\d$/u.test(key))) {
@@ -178,25 +178,25 @@ function* mistakesOfOperation(operation: HttpOperation): Generator<Mistake> {
   }
 }
 
-function* mistakesOfKept(http: HttpWords, operation: HttpOperation): Generator<Mistake> {
+function* mistakesOfKept(http: HttpOptions, operation: HttpOperation): Generator<Mistake> {
   const { keep, share } = operation;
   if (keep && share) yield { path: ['share'], message: 'cannot stand beside "keep": write one of them' };
   for (const name of Object.keys(keptBy(operation))) {
     const path = [share ? 'share' : 'keep', name];
     const requests = [...listOperations(http), ...loginParts.flatMap((part) => listLoginSteps(http, part))];
-    if (!requests.some((other) => fieldsOf(other).includes(name))) {
+    if (!requests.some((other) => listPlaceholders(other).includes(name))) {
       yield { path, message: `has no effect, because no request has {${name}}` };
     }
     if (share && listTokens(http).includes(name)) yield { path, message: 'belongs to one caller: write "keep"' };
   }
 }
 
-function* mistakesOfLogin(http: HttpWords): Generator<Mistake> {
+function* mistakesOfLogin(http: HttpOptions): Generator<Mistake> {
   const tokens = listTokens(http);
   for (const part of loginParts) {
     for (const [index, step] of listLoginSteps(http, part).entries()) {
       const place = Array.isArray(http[part]) ? [part, String(index)] : [part];
-      for (const name of fieldsOf(step).filter((one) => !tokens.includes(one))) {
+      for (const name of listPlaceholders(step).filter((one) => !tokens.includes(one))) {
         yield { path: place, message: `has {${name}}, but takes no inputs: write a fixed value, or use {caller}` };
       }
       for (const { path, message } of [...mistakesOfOperation(step), ...mistakesOfKept(http, step)]) {
@@ -209,7 +209,7 @@ function* mistakesOfLogin(http: HttpWords): Generator<Mistake> {
 export const isHeaderValue = (text: string): boolean => /^[\t -~\u0080-\u00ff]*$/u.test(text);
 
 /** What the schema cannot say. Paths begin below `http`. */
-export function mistakesOfHttp(http: HttpWords): Mistake[] {
+export function mistakesOfHttp(http: HttpOptions): Mistake[] {
   const names = Object.keys(http.operations);
   if (names.length === 0) return [{ path: ['operations'], message: 'is empty: write one such as get: GET /items' }];
   const ofOperations = names.flatMap((name) => {

@@ -3,7 +3,7 @@ import * as Schema from 'effect/Schema';
 import { between, NodeIdSchema } from './define.ts';
 import { described } from './schemas/quantities.ts';
 
-export const textBytesMax = 16_384;
+export const ownMessageBytesMax = 16_384;
 
 /** The control API waits ten seconds for an answer. */
 const waitMsMax = 9_000;

@@ -16,7 +16,7 @@ import type { WorldData } from '../../kernel/verdicts/world-kinds.ts';
 
 const { isKind } = observing<WorldData>();
 
-export interface SequenceWords {
+export interface SequenceDefinition {
   /** What the protocol calls a record and a node. */
   readonly record: string;
   readonly node: string;
@@ -57,7 +57,7 @@ const firstBehind = ({ behind }: Restores, holds: (one: Behind) => boolean = () 
 
 /** No decided record is replaced, and every restored node gets back to the newest one before the run ends. */
 function nothingLost(
-  words: SequenceWords,
+  words: SequenceDefinition,
 ): Property<Restores & { decided: { [place: string]: { identity: Value; fact: Said } } }> {
   return {
     name: `no acknowledged ${words.record} is lost`,
@@ -92,7 +92,7 @@ function nothingLost(
  * Within the fault's `recoversWithin`, a restored node takes part again, and has a record that was decided after its
  * start.
  */
-function recoversInTime(words: SequenceWords): Property<Restores> {
+function recoversInTime(words: SequenceDefinition): Property<Restores> {
   const { from, when = () => true, until } = words.abstains;
   return {
     name: `a restored ${words.node} recovers in time`,
@@ -123,7 +123,7 @@ function recoversInTime(words: SequenceWords): Property<Restores> {
   };
 }
 
-export const recoveryProperties = (words: SequenceWords): readonly Property[] => [
+export const recoveryProperties = (words: SequenceDefinition): readonly Property[] => [
   nothingLost(words),
   recoversInTime(words),
 ];

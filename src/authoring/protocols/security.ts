@@ -15,8 +15,8 @@ import {
   observing,
   satisfied,
   violated,
-  type ObservationOf,
-  type Outcome,
+  type ObservationOfKind,
+  type PropertyOutcome,
   type Property,
 } from '../../kernel/properties.ts';
 import type { DataByKind } from './define.ts';
@@ -117,14 +117,18 @@ export const securityObservations = {
 };
 
 type SecurityData = DataByKind<typeof securityObservations>;
-export type Offer = SecurityData['agreement-offered'];
+export type AgreementOffer = SecurityData['agreement-offered'];
 export type AgreementClaim = SecurityData['agreement-claimed'];
 export type SecretClaim = SecurityData['secret-claimed'];
 
 /** Observed when the node has loaded or made its identity. */
 export const ownKey = (key: string): RecordCommand => ({ type: 'record', kind: 'key-owned', data: { key } });
 /** Observed when the node sends a message that authenticates it. */
-export const offerAgreement = (data: Offer): RecordCommand => ({ type: 'record', kind: 'agreement-offered', data });
+export const offerAgreement = (data: AgreementOffer): RecordCommand => ({
+  type: 'record',
+  kind: 'agreement-offered',
+  data,
+});
 /** Observed when the node accepts a message as its peer's. */
 export const claimAgreement = (data: AgreementClaim): RecordCommand => ({
   type: 'record',
@@ -143,8 +147,8 @@ const keyKinds = ['key-owned', 'world-key-leaked'] as const;
 /** Whether the observation was about keys. */
 function noteKeys(
   { owners, leaked }: Keys,
-  observation: ObservationOf<SecurityData>,
-): observation is ObservationOf<SecurityData, (typeof keyKinds)[number]> {
+  observation: ObservationOfKind<SecurityData>,
+): observation is ObservationOfKind<SecurityData, (typeof keyKinds)[number]> {
   const { kind, node, honest, data } = observation;
   if (kind === 'key-owned' && honest) owners[data.key] = node;
   if (kind === 'world-key-leaked') leaked[data.node] = true;
@@ -156,8 +160,8 @@ type Agreements = Keys & { offers: Record<string, Names>; accepted: Names };
 
 function judgeClaim(
   { owners, leaked, offers, accepted }: Agreements,
-  observation: ObservationOf<SecurityData, 'agreement-claimed'>,
-): Outcome {
+  observation: ObservationOfKind<SecurityData, 'agreement-claimed'>,
+): PropertyOutcome {
   const { node } = observation;
   const { side, peer, binding, source = 2, replayable = false } = observation.data;
   const owner = owners[peer];

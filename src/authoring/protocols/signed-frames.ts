@@ -3,7 +3,7 @@
  *
  * The receiver of a message of a signed kind gets this frame beside the message, and may keep it and pass it on. The
  * protocol that defines the messages decides which frames contradict each other. Signing is the host's work: actors
- * hold no secrets, and only ask `isSignedBy` about frames shown to them.
+ * hold no secrets, and only ask `isFrameSignedBy` about frames shown to them.
  */
 import * as Schema from 'effect/Schema';
 import type { VerifySignature } from '../../crypto/identity.ts';
@@ -33,7 +33,7 @@ export function isSignatureText(text: string): boolean {
 
 /**
  * A signed frame on the wire. Only the kind of its message is checked here: the message's own
- * definition checks its fields, and `isSignedBy` checks its signature.
+ * definition checks its fields, and `isFrameSignedBy` checks its signature.
  */
 export const SignedFrameSchema = Schema.Struct({
   from: NodeIdSchema,
@@ -52,7 +52,7 @@ const domain = 'orrery signed frame v1';
  * What is signed: the canonical bytes of everything but the signature. The message is in it as
  * its own canonical bytes, which a host has at hand, and which nest no deeper than the message does.
  */
-export function bytesToSign(
+export function frameBytesToSign(
   { from, incarnation, to, message }: FrameStatement,
   messageBytes: Uint8Array = encode(message),
 ): Uint8Array {
@@ -60,6 +60,8 @@ export function bytesToSign(
 }
 
 /** Whether a frame's signature is valid for a public key of 64 hexadecimal digits. */
-export function isSignedBy(frame: SignedFrame, publicKey: string, verify: VerifySignature): boolean {
-  return isSignatureText(frame.signature) && verify(fromHex(frame.signature), bytesToSign(frame), fromHex(publicKey));
+export function isFrameSignedBy(frame: SignedFrame, publicKey: string, verify: VerifySignature): boolean {
+  return (
+    isSignatureText(frame.signature) && verify(fromHex(frame.signature), frameBytesToSign(frame), fromHex(publicKey))
+  );
 }

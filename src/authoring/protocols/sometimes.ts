@@ -2,7 +2,11 @@
 import type { ValueMap } from '../../kernel/codec.ts';
 import { irrelevant, satisfied, type Property } from '../../kernel/properties.ts';
 
-export function sometimes(name: string, kind: string, holds: (data: ValueMap) => boolean = () => true): Property<null> {
+export function sometimesObserved(
+  name: string,
+  kind: string,
+  holds: (data: ValueMap) => boolean = () => true,
+): Property<null> {
   return {
     name,
     kind: 'sometimes',

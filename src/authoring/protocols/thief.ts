@@ -20,16 +20,16 @@ export type Loot = {
  * trip. Both must stay secret. Nothing is promised for one that was `underWay` at the theft, or `later` than it but not
  * healed.
  */
-export type Period = 'earlier' | 'underWay' | 'later' | 'healed';
+export type TheftPeriod = 'earlier' | 'underWay' | 'later' | 'healed';
 
-export type Attempt = {
+export type TheftAttempt = {
   readonly victim: NodeId;
   readonly from: NodeId;
   /** The recipient's static key, in hexadecimal. */
   readonly toKey: string;
   /** Names the message among those of its author. */
   readonly what: string;
-  readonly period: Period;
+  readonly period: TheftPeriod;
   readonly read: boolean;
 };
 
@@ -39,6 +39,6 @@ export interface Thief<State = unknown> {
   /** Every observation of a node. They say what is promised for a message, and give no keys. */
   observed(state: State, node: NodeId, kind: string, data: ValueMap): void;
   /** Every message of the run, without the encryption of its session. */
-  heard(state: State, primitives: Primitives, from: NodeId, to: NodeId, message: Message): readonly Attempt[];
-  steal(state: State, primitives: Primitives, loot: Loot): readonly Attempt[];
+  heard(state: State, primitives: Primitives, from: NodeId, to: NodeId, message: Message): readonly TheftAttempt[];
+  steal(state: State, primitives: Primitives, loot: Loot): readonly TheftAttempt[];
 }

@@ -7,7 +7,7 @@
  */
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { prepareMachine, startStep, stepStamped } from '../../host/step.ts';
-import type { Snapshot, StepCommand } from '../../host/stepper/stepper.ts';
+import type { ChartSnapshot, HostedCommand } from '../../host/stepper/stepper.ts';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent, Stamp, StartInput } from '../../kernel/contract.ts';
@@ -21,8 +21,8 @@ import { CheckRefused, refusalBehind } from './refused.ts';
 /** The result of one input to an actor. */
 export interface StepOutcome {
   /** Undefined when the role threw; `failure` has the message. */
-  readonly snapshot: Snapshot | undefined;
-  readonly commands: readonly StepCommand[];
+  readonly snapshot: ChartSnapshot | undefined;
+  readonly commands: readonly HostedCommand[];
   readonly failure?: string;
   readonly choices: readonly Choice[];
   /** Whether a declared value of `uniform` stood for others that a run may draw. */
@@ -70,11 +70,11 @@ export class ActorSteps {
   }
 
   /** Folds one event. */
-  give(snapshot: Snapshot, event: InputEvent): readonly StepOutcome[] {
+  give(snapshot: ChartSnapshot, event: InputEvent): readonly StepOutcome[] {
     return this.#everyOutcome((newDice) => this.#step(snapshot, event, newDice()));
   }
 
-  #step(snapshot: Snapshot, event: InputEvent, dice: Dice) {
+  #step(snapshot: ChartSnapshot, event: InputEvent, dice: Dice) {
     // Other states share the context and the event, and bytes cannot be frozen.
     const context = this.#needsCopies ? copyOf(snapshot.context) : withOwnBytes(snapshot.context);
     const before = context === snapshot.context ? snapshot : { ...snapshot, context };

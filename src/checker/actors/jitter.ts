@@ -1,5 +1,5 @@
 /** Merges the outcomes of a step whose random numbers only stretch delays: timers fire at any time anyway. */
-import type { StepCommand } from '../../host/stepper/stepper.ts';
+import type { HostedCommand } from '../../host/stepper/stepper.ts';
 import { encode } from '../../kernel/codec.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { toPlain } from '../../kernel/values/rich-values.ts';
@@ -7,7 +7,7 @@ import type { Choice } from './choices.ts';
 
 interface Outcome {
   readonly snapshot: number;
-  readonly commands: readonly StepCommand[];
+  readonly commands: readonly HostedCommand[];
   readonly choices: readonly Choice[];
   /** By id, the longest delay of each timer whose delay differed among the merged outcomes. */
   readonly jittered?: ReadonlyMap<string, number>;
@@ -16,7 +16,7 @@ interface Outcome {
 }
 
 const exactChoices = ({ choices }: Outcome): Choice[] => choices.filter(({ sample }) => sample === undefined);
-const delayOf = (command: StepCommand | undefined): number => (command?.type === 'arm' ? command.delayUs : 0);
+const delayOf = (command: HostedCommand | undefined): number => (command?.type === 'arm' ? command.delayUs : 0);
 
 const withoutDelays = ({ snapshot, commands }: Outcome): Uint8Array =>
   encode(toPlain([snapshot, commands.map((command) => (command.type === 'arm' ? command.id : command))]));

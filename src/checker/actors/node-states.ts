@@ -7,12 +7,12 @@
  */
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { persistSnapshot, reviveSnapshot } from '../../host/step.ts';
-import type { Snapshot, StepCommand } from '../../host/stepper/stepper.ts';
+import type { ChartSnapshot, HostedCommand } from '../../host/stepper/stepper.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { SaveCommand } from '../../kernel/contract.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import { admittedSave, applySave } from '../../kernel/storage/saves.ts';
+import { admitSave, applySave } from '../../kernel/storage/saves.ts';
 import type { OpenCall } from './calls.ts';
 import type { NodeTime } from './node-time.ts';
 import type { VaultState } from './node-vault.ts';
@@ -71,7 +71,7 @@ export class NodeStates {
   readonly #states = new PartTable();
   readonly #snapshots = new PartTable();
   /** xstate snapshots by number; restored from the plain value when only that is known. */
-  readonly #live: (Snapshot | undefined)[] = [];
+  readonly #live: (ChartSnapshot | undefined)[] = [];
   /** Numbers for times, which do not fit into a word. */
   readonly #moments = new Map<number, number>();
   /** By state and moment. */
@@ -100,7 +100,7 @@ export class NodeStates {
     return this.#states.valueOf(number) as NodeState;
   }
 
-  numberOfSnapshot(snapshot: Snapshot): number {
+  numberOfSnapshot(snapshot: ChartSnapshot): number {
     const number = this.#snapshots.numberOf(persistSnapshot(this.#role, snapshot));
     this.#live[number] ??= snapshot;
     return number;
@@ -115,13 +115,13 @@ export class NodeStates {
     return this.#snapshots.valueOf(number);
   }
 
-  snapshotOf(number: number): Snapshot {
+  snapshotOf(number: number): ChartSnapshot {
     return (this.#live[number] ??= reviveSnapshot(this.#role, this.#snapshots.valueOf(number)));
   }
 }
 
 /** The state after a step's own commands. */
-export function afterCommands(state: NodeState, snapshot: number, commands: readonly StepCommand[]): NodeState {
+export function afterCommands(state: NodeState, snapshot: number, commands: readonly HostedCommand[]): NodeState {
   const timers = new Map(state.timers);
   const saves = [...state.saves];
   const tasks = [...state.tasks];
@@ -130,7 +130,7 @@ export function afterCommands(state: NodeState, snapshot: number, commands: read
     // A timer that is off is armed beyond the end of every run (authoring/actors/delays).
     if (command.type === 'arm' && command.delayUs <= limits.virtualTimeUsMax) timers.set(command.id, command.event);
     if (command.type === 'save') {
-      const { type: _, ...save } = admittedSave(command);
+      const { type: _, ...save } = admitSave(command);
       saves.push(save);
     }
     if (command.type === 'compute') tasks.push({ task: command.task, key: command.key, input: command.input });

@@ -10,7 +10,7 @@ import { Vault, type VaultEntry } from '../../crypto/vault.ts';
 import { describeThrown } from '../../host/describe-thrown.ts';
 import { Vocabulary, openedEvent } from '../../host/frames.ts';
 import { forgetReceived, openMessage, sealMessage } from '../../host/sealing.ts';
-import type { StepCommand } from '../../host/stepper/stepper.ts';
+import type { HostedCommand } from '../../host/stepper/stepper.ts';
 import { assert } from '../../kernel/assert.ts';
 import { encode } from '../../kernel/codec.ts';
 import type { InputEvent, SendCommand } from '../../kernel/contract.ts';
@@ -93,7 +93,7 @@ export class NodeVault {
     depth = 0,
   ): readonly SettledOutcome[] {
     const answers = [...waiting];
-    const commands: StepCommand[] = [];
+    const commands: HostedCommand[] = [];
     let vault = state;
     try {
       assert(depth <= limits.vaultAnswersInARowMax, 'each of its answers causes another command');
@@ -125,7 +125,7 @@ export class NodeVault {
       }));
   }
 
-  #carry(state: VaultState, command: StepCommand, commands: StepCommand[], answers: InputEvent[]): VaultState {
+  #carry(state: VaultState, command: HostedCommand, commands: HostedCommand[], answers: InputEvent[]): VaultState {
     if (command.type === 'vault') {
       const [answer, after] = this.#transact(state, (vault) => vault.run(command));
       answers.push(answer);

@@ -9,7 +9,7 @@
  * bytes for comparison took twice the memory of the parts themselves.
  */
 import { encode, type Value } from '../../kernel/codec.ts';
-import { frozen, namingField } from '../../kernel/values/plain-values.ts';
+import { freezeDeep, nameFieldInError } from '../../kernel/values/plain-values.ts';
 import { WordHash } from '../fingerprint.ts';
 import { WordWriter } from '../words.ts';
 import { PairMemory } from './pair-memory.ts';
@@ -43,10 +43,10 @@ export class PartTable {
     try {
       written.bytes(encode(value));
     } catch (error) {
-      throw namingField(error, value, 'state');
+      throw nameFieldInError(error, value, 'state');
     }
     const number = numberOfWritten(this.#values, value);
-    frozen(this.#values.at(number), 'state');
+    freezeDeep(this.#values.at(number), 'state');
     return number;
   }
 

@@ -7,11 +7,11 @@
 import { locateThrown, describeThrown } from '../../host/describe-thrown.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import {
-  outcomeOf,
+  applyProperty,
   PropertyFailed,
-  startOf,
+  startProperty,
   type Observation,
-  type Outcome,
+  type PropertyOutcome,
   type Property,
 } from '../../kernel/properties.ts';
 import { looksLike } from '../../kernel/text/misspelt.ts';
@@ -66,7 +66,7 @@ export class Promises {
   /** The numbers with which a path begins, one per property. */
   first(): number[] {
     return this.properties.map((property, index) =>
-      this.#states[index]!.numberOf({ open: toPlain(startOf(property)) }),
+      this.#states[index]!.numberOf({ open: toPlain(startProperty(property)) }),
     );
   }
 
@@ -138,9 +138,9 @@ export class Promises {
     return states.numberOf({ settled: lines.join('\n') });
   }
 
-  #ask(property: Property, state: Value, observation: Observation): Outcome {
+  #ask(property: Property, state: Value, observation: Observation): PropertyOutcome {
     try {
-      return outcomeOf(property, state, observation);
+      return applyProperty(property, state, observation);
     } catch (error) {
       if (!(error instanceof PropertyFailed)) throw error;
       const thrown = error.cause === undefined ? '' : `: ${describeThrown(error.cause)}${locateThrown(error.cause)}`;

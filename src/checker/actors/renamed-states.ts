@@ -4,7 +4,7 @@
  * A renaming is applied to each part once: to a node's state, a frame, what a property remembers. A
  * renamed state is looked up part by part, so that trying all renamings of a state costs a few lookups.
  */
-import { entriesOf, withItem, type Lookup } from '../../authoring/actors/handlers/lookup.ts';
+import { listLookupEntries, withItem, type Lookup } from '../../authoring/actors/handlers/lookup.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
@@ -154,7 +154,10 @@ function withTimersInOrder(persisted: Value): Value {
   if (!isRecord(persisted)) return persisted;
   const { context } = persisted;
   if (!hasNamedTimers(context)) return persisted;
-  const timers = entriesOf(context.timers).reduce<Lookup<Value>>((table, entry) => withItem(table, ...entry), []);
+  const timers = listLookupEntries(context.timers).reduce<Lookup<Value>>(
+    (table, entry) => withItem(table, ...entry),
+    [],
+  );
   return { ...persisted, context: { ...context, timers } };
 }
 

@@ -1,6 +1,12 @@
 /** Properties over the states of nodes, as predicates of the checker. They add nothing to its states. */
 import { locateThrown, describeThrown } from '../../host/describe-thrown.ts';
-import { irrelevant, outcomeOf, PropertyFailed, type Outcome, type Property } from '../../kernel/properties.ts';
+import {
+  irrelevant,
+  applyProperty,
+  PropertyFailed,
+  type PropertyOutcome,
+  type Property,
+} from '../../kernel/properties.ts';
 import { toPlain } from '../../kernel/values/rich-values.ts';
 import { readNodeState, stateKindOf, type StateData } from '../../kernel/verdicts/node-states.ts';
 import { CheckRefused } from './refused.ts';
@@ -31,7 +37,7 @@ export function statePredicatesOf(properties: readonly Property[], nodes: readon
 }
 
 /** Shows the property one node after another, and has it judge them after the last. */
-function judgeView(property: Property, nodes: readonly CheckedNode[], view: SystemView): Outcome {
+function judgeView(property: Property, nodes: readonly CheckedNode[], view: SystemView): PropertyOutcome {
   const run = property.start();
   let outcome = irrelevant;
   try {
@@ -40,7 +46,15 @@ function judgeView(property: Property, nodes: readonly CheckedNode[], view: Syst
       const state = chart === undefined ? null : readNodeState({ value: chart.value, context: toPlain(chart.context) });
       const data: StateData = index < nodes.length - 1 ? { state, inconsistent: 'states' } : { state };
       const kind = stateKindOf(role.name);
-      outcome = outcomeOf(property, run, { sequence: 0, at: NaN, node: id, role: role.name, honest: true, kind, data });
+      outcome = applyProperty(property, run, {
+        sequence: 0,
+        at: NaN,
+        node: id,
+        role: role.name,
+        honest: true,
+        kind,
+        data,
+      });
     }
   } catch (error) {
     if (!(error instanceof PropertyFailed)) throw error;

@@ -1,7 +1,7 @@
 /** The model that a scenario or a checked system asks for, held against the operations of its roles. */
 import type { SequentialModel } from '../../authoring/actors/handlers/sequential-model.ts';
 import type { RoleDefinition } from '../../authoring/actors/role-definition.ts';
-import { isObject, valueWords } from '../../kernel/user-code/user-calls.ts';
+import { isObject, describeValue } from '../../kernel/user-code/user-calls.ts';
 import { ModelRefused, type HistoryModel } from './calls.ts';
 import { ownModel } from './own-model.ts';
 import { storeMapping, type Offered, type StoreMapping, type StoreWords } from './store-mapping.ts';
@@ -25,7 +25,9 @@ export function chooseModel(
   roles: readonly RoleDefinition[],
 ): HistoryModel {
   if (model !== undefined && model !== 'register' && model !== 'key-value' && !isSequentialModel(model)) {
-    throw new ModelRefused(`the model is ${valueWords(model)}: expected 'register', 'key-value' or a sequentialModel`);
+    throw new ModelRefused(
+      `the model is ${describeValue(model)}: expected 'register', 'key-value' or a sequentialModel`,
+    );
   }
   const offered = new Map(roles.flatMap(({ operations = {} }) => Object.entries(operations)));
   if (offered.size === 0) {

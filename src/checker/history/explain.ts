@@ -1,5 +1,5 @@
 /** Tells a violation by the few calls that matter, and by what the unexplained call could have returned. */
-import type { Fact, Outcome } from '../../kernel/properties.ts';
+import type { Fact, PropertyOutcome } from '../../kernel/properties.ts';
 import { abridged } from '../../kernel/text/plain-words.ts';
 import type { CallTimeline, TimelineCall } from '../../kernel/verdicts/call-timeline.ts';
 import type { Call, HistoryModel, Machine } from './calls.ts';
@@ -22,7 +22,7 @@ export interface JudgedPart {
 }
 
 /** `doubts` about the model end the reason. */
-export function outcomeOfViolation(model: HistoryModel, part: JudgedPart, doubts: string): Outcome {
+export function outcomeOfViolation(model: HistoryModel, part: JudgedPart, doubts: string): PropertyOutcome {
   const { unexplained, last, isProven } = part.violation;
   const wordsOf = (call: Call): string => `${call.name}(${abridged(model.argumentWords(call), 60)})`;
   const possible = isProven ? possibleResults(part) : [];

@@ -6,11 +6,11 @@ import {
   irrelevant,
   observing,
   satisfied,
-  type ObservationOf,
-  type Outcome,
+  type ObservationOfKind,
+  type PropertyOutcome,
   type Property,
 } from '../../kernel/properties.ts';
-import { grouped } from '../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../kernel/text/plain-words.ts';
 import { isPrivateRef } from '../../kernel/vault.ts';
 import { callsUpTo, HistoryRefused, type Call, type HistoryModel } from './calls.ts';
 import { firstPatience } from './decide.ts';
@@ -35,7 +35,7 @@ type History = {
 const keptResultBytesMax = 32 * 1024 * 1024;
 
 const callKinds = ['world-operation-called', 'world-operation-ended'] as const;
-type CallObservation = ObservationOf<unknown, (typeof callKinds)[number]>;
+type CallObservation = ObservationOfKind<unknown, (typeof callKinds)[number]>;
 
 /**
  * The property that the calls are linearizable. A run is judged at its end, because knowing how each call ends saves
@@ -75,7 +75,7 @@ function note(model: HistoryModel, history: History, { kind, data, node, at, seq
   if (kind === 'world-operation-called') {
     history.count += 1;
     if (history.count > limits.historyCallsMax) {
-      throw new HistoryRefused(`only the first ${grouped(limits.historyCallsMax)} calls were judged: make fewer`);
+      throw new HistoryRefused(`only the first ${groupDigits(limits.historyCallsMax)} calls were judged: make fewer`);
     }
     const input = model.keptInput(name, data.input);
     open[id] = { client: data.client, node, name, input, at, begun: ended.length, end: null };
@@ -107,7 +107,7 @@ function holdsPrivate(value: Value): boolean {
   return isPrivateRef(value) || Object.values(value).some(holdsPrivate);
 }
 
-const undecided = (why: string): Outcome => ({
+const undecided = (why: string): PropertyOutcome => ({
   applies: true,
   holds: false,
   isUndecided: true,
@@ -116,7 +116,7 @@ const undecided = (why: string): Outcome => ({
 });
 
 /** A whole run must also have had the chance to fail. */
-function judgeRun(model: HistoryModel, history: History): Outcome {
+function judgeRun(model: HistoryModel, history: History): PropertyOutcome {
   const outcome = judge(model, history);
   if (!outcome.holds) return outcome;
   if (!outcome.applies) return { ...irrelevant, because: 'no call was answered' };
@@ -125,7 +125,7 @@ function judgeRun(model: HistoryModel, history: History): Outcome {
   return because === undefined ? outcome : { ...irrelevant, isInconclusive: true, because };
 }
 
-function judge(model: HistoryModel, { ended, open, cut }: History): Outcome {
+function judge(model: HistoryModel, { ended, open, cut }: History): PropertyOutcome {
   const unended = Object.keys(open)
     .sort(compareText)
     .map((id) => open[id]!);

@@ -1,7 +1,7 @@
 /** Runs a user's sequential model. Each of its functions gets copies, so it may change what it is given. */
 import type { SequentialModel } from '../../authoring/actors/handlers/sequential-model.ts';
 import { limits } from '../../kernel/limits.ts';
-import { aValue, callUser, isObject, UserMistake, valueWords } from '../../kernel/user-code/user-calls.ts';
+import { aValue, callUser, isObject, UserMistake, describeValue } from '../../kernel/user-code/user-calls.ts';
 import { fromPlain, isRecord } from '../../kernel/values/rich-values.ts';
 import { HistoryRefused, type Behaviour, type Call, type HistoryModel, type Machine } from './calls.ts';
 import type { Offered } from './store-mapping.ts';
@@ -171,7 +171,7 @@ function copied(value: unknown): unknown {
   if (ArrayBuffer.isView(value)) return structuredClone(value);
   if (!isRecord(value)) {
     throw new UserMistake(
-      `the state of the sequential model holds ${valueWords(value)}: use plain objects, Map or Set`,
+      `the state of the sequential model holds ${describeValue(value)}: use plain objects, Map or Set`,
     );
   }
   return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, copied(part)]));

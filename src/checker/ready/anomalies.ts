@@ -1,5 +1,5 @@
 /** Turns an anomaly into the outcome of a property, with facts and a timeline of its calls. */
-import type { Fact, Outcome } from '../../kernel/properties.ts';
+import type { Fact, PropertyOutcome } from '../../kernel/properties.ts';
 import type { TimelineCall } from '../../kernel/verdicts/call-timeline.ts';
 import { tokenWords } from '../history/tokens.ts';
 import type { Anomaly, Call } from './calls.ts';
@@ -22,7 +22,7 @@ export function unexpectedItem(read: Call, item: string, writes: readonly Call[]
 }
 
 /** The violation that reports an anomaly. */
-export function reportAnomaly({ because, wrong, related }: Anomaly): Outcome {
+export function reportAnomaly({ because, wrong, related }: Anomaly): PropertyOutcome {
   const all = [...new Set([wrong, ...related])];
   const shown = all.slice(0, shownCallsMax).sort((a, b) => a.beginTick - b.beginTick);
   const facts = shown

@@ -14,11 +14,11 @@ import {
   factOf,
   irrelevant,
   satisfied,
-  type ObservationOf,
-  type Outcome,
+  type ObservationOfKind,
+  type PropertyOutcome,
   type Property,
 } from '../../kernel/properties.ts';
-import { abridged, grouped, printable } from '../../kernel/text/plain-words.ts';
+import { abridged, groupDigits, printable } from '../../kernel/text/plain-words.ts';
 import { fromPlain } from '../../kernel/values/rich-values.ts';
 import { HistoryRefused } from '../history/calls.ts';
 import { tokenOf, tokenWords } from '../history/tokens.ts';
@@ -66,15 +66,15 @@ interface State<Data, Reading> extends History {
 
 const callKinds = ['world-operation-called', 'world-operation-retried', 'world-operation-ended'] as const;
 const endingKinds = ['world-settled', 'world-verified'] as const;
-type Watched = ObservationOf<unknown, (typeof callKinds | typeof endingKinds)[number]>;
+type Watched = ObservationOfKind<unknown, (typeof callKinds | typeof endingKinds)[number]>;
 
 /** The lines of `operate` and the final calls count as one client, and the probes as one for each node. */
 const nameScriptClient = (call: string, node: string): string => (isProbe(call) ? `probe of ${node}` : 'script');
 
-const vacuous = (because: string): Outcome => ({ applies: false, holds: true, because });
+const vacuous = (because: string): PropertyOutcome => ({ applies: false, holds: true, because });
 
 /** A mended system may leave the one write of a shrunk file open. With an answered call, that file must pass. */
-const idleOutcome = (because: string, hasAnswer: boolean): Outcome => ({
+const idleOutcome = (because: string, hasAnswer: boolean): PropertyOutcome => ({
   ...vacuous(because),
   ...(hasAnswer && { isInconclusive: true }),
 });
@@ -114,7 +114,7 @@ class HistoryJudge<Data, Reading> {
     this.#reader = reader;
   }
 
-  observe(state: State<Data, Reading>, observation: Watched): Outcome {
+  observe(state: State<Data, Reading>, observation: Watched): PropertyOutcome {
     if (state.isOver) return irrelevant;
     state.tick += 1;
 
@@ -134,13 +134,13 @@ class HistoryJudge<Data, Reading> {
     return outcome;
   }
 
-  #begin(state: State<Data, Reading>, observation: ObservationOf<unknown, 'world-operation-called'>): void {
+  #begin(state: State<Data, Reading>, observation: ObservationOfKind<unknown, 'world-operation-called'>): void {
     const { call: id, client, name, input, isMalformed } = observation.data;
     const { operations, keyField } = this.#mapping;
     const operation = operations.get(name);
     if (operation === undefined || isMalformed === true) return;
     if (state.calls.length >= limits.historyCallsMax) {
-      throw new HistoryRefused(`only the first ${grouped(limits.historyCallsMax)} calls were judged: make fewer`);
+      throw new HistoryRefused(`only the first ${groupDigits(limits.historyCallsMax)} calls were judged: make fewer`);
     }
 
     const { verb, valueField } = operation;
@@ -172,12 +172,12 @@ class HistoryJudge<Data, Reading> {
     this.#checker.begin(ofKey.data, call, state, written);
   }
 
-  #noteRetry(state: State<Data, Reading>, { data }: ObservationOf<unknown, 'world-operation-retried'>): void {
+  #noteRetry(state: State<Data, Reading>, { data }: ObservationOfKind<unknown, 'world-operation-retried'>): void {
     const call = state.calls[state.pending.get(data.call) ?? -1];
     if (call !== undefined && data.outcome === 'unknown') call.retryReason ??= printable(abridged(data.reason, 200));
   }
 
-  #end(state: State<Data, Reading>, observation: ObservationOf<unknown, 'world-operation-ended'>): Outcome {
+  #end(state: State<Data, Reading>, observation: ObservationOfKind<unknown, 'world-operation-ended'>): PropertyOutcome {
     const { call: id, outcome, reason = '' } = observation.data;
     const call = state.calls[state.pending.get(id) ?? -1];
     if (call === undefined) return irrelevant;
@@ -215,7 +215,7 @@ class HistoryJudge<Data, Reading> {
       : idleOutcome(checker.vacuous.idle, hasRead);
   }
 
-  #conclude(state: State<Data, Reading>): Outcome {
+  #conclude(state: State<Data, Reading>): PropertyOutcome {
     const { idle, unread } = this.#checker.vacuous;
     let unreadKey: string | undefined;
     let unreadNode: string | undefined;

@@ -1,6 +1,6 @@
 /** `orrery backup`: copies nodes one after another, each as it was at one instant, or verifies a backup. */
 import { fromHex } from '../../kernel/encoding/bytes.ts';
-import { backedUp } from '../../kernel/storage/recovery.ts';
+import { selectForBackup } from '../../kernel/storage/recovery.ts';
 import { counted, printable, printableJson } from '../../kernel/text/plain-words.ts';
 import { describeBackup, writeBackup, type NodeToBackUp } from '../../live/node/storage/backup.ts';
 import { variablesOf } from '../../live/node/storage/encryption.ts';
@@ -25,7 +25,13 @@ function* copiesOf(nodes: readonly ConfiguredNode[], ofFolder: FolderFiles): Gen
     const copy = copyNode(data, fromHex(publicKey), backedUpFiles);
     const carriesFolder = node === nodes[0]!.node && ofFolder.length > 0;
     const added = carriesFolder && { files: { ...copy.files, ...asFilesOfNode(ofFolder) } };
-    yield { node, scenario, publicKey, takenAtMs, copy: { ...copy, ...added, stored: backedUp(rule!, copy.stored) } };
+    yield {
+      node,
+      scenario,
+      publicKey,
+      takenAtMs,
+      copy: { ...copy, ...added, stored: selectForBackup(rule!, copy.stored) },
+    };
   }
 }
 

@@ -3,8 +3,8 @@ import { existsSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { toHex } from '../../kernel/encoding/bytes.ts';
-import { compareText, isStrangerId, parseNodeId, type NodeId, type NodeKey } from '../../kernel/ids.ts';
-import type { Machine } from '../../kernel/network/machines.ts';
+import { compareText, isStrangerId, parseNodeId, type NodeId, type KeyedNode } from '../../kernel/ids.ts';
+import type { MachineNodes } from '../../kernel/network/machines.ts';
 import type { RecoveryRule } from '../../kernel/storage/recovery.ts';
 import { identityFileName, openIdentity } from '../../live/node/storage/identity.ts';
 import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
@@ -43,7 +43,7 @@ const refusalOf = ({ problems }: { readonly problems: readonly Problem[] }): Err
 
 type ListedNode = Omit<ConfiguredNode, 'data'>;
 
-type ListedNetwork = { readonly nodes: readonly ListedNode[]; readonly machines?: readonly Machine[] | undefined };
+type ListedNetwork = { readonly nodes: readonly ListedNode[]; readonly machines?: readonly MachineNodes[] | undefined };
 
 async function networkOf(
   { id, data, scenario: file, set, seed, roster }: NodeConfiguration,
@@ -80,7 +80,7 @@ async function joinedNetwork(roster: string): Promise<ListedNode[]> {
   return listed(read.peers, 'submitted', new Map(builtIn.map((role) => [role.name, role])));
 }
 
-function listed(peers: readonly NodeKey[], name: string, definitions: Registry['roles']): ListedNode[] {
+function listed(peers: readonly KeyedNode[], name: string, definitions: Registry['roles']): ListedNode[] {
   const roles = peers.map(({ id }) => parseNodeId(id)!.role);
   const counts = Map.groupBy(roles, (role) => role);
   return peers.map(({ id, publicKey }, index) => {

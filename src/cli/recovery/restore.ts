@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fromHex } from '../../kernel/encoding/bytes.ts';
-import { restoredFrom } from '../../kernel/storage/recovery.ts';
+import { restoreStorage } from '../../kernel/storage/recovery.ts';
 import { printable, printableJson } from '../../kernel/text/plain-words.ts';
 import { describeBackup, manifestName, readBackedUp, type BackedUpNode } from '../../live/node/storage/backup.ts';
 import { passphraseFor, variablesOf } from '../../live/node/storage/encryption.ts';
@@ -131,7 +131,7 @@ export async function restore(
       for (const { data } of chosen) beginRestore(data, backedUpFiles);
       for (const { data, rule, publicKey, backedUp } of chosen) {
         const copy = readBackedUp(folder, backedUp);
-        const stored = restoredFrom(rule!, copy.stored, { atUs: nowMs * 1_000, rewinds });
+        const stored = restoreStorage(rule!, copy.stored, { atUs: nowMs * 1_000, rewinds });
         await fillFolder(data, { ...copy, stored }, livesAt(backedUp, nowMs), backedUpFiles);
         // The key comes last: with a key and nothing else, a node would take itself for a new one.
         openIdentity(data, { secret: copy.secret, publicKey: fromHex(publicKey) }, false);

@@ -1,6 +1,6 @@
 /** What the driver of calls is given. */
 import type { OperationDefinitions, RoleDefinition } from '../../authoring/actors/define.ts';
-import type { Operation } from '../../host/operations.ts';
+import type { OwnerOperation } from '../../host/operations.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -26,13 +26,13 @@ export interface CallWorld {
   /** The edition under which a program's node runs. */
   drawsOf?(node: NodeId): number;
   /** Gives a valid input to a node that is up. The world calls `answered`, at once or later. */
-  deliver(node: NodeId, operation: Operation): void;
+  deliver(node: NodeId, operation: OwnerOperation): void;
   /** With `invite`, these take the operations of stewards, also for a node that is down, and end them. */
   readonly owners?: (Pick<CallWorld, 'deliver'> & { readonly operations: OperationDefinitions }) | undefined;
   /** Records an observation, and gives it to the triggers of faults. `node` is empty for one of the whole run. */
   observe(node: NodeId, kind: string, data: ValueMap): void;
   /** Is told of each call with its private fields, which no observation has. */
-  made?(call: MadeCall): void;
+  noteCall?(call: MadeCall): void;
 }
 
 /** An operation that is among the default final calls even if it changes something, as a dequeue does. */

@@ -6,7 +6,7 @@ import {
   type HttpTraits,
   type Ids,
   type KeptValue,
-  type Session,
+  type CallerSession,
 } from '../../authoring/protocols/http-callers.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { isEnabled } from '../../kernel/editions.ts';
@@ -27,7 +27,7 @@ type Use = Pick<NextCall, 'node' | 'name'> & { readonly caller: string };
 
 /** What a checkpoint keeps of `Callers`. */
 export type SavedCallers = {
-  readonly sessions: readonly (readonly [string, Session])[];
+  readonly sessions: readonly (readonly [string, CallerSession])[];
   readonly known: readonly Known[];
   readonly awaited: readonly NextCall[];
 };
@@ -42,7 +42,7 @@ const agree = (ids: Ids, input: ValueMap): boolean =>
 export class Callers {
   readonly #world: CallWorld;
   /** By `ROLE CALLER`. */
-  #sessions = new Map<string, Session>();
+  #sessions = new Map<string, CallerSession>();
   /** The newest last. */
   #known: readonly Known[] = [];
   /** By the id of the attempt. A report also counts after the time-out, so that a slow login is made only once. */
@@ -112,7 +112,7 @@ export class Callers {
     if (this.#awaited.size > awaitedMax) this.#awaited.delete(this.#awaited.keys().next().value!);
 
     const caller = callerOf(call);
-    const first: Session = { caller: `user${caller}`, stage: 'new', tokens: {}, cookies: [] };
+    const first: CallerSession = { caller: `user${caller}`, stage: 'new', tokens: {}, cookies: [] };
     return { ...input, [sessionField]: this.#sessions.get(this.#keyOf(call.node, caller)) ?? first };
   }
 

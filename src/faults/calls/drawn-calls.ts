@@ -6,7 +6,7 @@ import type * as SchemaAST from 'effect/SchemaAST';
 import type { OperationDefinition, OperationDefinitions, RoleDefinition } from '../../authoring/actors/define.ts';
 import type { HostedOperation } from '../../authoring/actors/role-definition.ts';
 import { SectionRefused } from '../../authoring/protocols/define.ts';
-import { rememberedByIdentity } from '../../authoring/protocols/remembered.ts';
+import { memoizeByIdentity } from '../../authoring/protocols/remembered.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { drawUniform, purposes, seedKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -88,7 +88,7 @@ export class DrawnCalls {
     }
   }
 
-  readonly #mixOf = rememberedByIdentity((role: RoleDefinition): (readonly [name: string, weight: number])[] => {
+  readonly #mixOf = memoizeByIdentity((role: RoleDefinition): (readonly [name: string, weight: number])[] => {
     const { mix } = this.#workload;
     return Object.keys(operationsOf(role))
       .sort()

@@ -1,7 +1,7 @@
 /** Makes a value of a schema that stands for a number: different numbers give different values, where bounds allow. */
 import * as Schema from 'effect/Schema';
 import type * as SchemaAST from 'effect/SchemaAST';
-import { collectionOf, type Collection } from '../../authoring/protocols/schemas/rich-schemas.ts';
+import { findCollectionSchema, type CollectionSchema } from '../../authoring/protocols/schemas/rich-schemas.ts';
 import { constraintsOf, integerRange } from '../../authoring/protocols/schemas/value-constraints.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { repeated } from './written-values.ts';
@@ -86,7 +86,7 @@ export function drawValue(ast: AST, drawing: Drawing): unknown {
     case 'Objects':
       return objectOf(ast, inside);
     default:
-      return declared(ast, collectionOf(ast), inside);
+      return declared(ast, findCollectionSchema(ast), inside);
   }
 }
 
@@ -189,7 +189,7 @@ function objectOf(ast: SchemaAST.Objects, drawing: Drawing): object {
   return Object.fromEntries(entries);
 }
 
-function declared(ast: AST, collection: Collection | undefined, drawing: Drawing): unknown {
+function declared(ast: AST, collection: CollectionSchema | undefined, drawing: Drawing): unknown {
   if (collection === undefined) throw new NotDrawn();
   if (collection.kind === 'Map') return new Map(entriesOf(ast, collection.key, collection.value, drawing));
   if (collection.kind === 'Set') return new Set(itemsOf(ast, drawing).map((part) => drawValue(collection.item, part)));

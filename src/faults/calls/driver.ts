@@ -248,7 +248,7 @@ export class CallDriver {
 
   #noteFirstAttempt(call: NextCall, input: ValueMap, isValid: boolean): void {
     const { id, node, name } = call;
-    this.#world.made?.({ ...call, atUs: this.#world.now, isValid });
+    this.#world.noteCall?.({ ...call, atUs: this.#world.now, isValid });
     if (isValid && this.#ownersFor(name) === undefined) {
       this.#ending?.noteCall(call);
       this.#retries.begin(call);

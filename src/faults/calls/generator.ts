@@ -5,7 +5,7 @@ import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { callUser, isObject, UserMistake, valueWords, type Expected } from '../../kernel/user-code/user-calls.ts';
+import { callUser, isObject, UserMistake, describeValue, type Expected } from '../../kernel/user-code/user-calls.ts';
 import { copyOf, unencodableIn } from '../../kernel/values/plain-values.ts';
 import { fromPlain, isRecord, toPlain } from '../../kernel/values/rich-values.ts';
 import type { CallOptions, CallWorld } from './call-world.ts';
@@ -73,12 +73,12 @@ export class Generator {
     if (!isObject(answer)) return { call: null, memory: {} };
     const { name, input = {}, node = pick(this.#nodesWith(String(name), turn.nodes, world)), ...others } = answer;
     const [other] = Object.keys(others);
-    if (other !== undefined) this.#refuse(`returned the key ${valueWords(other)}: a call has name, input and node`);
+    if (other !== undefined) this.#refuse(`returned the key ${describeValue(other)}: a call has name, input and node`);
     if (typeof node !== 'string' || !this.#nodes.has(node)) {
-      this.#refuse(`returned the node ${valueWords(node)}, which the scenario does not have`);
+      this.#refuse(`returned the node ${describeValue(node)}, which the scenario does not have`);
     }
     const plain = this.#plain(input, 'input');
-    if (!isRecord(plain)) this.#refuse(`returned ${valueWords(input)} as the input: it must be an object`);
+    if (!isRecord(plain)) this.#refuse(`returned ${describeValue(input)} as the input: it must be an object`);
     return { call: { node, name: String(name), input: plain }, memory: this.#plain(memory, 'memory') };
   }
 
@@ -86,7 +86,7 @@ export class Generator {
     const able = nodes.filter((node) => operationOf(world.roleOf(node), name) !== undefined);
     if (able.length > 0) return able;
     const known = new Set(nodes.flatMap((node) => Object.keys(operationsOf(world.roleOf(node)))));
-    return this.#refuse(`returned the operation ${valueWords(name)}, but its nodes have ${[...known].join(', ')}`);
+    return this.#refuse(`returned the operation ${describeValue(name)}, but its nodes have ${[...known].join(', ')}`);
   }
 
   #plain(value: unknown, field: string): Value {

@@ -14,7 +14,7 @@ export interface ComputeEffect {
   readonly forUs?: Micros;
 }
 
-export const compute = defineFault({
+export const computeFault = defineFault({
   name: 'compute',
   schema: ({ who }) =>
     Schema.Struct({

@@ -3,7 +3,7 @@
  * granted what sessions carry, as a journal would show it, so that only end-to-end encryption protects a message.
  */
 import { claimSecret } from '../../authoring/protocols/security.ts';
-import type { Attempt, Period } from '../../authoring/protocols/thief.ts';
+import type { TheftAttempt, TheftPeriod } from '../../authoring/protocols/thief.ts';
 import { decode, encode, type Value } from '../../kernel/codec.ts';
 import type { Attacker, AttackerWorld } from '../attacker.ts';
 import { defineFault } from '../define.ts';
@@ -15,13 +15,16 @@ export interface StealEffect {
   readonly who: Selection;
 }
 
-const promises: Partial<Record<Period, string>> = { earlier: 'erased before', healed: 'written a round trip after' };
+const promises: Partial<Record<TheftPeriod, string>> = {
+  earlier: 'erased before',
+  healed: 'written a round trip after',
+};
 
 /**
  * A promise becomes a claim of the author, for the property `secret`. The author cannot make it, not knowing of the
  * theft.
  */
-function report(world: AttackerWorld, attempts: readonly Attempt[]): void {
+function report(world: AttackerWorld, attempts: readonly TheftAttempt[]): void {
   for (const { victim, from, toKey, what, period, read } of attempts) {
     world.observe(victim, 'world-thief-tried', { from, what, period, read });
     const promise = promises[period];

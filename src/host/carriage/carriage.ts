@@ -33,7 +33,7 @@ import {
   type CarriedLink,
   type Pair,
 } from './pairs.ts';
-import type { ParcelHead, Parcel } from './parcels.ts';
+import type { ParcelHead, FrameParcel } from './parcels.ts';
 import {
   isPieceSignedBy,
   pieceOverheadBytes,
@@ -67,7 +67,7 @@ export type LinkEnd = 'closed' | 'reset' | 'replaced' | 'broken' | 'stalled' | '
 type Between = { readonly node: NodeId; readonly peer: NodeId };
 
 export type CarriageEvent =
-  | (Between & { readonly kind: 'arrived'; readonly parcel: Parcel })
+  | (Between & { readonly kind: 'arrived'; readonly parcel: FrameParcel })
   | (Between & { readonly kind: 'linkUp' })
   /** All parcels to the peer that have not arrived are lost. */
   | (Between & { readonly kind: 'linkDown'; readonly reason: LinkEnd })
@@ -129,7 +129,7 @@ export class Carriage {
   }
 
   /** Queues a parcel, and dials if necessary. Returns why it is refused, if it is. */
-  send(node: NodeId, peer: NodeId, parcel: Parcel, now: Micros): string | undefined {
+  send(node: NodeId, peer: NodeId, parcel: FrameParcel, now: Micros): string | undefined {
     const pair = this.#pair(node, peer);
     if (pair.link?.isClosing === true) this.#forget(pair, 'reset');
     const link = pair.link ?? newLink(pair.unused, 0, now);

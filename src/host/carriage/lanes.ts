@@ -14,7 +14,7 @@ import {
   writeParcelHead,
   type ParcelBlob,
   type ParcelHead,
-  type Parcel,
+  type FrameParcel,
 } from './parcels.ts';
 import { segmentOverheadBytes, type LaneSegment } from './pieces.ts';
 
@@ -41,7 +41,7 @@ type Writing = { parts: Uint8Array[]; sizeBytes: number; hasBlobs: boolean; rece
 
 type Channel = {
   readonly protocol: string;
-  readonly waiting: Parcel[];
+  readonly waiting: FrameParcel[];
   readonly usual: Writing;
   readonly fast: Writing;
 };
@@ -53,7 +53,7 @@ export const newOutgoing = (): OutgoingLanes => ({ channels: [], parcels: 0, siz
 const newWriting = (): Writing => ({ parts: [], sizeBytes: 0, hasBlobs: false, recent: [] });
 
 /** Queues a parcel, or says why it is refused. */
-export function enqueueParcel(outgoing: OutgoingLanes, parcel: Parcel): 'tooLarge' | 'queueFull' | undefined {
+export function enqueueParcel(outgoing: OutgoingLanes, parcel: FrameParcel): 'tooLarge' | 'queueFull' | undefined {
   const { channels } = outgoing;
   const { protocol } = parcel.label;
   const sizeBytes = sizeOfParcel(parcel);
@@ -71,7 +71,7 @@ export function enqueueParcel(outgoing: OutgoingLanes, parcel: Parcel): 'tooLarg
   return undefined;
 }
 
-function beginParcel(writing: Writing, parcel: Parcel): void {
+function beginParcel(writing: Writing, parcel: FrameParcel): void {
   const { recent } = writing;
   const named = parcel.blobs.length + recent.length === 0 ? [] : namedBy(parcel.label);
   const isRecent = (ref: BlobRef): boolean => recent.some((one) => isSame(one.ref, ref));
@@ -171,7 +171,7 @@ const headSlackBytes = limits.frameBytesMax;
 /** Small segments are joined, so that memory follows the bytes and not their number. */
 const joinedBytesMax = 1_024;
 
-export type Unpacked = { readonly parcels: Parcel[]; readonly refusal?: 'malformed' | 'tooLarge' };
+export type Unpacked = { readonly parcels: FrameParcel[]; readonly refusal?: 'malformed' | 'tooLarge' };
 
 /** Adds a segment. `admits` is asked before any blob of a parcel is kept. After a refusal, the link must end. */
 export function unpack(
@@ -190,7 +190,7 @@ export function unpack(
   if (last === undefined || last.length + bytes.length > joinedBytesMax) reading.parts.push(bytes);
   else reading.parts.push(takeBytes([reading.parts.pop()!, bytes], joinedBytesMax));
   reading.heldBytes += bytes.length;
-  const parcels: Parcel[] = [];
+  const parcels: FrameParcel[] = [];
   for (;;) {
     const read = readParcel(reading, admits);
     if (typeof read !== 'object') return read === undefined ? { parcels } : { parcels, refusal: read };
@@ -199,7 +199,7 @@ export function unpack(
 }
 
 /** Undefined while bytes are missing. */
-function readParcel(reading: Reading, admits: (head: ParcelHead) => boolean): Parcel | Unpacked['refusal'] {
+function readParcel(reading: Reading, admits: (head: ParcelHead) => boolean): FrameParcel | Unpacked['refusal'] {
   const take = (bytes: number): Uint8Array => {
     reading.heldBytes -= bytes;
     return takeBytes(reading.parts, bytes);

@@ -13,7 +13,7 @@ export type ParcelLabel = Pick<Frame, 'incarnation' | 'protocol' | 'key' | 'occu
   readonly isData: boolean;
 };
 
-export type Parcel = {
+export type FrameParcel = {
   readonly label: ParcelLabel;
   readonly isUrgent: boolean;
   /** Received ones are not yet checked against their names. */
@@ -34,7 +34,7 @@ export const namedBy = ({ bytes, isData }: ParcelLabel): BlobRef[] =>
   isData ? [] : refsIn(decodeMessage(bytes) ?? null);
 
 /** A blob that the sender lacks is left out, so that the receiver refuses the frame. */
-export function parcelOf(frame: Frame, store: Pick<BlobStore, 'find'>, serial: number): Parcel {
+export function parcelOf(frame: Frame, store: Pick<BlobStore, 'find'>, serial: number): FrameParcel {
   const { incarnation, protocol, occurrence, cause, bytes, signature = null, isData = false, urgent } = frame;
   // A declared key consists of fields of the message, which a sealed frame hides.
   const key = frame.plain === undefined ? frame.key : '';
@@ -46,7 +46,7 @@ export function parcelOf(frame: Frame, store: Pick<BlobStore, 'find'>, serial: n
   return { label, isUrgent: urgent, blobs };
 }
 
-export const sizeOfParcel = ({ label, blobs }: Parcel): number =>
+export const sizeOfParcel = ({ label, blobs }: FrameParcel): number =>
   blobs.reduce((sum, { content }) => sum + content.length, label.bytes.length);
 
 /** `pushed` are the blobs that follow the head. The message names them already, so the head has their places in it. */

@@ -7,15 +7,15 @@
  */
 import type { AnyStateMachine } from 'xstate';
 import { actType, checkEffects, type ActFunction } from '../../authoring/actors/define.ts';
-import { interned } from '../../kernel/collections/name-table.ts';
+import { intern } from '../../kernel/collections/name-table.ts';
 import { fromMs } from '../../kernel/time.ts';
-import { checkedAnswer, valueWords, warnOnce } from '../../kernel/user-code/user-calls.ts';
+import { checkAnswer, describeValue, warnOnce } from '../../kernel/user-code/user-calls.ts';
 import { Merger } from '../../kernel/values/merging.ts';
 import type { RaisedEvent } from './microstep-recorder.ts';
 import type { ResolvedAction, StepOutput } from './output.ts';
 import { changeContext, raisedIn, snapshotOf, type StepProgress } from './progress.ts';
 import { NotCompiled, type ActorScope } from './reference.ts';
-import type { Snapshot } from './stepper.ts';
+import type { ChartSnapshot } from './stepper.ts';
 
 export type CompiledAction = (progress: StepProgress) => void;
 
@@ -25,12 +25,12 @@ interface BuiltInAction {
   readonly execute?: unknown;
   readonly resolve: (
     scope: ActorScope,
-    snapshot: Snapshot,
+    snapshot: ChartSnapshot,
     given: object,
     parameters: undefined,
     self: BuiltInAction,
     extra: { readonly internalQueue: RaisedEvent[] },
-  ) => readonly [Snapshot, ResolvedAction['params'], undefined];
+  ) => readonly [ChartSnapshot, ResolvedAction['params'], undefined];
 }
 
 /** Actions that do not change the snapshot do not need a current one. */
@@ -91,7 +91,7 @@ function compileTimerAction(
   output: StepOutput,
 ): CompiledAction | undefined {
   if (type === 'xstate.cancel' && typeof sendId === 'string') {
-    const command = { type: 'cancel', id: interned(sendId) } as const;
+    const command = { type: 'cancel', id: intern(sendId) } as const;
     return () => output.give(command);
   }
   if (type !== 'xstate.raise' || typeof id !== 'string' || typeof event !== 'object' || delay === undefined) {
@@ -102,15 +102,15 @@ function compileTimerAction(
       ? (machine.implementations.delays as Readonly<Record<string, Delay>>)[delay]
       : (delay as Delay);
   if (typeof named !== 'number' && typeof named !== 'function') return undefined;
-  const timer = interned(id);
-  const eventType = interned((event as RaisedEvent).type);
+  const timer = intern(id);
+  const eventType = intern((event as RaisedEvent).type);
   return (progress) => {
     const delayMs = typeof named === 'number' ? named : named(progress.given, undefined);
     // A non-numeric delay means no delay: the event is raised at once, as in xstate.
     if (typeof delayMs !== 'number') {
       const what = `the delay "${String(delay)}"`;
       warnOnce(
-        `${what} returned ${valueWords(checkedAnswer(what, delayMs))}, so it fires at once: return milliseconds`,
+        `${what} returned ${describeValue(checkAnswer(what, delayMs))}, so it fires at once: return milliseconds`,
       );
       raisedIn(progress).push(event as RaisedEvent);
       return;

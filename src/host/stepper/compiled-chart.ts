@@ -18,7 +18,7 @@ import { compileGuard, noGuard } from './guards.ts';
 import { MicrostepRecorder, type RecordedEffect, type RecordedMicrostep } from './microstep-recorder.ts';
 import { raisedIn } from './progress.ts';
 import { NotCompiled } from './reference.ts';
-import type { Snapshot } from './stepper.ts';
+import type { ChartSnapshot } from './stepper.ts';
 
 export class CompiledChart implements TransitionTables {
   readonly machine: AnyStateMachine;
@@ -45,12 +45,12 @@ export class CompiledChart implements TransitionTables {
     return (this.#first ??= this.#played(this.#rehearsal.start()));
   }
 
-  configurationOf(snapshot: Snapshot): StateConfiguration {
+  configurationOf(snapshot: ChartSnapshot): StateConfiguration {
     const maker = configurationBehind(snapshot);
     return maker?.isKnownTo(this) === true ? maker : this.#configurationOfForeign(snapshot);
   }
 
-  #configurationOfForeign(snapshot: Snapshot): StateConfiguration {
+  #configurationOfForeign(snapshot: ChartSnapshot): StateConfiguration {
     const known = this.#byNodes.get(snapshot._nodes);
     if (known !== undefined) return known;
     const configuration = this.#found(snapshot);
@@ -66,7 +66,7 @@ export class CompiledChart implements TransitionTables {
     return always.map((transition) => this.#candidates.get(transition)!);
   }
 
-  microstepOf(states: Snapshot, transitions: readonly AnyTransitionDefinition[]): Microstep {
+  microstepOf(states: ChartSnapshot, transitions: readonly AnyTransitionDefinition[]): Microstep {
     return this.#played(this.#rehearsal.take(states, transitions));
   }
 
@@ -90,14 +90,14 @@ export class CompiledChart implements TransitionTables {
    * regions answer an event, and the order in which innermost states are asked for transitions without one. Where the
    * other states are in the list of a snapshot decides nothing, and would make ten configurations of one.
    */
-  #found(snapshot: Snapshot): StateConfiguration {
+  #found(snapshot: ChartSnapshot): StateConfiguration {
     const asked = snapshot._nodes.filter((node: AnyStateNode) => isInnermost(node) && hasAlways(node));
     const key = [snapshot.status, JSON.stringify(snapshot.value), ...asked.map(({ order }) => order)].join(' ');
     let configuration = this.#configurations.get(key);
     if (configuration === undefined) {
       if (this.#configurations.size === limits.chartConfigurationsMax) this.#forget();
       // Without the context, which would otherwise be kept as long as the configuration is.
-      configuration = new StateConfiguration({ ...snapshot, context: {} } as Snapshot, this);
+      configuration = new StateConfiguration({ ...snapshot, context: {} } as ChartSnapshot, this);
       this.#configurations.set(key, configuration);
     }
     return configuration;

@@ -18,7 +18,7 @@ import type {
 } from './configuration.ts';
 import { evaluateGuard } from './guards.ts';
 import { firstProgress, snapshotOf, type StepProgress } from './progress.ts';
-import type { Snapshot, StampedEvent, Stepper } from './stepper.ts';
+import type { ChartSnapshot, StampedEvent, Stepper } from './stepper.ts';
 
 export class CompiledStepper implements Stepper {
   readonly #chart: CompiledChart;
@@ -30,7 +30,7 @@ export class CompiledStepper implements Stepper {
     this.#dependencies = dependencies;
   }
 
-  start(input: StartInput): Snapshot {
+  start(input: StartInput): ChartSnapshot {
     const { first } = this.#chart;
     const event = { type: 'xstate.init', input };
     const progress = firstProgress(first.next!, this.#firstContext(input), event);
@@ -39,12 +39,12 @@ export class CompiledStepper implements Stepper {
     return snapshotOf(progress);
   }
 
-  step(snapshot: Snapshot, event: StampedEvent): Snapshot {
+  step(snapshot: ChartSnapshot, event: StampedEvent): ChartSnapshot {
     const progress = this.advance(this.configurationOf(snapshot), snapshot.context as object, event, event.type);
     return progress.changed ? snapshotOf(progress) : snapshot;
   }
 
-  configurationOf(snapshot: Snapshot): StateConfiguration {
+  configurationOf(snapshot: ChartSnapshot): StateConfiguration {
     return this.#chart.configurationOf(snapshot);
   }
 

@@ -6,7 +6,7 @@ import type { AnyStateNode, AnyTransitionDefinition, StateValue } from 'xstate';
 import { NameTable } from '../../kernel/collections/name-table.ts';
 import type { CompiledAction } from './actions.ts';
 import type { CompiledGuard } from './guards.ts';
-import type { Snapshot } from './stepper.ts';
+import type { ChartSnapshot } from './stepper.ts';
 
 /** A transition that is taken if its guard holds and no earlier candidate's does. */
 export interface CandidateTransition extends CompiledGuard {
@@ -33,7 +33,7 @@ export interface TransitionTables {
   candidatesOn(node: AnyStateNode, type: string): readonly CandidateTransition[];
   /** Transitions of one state that wait for no event. */
   alwaysOf(node: AnyStateNode): readonly CandidateTransition[];
-  microstepOf(states: Snapshot, transitions: readonly AnyTransitionDefinition[]): Microstep;
+  microstepOf(states: ChartSnapshot, transitions: readonly AnyTransitionDefinition[]): Microstep;
 }
 
 /** The transitions that were chosen so far in a configuration. Each such list is made once, and keeps its microstep. */
@@ -63,12 +63,12 @@ export const isInnermost = ({ type }: AnyStateNode): boolean => type === 'atomic
 const backLink = Symbol('configuration');
 
 /** The configuration that made a snapshot; undefined for one that xstate made. */
-export const configurationBehind = ({ _nodes }: Snapshot): StateConfiguration | undefined =>
+export const configurationBehind = ({ _nodes }: ChartSnapshot): StateConfiguration | undefined =>
   (_nodes as { [backLink]?: StateConfiguration })[backLink];
 
 export class StateConfiguration {
   /** The active states as a snapshot, whose context means nothing. */
-  readonly states: Snapshot;
+  readonly states: ChartSnapshot;
   /**
    * For each innermost state the transitions without an event, from the inside out; states that have none are left out.
    */
@@ -80,10 +80,10 @@ export class StateConfiguration {
   emptyChoice = new TransitionChoice([]);
   #isForgotten = false;
 
-  constructor(states: Snapshot, tables: TransitionTables) {
+  constructor(states: ChartSnapshot, tables: TransitionTables) {
     // A list of its own, which all its snapshots share and which leads back here; no copy or comparison sees the link.
     const _nodes = Object.defineProperty([...states._nodes], backLink, { value: this });
-    this.states = withContext({ ...states, _nodes } as Snapshot, states.context as object);
+    this.states = withContext({ ...states, _nodes } as ChartSnapshot, states.context as object);
     this.isActive = states.status === 'active';
     this.#tables = tables;
     const always = (node: AnyStateNode | undefined): readonly CandidateTransition[] =>
@@ -117,7 +117,7 @@ export class StateConfiguration {
     return (choice.microstep ??= this.#tables.microstepOf(this.states, choice.transitions));
   }
 
-  snapshotWith(context: object): Snapshot {
+  snapshotWith(context: object): ChartSnapshot {
     return withContext(this.states, context);
   }
 
@@ -136,7 +136,7 @@ export class StateConfiguration {
 }
 
 /** A snapshot as xstate 5.33.3 makes it. Its fields are written out, because a spread is a call into the engine. */
-function withContext(states: Snapshot, context: object): Snapshot {
+function withContext(states: ChartSnapshot, context: object): ChartSnapshot {
   const {
     status,
     output,
@@ -169,5 +169,5 @@ function withContext(states: Snapshot, context: object): Snapshot {
     can,
     getMeta,
     toJSON,
-  } as Snapshot;
+  } as ChartSnapshot;
 }

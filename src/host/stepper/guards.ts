@@ -1,7 +1,7 @@
 /** Guards of a chart as functions of a step's progress; what they refer to is looked up once. */
 import type { AnyStateMachine } from 'xstate';
 import type { GuardMarks } from '../../authoring/actors/chart/watched.ts';
-import { checkedAnswer } from '../../kernel/user-code/user-calls.ts';
+import { checkAnswer } from '../../kernel/user-code/user-calls.ts';
 import { snapshotOf, type ActionArguments, type StepProgress } from './progress.ts';
 import { NotCompiled } from './reference.ts';
 
@@ -51,9 +51,9 @@ const composedOf = (composed: CompiledGuard['composed']): CompiledGuard => ({
 export const noGuard: CompiledGuard = composedOf(undefined);
 
 export function evaluateGuard({ condition, composed, marks }: CompiledGuard, progress: StepProgress): boolean {
-  if (condition === undefined) return composed === undefined || Boolean(checkedAnswer('a guard', composed(progress)));
+  if (condition === undefined) return composed === undefined || Boolean(checkAnswer('a guard', composed(progress)));
   const given = condition(progress.given, undefined);
-  const answer = given !== false && (given === true || Boolean(checkedAnswer('a guard', given)));
+  const answer = given !== false && (given === true || Boolean(checkAnswer('a guard', given)));
   if (marks !== undefined) marks.answers[marks.index]! |= answer ? 1 : 2;
   return answer;
 }

@@ -7,7 +7,7 @@
  */
 import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate';
 import { scopeOf, type ActorScope } from './reference.ts';
-import type { Snapshot } from './stepper.ts';
+import type { ChartSnapshot } from './stepper.ts';
 
 /** An action of the chart, as its author wrote it, or an event that xstate raises when a state is done. */
 export type RecordedEffect = { readonly action: unknown } | { readonly raised: RaisedEvent };
@@ -22,7 +22,7 @@ export interface RecordedMicrostep {
   /** The transitions that took place: those that were asked for, without the ones that others override. */
   readonly taken: readonly AnyTransitionDefinition[];
   /** The states after it, in a snapshot without a context; undefined where it leaves them as they are. */
-  readonly after: Snapshot | undefined;
+  readonly after: ChartSnapshot | undefined;
 }
 
 /** What xstate gives to an action besides its arguments. */
@@ -56,19 +56,19 @@ export class MicrostepRecorder {
   }
 
   /** The first microstep: from nothing into the initial states. */
-  start(): RecordedMicrostep & { readonly after: Snapshot } {
+  start(): RecordedMicrostep & { readonly after: ChartSnapshot } {
     this.#reset();
-    const snapshot = this.#copy.getInitialSnapshot(this.#scope as never) as Snapshot;
+    const snapshot = this.#copy.getInitialSnapshot(this.#scope as never) as ChartSnapshot;
     if (snapshot.status === 'error') throw (snapshot as { error?: unknown }).error;
     return { cues: this.#cues, taken: [], after: this.#translate(snapshot, this.#machine) };
   }
 
   /** The microstep that takes these transitions from the states of a snapshot. */
-  take(snapshot: Snapshot, transitions: readonly AnyTransitionDefinition[]): RecordedMicrostep {
+  take(snapshot: ChartSnapshot, transitions: readonly AnyTransitionDefinition[]): RecordedMicrostep {
     this.#reset();
     this.#chosen = transitions.map((transition) => this.#copies.get(transition)!);
     const before = this.#translate(snapshot, this.#copy);
-    const after = this.#copy.transition(before, { type: 'rehearsed' }, this.#scope) as Snapshot;
+    const after = this.#copy.transition(before, { type: 'rehearsed' }, this.#scope) as ChartSnapshot;
     return {
       cues: this.#cues,
       taken: this.#taken,
@@ -143,7 +143,7 @@ export class MicrostepRecorder {
   #makeNote(take: () => void): never {
     const resolve = (
       _scope: unknown,
-      snapshot: Snapshot,
+      snapshot: ChartSnapshot,
       _given: unknown,
       _parameters: unknown,
       _action: unknown,
@@ -174,7 +174,11 @@ export class MicrostepRecorder {
   }
 
   /** A snapshot of one chart as one of the other. */
-  #translate(snapshot: Snapshot, machine: AnyStateMachine): Snapshot {
-    return { ...snapshot, machine, _nodes: snapshot._nodes.map((node) => this.#counterparts.get(node)!) } as Snapshot;
+  #translate(snapshot: ChartSnapshot, machine: AnyStateMachine): ChartSnapshot {
+    return {
+      ...snapshot,
+      machine,
+      _nodes: snapshot._nodes.map((node) => this.#counterparts.get(node)!),
+    } as ChartSnapshot;
   }
 }

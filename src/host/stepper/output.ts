@@ -10,7 +10,7 @@ import { actType, type IssuedCommand } from '../../authoring/actors/define.ts';
 import { assert, InvariantViolation } from '../../kernel/assert.ts';
 import { limits } from '../../kernel/limits.ts';
 import { fromMs } from '../../kernel/time.ts';
-import type { StepCommand } from './stepper.ts';
+import type { HostedCommand } from './stepper.ts';
 
 /** An action that xstate has resolved and hands to its host. */
 export interface ResolvedAction {
@@ -27,7 +27,7 @@ export interface ResolvedAction {
 const { commandsPerStepMax } = limits;
 const tooMany = `one step issued more than ${commandsPerStepMax} commands`;
 
-const noCommands: readonly StepCommand[] = [];
+const noCommands: readonly HostedCommand[] = [];
 
 export class StepOutput {
   /** Most steps have one action, whose list is taken as it is; it is copied when more is added. */
@@ -44,7 +44,7 @@ export class StepOutput {
   }
 
   /** The commands of the step. */
-  take(): readonly StepCommand[] {
+  take(): readonly HostedCommand[] {
     const commands = this.#commands;
     this.#commands = noCommands;
     this.#isOwn = false;
@@ -74,10 +74,10 @@ export class StepOutput {
   }
 
   /** Adds one command; `issue` reports saves to the listener. */
-  give(command: StepCommand): void {
+  give(command: HostedCommand): void {
     const before = this.#commands;
     // A first push would reserve room for 17.
-    if (this.#isOwn) (before as StepCommand[]).push(command);
+    if (this.#isOwn) (before as HostedCommand[]).push(command);
     else if (before.length === 0) this.#commands = [command];
     else if (before.length === 1) this.#commands = [before[0]!, command];
     else if (before.length === 2) this.#commands = [before[0]!, before[1]!, command];

@@ -1,7 +1,7 @@
 /** The state of the compiled stepper within one step: the active states, the context, and the events raised so far. */
 import type { StateConfiguration } from './configuration.ts';
 import type { RaisedEvent } from './microstep-recorder.ts';
-import type { Snapshot } from './stepper.ts';
+import type { ChartSnapshot } from './stepper.ts';
 
 /** The argument of guards, delays and actions. All of them share one until its context or event changes. */
 export interface ActionArguments {
@@ -38,5 +38,5 @@ export function changeContext(progress: StepProgress, context: object): void {
 export const raisedIn = (progress: StepProgress): RaisedEvent[] => (progress.raised ??= []);
 
 /** The snapshot as it would be if the step ended here. */
-export const snapshotOf = ({ configuration, given }: StepProgress): Snapshot =>
+export const snapshotOf = ({ configuration, given }: StepProgress): ChartSnapshot =>
   configuration.snapshotWith(given.context);

@@ -9,7 +9,7 @@ import type { AnyStateMachine } from 'xstate';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { ResolvedAction, StepOutput } from './output.ts';
-import type { Snapshot, StampedEvent, Stepper } from './stepper.ts';
+import type { ChartSnapshot, StampedEvent, Stepper } from './stepper.ts';
 
 export type ActorScope = Parameters<AnyStateMachine['transition']>[2];
 
@@ -53,14 +53,14 @@ export class ReferenceStepper implements Stepper {
     this.#scope = scopeOf(output);
   }
 
-  start(input: StartInput): Snapshot {
-    const snapshot = this.#machine.getInitialSnapshot(this.#scope as never, input) as Snapshot;
+  start(input: StartInput): ChartSnapshot {
+    const snapshot = this.#machine.getInitialSnapshot(this.#scope as never, input) as ChartSnapshot;
     if (snapshot.status === 'error') throw (snapshot as { error?: unknown }).error;
     return snapshot;
   }
 
-  step(snapshot: Snapshot, event: StampedEvent): Snapshot {
-    return this.#machine.transition(snapshot, event, this.#scope) as Snapshot;
+  step(snapshot: ChartSnapshot, event: StampedEvent): ChartSnapshot {
+    return this.#machine.transition(snapshot, event, this.#scope) as ChartSnapshot;
   }
 }
 

@@ -9,19 +9,19 @@ import type { AnyMachineSnapshot } from 'xstate';
 import type { AdversaryCommand } from '../../authoring/actors/adversaries/define.ts';
 import type { InputEvent, Stamp, StartInput } from '../../kernel/contract.ts';
 
-export type Snapshot = AnyMachineSnapshot;
+export type ChartSnapshot = AnyMachineSnapshot;
 
 /** A command of a chart or of an adversary. The host gives each `arm` its generation. */
-export type StepCommand = AdversaryCommand;
+export type HostedCommand = AdversaryCommand;
 
 /** An event as it reaches a chart. */
 export type StampedEvent = InputEvent & Stamp;
 
 export interface Stepper {
   /** Enters the initial states. */
-  start(input: StartInput): Snapshot;
+  start(input: StartInput): ChartSnapshot;
   /** Folds one event into an active snapshot. An event that no state awaits gives the same snapshot. */
-  step(snapshot: Snapshot, event: StampedEvent): Snapshot;
+  step(snapshot: ChartSnapshot, event: StampedEvent): ChartSnapshot;
 }
 
 export type StepperName = 'compiled' | 'reference';

@@ -56,7 +56,7 @@ export class NameTable<Value> {
 }
 
 /** The interned copy of a string, which is the fastest to compare and look up. */
-export function interned(text: string): string {
+export function intern(text: string): string {
   const holder = Object.create(null) as Record<string, boolean>;
   holder[text] = true;
   return Object.keys(holder)[0]!;

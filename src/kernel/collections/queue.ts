@@ -14,7 +14,7 @@ import type { DrawKey } from '../draws.ts';
 import { unboxed, type Micros } from '../time.ts';
 
 /** An event as a checkpoint has it. */
-export interface Queued<T> {
+export interface QueuedEvent<T> {
   readonly at: Micros;
   readonly key: DrawKey;
   readonly sequence: number;
@@ -212,7 +212,7 @@ export class EventQueue<T> {
   }
 
   /** Everything that waits, in order, without taking it out. */
-  entries(): Queued<T>[] {
+  entries(): QueuedEvent<T>[] {
     const places = Array.from({ length: this.#size }, (_, place) => place);
     places.sort((a, b) => (this.#comesBefore(this.#times[a]!, this.#slots[a]!, b) ? -1 : 1));
     return places.map((place) => {
@@ -236,7 +236,7 @@ export class EventQueue<T> {
   }
 
   /** Puts the entries of a checkpoint back. */
-  restore(entries: readonly Queued<T>[], sequence: number): void {
+  restore(entries: readonly QueuedEvent<T>[], sequence: number): void {
     this.#size = 0;
     this.#keys = [];
     this.#values = [];

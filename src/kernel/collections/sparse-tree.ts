@@ -6,14 +6,14 @@
 import type { Value } from '../codec.ts';
 
 /** A root of height 0 holds the items themselves. */
-export type Tree = { readonly height: number; readonly root: readonly Value[] };
+export type SparseTree = { readonly height: number; readonly root: readonly Value[] };
 
 const digitBits = 5;
 const width = 1 << digitBits;
 /** Positions have 30 bits. */
 export const heightMax = 5;
 
-export const emptyTree: Tree = { height: 0, root: [] };
+export const emptySparseTree: SparseTree = { height: 0, root: [] };
 
 export const isList = (value: Value | undefined): value is readonly Value[] => Array.isArray(value);
 
@@ -21,7 +21,7 @@ export const isList = (value: Value | undefined): value is readonly Value[] => A
 export const spanAt = (height: number): number => 1 << (digitBits * height);
 const digitAt = (position: number, height: number): number => (position >>> (digitBits * height)) & (width - 1);
 
-export function treeOf(items: readonly Value[]): Tree {
+export function makeSparseTree(items: readonly Value[]): SparseTree {
   let root = items;
   let height = 0;
   for (; root.length > width; height += 1) {
@@ -33,14 +33,14 @@ export function treeOf(items: readonly Value[]): Tree {
 }
 
 /** The item at a position that lies within the tree. */
-export function itemAt({ height, root }: Tree, position: number): Value {
+export function itemAt({ height, root }: SparseTree, position: number): Value {
   let node: Value | undefined = root;
   for (let level = height; level >= 0; level -= 1) node = isList(node) ? node[digitAt(position, level)] : null;
   return node ?? null;
 }
 
 /** The first position from `from` on that is not empty, or −1. */
-export function nextPosition({ height, root }: Tree, from: number): number {
+export function nextPosition({ height, root }: SparseTree, from: number): number {
   const span = spanAt(height);
   for (let digit = Math.floor(from / span); digit < root.length; digit += 1) {
     const child = root[digit];
@@ -53,7 +53,7 @@ export function nextPosition({ height, root }: Tree, from: number): number {
 }
 
 /** What the leaves hold from a position on, nulls included. */
-export function itemsFrom({ height, root }: Tree, from: number, items: Value[] = []): Value[] {
+export function itemsFrom({ height, root }: SparseTree, from: number, items: Value[] = []): Value[] {
   const span = spanAt(height);
   for (let digit = Math.floor(from / span); digit < root.length; digit += 1) {
     const child = root[digit] ?? null;
@@ -64,26 +64,26 @@ export function itemsFrom({ height, root }: Tree, from: number, items: Value[] =
 }
 
 /** A tree with only the positions in [from, to). */
-export function trimmed({ height, root }: Tree, from: number, to: number): Tree {
+export function trimTree({ height, root }: SparseTree, from: number, to: number): SparseTree {
   const span = spanAt(height);
   const kept = root.slice(0, Math.ceil(to / span)).map((child, digit) => {
     const first = digit * span;
     if (first + span <= from) return null;
     const isWhole = first >= from && first + span <= to;
     if (isWhole || !isList(child)) return child;
-    return trimmed({ height: height - 1, root: child }, from - first, to - first).root;
+    return trimTree({ height: height - 1, root: child }, from - first, to - first).root;
   });
   return { height, root: kept };
 }
 
 /** Makes a new tree by a series of changes. Changes at neighbouring positions copy their path once. */
-export class TreeEditor implements Tree {
+export class TreeEditor implements SparseTree {
   height: number;
   root: readonly Value[];
   /** By height, the node that was copied last. No other tree has it, so it may change in place. */
   readonly #path: Value[][] = [];
 
-  constructor({ height, root }: Tree) {
+  constructor({ height, root }: SparseTree) {
     this.height = height;
     this.root = root;
   }

@@ -6,7 +6,7 @@
  * to 0.84 of the time.
  *
  * Each caller has a general path with the same results, which it takes until a shape is frequent, and wherever code
- * cannot be generated. Only numbers and names that pass `isFieldName` may enter a source text; all other data are
+ * cannot be generated. Only numbers and names that pass `isPlainIdentifier` may enter a source text; all other data are
  * passed as bindings.
  */
 
@@ -18,7 +18,7 @@ let isAllowed = typeof location === 'undefined';
 let generatedCount = 0;
 
 /** Whether a key can follow a dot in source text, and is not one that plain objects inherit. */
-export function isFieldName(key: string): boolean {
+export function isPlainIdentifier(key: string): boolean {
   return /^[A-Za-z_]\w{0,31}$/u.test(key) && !(key in Object.prototype);
 }
 
@@ -26,7 +26,7 @@ export function isFieldName(key: string): boolean {
  * The function that `source` returns, which sees `bindings` as constants; undefined where the platform forbids
  * generated code.
  */
-export function generated<Made>(bindings: Readonly<Record<string, unknown>>, source: string): Made | undefined {
+export function compileFunction<Made>(bindings: Readonly<Record<string, unknown>>, source: string): Made | undefined {
   if (!isAllowed) return undefined;
   generatedCount += 1;
   // The number keeps the engine from sharing one compilation between equal texts.

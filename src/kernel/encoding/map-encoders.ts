@@ -1,6 +1,6 @@
 /** An encoder for each frequent shape of map, with its keys sorted and encoded in advance (see generated-code.ts). */
 import type { Value, ValueMap } from '../codec.ts';
-import { generated, isFieldName, usesBeforeGeneration } from '../compiling/generated-code.ts';
+import { compileFunction, isPlainIdentifier, usesBeforeGeneration } from '../compiling/generated-code.ts';
 import { major, numberBytesMax, padding, putAscii, putHead, putNumber } from './canonical-items.ts';
 import { compareKeys } from './key-orders.ts';
 
@@ -71,10 +71,14 @@ export class MapEncoders {
   #add(sample: ValueMap, slot: number): void {
     this.#misses[slot] = 0;
     const keys = Object.keys(sample);
-    if (this.#count === shapesMax || Object.getPrototypeOf(sample) !== Object.prototype || !keys.every(isFieldName)) {
+    if (
+      this.#count === shapesMax ||
+      Object.getPrototypeOf(sample) !== Object.prototype ||
+      !keys.every(isPlainIdentifier)
+    ) {
       return;
     }
-    const encode = generated<Encoder>({ putNumber }, sourceOf(sample, keys.toSorted(compareKeys)));
+    const encode = compileFunction<Encoder>({ putNumber }, sourceOf(sample, keys.toSorted(compareKeys)));
     if (encode === undefined) return;
     this.#count += 1;
     this.#shapes[slot] = {
@@ -116,7 +120,7 @@ function fieldSource(name: string, key: string, sample: Value | undefined): stri
     return `if (typeof ${name} === 'number') at = putNumber(view, at, ${name}); else ${any}`;
   }
   if (typeof sample !== 'string') return any;
-  const isTag = (key === 'kind' || key === 'type') && isFieldName(sample);
+  const isTag = (key === 'kind' || key === 'type') && isPlainIdentifier(sample);
   if (isTag) return `if (${name} === '${sample}') { ${copying(putAscii(scratch, 0, sample))} } else ${any}`;
   return `if (typeof ${name} === 'string') { at = target.putText(at, ${name}); view = target.numbers; } else ${any}`;
 }

@@ -5,25 +5,25 @@
  * A gate has no clock and draws nothing. Its decisions follow from its limits and from the requests and times that it
  * was given.
  */
-import { TokenBucket, type BucketState, type Rate } from './token-bucket.ts';
+import { TokenBucket, type BucketState, type TokenRate } from './token-bucket.ts';
 
 export interface GateLimits {
   /** Null means no limit, here and below. */
-  readonly perAddress: Rate | null;
-  readonly perIdentity: Rate | null;
+  readonly perAddress: TokenRate | null;
+  readonly perIdentity: TokenRate | null;
   /** A request beyond a rate may wait this long for its turn. */
   readonly waitMs: number;
   /** Jobs under way for one identity, or for one address without an identity. */
   readonly jobs: number | null;
   /** Offences beyond this rate put a caller on the greylist. A second burst of them bans it. */
-  readonly offences: Rate | null;
+  readonly offences: TokenRate | null;
   readonly greylistMs: number;
   readonly banMs: number;
   /**
    * Under pressure, the rate that is left to each untrusted caller. `none` refuses them all, and the jobs of trusted
    * callers too.
    */
-  readonly underPressure: Rate | 'none' | null;
+  readonly underPressure: TokenRate | 'none' | null;
   /** The size of each of the three tables: addresses, identities and trusted identities. */
   readonly callersMax: number;
 }
@@ -85,7 +85,7 @@ export interface Admitted {
   readonly release: () => void;
 }
 
-export interface Refused {
+export interface GateRefusal {
   readonly kind: 'refused';
   readonly reason: GateReason;
   readonly code: RefusalCode;
@@ -100,7 +100,7 @@ const rememberedMs = 600_000;
 /** How many entries a new caller examines for a place in a full table. */
 const examinedMax = 8;
 
-const refused = (reason: GateReason, retryAfterMs: number): Refused => ({
+const refused = (reason: GateReason, retryAfterMs: number): GateRefusal => ({
   kind: 'refused',
   reason,
   code: codes[reason],
@@ -126,7 +126,7 @@ class Callers {
   readonly #sizeMax: number;
   readonly #create: () => Caller;
 
-  constructor(sizeMax: number, rate: Rate | null, now: () => number) {
+  constructor(sizeMax: number, rate: TokenRate | null, now: () => number) {
     this.#sizeMax = sizeMax;
     this.#create = () => ({
       requests: rate === null ? undefined : new TokenBucket(rate, now),
@@ -163,7 +163,7 @@ class Callers {
   }
 }
 
-const listingOf = ({ listed }: Caller, nowMs: number): Refused | undefined =>
+const listingOf = ({ listed }: Caller, nowMs: number): GateRefusal | undefined =>
   listed !== undefined && nowMs < listed.untilMs ? refused(listed.as, listed.untilMs - nowMs) : undefined;
 
 type CallerState = Pick<Caller, 'visits' | 'seenMs'> & {
@@ -186,7 +186,7 @@ const stateOf = ({ requests, offences, listed, visits, seenMs }: Caller): Caller
   seenMs,
 });
 
-export class Gate {
+export class AdmissionGate {
   readonly #limits: GateLimits;
   readonly #addresses: Callers;
   readonly #identities: Callers;
@@ -207,7 +207,7 @@ export class Gate {
   }
 
   /** `nowMs` is a monotonic time from 0. A request that is refused for pressure or jobs still uses up its rate. */
-  admit(request: GateRequest, nowMs: number): Admitted | Refused {
+  admit(request: GateRequest, nowMs: number): Admitted | GateRefusal {
     const { own, address } = this.#visit(request, nowMs);
     const { jobs, waitMs: waitMsMax } = this.#limits;
     const listing = listingOf(own, this.#nowMs) ?? (address && listingOf(address, this.#nowMs));
@@ -239,7 +239,7 @@ export class Gate {
    * Counts an offence that the gate cannot see, such as a wrong token or a bad signature. Returns the caller's listing,
    * if it has one.
    */
-  offend(request: GateRequest, nowMs: number): Refused | undefined {
+  offend(request: GateRequest, nowMs: number): GateRefusal | undefined {
     const { own } = this.#visit(request, nowMs);
     this.#offend(own);
     return listingOf(own, this.#nowMs);

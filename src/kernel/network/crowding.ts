@@ -1,7 +1,7 @@
 /** Chooses the connection that gives up its place when a listener is full. */
 
 /** The IPv4 /24 or the IPv6 /48 of an `addressPrefixOf`. Any other name is its own network. */
-export function networkOf(address: string): string {
+export function subnetOf(address: string): string {
   return address.includes(':') ? address.split(':', 3).join(':') : address.replace(/\.\d+$/u, '');
 }
 

@@ -2,7 +2,7 @@
 import { inIdOrder, type NodeId } from '../ids.ts';
 
 /** Two or more nodes in one process, in id order. A node that is in no machine has one to itself. */
-export type Machine = readonly NodeId[];
+export type MachineNodes = readonly NodeId[];
 
 /** One entry of a scenario's `carry`. */
 export interface CarryRule {
@@ -17,7 +17,7 @@ export interface CarryRule {
 }
 
 export interface Placing {
-  readonly machines?: readonly Machine[] | undefined;
+  readonly machines?: readonly MachineNodes[] | undefined;
   readonly carry?: readonly CarryRule[] | undefined;
 }
 
@@ -26,16 +26,16 @@ export interface Placing {
  * - `carried`: from the carrier node on the sender's machine to that on the receiver's.
  * - `none`: it would have to be carried, but the two machines share no such carrier.
  */
-export type Way =
+export type FramePath =
   | { readonly kind: 'direct' | 'local' | 'none' }
   | { readonly kind: 'carried'; readonly over: string; readonly entry: NodeId; readonly exit: NodeId };
 
-const direct: Way = { kind: 'direct' };
-const local: Way = { kind: 'local' };
-const none: Way = { kind: 'none' };
+const direct: FramePath = { kind: 'direct' };
+const local: FramePath = { kind: 'local' };
+const none: FramePath = { kind: 'none' };
 
 export class Ways {
-  readonly #machines = new Map<NodeId, Machine>();
+  readonly #machines = new Map<NodeId, MachineNodes>();
   /** The carrier of each passenger. */
   readonly #over = new Map<NodeId, string>();
   /** By the name of a carrier and the first node of a machine. */
@@ -55,7 +55,7 @@ export class Ways {
   }
 
   /** The node itself, and those that share its machine. */
-  machineOf(node: NodeId): Machine {
+  machineOf(node: NodeId): MachineNodes {
     return this.#machines.get(node) ?? [node];
   }
 
@@ -84,7 +84,7 @@ export class Ways {
     return this.#carriers.get(`${over} ${this.machineOf(node)[0]}`);
   }
 
-  between(from: NodeId, to: NodeId): Way {
+  between(from: NodeId, to: NodeId): FramePath {
     if (this.areTogether(from, to)) return local;
     const ofSender = this.#over.get(from);
     const ofReceiver = this.#over.get(to);

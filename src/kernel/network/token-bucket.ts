@@ -1,22 +1,22 @@
 /** Token buckets for rate limits. */
 
-export interface Rate {
+export interface TokenRate {
   readonly perSecond: number;
   readonly burst: number;
 }
 
 /** A monotonic clock in milliseconds. */
-export type Clock = () => number;
+export type MonotonicClock = () => number;
 
 export type BucketState = readonly [tokens: number, countedAt: number];
 
 export class TokenBucket {
-  readonly #rate: Rate;
-  readonly #now: Clock;
+  readonly #rate: TokenRate;
+  readonly #now: MonotonicClock;
   #tokens: number;
   #countedAt: number;
 
-  constructor(rate: Rate, now: Clock) {
+  constructor(rate: TokenRate, now: MonotonicClock) {
     this.#rate = rate;
     this.#now = now;
     this.#tokens = rate.burst;
@@ -71,12 +71,12 @@ export class TokenBucket {
 
 /** One bucket for each of many names. Full ones are removed, so that untrusted names cannot fill the memory. */
 export class TokenBuckets {
-  readonly #rate: Rate;
-  readonly #now: Clock;
+  readonly #rate: TokenRate;
+  readonly #now: MonotonicClock;
   readonly #buckets = new Map<string, TokenBucket>();
   #sweepAt = 1_024;
 
-  constructor(rate: Rate, now: Clock) {
+  constructor(rate: TokenRate, now: MonotonicClock) {
     this.#rate = rate;
     this.#now = now;
   }

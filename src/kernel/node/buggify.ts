@@ -47,14 +47,14 @@ export function listenToBuggify(hear: BuggifyListener | undefined): BuggifyListe
  */
 export function buggify(dice: Dice, point: string, chance = firingChance): boolean {
   const run = buggifyRunOf(dice);
-  if (run === undefined || !isEnabled(run, point)) return false;
+  if (run === undefined || !isPointEnabled(run, point)) return false;
   const fires = uniform(dice, `buggify ${point}`) < chance;
   listener?.(point, fires);
   return fires;
 }
 
 /** Whether a run enables a point at all. */
-export function isEnabled({ run, share }: BuggifyRun, point: string): boolean {
+export function isPointEnabled({ run, share }: BuggifyRun, point: string): boolean {
   return drawUniform(childKey({ low: run | 0, high: 0x62756767 }, point), purposes.selection) < share;
 }
 

@@ -8,7 +8,7 @@ export const labelKinds = {
 };
 
 /** The labels that a chart carries now. */
-export function labelsOf({ context }: { readonly context: unknown }): readonly string[] {
+export function chartLabelsOf({ context }: { readonly context: unknown }): readonly string[] {
   const labels = isObject(context) ? context['$labels'] : undefined;
   return Array.isArray(labels) ? labels : [];
 }

@@ -73,7 +73,7 @@ export const deviceFailed = 'deviceFailed';
 /**
  * Where a node with an accelerator computed a task: on the device of this name, or without it because of this failure.
  */
-export type Placement = { readonly device: string } | { readonly failure: string };
+export type TaskPlacement = { readonly device: string } | { readonly failure: string };
 
 /** An operating error of a task: an empty shard, a blob of the wrong shape. */
 export class TaskRefused extends Error {

@@ -32,7 +32,7 @@ const slotOf = (digest: string): number =>
   (digest.charCodeAt(0) * 181 + digest.charCodeAt(1) * 19 + digest.charCodeAt(2)) & 255;
 
 /** Whether a text is a SHA-256 in lower-case hexadecimal. */
-export function isDigest(text: string): boolean {
+export function isSha256Hex(text: string): boolean {
   if (text.length !== 64) return false;
   const slot = slotOf(text);
   if (recentDigests[slot] === text) return true;
@@ -45,7 +45,7 @@ export function isDigest(text: string): boolean {
 export function isBlobRef(value: Value): value is BlobRef {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
   const { blob } = value as { blob?: Value };
-  return typeof blob === 'string' && typeof (value as { bytes?: Value }).bytes === 'number' && isDigest(blob);
+  return typeof blob === 'string' && typeof (value as { bytes?: Value }).bytes === 'number' && isSha256Hex(blob);
 }
 
 /** Calls `visit` for each blob reference inside a value, in the order of its keys. */

@@ -9,7 +9,7 @@ import type { ValueMap } from '../codec.ts';
 import type { Micros } from '../time.ts';
 
 /** A node's records by key, and the durable entries of its vault by handle. */
-export type Stored = { readonly records: ValueMap; readonly vault: ValueMap };
+export type NodeStorage = { readonly records: ValueMap; readonly vault: ValueMap };
 
 export type Restoring = {
   /** The wall clock. */
@@ -37,7 +37,7 @@ export interface RecoveryRule {
    * `edition: 4`. Only for a role that never removes its last record.
    */
   readonly asksIfDiskIsUnused?: boolean;
-  readonly amend?: (stored: Stored, restoring: Restoring) => Stored;
+  readonly amend?: (stored: NodeStorage, restoring: Restoring) => NodeStorage;
   /** The vault with which a node joins another network under a new key. It is kept as it is by default. */
   readonly inAnotherNetwork?: (vault: ValueMap) => ValueMap;
 }
@@ -46,14 +46,14 @@ export const withoutPrefixes = (map: ValueMap, prefixes: readonly string[]): Val
   Object.fromEntries(Object.entries(map).filter(([key]) => !prefixes.some((prefix) => key.startsWith(prefix))));
 
 /** The part of a node's storage that goes into a backup. */
-export const backedUp = ({ omits = [] }: RecoveryRule, { records, vault }: Stored): Stored => ({
+export const selectForBackup = ({ omits = [] }: RecoveryRule, { records, vault }: NodeStorage): NodeStorage => ({
   records: withoutPrefixes(records, omits),
   vault: withoutPrefixes(vault, omits),
 });
 
 /** The storage from which a restored node starts. */
-export function restoredFrom(rule: RecoveryRule, backup: Stored, restoring: Restoring): Stored {
-  const stored = backedUp(rule, backup);
+export function restoreStorage(rule: RecoveryRule, backup: NodeStorage, restoring: Restoring): NodeStorage {
+  const stored = selectForBackup(rule, backup);
   return rule.amend?.(stored, restoring) ?? stored;
 }
 

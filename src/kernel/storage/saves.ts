@@ -26,25 +26,26 @@ export function saveAll(changes: Iterable<RecordChange>, ticket: string = ''): S
   return { type: 'save', key: distinct[0]?.[0] ?? '(nothing)', value: null, ticket, changes: distinct };
 }
 
-export const changesOf = ({ key, value, changes }: Changing): readonly RecordChange[] => changes ?? [[key, value]];
+export const listRecordChanges = ({ key, value, changes }: Changing): readonly RecordChange[] =>
+  changes ?? [[key, value]];
 
 /** Whether a save holds only constants (constant-values.ts), so that its encoding cannot fail or change. */
-export function savesConstants({ key, value, ticket, changes = [] }: SaveCommand): boolean {
+export function holdsOnlyConstants({ key, value, ticket, changes = [] }: SaveCommand): boolean {
   return (
     isConstant(key) && isConstant(value) && isConstant(ticket) && changes.every((change) => change.every(isConstant))
   );
 }
 
 export function applySave(records: Map<string, Value>, save: Changing): void {
-  for (const [key, value] of changesOf(save)) {
+  for (const [key, value] of listRecordChanges(save)) {
     if (value === null) records.delete(key);
     else records.set(key, value);
   }
 }
 
 /** The save as a disk gets it. One that must fail loses its data, which no journal or trace has room for. */
-export function admittedSave(save: SaveCommand): SaveCommand {
-  const refused = refusalOf(changesOf(save));
+export function admitSave(save: SaveCommand): SaveCommand {
+  const refused = refusalOf(listRecordChanges(save));
   return refused === undefined ? save : { ...save, value: null, changes: [], refused };
 }
 

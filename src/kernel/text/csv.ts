@@ -1,5 +1,5 @@
 /** Writes comma-separated values (RFC 4180). Every CSV file of Orrery is made of these rows. */
-import type { Cell } from './table.ts';
+import type { TableCell } from './table.ts';
 
 /** How a text begins that a spreadsheet may compute as a formula (OWASP, "CSV Injection"). */
 const formulaStart = /^(?:[\t\r]|\s*[=@+-])/u;
@@ -12,13 +12,13 @@ const needsQuotes = /[",;\t\r\n\uFEFF]|^ | $/u;
 
 const quote = (text: string): string => `"${text.replaceAll('"', '""')}"`;
 
-function formatField(cell: Cell | undefined): string {
+function formatField(cell: TableCell | undefined): string {
   if (typeof cell !== 'string') return String(cell ?? '');
   if (formulaStart.test(cell) && !signedNumber.test(cell)) return quote(`'${cell}`);
   return needsQuotes.test(cell) ? quote(cell) : cell;
 }
 
 /** One row, without a line end. A text keeps all its characters; one that looks like a formula gets an apostrophe. */
-export function formatCsvRow(cells: readonly (Cell | undefined)[]): string {
+export function formatCsvRow(cells: readonly (TableCell | undefined)[]): string {
   return cells.map(formatField).join(',');
 }

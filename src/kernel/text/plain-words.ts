@@ -77,6 +77,6 @@ export function capitalized(name: string): string {
 }
 
 /** 41250 → `41,250`, in every locale. */
-export function grouped(count: number | string): string {
+export function groupDigits(count: number | string): string {
   return String(count).replaceAll(/\B(?=(?:\d{3})+$)/gu, ',');
 }

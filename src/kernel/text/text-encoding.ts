@@ -4,7 +4,7 @@
 const pieceBytes = 1024 * 1024;
 
 /** The name of a text's encoding, as TextDecoder knows it; what is neither UTF-8 nor UTF-16 counts as Windows-1252. */
-export function encodingOf(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' | 'windows-1252' {
+export function detectTextEncoding(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' | 'windows-1252' {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'utf-16le';
   if (bytes[0] === 0xfe && bytes[1] === 0xff) return 'utf-16be';
   // Without a byte order mark, every other byte of Latin text in UTF-16 is 0.
@@ -45,7 +45,7 @@ export type DecodedText =
 
 /** The text of a file, without a byte-order mark. */
 export function decodeText(bytes: Uint8Array): DecodedText {
-  const label = encodingOf(bytes);
+  const label = detectTextEncoding(bytes);
   const isWhole = !label.startsWith('utf-16') || bytes.length % 2 === 0;
   if (label !== 'windows-1252' && isWhole) return { kind: 'text', text: new TextDecoder(label).decode(bytes) };
   if (!isWhole) return { kind: 'refused', message: 'is not UTF-8 text', at: {} };

@@ -40,7 +40,7 @@ interface Versioned {
 }
 
 /** `store`, or `store@./store-v2.ts`. */
-export const titleOf = ({ name, versionFile }: Versioned): string =>
+export const roleTitleOf = ({ name, versionFile }: Versioned): string =>
   versionFile === undefined ? name : `${name}@${versionFile}`;
 
 /** The parts of the title of a version; undefined for any other text. */

@@ -27,7 +27,7 @@ const happenings: Readonly<Record<string, string>> = {
 };
 
 /** What happened to a program that was given an input of this type. Its one alarm serves timers and calls of `fs`. */
-export function happeningOf(type: string): string {
+export function describeProgramInput(type: string): string {
   if (isUnblockEvent(type)) return 'its blocked event loop went on';
   return type.startsWith('xstate.after.') ? 'a timer or I/O was due' : (happenings[type] ?? type);
 }

@@ -17,7 +17,7 @@ const shapeWordsMax = 6;
 const shapeLettersMax = 512;
 
 /** The first words of a text that have no digits, so that `leader of term 7` and `leader of term 8` are alike. */
-export function shapeOf(text: string): string {
+export function lineTemplateOf(text: string): string {
   const words = text.slice(0, shapeLettersMax).match(/[\p{L}\d_-]+/gu) ?? [];
   return words
     .filter((word) => !/\d/u.test(word))
@@ -33,7 +33,7 @@ const fits = (pattern: RegExp, value: Value | undefined): boolean =>
   typeof value !== 'object' && pattern.test(String(value));
 
 /** The fields of a printed object: the program's own, and those that a logger such as pino adds to every line. */
-export function partedFields(data: ValueMap): { readonly own: ValueMap; readonly ofLogger: ValueMap } {
+export function separateLoggerFields(data: ValueMap): { readonly own: ValueMap; readonly ofLogger: ValueMap } {
   const { level, pid, hostname } = data;
   const levels = fits(levelPattern, level) ? ['level'] : [];
   const times = ['time', 'timestamp'].filter((name) => fits(wallTimePattern, data[name]));
@@ -51,7 +51,7 @@ export function loggedFieldsIn(line: string): ValueMap | undefined {
   if (!line.startsWith('{"')) return undefined;
   try {
     const data = JSON.parse(line) as ValueMap;
-    const { own } = partedFields(data);
+    const { own } = separateLoggerFields(data);
     return own === data ? undefined : own;
   } catch {
     return undefined; // The line only begins like JSON, or has been cut.

@@ -1,7 +1,7 @@
 /** What programs send, as people read it and as a search compares it. */
 import type { ValueMap } from '../codec.ts';
 import { abridged, counted } from '../text/plain-words.ts';
-import { shapeOf } from './program-lines.ts';
+import { lineTemplateOf } from './program-lines.ts';
 
 const headBytes = 512;
 const gistLettersMax = 60;
@@ -16,7 +16,7 @@ function isReadable(text: string): boolean {
 }
 
 /** What a segment or datagram of a program carries (programs/protocol.ts); undefined for any other message. */
-export function payloadOf(message: ValueMap): Uint8Array | undefined {
+export function programPayloadOf(message: ValueMap): Uint8Array | undefined {
   const { bytes } = message;
   const isOfProgram = ('toClient' in message && 'ack' in message) || ('datagram' in message && 'fromPort' in message);
   return isOfProgram && bytes instanceof Uint8Array && bytes.length > 0 ? bytes : undefined;
@@ -42,7 +42,7 @@ function gistOf(head: string): string | undefined {
 }
 
 /** One segment in a few quoted words, or else its size, for exports. Nothing is masked: programs/wire does that. */
-export function payloadWords(bytes: Uint8Array): string {
+export function describePayload(bytes: Uint8Array): string {
   const gist = gistOf(decoder.decode(bytes.subarray(0, headBytes)));
   return gist ? `\`${abridged(gist, gistLettersMax)}\`` : counted(bytes.length, 'byte');
 }
@@ -51,11 +51,11 @@ const oneLine = (text: string): string => text.replaceAll(/[\s\p{Cc}\uFFFD]+/gu,
 
 /** The shape of what a message of a program carries; empty for other messages, and for binary contents. */
 export function shapeOfPayload(message: ValueMap): string {
-  const bytes = payloadOf(message);
+  const bytes = programPayloadOf(message);
   if (bytes === undefined) return '';
   const head = decoder.decode(bytes.subarray(0, headBytes));
   const request = requestPattern.exec(head)?.[1];
   // The rest of a path is usually a key.
-  if (request !== undefined) return shapeOf(request.split(/[/?]/u, 2).join(' '));
-  return statusPattern.exec(head)?.[1] ?? (isReadable(head) ? shapeOf(head) : '');
+  if (request !== undefined) return lineTemplateOf(request.split(/[/?]/u, 2).join(' '));
+  return statusPattern.exec(head)?.[1] ?? (isReadable(head) ? lineTemplateOf(head) : '');
 }

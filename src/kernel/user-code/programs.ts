@@ -40,7 +40,7 @@ export const programFileName = '/program';
 let current: ProgramCall | undefined;
 
 /** Runs a task whose calls go to `call`. */
-export function withProgram<T>(call: ProgramCall, run: () => T): T {
+export function runWithProgram<T>(call: ProgramCall, run: () => T): T {
   current = call;
   try {
     return run();

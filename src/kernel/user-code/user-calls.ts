@@ -32,7 +32,7 @@ export const aNumber: Expected = {
 };
 
 /** A value in a few words. */
-export function valueWords(value: unknown): string {
+export function describeValue(value: unknown): string {
   if (typeof value === 'string') return printable(JSON.stringify(abridged(value, 40)));
   if (typeof value === 'function') return 'a function';
   if (typeof value === 'bigint') return 'a BigInt';
@@ -54,10 +54,10 @@ export const asyncMistake = (what: string): UserMistake =>
   new UserMistake(`${what} returned a promise: leave out \`async\`, because nothing waits for it`);
 
 /** Returns the answer of the function `what`, unless it is a promise or not as expected. */
-export function checkedAnswer<Answer>(what: string, answer: Answer, expected?: Expected): Answer {
+export function checkAnswer<Answer>(what: string, answer: Answer, expected?: Expected): Answer {
   if (isPromise(answer)) throw asyncMistake(what);
   if (expected === undefined || expected.accepts(answer)) return answer;
-  throw new UserMistake(`${what} returned ${valueWords(answer)}: it must return ${expected.words}`);
+  throw new UserMistake(`${what} returned ${describeValue(answer)}: it must return ${expected.words}`);
 }
 
 /** How V8, SpiderMonkey and JavaScriptCore refuse a change of a frozen value. */
@@ -69,7 +69,7 @@ export const isChangeOfFrozen = (error: unknown): error is TypeError =>
 
 /** Names the function in what it threw. Refusals, such as `TaskRefused`, are answers and stay as they are. */
 export function thrownBy(what: string, error: unknown): unknown {
-  if (!(error instanceof Error)) return new UserMistake(`${what} threw ${valueWords(error)}`);
+  if (!(error instanceof Error)) return new UserMistake(`${what} threw ${describeValue(error)}`);
   if (error instanceof UserMistake || /(?:Refused|Unavailable)$/u.test(error.name)) return error;
   const [, file, position] = /^\s+at .*[\\/]([^\\/?#:]+)[^\\/:]*(:\d+:\d+)\)?$/mu.exec(error.stack ?? '') ?? [];
   const place = file === undefined || error instanceof InvariantViolation ? '' : ` at ${file}${position}`;
@@ -81,7 +81,7 @@ export function thrownBy(what: string, error: unknown): unknown {
 /** Calls the function `what`, and checks its answer. */
 export function callUser<Answer>(what: string, call: () => Answer, expected?: Expected): Answer {
   try {
-    return checkedAnswer(what, call(), expected);
+    return checkAnswer(what, call(), expected);
   } catch (error) {
     throw thrownBy(what, error);
   }

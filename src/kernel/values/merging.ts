@@ -1,5 +1,5 @@
 /** Copies of an immutable record with some fields changed, as roles make them at every step. */
-import { generated, isFieldName, usesBeforeGeneration } from '../compiling/generated-code.ts';
+import { compileFunction, isPlainIdentifier, usesBeforeGeneration } from '../compiling/generated-code.ts';
 
 type Merge = (before: object, changes: object) => object;
 
@@ -30,11 +30,11 @@ export class Merger {
   }
 
   #learn(changes: object): void {
-    for (const key in changes) if (this.#keys.size < keysMax && isFieldName(key)) this.#keys.add(key);
+    for (const key in changes) if (this.#keys.size < keysMax && isPlainIdentifier(key)) this.#keys.add(key);
     this.#uses += 1;
     if (this.#uses < usesBeforeGeneration) return;
     this.#merge =
-      generated<Merge>(
+      compileFunction<Merge>(
         {},
         `return function merge(before, changes) {
       const after = { ...before };

@@ -1,6 +1,6 @@
 /** Copies and freezes plain values, so that a change in place by a user's code reaches no other node or state. */
 import { limits } from '../limits.ts';
-import { isObject, UserMistake, valueWords } from '../user-code/user-calls.ts';
+import { isObject, UserMistake, describeValue } from '../user-code/user-calls.ts';
 import { knownConstant } from './constant-values.ts';
 
 function isPlainObject(value: object): boolean {
@@ -100,8 +100,8 @@ export const holdsRich = (value: unknown): boolean => (contentOf(value) & (bigIn
 /** Like `holdsRich`, but BigInts do not count. */
 export const holdsCollections = (value: unknown): boolean => (contentOf(value) & richBit) !== 0;
 
-/** Freezes only the top of a value that is or holds rich values, so that `frozen` does not look into it. */
-export function frozenAsRich<Given extends object>(value: Given): Given {
+/** Freezes only the top of a value that is or holds rich values, so that `freezeDeep` does not look into it. */
+export function freezeTopOfRich<Given extends object>(value: Given): Given {
   contents.set(value, richBit);
   return Object.freeze(value);
 }
@@ -110,9 +110,9 @@ export function frozenAsRich<Given extends object>(value: Given): Given {
  * Freezes a plain value in depth, so that a change in place throws. Frozen parts are skipped: a step pays for what is
  * new. `field` names the value in the error about one that is not plain.
  */
-export function frozen<Given>(value: Given, field: string): Given {
+export function freezeDeep<Given>(value: Given, field: string): Given {
   if (!isObject(value)) {
-    if (!isPlainScalar(value)) throw new Error(notPlainWords(field, value));
+    if (!isPlainScalar(value)) throw new Error(describeNotPlain(field, value));
     return value;
   }
   if (value instanceof Uint8Array || Object.isFrozen(value)) return value;
@@ -120,7 +120,7 @@ export function frozen<Given>(value: Given, field: string): Given {
   if (Array.isArray(value)) {
     for (const part of Object.values(value)) {
       if (typeof part === 'number' || typeof part === 'string') continue;
-      if (!isObject(part) || knownConstant(part) === undefined) content |= contentOf(frozen(part, field));
+      if (!isObject(part) || knownConstant(part) === undefined) content |= contentOf(freezeDeep(part, field));
     }
   } else if (isPlainObject(value) || value.constructor?.name === 'Object') {
     content = bitOfTag(value['$rich']);
@@ -129,19 +129,19 @@ export function frozen<Given>(value: Given, field: string): Given {
     for (const key in value) {
       const part = value[key];
       if (typeof part === 'number' || typeof part === 'string' || part === null || !Object.hasOwn(value, key)) continue;
-      content |= contentOf(frozen(part, isTagged ? field : key));
+      content |= contentOf(freezeDeep(part, isTagged ? field : key));
     }
   } else {
-    throw new Error(notPlainWords(field, value));
+    throw new Error(describeNotPlain(field, value));
   }
   if (content !== 0) contents.set(value, content);
   return Object.freeze(value);
 }
 
-/** Like `frozen`, but the result has its own copy of all bytes. A value without bytes is not copied. */
-export function frozenWithOwnBytes<Given>(value: Given, field: string): Given {
-  const own = withOwnBytes(frozen(value, field));
-  return own === value ? value : frozen(own, field);
+/** Like `freezeDeep`, but the result has its own copy of all bytes. A value without bytes is not copied. */
+export function freezeWithOwnBytes<Given>(value: Given, field: string): Given {
+  const own = withOwnBytes(freezeDeep(value, field));
+  return own === value ? value : freezeDeep(own, field);
 }
 
 /** Copies the bytes of a frozen value, and the arrays and objects that lead to them. */
@@ -152,19 +152,19 @@ export function withOwnBytes<Given>(value: Given): Given {
 /** A BigInt may stay in a chart's state, as long as nothing encodes it. */
 const isPlainScalar = (value: unknown): boolean => value !== undefined && typeof value !== 'function';
 
-export function notPlainWords(field: string, value: unknown): string {
+export function describeNotPlain(field: string, value: unknown): string {
   const remedy =
     typeof value === 'bigint'
       ? 'convert it with Number(…) or String(…)'
       : 'use plain objects, arrays, numbers, strings, booleans or null';
-  return `"${field}" holds ${valueWords(value)}, which cannot be stored: ${remedy}`;
+  return `"${field}" holds ${describeValue(value)}, which cannot be stored: ${remedy}`;
 }
 
 /** Names the first field of a value that has no canonical encoding, with the remedy; undefined if there is none. */
 export function unencodableIn(value: unknown, path: string, depth = 0): string | undefined {
   if (value === null || value instanceof Uint8Array || depth > limits.valueDepthMax) return undefined;
   if (typeof value === 'number' || typeof value === 'string' || typeof value === 'boolean') return undefined;
-  if (!isObject(value) || !(Array.isArray(value) || isPlainObject(value))) return notPlainWords(path, value);
+  if (!isObject(value) || !(Array.isArray(value) || isPlainObject(value))) return describeNotPlain(path, value);
   if (depth === limits.valueDepthMax) return `"${path}" nests too deep, or contains itself: flatten it`;
   for (const [key, part] of Object.entries(value)) {
     const found = unencodableIn(part, Array.isArray(value) ? `${path}[${key}]` : `${path}.${key}`, depth + 1);
@@ -174,7 +174,7 @@ export function unencodableIn(value: unknown, path: string, depth = 0): string |
 }
 
 /** Replaces the error of an encoder by one that names the field of `value`, if a field is the cause. */
-export function namingField(error: unknown, value: unknown, path: string, remark = ''): unknown {
+export function nameFieldInError(error: unknown, value: unknown, path: string, remark = ''): unknown {
   const found = unencodableIn(value, path);
   return found === undefined ? error : new UserMistake(`${found}${remark}`, {}, { cause: error });
 }

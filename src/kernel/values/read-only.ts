@@ -1,6 +1,6 @@
 /** Rich values (rich-values.ts) that throw when a user's code changes them in place. */
-import { frozen, frozenAsRich, holdsRich } from './plain-values.ts';
-import { fromPlain, isMap, isRecord, isSet, isTypedArray, statePartOf, type TypedArray } from './rich-values.ts';
+import { freezeDeep, freezeTopOfRich, holdsRich } from './plain-values.ts';
+import { fromPlain, isPlainMap, isRecord, isSet, isTypedArray, statePartOf, type TypedArray } from './rich-values.ts';
 
 /** `isChangeOfFrozen` of user-calls.ts knows these words, so callers add their advice. */
 export const readOnlyError = (what: string): TypeError => new TypeError(`this ${what} is read-only`);
@@ -26,20 +26,20 @@ export function isRich(value: unknown): boolean {
 }
 
 /** Freezes a rich value in depth. Typed arrays cannot be frozen: `onTypedArray` gets them. */
-export function frozenRich<Given>(value: Given, onTypedArray?: (array: TypedArray) => void): Given {
+export function freezeRich<Given>(value: Given, onTypedArray?: (array: TypedArray) => void): Given {
   if (typeof value !== 'object' || value === null || statePartOf(value) !== undefined) return value;
   if (isTypedArray(value)) {
     onTypedArray?.(value);
   } else if (Object.isFrozen(value)) {
     return value;
-  } else if (isMap(value) || isSet(value)) {
-    frozenAsRich(Object.setPrototypeOf(value, isMap(value) ? frozenMapPrototype : frozenSetPrototype));
-    for (const part of value.values()) frozenRich(part, onTypedArray);
+  } else if (isPlainMap(value) || isSet(value)) {
+    freezeTopOfRich(Object.setPrototypeOf(value, isPlainMap(value) ? frozenMapPrototype : frozenSetPrototype));
+    for (const part of value.values()) freezeRich(part, onTypedArray);
   } else if (Array.isArray(value) || isRecord(value)) {
     const parts = Object.values(value);
-    for (const part of parts) frozenRich(part, onTypedArray);
-    if (parts.some(isRich) || '$rich' in value) frozenAsRich(value);
-    else frozen(value, 'state');
+    for (const part of parts) freezeRich(part, onTypedArray);
+    if (parts.some(isRich) || '$rich' in value) freezeTopOfRich(value);
+    else freezeDeep(value, 'state');
   }
   return value;
 }
@@ -48,6 +48,6 @@ export function frozenRich<Given>(value: Given, onTypedArray?: (array: TypedArra
 export function readOnlyFromPlain(plain: object, field: string): object;
 export function readOnlyFromPlain(plain: unknown, field: string): unknown;
 export function readOnlyFromPlain(plain: unknown, field: string): unknown {
-  const rich = fromPlain(frozen(plain, field));
-  return rich === plain ? rich : frozenRich(rich);
+  const rich = fromPlain(freezeDeep(plain, field));
+  return rich === plain ? rich : freezeRich(rich);
 }

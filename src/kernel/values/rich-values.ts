@@ -72,7 +72,7 @@ export function isRecord(value: unknown): boolean {
 }
 
 /** Subclasses are left out: their methods and fields would be lost. */
-export const isMap = (value: unknown): value is Map<unknown, unknown> =>
+export const isPlainMap = (value: unknown): value is Map<unknown, unknown> =>
   value instanceof Map && value.constructor === Map;
 export const isSet = (value: unknown): value is Set<unknown> => value instanceof Set && value.constructor === Set;
 
@@ -133,7 +133,7 @@ function plainAt(rich: unknown, depth: number): unknown {
   if (part !== undefined) return withoutTrees(part.stored());
   if (Array.isArray(rich)) return withParts(rich, plainAt, depth);
   if (isRecord(rich)) return escaped(withParts(rich, plainAt, depth));
-  if (isMap(rich)) return { $rich: 'Map', entries: withParts([...rich], plainAt, depth) };
+  if (isPlainMap(rich)) return { $rich: 'Map', entries: withParts([...rich], plainAt, depth) };
   if (isSet(rich)) return { $rich: 'Set', items: withParts([...rich], plainAt, depth) };
   return isTypedArray(rich) && !(rich instanceof Uint8Array) ? plainTypedArray(rich) : rich;
 }
@@ -210,15 +210,15 @@ export function richAs(value: unknown): unknown {
 }
 
 /** The digits of a tagged BigInt; undefined for other values. */
-export function digitsOf(value: Value | undefined): string | undefined {
+export function readBigIntDigits(value: Value | undefined): string | undefined {
   const digits = isRecord(value) && value['$rich'] === 'BigInt' ? value['digits'] : undefined;
   return typeof digits === 'string' ? digits : undefined;
 }
 
 /** A number, or the nearest one to a tagged BigInt; undefined for other values. */
-export function numberOf(value: Value | undefined): number | undefined {
+export function toNearestNumber(value: Value | undefined): number | undefined {
   if (typeof value === 'number') return value;
-  const digits = digitsOf(value);
+  const digits = readBigIntDigits(value);
   return digits === undefined ? undefined : Number(digits);
 }
 

@@ -34,10 +34,10 @@ const strokes = { answered: '├─┤', unexplained: '╞═╡', declined: '�
 /** What follows the words of a call. */
 export const outcomeRemarks = { answered: '', unexplained: ' ✗', declined: ' declined', open: ' no answer' } as const;
 
-export const spanWords = ({ calledAt, endedAt }: TimelineCall): string =>
+export const describeCallSpan = ({ calledAt, endedAt }: TimelineCall): string =>
   `${toSecondsText(calledAt)}–${endedAt === null ? '…' : toSecondsText(endedAt)} s`;
 
-export const omittedWords = (omitted: number): string => `and ${counted(omitted, 'earlier call')}`;
+export const describeOmittedCalls = (omitted: number): string => `and ${counted(omitted, 'earlier call')}`;
 
 /** A heading and one line for each call, of at most 100 columns. Without a timeline there are no lines. */
 export function timelineLines(timeline: CallTimeline | undefined): string[] {
@@ -47,7 +47,7 @@ export function timelineLines(timeline: CallTimeline | undefined): string[] {
   const columnOf = (place: number): number => Math.round(place * Math.min(4, barColumnsMax / last));
   // The checker has no clocks.
   const hasTimes = calls.some(({ endedAt }) => (endedAt ?? 0) > 0);
-  const spans = padded(calls.map((call) => (hasTimes ? `${spanWords(call)}  ` : '')));
+  const spans = padded(calls.map((call) => (hasTimes ? `${describeCallSpan(call)}  ` : '')));
   const callers = padded(calls.map(({ client, node }) => `${fitted(client, 10)} at ${fitted(node, 16)}`));
   const lines = calls.map(({ from, to, outcome, words }, index) => {
     const stroke = strokes[outcome];
@@ -56,7 +56,7 @@ export function timelineLines(timeline: CallTimeline | undefined): string[] {
     const remark = outcomeRemarks[outcome];
     return head + fittedCall(words, Math.max(1, columnsMax - head.length - remark.length)) + remark;
   });
-  const rest = omitted === 0 ? [] : [`  … ${omittedWords(omitted)}`];
+  const rest = omitted === 0 ? [] : [`  … ${describeOmittedCalls(omitted)}`];
   return [timelineHeading, ...lines, ...rest];
 }
 

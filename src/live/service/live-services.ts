@@ -1,6 +1,6 @@
 /** What a system adds to its services (scenario/services.ts) for live nodes. Each function loads its code on demand. */
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
-import type { Route } from '../../authoring/protocols/roster/route.ts';
+import type { CarrierRoute } from '../../authoring/protocols/roster/route.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { OperationOutcome } from '../../host/operations.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -90,7 +90,7 @@ export interface PlayExtension {
 
 /** The roster's question of a site that `orrery node join` must carry to the registrar. */
 export interface FirstContact {
-  readonly route: Route;
+  readonly route: CarrierRoute;
   /** The site's carrier. */
   readonly mate: NodeId;
   /** What libp2p would get. The only peer is the registrar. */

@@ -5,7 +5,7 @@
  * Security 2020, applied to updates and not to whole models.
  */
 import { distanceRows, normOf, sumOf } from '../rules/geometry.ts';
-import { between, type Stream } from '../streams.ts';
+import { drawBetween, type Stream } from '../streams.ts';
 import { squaredDistancesFrom } from '../vector-arithmetic.ts';
 import { meanOf } from './honest-moments.ts';
 
@@ -22,7 +22,7 @@ export function fangAgainstTrimming(honest: readonly Float32Array[], stream: Str
       const side = mean > 0 ? -1 : 1;
       let extreme = -Infinity;
       for (const update of honest) extreme = Math.max(extreme, side * update[index]!);
-      return side * between(stream, extreme, extreme > 0 ? extreme * reach : extreme / reach);
+      return side * drawBetween(stream, extreme, extreme > 0 ? extreme * reach : extreme / reach);
     }),
   );
 }

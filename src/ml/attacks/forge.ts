@@ -9,7 +9,7 @@ import { present } from '../../kernel/assert.ts';
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
 import { TaskRefused } from '../../kernel/node/tasks.ts';
 import { moduleOf, type ModuleExports } from '../../kernel/user-code/modules.ts';
-import { callUser, UserMistake, valueWords } from '../../kernel/user-code/user-calls.ts';
+import { callUser, UserMistake, describeValue } from '../../kernel/user-code/user-calls.ts';
 import { coordinateMax, requireMergeable } from '../merging/merge.ts';
 import { outlierScores, ranked } from '../rules/geometry.ts';
 import { streamOf, type Stream } from '../streams.ts';
@@ -294,12 +294,12 @@ export function runOwnAttack(title: string, attack: OwnAttack, inputs: AttackInp
 function checkUpdate(given: unknown, dimensions: number, subject: string): Float32Array {
   const expected = `expected an array of ${dimensions} numbers, one for each weight`;
   if (!(Array.isArray(given) || given instanceof Float32Array || given instanceof Float64Array)) {
-    throw new UserMistake(`${subject} ${valueWords(given)}: ${expected}`);
+    throw new UserMistake(`${subject} ${describeValue(given)}: ${expected}`);
   }
   if (given.length !== dimensions) throw new UserMistake(`${subject} ${given.length} values: ${expected}`);
   const unfit = given.findIndex((value: unknown) => !Number.isFinite(value));
   if (unfit < 0) return new Float32Array(given);
-  throw new UserMistake(`${subject} ${valueWords(given[unfit])} at coordinate ${unfit}: expected a finite number`);
+  throw new UserMistake(`${subject} ${describeValue(given[unfit])} at coordinate ${unfit}: expected a finite number`);
 }
 
 /** Turns the mistake of a user's attack into a result, so that it reaches the adversary from any thread. */

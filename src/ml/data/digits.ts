@@ -8,7 +8,7 @@
  */
 import { cos, sin } from '../../kernel/arithmetic.ts';
 import { childKey, numberedKey, seedKey, type DrawKey } from '../../kernel/draws.ts';
-import { between, fillFromStream, type Stream } from '../streams.ts';
+import { drawBetween, fillFromStream, type Stream } from '../streams.ts';
 import { pixelStatistics, type DatasetSplit, type PixelDataset } from './dataset.ts';
 
 const side = 28;
@@ -43,10 +43,10 @@ interface Placement {
 }
 
 function drawPlacement(stream: Stream): Placement {
-  const scaleX = between(stream, ...spread.scale);
-  const scaleY = between(stream, ...spread.scale);
-  const angle = between(stream, ...spread.rotation);
-  const shear = between(stream, ...spread.shear);
+  const scaleX = drawBetween(stream, ...spread.scale);
+  const scaleY = drawBetween(stream, ...spread.scale);
+  const angle = drawBetween(stream, ...spread.rotation);
+  const shear = drawBetween(stream, ...spread.shear);
   const cosine = cos(angle);
   const sine = sin(angle);
   return {
@@ -54,10 +54,10 @@ function drawPlacement(stream: Stream): Placement {
     xy: scaleY * (shear * cosine - sine),
     yx: scaleX * sine,
     yy: scaleY * (shear * sine + cosine),
-    shiftX: (side - 1) / 2 + between(stream, ...spread.shift),
-    shiftY: (side - 1) / 2 + between(stream, ...spread.shift),
-    bendX: between(stream, ...spread.bend),
-    bendY: between(stream, ...spread.bend),
+    shiftX: (side - 1) / 2 + drawBetween(stream, ...spread.shift),
+    shiftY: (side - 1) / 2 + drawBetween(stream, ...spread.shift),
+    bendX: drawBetween(stream, ...spread.bend),
+    bendY: drawBetween(stream, ...spread.bend),
   };
 }
 
@@ -113,8 +113,8 @@ function drawImage(label: number, key: DrawKey, pixels: Uint8Array): void {
   fillFromStream(key, uniforms);
   let used = 0;
   const stream: Stream = () => uniforms[used++]!;
-  const penRadius = between(stream, ...spread.penRadius);
-  const ink = between(stream, ...spread.ink);
+  const penRadius = drawBetween(stream, ...spread.penRadius);
+  const ink = drawBetween(stream, ...spread.ink);
   const edge = penRadius + 0.5; // the ink fades over one pixel around the pen's radius
   traceGlyph(label, stream, edge);
   inkPixels(ink, edge, new Float64Array(uniforms.buffer, used * 8, 2 * pixelsPerImage), pixels);

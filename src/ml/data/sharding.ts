@@ -10,7 +10,7 @@
  * Where a worker leaves, the others share its samples. Of their own samples, only some that were reassigned to balance
  * the sizes move: 1 % with 40 workers and 8,000 samples.
  */
-import { childKey, philox, seedKey, type Block, type DrawKey } from '../../kernel/draws.ts';
+import { childKey, philox, seedKey, type PhiloxBlock, type DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 
 const wordsPerCall = 4; // One Philox call ranks four items.
@@ -22,7 +22,7 @@ export function rankWords(key: DrawKey, count: number): Uint32Array {
 
 /** The same ranks for a subset of the items, given as ascending indices. */
 function rankWordsOf(key: DrawKey, things: Uint32Array, ranks = new Uint32Array(things.length)): Uint32Array {
-  const words: Block = [0, 0, 0, 0];
+  const words: PhiloxBlock = [0, 0, 0, 0];
   let drawn = -1;
   for (let index = 0; index < things.length; index += 1) {
     const thing = things[index]! | 0;

@@ -4,7 +4,7 @@
  * values are bounded.
  */
 import { Environment, Interpreter, Template } from '@huggingface/jinja';
-import { grouped, truncated } from '../../kernel/text/plain-words.ts';
+import { groupDigits, truncated } from '../../kernel/text/plain-words.ts';
 import { scenarioTime, strftime, type LocalTime } from './local-time.ts';
 import { refuse, refusingAs } from './refused.ts';
 
@@ -38,7 +38,7 @@ class BoundedInterpreter extends LibraryInterpreter {
 
   override evaluate(statement: Statement | undefined, environment: unknown): Evaluated {
     this.#steps += 1;
-    if (this.#steps > stepsMax) refuse(`the chat template takes more than ${grouped(stepsMax)} steps`);
+    if (this.#steps > stepsMax) refuse(`the chat template takes more than ${groupDigits(stepsMax)} steps`);
     const result = super.evaluate(statement, environment);
     const { value } = result;
     if (typeof value === 'string') this.#items += value.length;
@@ -53,7 +53,7 @@ class BoundedInterpreter extends LibraryInterpreter {
 function boundedRange(first: number, second?: number, step = 1): number[] {
   const [from, to] = second === undefined ? [0, first] : [first, second];
   const length = Math.ceil((to - from) / step);
-  if (!(length <= rangeMax)) refuse(`the chat template counts through more than ${grouped(rangeMax)} numbers`);
+  if (!(length <= rangeMax)) refuse(`the chat template counts through more than ${groupDigits(rangeMax)} numbers`);
   return Array.from({ length }, (_, index) => from + index * step);
 }
 
@@ -77,7 +77,7 @@ export function renderChat(
   now: LocalTime = scenarioTime,
 ): string {
   if (template.length > templateCharactersMax) {
-    refuse(`the chat template has more than ${grouped(templateCharactersMax)} characters`);
+    refuse(`the chat template has more than ${groupDigits(templateCharactersMax)} characters`);
   }
   return refusingAs('the chat template fails', () => {
     const environment = new Environment();

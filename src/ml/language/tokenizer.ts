@@ -1,7 +1,7 @@
 /** A model's tokenizer and chat template, from its files in the format of Hugging Face. */
 import { Tokenizer as LibraryTokenizer } from '@huggingface/tokenizers';
 import * as Schema from 'effect/Schema';
-import { grouped } from '../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../kernel/text/plain-words.ts';
 import { renderChat, type ChatMessage } from './chat-template.ts';
 import { decodeJson, maybe, parseJsonObject, type JsonObject } from './json-files.ts';
 import type { LocalTime } from './local-time.ts';
@@ -86,11 +86,11 @@ export function tokenizerOf(files: TokenizerFiles, vocabulary: number, within: D
     inner.id_to_token(token) !== undefined && added.get(token)?.special !== true;
 
   const encode = (text: string, addsSpecialTokens: boolean): number[] => {
-    if (text.length > textCharactersMax) refuse(`the text has more than ${grouped(textCharactersMax)} characters`);
+    if (text.length > textCharactersMax) refuse(`the text has more than ${groupDigits(textCharactersMax)} characters`);
     const ids = refusingAs('the tokenizer fails', () => within(() => idsOf(text, addsSpecialTokens)));
     if (ids.every((token) => Number.isInteger(token) && token >= 0 && token < vocabulary)) return ids;
     return refuse(
-      `tokenizer.json gives a token that is not among the model's ${grouped(vocabulary)}: is it from another model?`,
+      `tokenizer.json gives a token that is not among the model's ${groupDigits(vocabulary)}: is it from another model?`,
     );
   };
   const decode = (tokens: readonly number[]): string => {

@@ -7,7 +7,7 @@
  */
 import { inverseNormal } from '../../kernel/arithmetic.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
-import { between, streamOf } from '../streams.ts';
+import { drawBetween, streamOf } from '../streams.ts';
 import { parameterCount, tensorsOf, type Model } from './models.ts';
 import { ownFirstWeights } from './own-model.ts';
 import { firstPosition } from './quadratic.ts';
@@ -26,7 +26,7 @@ export function firstWeights(model: Model, seed: number): Float32Array {
     const bound = 1 / Math.sqrt(fanIn);
     for (let index = offset; index < offset + length; index += 1) {
       parameters[index] =
-        first === 'normal' ? inverseNormal(stream() + halfStep) : (first ?? between(stream, -bound, bound));
+        first === 'normal' ? inverseNormal(stream() + halfStep) : (first ?? drawBetween(stream, -bound, bound));
     }
   }
   return parameters;

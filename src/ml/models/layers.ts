@@ -4,7 +4,7 @@
  * Names and shapes are those of the state dictionary of PyTorch's `nn.Sequential`: the layer at index 3 has `3.weight`
  * and `3.bias`. A sample is a vector [values], a sequence [channels, length] or an image [channels, height, width].
  */
-import { counted, grouped, printable } from '../../kernel/text/plain-words.ts';
+import { counted, groupDigits, printable } from '../../kernel/text/plain-words.ts';
 import { LayerWords, type LayerKind } from './layer-words.ts';
 import { ModelRefused } from './model-refused.ts';
 import type { LayersModel, TensorDefinition } from './models.ts';
@@ -207,7 +207,7 @@ export function layersOf(model: LayersModel): readonly Layer[] {
   }
   if (parameters > parametersMax) {
     throw new ModelRefused(
-      `the layers have ${grouped(parameters)} parameters; the limit is ${grouped(parametersMax)}`,
+      `the layers have ${groupDigits(parameters)} parameters; the limit is ${groupDigits(parametersMax)}`,
       ['layers'],
     );
   }

@@ -9,7 +9,7 @@ import { encode } from '../../kernel/codec.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import { toHex } from '../../kernel/encoding/bytes.ts';
 import type { Sha256 } from '../../kernel/storage/blobs.ts';
-import { grouped, printable, truncated } from '../../kernel/text/plain-words.ts';
+import { groupDigits, printable, truncated } from '../../kernel/text/plain-words.ts';
 import { moduleOf, pathOfModule } from '../../kernel/user-code/modules.ts';
 import { normalisedPixels, type Dataset } from '../data/dataset.ts';
 import { bytesOfFloats } from '../floats.ts';
@@ -248,7 +248,10 @@ export function fileModelOf(source: Source, seed: number): FileModel {
   if (fault !== undefined) refuseFile(source, `firstWeights: ${fault}`);
   const parameters = tensors.reduce((sum, { shape }) => sum + sizeOf(shape), 0);
   if (parameters > parametersMax) {
-    refuseFile(source, `it has ${grouped(parameters)} parameters; at most ${grouped(parametersMax)} are possible`);
+    refuseFile(
+      source,
+      `it has ${groupDigits(parameters)} parameters; at most ${groupDigits(parametersMax)} are possible`,
+    );
   }
   return { ...source, tensors };
 }

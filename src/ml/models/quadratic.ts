@@ -7,7 +7,7 @@
  * dataset. accuracy = 1 − loss / loss of the start, at least 0.
  */
 import { childKey, seedKey } from '../../kernel/draws.ts';
-import { between, streamOf, type Stream } from '../streams.ts';
+import { drawBetween, streamOf, type Stream } from '../streams.ts';
 
 /** Samples that a worker of the quadratic model claims: equal weights for all. */
 export const quadraticSamplesPerWorker = 200;
@@ -39,7 +39,7 @@ function drawnVector(dimensions: number, seed: number, name: string, reach: numb
   if (known?.seed === seed && known.vector.length === dimensions) return known.vector;
   const stream = quadraticStream(seed, name);
   const vector = new Float32Array(dimensions);
-  for (let index = 0; index < dimensions; index += 1) vector[index] = between(stream, -reach, reach);
+  for (let index = 0; index < dimensions; index += 1) vector[index] = drawBetween(stream, -reach, reach);
   if (drawnWords >= drawnWordsMax) {
     drawn.clear();
     drawnWords = 0;

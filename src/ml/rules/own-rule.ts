@@ -7,7 +7,7 @@ import type { ModuleExports } from '../../kernel/user-code/modules.ts';
 import { asyncMistake, isPromise } from '../../kernel/user-code/user-calls.ts';
 import { copyOf } from '../../kernel/values/plain-values.ts';
 import { coordinateMax, isMergeable } from '../merging/merge.ts';
-import { between, streamOf } from '../streams.ts';
+import { drawBetween, streamOf } from '../streams.ts';
 
 /** What an aggregation rule knows of a round besides its updates. */
 export interface OwnRuleContext {
@@ -99,7 +99,7 @@ export function tryOwnRule(
   trial: { count: number; dimensions: number; hasSenders: boolean },
 ): void {
   const stream = streamOf(seedKey(1, 0));
-  const weights = new Float32Array(trial.dimensions).map(() => between(stream, -0.1, 0.1));
+  const weights = new Float32Array(trial.dimensions).map(() => drawBetween(stream, -0.1, 0.1));
   const updates = Array.from({ length: trial.count }, () => weights.map((weight) => weight * stream()));
   const run = (): Float32Array =>
     runOwnRule(file, exports, updates, {

@@ -2,7 +2,7 @@
  * What the rules cost: estimates of their operations, which decide virtual time, and the settings that would take too
  * long.
  */
-import { grouped } from '../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../kernel/text/plain-words.ts';
 import { titleOf, type RobustRule } from './aggregation-rule.ts';
 import { powerStepsMax, principalAxisWork } from './geometry.ts';
 import { shiftsMax } from './sign-guard.ts';
@@ -91,20 +91,20 @@ export function excessOf(rule: RobustRule, updates: number, dimensions: number, 
     ) {
       continue;
     }
-    const table = `${grouped(count)}² = ${grouped(count * count)} distances`;
-    return `${step.name} of ${grouped(count)} updates keeps ${table}, and the limit is ${grouped(comparedMax)}²: ${remedy}`;
+    const table = `${groupDigits(count)}² = ${groupDigits(count * count)} distances`;
+    return `${step.name} of ${groupDigits(count)} updates keeps ${table}, and the limit is ${groupDigits(comparedMax)}²: ${remedy}`;
   }
   if (name === 'smea' && countSubsets(count, byzantine) > subsetsMax) {
     return (
-      `SMEA with ${byzantine} Byzantine among ${grouped(count)} updates tries C(${count}, ${byzantine}) subsets a round, ` +
-      `and the limit is ${grouped(subsetsMax)}: take caf, or lower byzantine`
+      `SMEA with ${byzantine} Byzantine among ${groupDigits(count)} updates tries C(${count}, ${byzantine}) subsets a round, ` +
+      `and the limit is ${groupDigits(subsetsMax)}: take caf, or lower byzantine`
     );
   }
   const work = aggregationWork(rule, updates, dimensions);
   if (times * work <= operationsMax) return undefined;
   const operations = `${times === 1 ? '' : `${times} · `}${work.toExponential(1)} operations a round`;
   return (
-    `${titleOf(rule)} of ${grouped(updates)} updates × ${grouped(dimensions)} weights takes ${operations}, ` +
+    `${titleOf(rule)} of ${groupDigits(updates)} updates × ${groupDigits(dimensions)} weights takes ${operations}, ` +
     `and the limit is ${operationsMax.toExponential(0)}: ${remedy}`
   );
 }

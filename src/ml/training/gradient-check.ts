@@ -9,7 +9,7 @@ import { childKey, seedKey } from '../../kernel/draws.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { tensorsOf, type FileModel, type PlacedTensor } from '../models/models.ts';
 import { exportOf, ownFirstWeights, ownObjective, refuseFile } from '../models/own-model.ts';
-import { between, streamOf, type Stream } from '../streams.ts';
+import { drawBetween, streamOf, type Stream } from '../streams.ts';
 import type { Objective } from './objective.ts';
 
 const steps = [1e-3, 1e-2, 1e-4, 1e-5];
@@ -46,7 +46,7 @@ function pointNear(
   const samples = drawBatch(count, random);
   const weights = start.slice();
   for (const { offset, length } of trained) {
-    for (let at = offset; at < offset + length; at += 1) weights[at]! += between(random, -0.02, 0.02);
+    for (let at = offset; at < offset + length; at += 1) weights[at]! += drawBetween(random, -0.02, 0.02);
   }
   const lossAt = (moved: Float32Array, into: Float32Array = new Float32Array(start.length)): number =>
     objective.gradient(moved.slice(), samples, into, streamFor('dropout')).lossSum / batchSize;

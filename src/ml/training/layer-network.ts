@@ -1,5 +1,5 @@
 /** A model of layers in kernel memory, with forward and backward passes over its stages. */
-import { grouped } from '../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../kernel/text/plain-words.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { layersOf, sizeOf } from '../models/layers.ts';
 import { ModelRefused } from '../models/model-refused.ts';
@@ -43,7 +43,7 @@ export function requireFit(model: LayersModel, data: Dataset, batch: number): vo
   }
   const mebibytes = Math.ceil((floats * floatBytes) / 1_048_576);
   if (mebibytes <= batchMebibytesMax) return;
-  const needs = `a batch of ${samples} samples needs about ${grouped(mebibytes)} MiB, and the limit is ${grouped(batchMebibytesMax)}`;
+  const needs = `a batch of ${samples} samples needs about ${groupDigits(mebibytes)} MiB, and the limit is ${groupDigits(batchMebibytesMax)}`;
   throw new ModelRefused(`${needs}; lower training.batch, or use smaller layers`, ['layers']);
 }
 

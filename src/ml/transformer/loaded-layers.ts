@@ -3,7 +3,7 @@
  */
 import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
-import { grouped } from '../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../kernel/text/plain-words.ts';
 import { Block, Embedding, Head } from './layers.ts';
 import type { SpanWeights } from './manifest.ts';
 import { layerCount, pieceLengths, shapeProblem } from './shape.ts';
@@ -22,7 +22,7 @@ export interface LayerLimits {
 }
 
 const bytesOf = (pieces: readonly BlobRef[]): number => pieces.reduce((sum, { bytes }) => sum + bytes, 0);
-const mebibytes = (bytes: number): string => `${grouped(Math.ceil(bytes / (1024 * 1024)))} MiB`;
+const mebibytes = (bytes: number): string => `${groupDigits(Math.ceil(bytes / (1024 * 1024)))} MiB`;
 
 export class LoadedLayers {
   readonly #limits: LayerLimits;

@@ -4,7 +4,7 @@
 import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { TaskContext } from '../../kernel/node/tasks.ts';
-import { grouped } from '../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../kernel/text/plain-words.ts';
 import { floatsOfBytes } from '../floats.ts';
 import type { SpanWeights } from './manifest.ts';
 import { isWellCut, type Rows } from './past.ts';
@@ -38,7 +38,7 @@ export function refusalOf(span: SpanWeights, request: StepRequest): StepRefusal 
     if (!('tokens' in input) || count === 0) return refusal('badToken', 'layer 0 needs at least one token');
     const unknown = input.tokens.find((token) => !Number.isInteger(token) || token < 0 || token >= shape.vocabulary);
     if (unknown !== undefined) {
-      return refusal('badToken', `the model has ${grouped(shape.vocabulary)} tokens, and ${unknown} is not one`);
+      return refusal('badToken', `the model has ${groupDigits(shape.vocabulary)} tokens, and ${unknown} is not one`);
     }
   } else if ('tokens' in input || count === 0 || !Number.isInteger(count)) {
     return refusal('badActivations', `layer ${from} needs whole rows of ${shape.width} numbers, and at least one`);
@@ -50,7 +50,7 @@ export function refusalOf(span: SpanWeights, request: StepRequest): StepRefusal 
   if (position + count > shape.contextTokens) {
     return refusal(
       'contextTooLong',
-      `${grouped(position + count)} tokens exceed the model's context of ${grouped(shape.contextTokens)}`,
+      `${groupDigits(position + count)} tokens exceed the model's context of ${groupDigits(shape.contextTokens)}`,
     );
   }
   if (past !== null && (past.from !== from || !isWellCut(earlier))) {

@@ -5,7 +5,7 @@
  * (https://v8.dev/blog/improved-code-caching). Only a process that met a script without bytecode stores any.
  */
 import type { Script } from 'node:vm';
-import { hasStore, readEntry, stampOf, writeEntry } from './store.ts';
+import { hasStore, readEntry, fileStampOf, writeEntry } from './store.ts';
 
 const { readFileSync } = process.getBuiltinModule('node:fs');
 const { cachedDataVersionTag } = process.getBuiltinModule('node:v8');
@@ -52,7 +52,7 @@ function storeBytecode(entry: Compiled): void {
 
 /** The exports of a library that is one UMD file. `dependencies` has what it requires, by name. */
 export function loadBundle(path: string, dependencies: Readonly<Record<string, unknown>> = {}): unknown {
-  const stamp = stampOf(path);
+  const stamp = fileStampOf(path);
   const text = `(function (module, exports, require) {${readFileSync(path, 'utf8')}\n})`;
   const define = evaluateScript(text, path, stamp) as (...parameters: unknown[]) => void;
   const module = { exports: {} };

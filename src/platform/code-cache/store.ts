@@ -76,7 +76,7 @@ function readPrivate(path: string): Buffer | undefined {
 }
 
 /** A text that changes when a file does. Take it before reading the file. Throws for a missing file. */
-export function stampOf(path: string): string {
+export function fileStampOf(path: string): string {
   const { ino, size, mtimeMs, ctimeMs } = fs.statSync(path);
   const isSettled = Math.abs(Date.now() - ctimeMs) > settleMs;
   return isSettled ? `${ino} ${size} ${mtimeMs} ${ctimeMs}` : `${size} ${ctimeMs} ${crc32(fs.readFileSync(path))}`;

@@ -1,6 +1,6 @@
 /** Reads the translation of a module from the store, or makes it from the module's file. */
 import { evaluateScript } from './scripts.ts';
-import { remembered, stampOf } from './store.ts';
+import { remembered, fileStampOf } from './store.ts';
 import type * as Translator from './translate.ts';
 
 const { readFileSync } = process.getBuiltinModule('node:fs');
@@ -19,13 +19,13 @@ export interface TranslatedModule extends Translator.ModuleOutline {
 export const libraries: readonly string[] = ['effect', 'commander', '@noble/ciphers', '@noble/curves', '@noble/hashes'];
 
 const translatorPath = join(import.meta.dirname, `translate${extname(import.meta.filename)}`);
-const translatorStamp = `${stampOf(translatorPath)} ${stampOf(import.meta.filename)}`;
+const translatorStamp = `${fileStampOf(translatorPath)} ${fileStampOf(import.meta.filename)}`;
 
 export function translatedModule(url: string): TranslatedModule {
   let outline: Translator.ModuleOutline = { requests: [], exportNames: [], exportsVariables: false };
   try {
     const path = fileURLToPath(url);
-    const stamp = `${stampOf(path)} ${translatorStamp}`;
+    const stamp = `${fileStampOf(path)} ${translatorStamp}`;
     const entry = remembered(`script ${url}`, stamp, () => entryOf(path));
     const lineEnd = entry.indexOf(0x0a);
     outline = JSON.parse(entry.toString('utf8', 0, lineEnd)) as Translator.ModuleOutline;

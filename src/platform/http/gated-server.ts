@@ -16,15 +16,15 @@ import { hash, timingSafeEqual } from 'node:crypto';
 import { STATUS_CODES, createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import {
-  Gate,
+  AdmissionGate,
   refusalStatuses,
   type Admitted,
   type GateReason,
   type Pressure,
   type RefusalCode,
-  type Refused,
+  type GateRefusal,
 } from '../../kernel/network/admission.ts';
-import { TokenBucket, type Clock } from '../../kernel/network/token-bucket.ts';
+import { TokenBucket, type MonotonicClock } from '../../kernel/network/token-bucket.ts';
 import { pressureGauge } from '../pressure.ts';
 import { Connections, type Connection } from './connections.ts';
 import { standardLimits, type HttpLimits, type HttpSettings } from './limits.ts';
@@ -59,7 +59,7 @@ export interface GatingOptions {
   readonly settings?: HttpSettings | undefined;
   readonly count?: (reason: HttpReason) => void;
   readonly log?: (line: string) => void;
-  readonly now?: Clock;
+  readonly now?: MonotonicClock;
   readonly pressure?: () => Pressure | undefined;
 }
 
@@ -140,8 +140,8 @@ export class GatedServer {
   readonly #service: HttpService;
   readonly #options: GatingOptions;
   readonly #limits: HttpLimits;
-  readonly #gate: Gate;
-  readonly #now: Clock;
+  readonly #gate: AdmissionGate;
+  readonly #now: MonotonicClock;
   readonly #pressure: () => Pressure | undefined;
   readonly #neverRefused: Readonly<Record<'probe' | 'tokenless', TokenBucket>>;
   readonly #connections = new Connections();
@@ -153,7 +153,7 @@ export class GatedServer {
     this.#service = service;
     this.#options = options;
     this.#limits = { ...standardLimits, ...service.limits, ...options.settings };
-    this.#gate = new Gate(this.#limits);
+    this.#gate = new AdmissionGate(this.#limits);
     this.#now = options.now ?? (() => performance.now());
     this.#pressure = options.pressure ?? pressureGauge(this.#limits);
     this.#neverRefused = {
@@ -276,7 +276,7 @@ export class GatedServer {
     this.#isTurning = true;
   }
 
-  #decide(caller: Caller, request: IncomingMessage, address: string, isFirst: boolean): Admitted | Refused {
+  #decide(caller: Caller, request: IncomingMessage, address: string, isFirst: boolean): Admitted | GateRefusal {
     if (caller === 'probe' || caller === 'tokenless') {
       // A connection that waits may lose its place, so a flood of probes must not delay the only request of a real one.
       const isInTime =
@@ -312,7 +312,7 @@ export class GatedServer {
     });
   }
 
-  #refuse({ reason, code, retryAfterMs }: Refused, response: ServerResponse, connection: Connection): void {
+  #refuse({ reason, code, retryAfterMs }: GateRefusal, response: ServerResponse, connection: Connection): void {
     const seconds = Math.ceil(retryAfterMs / 1_000);
     this.#count(reason, connection);
     response.setHeader('Retry-After', seconds);

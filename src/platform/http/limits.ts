@@ -6,7 +6,7 @@
  * request 5 seconds.
  */
 import { publishedLimits, type GateLimits } from '../../kernel/network/admission.ts';
-import type { Rate } from '../../kernel/network/token-bucket.ts';
+import type { TokenRate } from '../../kernel/network/token-bucket.ts';
 import { dimensions, readPercentage, readQuantity } from '../../kernel/text/units.ts';
 
 export interface HttpLimits extends GateLimits {
@@ -80,7 +80,7 @@ const durationFrom = (minMs: number): Form<number> => ({
   words: `a duration from ${minMs}ms to 24h`,
   read: (text) => within(Math.floor((readQuantity(text, dimensions.duration) ?? -1) / 1_000), minMs, 86_400_000),
 });
-const rate: Form<Rate> = {
+const rate: Form<TokenRate> = {
   words: 'a rate such as 5/s or 5/s burst 10',
   read: (text) => {
     const [, number, burst] = /^(\d{1,6}(?:\.\d{1,3})?)\/s(?: +burst +([1-9]\d{0,5}))?$/u.exec(text) ?? [];

@@ -1,7 +1,7 @@
 /** Reads the files that a program's `files` names. Run folders get copies of them, so nothing is taken by accident. */
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { isAbsolute, join, relative, resolve, sep } from 'node:path';
-import { grouped } from '../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../kernel/text/plain-words.ts';
 import { programLimits } from '../limits.ts';
 import { simulatedPath } from './project.ts';
 
@@ -49,7 +49,7 @@ function read(root: string, list: readonly string[], inputs: Set<string>): Recor
     if (typeof paths === 'string') return `"${written}" ${paths}`;
     for (const path of paths) {
       sizes.set(path, statSync(path).size);
-      if (sizes.size > dataFilesMax) return `there are over ${grouped(dataFilesMax)} files: name fewer`;
+      if (sizes.size > dataFilesMax) return `there are over ${groupDigits(dataFilesMax)} files: name fewer`;
     }
   }
   if ([...sizes.values()].reduce((sum, size) => sum + size, 0) > dataFileBytesMax) {

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, resolve } from 'node:path';
-import { encodingOf } from '../../kernel/text/text-encoding.ts';
+import { detectTextEncoding } from '../../kernel/text/text-encoding.ts';
 
 interface Config {
   readonly extends: string | readonly string[];
@@ -18,7 +18,7 @@ const trailingCommaPattern = /("(?:[^"\\]|\\.)*")|,(?=\s*[\]}])/gu;
 export function readConfig<Fields = Config>(path: string): Partial<Fields> {
   try {
     const bytes = readFileSync(path);
-    const text = new TextDecoder(encodingOf(bytes)).decode(bytes);
+    const text = new TextDecoder(detectTextEncoding(bytes)).decode(bytes);
     const json = text.replaceAll(commentPattern, '$1').replaceAll(trailingCommaPattern, '$1');
     return (JSON.parse(json) as Partial<Fields> | null) ?? {};
   } catch {

@@ -1,6 +1,11 @@
 /** Serves the calls of a scenario by requests to a program. */
-import { sessionField, type CallerReport, type Session } from '../../authoring/protocols/http-callers.ts';
-import { fieldsOf, operationIn, type HttpOperation, type HttpWords } from '../../authoring/protocols/http-calls.ts';
+import { sessionField, type CallerReport, type CallerSession } from '../../authoring/protocols/http-callers.ts';
+import {
+  listPlaceholders,
+  operationIn,
+  type HttpOperation,
+  type HttpOptions,
+} from '../../authoring/protocols/http-calls.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { programLimits } from '../limits.ts';
 import type { Machine } from '../machine/machine.ts';
@@ -19,11 +24,11 @@ const portsNamedMax = 3;
 const redirectStatuses = new Set([301, 302, 303, 307, 308]);
 
 export class Calls {
-  readonly #http: HttpWords;
+  readonly #http: HttpOptions;
   readonly #machine: Machine;
   readonly #client: HttpClient;
 
-  constructor(http: HttpWords, machine: Machine) {
+  constructor(http: HttpOptions, machine: Machine) {
     this.#http = http;
     this.#machine = machine;
     this.#client = new HttpClient(machine);
@@ -31,7 +36,7 @@ export class Calls {
 
   begin(id: string, name: string, input: ValueMap): void {
     const operation = operationIn(this.#http, name);
-    const session = input[sessionField] as Session | undefined;
+    const session = input[sessionField] as CallerSession | undefined;
     if (session === undefined) {
       return this.#exchange({ operation, input }, undefined, ({ outcome, answer }) => {
         const isAbsent = answer?.status === 404 && 'result' in outcome && this.#mustExist(operation);
@@ -53,7 +58,7 @@ export class Calls {
     const onlyReads = Object.keys(this.#http.operations).every(
       (name) => operationIn(this.#http, name).method === 'GET',
     );
-    return onlyReads && fieldsOf(operation).length === 0 && !isStated(operation, 404);
+    return onlyReads && listPlaceholders(operation).length === 0 && !isStated(operation, 404);
   }
 
   #exchange({ operation, input }: Exchange, user: Call['user'], done: Call['done']): void {

@@ -3,14 +3,14 @@ import * as Schema from 'effect/Schema';
 import type { HostedOperation } from '../../authoring/actors/role-definition.ts';
 import {
   fieldPattern,
-  fieldsOf,
+  listPlaceholders,
   isHeaderValue,
   listTokens,
   operationIn,
   traitsOf,
   unroutedWords,
   type HttpOperation,
-  type HttpWords,
+  type HttpOptions,
 } from '../../authoring/protocols/http-calls.ts';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -40,7 +40,7 @@ export const inDoubt = (why: string): Outcome => ({ reason: doubtMark + why });
 
 const isReading = (method: string): boolean => method === 'GET' || method === 'HEAD';
 
-function definitionOf(http: HttpWords, operation: HttpOperation): HostedOperation {
+function definitionOf(http: HttpOptions, operation: HttpOperation): HostedOperation {
   const { request, method, changes = !isReading(method), integers = [] } = operation;
   const traits = traitsOf(http, operation);
   const tokens = listTokens(http);
@@ -48,7 +48,7 @@ function definitionOf(http: HttpWords, operation: HttpOperation): HostedOperatio
     if (traits.needs.includes(name)) return Schema.optionalKey(Schema.Union([Schema.String, Schema.Finite]));
     return integers.includes(name) ? Schema.Int : Schema.String;
   };
-  const fields = fieldsOf(operation)
+  const fields = listPlaceholders(operation)
     .filter((name) => !tokens.includes(name))
     .map((name) => [name, schemaOf(name)]);
   return {
@@ -60,7 +60,7 @@ function definitionOf(http: HttpWords, operation: HttpOperation): HostedOperatio
   };
 }
 
-export const definitionsOf = (http: HttpWords): Record<string, HostedOperation> =>
+export const definitionsOf = (http: HttpOptions): Record<string, HostedOperation> =>
   Object.fromEntries(Object.keys(http.operations).map((name) => [name, definitionOf(http, operationIn(http, name))]));
 
 const filled = (text: string, input: ValueMap, escape: (value: string) => string = String): string =>

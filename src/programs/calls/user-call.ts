@@ -8,15 +8,15 @@ import {
   readStatus,
   type CallerReport,
   type Ids,
-  type Session,
+  type CallerSession,
 } from '../../authoring/protocols/http-callers.ts';
 import {
-  fieldsOf,
+  listPlaceholders,
   keptBy,
   listLoginSteps,
   listTokens,
   type HttpOperation,
-  type HttpWords,
+  type HttpOptions,
   type LoginPart,
 } from '../../authoring/protocols/http-calls.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
@@ -42,13 +42,13 @@ const reasonOf = ({ outcome }: Reply): string | undefined => ('reason' in outcom
 
 /** The requests of one call, and what they do to its session. */
 export class UserCall {
-  readonly #http: HttpWords;
+  readonly #http: HttpOptions;
   readonly #id: string;
   readonly #tokenNames: readonly string[];
-  readonly #firstSession: Session;
-  #session: Session;
+  readonly #firstSession: CallerSession;
+  #session: CallerSession;
 
-  constructor(http: HttpWords, id: string, session: Session) {
+  constructor(http: HttpOptions, id: string, session: CallerSession) {
     this.#http = http;
     this.#id = id;
     this.#tokenNames = listTokens(http);
@@ -185,7 +185,7 @@ export class UserCall {
       ([, value]) => !this.#tokenNames.some((name) => isLacking(name) && String(value).includes(`{${name}}`)),
     );
     const operation = { ...written, headers: Object.fromEntries(headers) };
-    const lacking = fieldsOf(operation).find(isLacking);
+    const lacking = listPlaceholders(operation).find(isLacking);
     if (lacking !== undefined) return { outcome: { reason: `${lackingWords}{${lacking}}` } };
 
     const reply = yield { operation, input };

@@ -7,7 +7,7 @@ import { callOfAttempt } from '../../faults/calls/plan.ts';
 import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { StepCommand } from '../../kernel/step.ts';
-import { payloadOf, requestIn } from '../../kernel/user-code/program-payloads.ts';
+import { programPayloadOf, requestIn } from '../../kernel/user-code/program-payloads.ts';
 import type { CompiledBundle } from '../bundle/compiled.ts';
 import type { Route } from '../machine/connection.ts';
 import type { MachineInput } from '../machine/machine.ts';
@@ -59,7 +59,7 @@ function receiving(message: ValueMap, from: NodeId | undefined, { sequence }: St
     const words = from === undefined ? undefined : messageWords[String(message['kind'])];
     return words === undefined ? {} : { words: `${words} ${from}` };
   }
-  const target = requestIn(payloadOf(message)!)?.split(' ')[1];
+  const target = requestIn(programPayloadOf(message)!)?.split(' ')[1];
   return { received: { span, from }, isNotable: true, ...(target !== undefined && { request: { target, sequence } }) };
 }
 

@@ -4,7 +4,7 @@
  */
 import { promiseHooks } from 'node:v8';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { payloadOf } from '../../kernel/user-code/program-payloads.ts';
+import { programPayloadOf } from '../../kernel/user-code/program-payloads.ts';
 import { bindings } from '../bindings/tables.ts';
 import { compiled } from '../bundle/compiled.ts';
 import { Connection } from '../machine/connection.ts';
@@ -183,7 +183,7 @@ function tapNetwork(taps: Taps, follower: Follower): void {
   taps.before(Machine.prototype, 'issue', (_, command) => {
     if (command.type !== 'send' || 'connection' in command.message) return follower.issues(command);
     const span = spanOf(command.message);
-    if (span !== undefined) follower.writes(command.to, span, payloadOf(command.message)!);
+    if (span !== undefined) follower.writes(command.to, span, programPayloadOf(command.message)!);
     follower.sends(command.to, command.message);
   });
 }

@@ -2,14 +2,14 @@
 import { InvariantViolation } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { RecordCommand } from '../../kernel/contract.ts';
-import { grouped } from '../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../kernel/text/plain-words.ts';
 import { programLimits } from '../limits.ts';
 import { isReservedKind, logKind } from '../protocol.ts';
 
 export type StreamName = 'stdout' | 'stderr';
 
 const { observationBytesMax, observationDepthMax, logLineLengthMax } = programLimits;
-const tooLong = `it is longer than ${grouped(observationBytesMax)} characters`;
+const tooLong = `it is longer than ${groupDigits(observationBytesMax)} characters`;
 
 /** Why a trace cannot hold a value of JSON; undefined if it can. */
 export function unfitIn(value: Value, depth: number): string | undefined {
@@ -86,7 +86,7 @@ export class Printer {
     const count = this.#observationsOfStep;
     this.#observationsOfStep = 0;
     if (count <= programLimits.observationsPerStepMax) return;
-    const most = grouped(programLimits.observationsPerStepMax);
+    const most = groupDigits(programLimits.observationsPerStepMax);
     throw new InvariantViolation(`the program printed over ${most} observations at one moment: print fewer`);
   }
 

@@ -4,7 +4,7 @@
  */
 import type { ValueMap } from '../../kernel/codec.ts';
 import { abridged, counted, printable, printableLines } from '../../kernel/text/plain-words.ts';
-import { payloadOf } from '../../kernel/user-code/program-payloads.ts';
+import { programPayloadOf } from '../../kernel/user-code/program-payloads.ts';
 import { programLimits } from '../limits.ts';
 import { decodeHttp, isHttp } from './http.ts';
 import type { Masker } from './masker.ts';
@@ -52,7 +52,7 @@ const newStream = (): Stream => ({ pieces: [], sizeBytes: 0, messages: [], rawFr
 
 /** Where the payload of a segment or datagram lies; undefined for a message without one. */
 export function spanOf(message: ValueMap): Span | undefined {
-  const bytes = payloadOf(message);
+  const bytes = programPayloadOf(message);
   if (bytes === undefined) return undefined;
 
   const { connection, toClient, offset, fromAddress, datagram, index } = message;
@@ -115,7 +115,7 @@ export class Traffic {
   /** Adds the payload of a message between nodes, if it has one. */
   addMessage(message: ValueMap): void {
     const span = spanOf(message);
-    if (span !== undefined) this.add(span, payloadOf(message)!);
+    if (span !== undefined) this.add(span, programPayloadOf(message)!);
   }
 
   #decode(connection: string): Conversation | undefined {

@@ -1,5 +1,5 @@
 /** What holds in every training without rounds, and what its scenarios may ask for. */
-import { sometimes } from '../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../authoring/protocols/sometimes.ts';
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../kernel/properties.ts';
 import type { AsynchronousData } from './observations.ts';
 
@@ -108,10 +108,10 @@ const keepsAcknowledged: Property<{ last: Acknowledged | null }> = property({
 export const asynchronousInvariants: readonly Property[] = [countsOnce, withinStaleness, oneEach, keepsAcknowledged];
 
 export const asynchronousPhrases: readonly Property[] = [
-  { ...sometimes('the last buffer was applied', 'parameter-server-finished'), kind: 'eventually' },
-  sometimes('a stale update counted', 'buffer-applied', ({ staleness }) => Number(staleness) > 0),
-  sometimes('an update was too stale', 'result-discarded', ({ reason }) => reason === 'tooStale'),
-  sometimes(
+  { ...sometimesObserved('the last buffer was applied', 'parameter-server-finished'), kind: 'eventually' },
+  sometimesObserved('a stale update counted', 'buffer-applied', ({ staleness }) => Number(staleness) > 0),
+  sometimesObserved('an update was too stale', 'result-discarded', ({ reason }) => reason === 'tooStale'),
+  sometimesObserved(
     'the parameter server resumed',
     'parameter-server-started',
     ({ version, buffered }) => version !== 0 || buffered !== 0,

@@ -6,7 +6,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { BlobRefSchema, CountSchema, NodeIdSchema } from '../../authoring/protocols/define.ts';
-import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../authoring/protocols/schemas/acceptance.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { spendingFields, spendingOf } from '../learning/private-training/spending.ts';
 import { LineageSchema } from '../learning/training/contributions.ts';
@@ -102,7 +102,7 @@ export const nameOfModel = (model: SavedModel | null): string => model?.tally?.b
 function guardOf<Struct extends Schema.Struct<Schema.Struct.Fields>>(
   schema: Struct,
 ): (value: unknown) => value is Struct['Type'] {
-  const accepts = acceptanceOf(schema);
+  const accepts = makeValidator(schema);
   return (value): value is Struct['Type'] => accepts(value);
 }
 

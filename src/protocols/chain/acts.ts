@@ -5,7 +5,7 @@
  * which only an adversary sets: its second copy then has entries of its own.
  */
 import type * as Schema from 'effect/Schema';
-import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../authoring/protocols/schemas/acceptance.ts';
 import { ActRefused, defineAct, type ActContext, type NodeSignatures } from '../../crypto/acts.ts';
 import type { Primitives } from '../../crypto/primitives.ts';
 import { scenarioKey } from '../../crypto/scenario-keys.ts';
@@ -139,7 +139,7 @@ export function blobReader<Decoded>(
   let accepts: ((value: unknown) => boolean) | undefined;
   return (vault, ref) => {
     const value = decode(vault.blobs.read(ref));
-    accepts ??= acceptanceOf(schema, 'refused');
+    accepts ??= makeValidator(schema, 'refused');
     if (typeof value !== 'object' || value === null || !accepts(value)) throw new ActRefused('malformedBlob');
     return value as Decoded;
   };

@@ -2,7 +2,7 @@
  * Properties of storing and syncing. Those of consensus are in protocols/chain/simplex, and those of money in
  * protocols/chain/ledger.
  */
-import { sometimes } from '../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../authoring/protocols/sometimes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import {
   factOf,
@@ -60,7 +60,7 @@ const finalBlocksExecute: Property<null> = property({
 export const chainInvariants: readonly Property[] = [noFinalBlockLost, finalBlocksExecute];
 
 export const chainPhrases: readonly Property[] = [
-  sometimes('a validator synced from a snapshot', 'state-synced'),
-  sometimes('a validator caught up by blocks', 'blocks-synced'),
+  sometimesObserved('a validator synced from a snapshot', 'state-synced'),
+  sometimesObserved('a validator caught up by blocks', 'blocks-synced'),
   ...chainRecoveryPhrases,
 ];

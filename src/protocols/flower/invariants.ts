@@ -6,8 +6,8 @@ import {
   satisfied,
   unmet,
   violated,
-  type ObservationOf,
-  type Outcome,
+  type ObservationOfKind,
+  type PropertyOutcome,
   type Property,
 } from '../../kernel/properties.ts';
 import { counted } from '../../kernel/text/plain-words.ts';
@@ -19,7 +19,9 @@ const { property } = observing<FlowerData>();
 const start = (): null => null;
 
 /** The text of an exception may hold ids and counts, so its type and place identify it. */
-function violatedBy(observation: ObservationOf<FlowerData, 'flower-server-raised' | 'flower-client-raised'>): Outcome {
+function violatedBy(
+  observation: ObservationOfKind<FlowerData, 'flower-server-raised' | 'flower-client-raised'>,
+): PropertyOutcome {
   const { type, error, place, traceback } = observation.data;
   const signature = `${type} at ${place}`;
   const because = [`${signature}: ${error}`, ...traceback].join('\n');
@@ -144,7 +146,7 @@ function requireRule(rule: Rule): Property<{ hasFaults: boolean }> {
 function requireOfPython(
   name: string,
   failure: 'flower-unrepeatable' | 'flower-python-failed',
-  verdict: NonNullable<Outcome['verdict']>,
+  verdict: NonNullable<PropertyOutcome['verdict']>,
 ): Property<null> {
   return property({
     name,

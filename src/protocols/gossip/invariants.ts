@@ -13,8 +13,8 @@ import {
   unmet,
   violated,
   type Observation,
-  type ObservationOf,
-  type Outcome,
+  type ObservationOfKind,
+  type PropertyOutcome,
   type Property,
 } from '../../kernel/properties.ts';
 import type { GossipData } from './observations.ts';
@@ -30,7 +30,7 @@ type HeardAndKilled = HeardByNode & { killed?: { [node: NodeId]: boolean } };
 const heardKinds = ['gossiper-started', 'rumour-heard'] as const;
 
 /** Notes an observation, and returns how many rumours of that teller the node had heard before. */
-function note({ nodes }: HeardByNode, { node, kind, data }: ObservationOf<GossipData>): number {
+function note({ nodes }: HeardByNode, { node, kind, data }: ObservationOfKind<GossipData>): number {
   if (kind === 'gossiper-started') nodes[node] = {};
   if (kind !== 'rumour-heard') return 0;
   const { teller, number } = data;
@@ -78,7 +78,7 @@ export const everybodyHears: Property<HeardAndKilled> = property({
 });
 
 /** The outcome at the end of the run. */
-function conclude({ nodes, killed = {} }: HeardAndKilled, ended: Observation): Outcome {
+function conclude({ nodes, killed = {} }: HeardAndKilled, ended: Observation): PropertyOutcome {
   const most: Record<NodeId, number> = {};
   for (const heard of Object.values(nodes)) {
     for (const [teller, count] of Object.entries(heard)) most[teller] = Math.max(most[teller] ?? 0, count);

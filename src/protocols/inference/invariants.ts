@@ -2,7 +2,7 @@
  * The properties of inference. The expected tokens come from a loop over the whole model in one process, which shares
  * only the kernels with the servers: no task, cache key, chunk or batch.
  */
-import { sometimes } from '../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../authoring/protocols/sometimes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import {
   factOf,
@@ -11,8 +11,8 @@ import {
   satisfied,
   unmet,
   violated,
-  type ObservationOf,
-  type Outcome,
+  type ObservationOfKind,
+  type PropertyOutcome,
   type Property,
 } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -30,7 +30,7 @@ const lifeKinds = ['inference-begun', 'inference-token', 'inference-ended'] as c
 function follow(
   requests: Requests,
   name: string,
-  { node, kind, data, at }: ObservationOf<InferenceObservations>,
+  { node, kind, data, at }: ObservationOfKind<InferenceObservations>,
 ): void {
   const { open } = requests;
   if (kind === 'inference-begun') open[name] = { client: node, expected: data.expected, released: 0, killedAt: null };
@@ -50,10 +50,10 @@ function follow(
 }
 
 type Judge = (
-  observation: ObservationOf<InferenceObservations>,
+  observation: ObservationOfKind<InferenceObservations>,
   request: Open | undefined,
   requests: Requests,
-) => Outcome | string;
+) => PropertyOutcome | string;
 
 /**
  * Follows the requests of living clients. `judge` sees them as they were before the observation; a text is a violation.
@@ -136,7 +136,7 @@ const justConvictions: Property<Record<NodeId, true>> = property({
 });
 
 const replaced = (name: string, reason: Dismissal) =>
-  sometimes(name, 'inference-replaced', (data) => data['reason'] === reason);
+  sometimesObserved(name, 'inference-replaced', (data) => data['reason'] === reason);
 
 export const inferenceInvariants: readonly Property[] = [rightTokens, orderedTokens, justConvictions];
 
@@ -147,5 +147,5 @@ export const inferencePhrases: readonly Property[] = [
   replaced('a dead server was replaced', 'linkDown'),
   replaced('a slow server was replaced', 'slow'),
   replaced('a server handed over its layers', 'leaving'),
-  sometimes('a Byzantine server was convicted', 'inference-convicted'),
+  sometimesObserved('a Byzantine server was convicted', 'inference-convicted'),
 ];

@@ -1,5 +1,5 @@
 /** The settlement of receipts as a module of the ledger. */
-import { sometimes } from '../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../authoring/protocols/sometimes.ts';
 import type { LedgerModule } from '../chain/ledger/module.ts';
 import { declaration, type Types } from './ledger-declaration.ts';
 import { settleReceipt } from './receipts/settlement.ts';
@@ -7,7 +7,7 @@ import { settleReceipt } from './receipts/settlement.ts';
 export const ledgerModule: LedgerModule<Types> = {
   ...declaration,
   title: 'the settlement of receipts',
-  phrases: [sometimes('a receipt was settled', 'receipt-settled')],
+  phrases: [sometimesObserved('a receipt was settled', 'receipt-settled')],
   fundedRoles: () => ['layer-server', 'inference-client'],
   call: (draft, { from }, action) => settleReceipt(draft, from, action),
 };

@@ -2,7 +2,7 @@
 import * as Schema from 'effect/Schema';
 
 /** Files travel in pieces of this size, between nodes and through the API. */
-export const pieceBytes = 1_048_576;
+export const filePieceBytes = 1_048_576;
 export const trainingFileBytesMax = 8 * 1_073_741_824;
 
 const about = (description: string): { readonly description: string } => ({ description });
@@ -22,7 +22,7 @@ export type TrainingFile = typeof TrainingFile.Type;
 /** A training never returns to an earlier state. The last three are ends. */
 export const trainingStates = ['queued', 'preparing', 'running', 'stopping', 'finished', 'stopped', 'failed'] as const;
 
-export const hasEnded = ({ state }: { readonly state: (typeof trainingStates)[number] }): boolean =>
+export const hasTrainingEnded = ({ state }: { readonly state: (typeof trainingStates)[number] }): boolean =>
   state === 'finished' || state === 'stopped' || state === 'failed';
 
 export const trainingFields = {
@@ -53,7 +53,7 @@ const Listed = Schema.Struct({
  */
 export type ListedTraining = typeof Listed.Type;
 
-export const trainingOperations = {
+export const trainingQueueOperations = {
   'training.list': {
     about: 'All trainings of the network, and the nodes of the next one.',
     changes: false,

@@ -2,7 +2,7 @@
  * The market's keys in the ledger's state, and the types of their values. A deadline is the last block that takes a
  * move.
  */
-import { prefixing } from '../../authoring/protocols/remembered.ts';
+import { makePrefixer } from '../../authoring/protocols/remembered.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Unsigned } from '../../kernel/numbers/integers.ts';
 import { digestOf } from '../chain/ledger/blocks.ts';
@@ -243,8 +243,8 @@ export const uploadsKey: Key<readonly Digest[]> = 'market/uploads';
 export const rosterKey = (role: Member['role']): Key<readonly string[]> => `market/${role}s`;
 /** The jobs that a block visits if its height leaves this remainder modulo `sweepBlocks`. */
 export const sweepKey = (remainder: number): Key<readonly Digest[]> => `market/sweep/${remainder}`;
-export const marketJobKey: (job: Digest) => Key<MarketJob> = prefixing('market/job/');
-export const memberKey: (account: string) => Key<Member> = prefixing('market/member/');
-export const sponsorKey: (account: string) => Key<Sponsor> = prefixing('market/sponsor/');
+export const marketJobKey: (job: Digest) => Key<MarketJob> = makePrefixer('market/job/');
+export const memberKey: (account: string) => Key<Member> = makePrefixer('market/member/');
+export const sponsorKey: (account: string) => Key<Sponsor> = makePrefixer('market/sponsor/');
 export const consentKey = (hash: Digest): Key<ConsentEntry> => `market/consent/${hash}`;
 export const witnessKey = (job: Digest, part: number): Key<readonly Uint8Array[]> => `market/witness/${job}/${part}`;

@@ -3,7 +3,7 @@
  * judge them.
  */
 import { defineProtocol } from '../../authoring/protocols/define.ts';
-import { sometimes as sometimesObserved } from '../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../authoring/protocols/sometimes.ts';
 import type { Property } from '../../kernel/properties.ts';
 import type { MarketEvents } from './events.ts';
 import { marketInvariants } from './invariants.ts';

@@ -7,7 +7,7 @@ import { digestOf } from '../chain/ledger/blocks.ts';
 import type { Draft, Refusal } from '../chain/ledger/draft.ts';
 import type { Digest } from '../chain/simplex/votes.ts';
 import { advanceBeacon, giveSecret } from './audits/beacon.ts';
-import { choose, dispute, runReferee, split, witness } from './audits/disputes.ts';
+import { chooseInDispute, dispute, runReferee, split, witness } from './audits/disputes.ts';
 import { drawAuditors } from './audits/draws.ts';
 import { revealHidden, seal, show, unseal } from './audits/trials.ts';
 import { Books, type MarketRules } from './books.ts';
@@ -17,7 +17,7 @@ import { grantConsent, revokeConsent } from './jobs/consents.ts';
 import { claim, sweep, timeOut } from './jobs/deadlines.ts';
 import { cancel, draftJob, endEscrow, fund, moveBaseFee } from './jobs/jobs.ts';
 import { approve, attest, commit } from './jobs/leases.ts';
-import { accept, decline, makeOffers } from './jobs/offers.ts';
+import { accept, declineOffer, makeOffers } from './jobs/offers.ts';
 import { renewTicketSeed, ticketTarget } from './members/admission.ts';
 import { credit } from './members/credits.ts';
 import { join, leave, update, withdraw } from './members/members.ts';
@@ -38,7 +38,7 @@ export const soundRules: MarketRules = {
     fund,
     cancel,
     accept,
-    decline,
+    decline: declineOffer,
     commit,
     show,
     seal,
@@ -48,7 +48,7 @@ export const soundRules: MarketRules = {
     approve,
     dispute,
     split,
-    choose,
+    choose: chooseInDispute,
     witness,
     claim,
     credit,

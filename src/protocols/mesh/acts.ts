@@ -7,7 +7,7 @@
  *
  * The lock is the hash of the receipt. Only the recipient learns the receipt, and every courier can check it.
  */
-import { textBytesMax } from '../../authoring/protocols/own-messages.ts';
+import { ownMessageBytesMax } from '../../authoring/protocols/own-messages.ts';
 import { ActRefused, defineAct, type ActContext } from '../../crypto/acts.ts';
 import { readMessage, startHandshake, writeMessage, type Suite } from '../../crypto/noise.ts';
 import type { Primitives } from '../../crypto/primitives.ts';
@@ -85,7 +85,7 @@ function readOf(
   const opened = { message: messageOf(vault.primitives, author, sentAtMs, text), author, sentAtMs, receipt };
   if (text[0] !== ownersMark) return opened;
   const [from, salted] = readVoucher(vault, keys, text.subarray(1));
-  if (salted.length < saltBytes || salted.length > saltBytes + textBytesMax) throw new ActRefused('malformed');
+  if (salted.length < saltBytes || salted.length > saltBytes + ownMessageBytesMax) throw new ActRefused('malformed');
   return { ...opened, note: { from, text: salted.slice(saltBytes) } };
 }
 

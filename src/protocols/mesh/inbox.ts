@@ -1,5 +1,5 @@
 /** The acts on the texts of a phone's owner, which its actor never sees. The inbox is on the vault's disk. */
-import { textBytesMax, tooLong } from '../../authoring/protocols/own-messages.ts';
+import { ownMessageBytesMax, tooLong } from '../../authoring/protocols/own-messages.ts';
 import { ActRefused, defineAct, type ActContext } from '../../crypto/acts.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { privateHandle, type Handle, type PrivateRef } from '../../kernel/vault.ts';
@@ -30,7 +30,7 @@ type Draft = { readonly self: NodeId; readonly to: NodeId | null; readonly text:
 
 export const writeOwn = defineAct('mesh/write-own', ({ self, to, text, nowMs }: Draft, vault): Written => {
   const bytes = vault.get(text.private) as Uint8Array;
-  if (bytes.length > textBytesMax) throw new ActRefused(tooLong(textBytesMax));
+  if (bytes.length > ownMessageBytesMax) throw new ActRefused(tooLong(ownMessageBytesMax));
   return write.run({ to, text: ownersText(vault, self, bytes), nowMs }, vault);
 });
 

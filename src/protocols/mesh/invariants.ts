@@ -1,5 +1,5 @@
 /** Properties of the mesh. */
-import { sometimes } from '../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../authoring/protocols/sometimes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import {
   factOf,
@@ -9,7 +9,7 @@ import {
   unmet,
   violated,
   type Observation,
-  type Outcome,
+  type PropertyOutcome,
   type Property,
 } from '../../kernel/properties.ts';
 import { toSecondsText } from '../../kernel/time.ts';
@@ -20,7 +20,8 @@ import { skewMsMax } from './rules.ts';
 
 const { property } = observing<MeshData>();
 
-const broken = (observation: Observation, words: string): Outcome => violated(words, factOf(observation, words));
+const broken = (observation: Observation, words: string): PropertyOutcome =>
+  violated(words, factOf(observation, words));
 
 const deliveredOnce: Property<Record<string, true>> = property({
   name: 'a phone shows a message at most once',
@@ -104,7 +105,7 @@ export const meshInvariants = [deliveredOnce, deliveredAsSent, ttlRespected, sto
 function atTheEnd(
   name: string,
   kind: Property['kind'],
-  decide: (fates: readonly Fate[], end: Observation) => Outcome,
+  decide: (fates: readonly Fate[], end: Observation) => PropertyOutcome,
 ): Property<History> {
   return {
     name,
@@ -194,7 +195,7 @@ export const allArrive: Property<Deliveries> = property({
   },
 });
 
-function judgeDeliveries({ awaited }: Deliveries, end: Observation): Outcome {
+function judgeDeliveries({ awaited }: Deliveries, end: Observation): PropertyOutcome {
   for (const message of Object.keys(awaited).sort()) {
     const { from, recipients, dueAtUs } = awaited[message]!;
     if (recipients.length === 0 || end.at < dueAtUs) continue;
@@ -220,14 +221,14 @@ export const meshPhrases = [
   atTheEnd('a recipient was unreachable', 'sometimes', (fates) =>
     fates.some(({ reach }) => reach === 'none') ? satisfied : irrelevant,
   ),
-  sometimes(
+  sometimesObserved(
     'a private message crossed three links',
     'mesh-delivered',
     ({ by, hops }) => by === 'direct' && Number(hops) >= 3,
   ),
-  sometimes('a courier delivered a message', 'mesh-delivered', ({ by }) => by === 'courier'),
-  sometimes('a post came by sync', 'mesh-delivered', ({ by }) => by === 'sync'),
-  sometimes('a message came in fragments', 'mesh-delivered', ({ isFragmented }) => isFragmented === true),
-  sometimes('a courier brought a receipt back', 'mesh-acknowledged', ({ by }) => by === 'courier'),
-  sometimes('the battery of a phone ran out', 'world-battery-emptied'),
+  sometimesObserved('a courier delivered a message', 'mesh-delivered', ({ by }) => by === 'courier'),
+  sometimesObserved('a post came by sync', 'mesh-delivered', ({ by }) => by === 'sync'),
+  sometimesObserved('a message came in fragments', 'mesh-delivered', ({ isFragmented }) => isFragmented === true),
+  sometimesObserved('a courier brought a receipt back', 'mesh-acknowledged', ({ by }) => by === 'courier'),
+  sometimesObserved('the battery of a phone ran out', 'world-battery-emptied'),
 ];

@@ -1,7 +1,7 @@
 /** What a scenario may set under `mesh`. Durations decode to microseconds, sizes to bytes, `off` to null. */
 import * as Schema from 'effect/Schema';
 import { between, SectionRefused, type SectionDefinition } from '../../authoring/protocols/define.ts';
-import { textBytesMax } from '../../authoring/protocols/own-messages.ts';
+import { ownMessageBytesMax } from '../../authoring/protocols/own-messages.ts';
 import {
   described,
   DurationUs,
@@ -17,7 +17,7 @@ import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { checkNeighbours, neighboursIn, NeighbourWords } from './neighbours.ts';
 import { ttlMax } from './packet.ts';
 
-const TextSize = SizeBytes.check(Schema.isBetween({ minimum: 32, maximum: textBytesMax }));
+const TextSize = SizeBytes.check(Schema.isBetween({ minimum: 32, maximum: ownMessageBytesMax }));
 
 const MeshWords = Schema.Struct({
   neighbours: described(

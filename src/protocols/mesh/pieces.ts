@@ -4,7 +4,7 @@
  *
  *     payload   nonce 12 | content, sealed with the key that the two phones share
  */
-import { rememberedByText } from '../../authoring/protocols/remembered.ts';
+import { memoizeByText } from '../../authoring/protocols/remembered.ts';
 import { ActRefused, defineAct } from '../../crypto/acts.ts';
 import { encode } from '../../kernel/codec.ts';
 import { concatBytes } from '../../kernel/encoding/bytes.ts';
@@ -19,7 +19,7 @@ const nonceBytes = 12;
 const overheadBytes = 14 + 2 * peerIdBytes + nonceBytes + 16;
 export const pieceBytesMax = frameBytesMax - overheadBytes;
 
-export const addressOf: (node: NodeId) => PeerId = rememberedByText(4_096, (node) =>
+export const addressOf: (node: NodeId) => PeerId = memoizeByText(4_096, (node) =>
   shortDigest(encode(node)).slice(0, 2 * peerIdBytes),
 );
 

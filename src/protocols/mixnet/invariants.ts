@@ -1,5 +1,5 @@
 /** Properties of a mixnet. A client keeps its messages in memory, so a restart ends what it has promised. */
-import { sometimes } from '../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../authoring/protocols/sometimes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import {
   factOf,
@@ -9,8 +9,8 @@ import {
   unmet,
   violated,
   type Fact,
-  type ObservationOf,
-  type Outcome,
+  type ObservationOfKind,
+  type PropertyOutcome,
   type Property,
 } from '../../kernel/properties.ts';
 import type { MixnetData } from './observations.ts';
@@ -40,7 +40,7 @@ type Messages = Record<string, Written>;
 function following(
   name: string,
   kind: Property['kind'],
-  judge: (messages: Messages, observation: ObservationOf<MixnetData>) => Outcome,
+  judge: (messages: Messages, observation: ObservationOfKind<MixnetData>) => PropertyOutcome,
 ): Property<Messages> {
   return property({
     name,
@@ -119,7 +119,7 @@ const allAnswered = following('every mixed message is answered', 'eventually', (
 });
 
 const refused = (name: string, reason: string): Property =>
-  sometimes(name, 'world-rejected', (data) => data['reason'] === reason);
+  sometimesObserved(name, 'world-rejected', (data) => data['reason'] === reason);
 
 export const mixnetInvariants: readonly Property[] = [forwardedOnce, arrivesOnce, answersEcho];
 
@@ -128,6 +128,6 @@ export const mixnetPhrases: readonly Property[] = [
   refused('a replayed packet was refused', 'replayed'),
   refused('a packet with a changed header or an erased key was refused', 'badMac'),
   refused('a packet with a changed payload was refused', 'badPayload'),
-  sometimes('a mixed message was sent again', 'mix-packet-sent', ({ attempt }) => Number(attempt) > 1),
-  sometimes('a mix restored replay tags', 'mix-tags-restored', ({ keys }) => Number(keys) > 0),
+  sometimesObserved('a mixed message was sent again', 'mix-packet-sent', ({ attempt }) => Number(attempt) > 1),
+  sometimesObserved('a mix restored replay tags', 'mix-tags-restored', ({ keys }) => Number(keys) > 0),
 ];

@@ -2,7 +2,7 @@
  * How a message of a client's owner is cut into parts, each of which is the text of one letter: its index (2 bytes),
  * the length of the whole message (2), and its share of the message.
  */
-import { textBytesMax } from '../../authoring/protocols/own-messages.ts';
+import { ownMessageBytesMax } from '../../authoring/protocols/own-messages.ts';
 import { privateHandle, type Handle } from '../../kernel/vault.ts';
 
 const headBytes = 4;
@@ -23,7 +23,7 @@ export const startOfPart = (index: number, size: number): number => index * (siz
 
 /** All parts of a message must fit into the outbox. */
 export const messageBytesMax = (size: number, queueMax: number): number =>
-  Math.min(textBytesMax, startOfPart(queueMax, size));
+  Math.min(ownMessageBytesMax, startOfPart(queueMax, size));
 
 /** The id of a part's letter from that of its message, and the reverse. */
 export function withIndex(id: string, index: number): string {
@@ -48,7 +48,7 @@ export function readPart(text: Uint8Array, size: number): Part | undefined {
   const index = view.getUint16(0);
   const messageBytes = view.getUint16(2);
   const share = text.subarray(headBytes);
-  if (messageBytes > textBytesMax || index >= partCount(messageBytes, size)) return undefined;
+  if (messageBytes > ownMessageBytesMax || index >= partCount(messageBytes, size)) return undefined;
   const end = Math.min(messageBytes, startOfPart(index + 1, size));
   return startOfPart(index, size) + share.length === end ? { index, messageBytes, share } : undefined;
 }

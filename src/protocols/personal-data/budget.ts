@@ -1,7 +1,7 @@
 /** The privacy budget of one person in one data product. A charge stays once anything of its round is released. */
 import * as Schema from 'effect/Schema';
-import { rememberedByText } from '../../authoring/protocols/remembered.ts';
-import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
+import { memoizeByText } from '../../authoring/protocols/remembered.ts';
+import { makeValidator } from '../../authoring/protocols/schemas/acceptance.ts';
 import type { Primitives } from '../../crypto/primitives.ts';
 import { encode } from '../../kernel/codec.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
@@ -50,7 +50,7 @@ export const budgetOf = (primitives: Primitives, fields: Omit<Budget, 'checksum'
   checksum: checksumOf(primitives, fields),
 });
 
-const accepts = acceptanceOf(Budget, 'refused');
+const accepts = makeValidator(Budget, 'refused');
 
 /** Undefined if the record is the intact budget of this owner. */
 export function faultOfBudget(
@@ -74,7 +74,7 @@ export function withCharge(charges: readonly Charge[], charge: Charge): readonly
 }
 
 /** The persons of a training share a few histories, and each takes the accountant some 35 ms. */
-const epsilonOfText = rememberedByText(4_096, (text) => composedEpsilon(...(JSON.parse(text) as [Charge[], number])));
+const epsilonOfText = memoizeByText(4_096, (text) => composedEpsilon(...(JSON.parse(text) as [Charge[], number])));
 
 /** An upper bound on the ε of these charges together; infinite beyond the accountant's range. */
 export function epsilonOf(charges: readonly Charge[], delta: number): number {

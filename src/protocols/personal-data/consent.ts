@@ -1,8 +1,8 @@
 /** A consent manifest: one person allows one use of their rows in one data product, for a time. Version 1 is frozen. */
 import * as Schema from 'effect/Schema';
 import { DigestSchema } from '../../authoring/protocols/define.ts';
-import { rememberedByIdentity } from '../../authoring/protocols/remembered.ts';
-import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
+import { memoizeByIdentity } from '../../authoring/protocols/remembered.ts';
+import { makeValidator } from '../../authoring/protocols/schemas/acceptance.ts';
 import { described } from '../../authoring/protocols/schemas/quantities.ts';
 import { hasOwnHash, Name, Timestamp, withHash } from './documents.ts';
 
@@ -61,9 +61,9 @@ export const consentFaults = {
   otherUse: 'the consent is for another purpose or data product',
 } as const;
 
-const versions = [acceptanceOf(Consent, 'refused'), acceptanceOf(SignedConsent, 'refused')];
+const versions = [makeValidator(Consent, 'refused'), makeValidator(SignedConsent, 'refused')];
 /** A worker checks every consent in every round. */
-const isIntact = rememberedByIdentity(
+const isIntact = memoizeByIdentity(
   (consent: object): boolean => versions.some((accepts) => accepts(consent)) && hasOwnHash(consent as AnyConsent),
 );
 

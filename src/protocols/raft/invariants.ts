@@ -16,7 +16,7 @@ import {
   satisfied,
   violated,
   type Observation,
-  type ObservationOf,
+  type ObservationOfKind,
   type Property,
 } from '../../kernel/properties.ts';
 import type { RaftData } from './observations.ts';
@@ -56,7 +56,7 @@ type VotesState = { votes: { [node: NodeId]: { [term: string]: Said & { term: nu
  */
 function takeVote(
   state: VotesState,
-  observation: ObservationOf<RaftData, 'vote-granted' | 'member-returned'>,
+  observation: ObservationOfKind<RaftData, 'vote-granted' | 'member-returned'>,
 ): Said | undefined {
   const { node, kind, data } = observation;
   const votes = (state.votes[node] ??= {});

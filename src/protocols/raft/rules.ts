@@ -3,7 +3,7 @@
  *
  * Pure functions that only read a member's state.
  */
-import { rememberedByIdentity } from '../../authoring/protocols/remembered.ts';
+import { memoizeByIdentity } from '../../authoring/protocols/remembered.ts';
 import type { Follower, HeldEntry, LogPosition, RaftState } from './member.ts';
 
 /** More than half of `count` members. */
@@ -42,7 +42,7 @@ export function heldIndex({ log, checkpoint }: RaftState): number {
 const shortLogMax = 32;
 
 function walkedOnceIfLong(walk: (log: readonly HeldEntry[]) => number): (log: readonly HeldEntry[]) => number {
-  const remembered = rememberedByIdentity(walk);
+  const remembered = memoizeByIdentity(walk);
   return (log) => (log.length > shortLogMax ? remembered(log) : walk(log));
 }
 

@@ -3,7 +3,7 @@
  * several states. But a group starts from one state, equal means give equal states, and each peer only moves up in one
  * total order.
  */
-import { sometimes } from '../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../authoring/protocols/sometimes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import {
   factOf,
@@ -148,11 +148,11 @@ const finished: Property<null> = {
 export const swarmPhrases: readonly Property[] = [
   oneLastState,
   finished,
-  sometimes('a peer took the state from the shares', 'swarm-state-taken', ({ from }) => from === 'shares'),
-  sometimes(
+  sometimesObserved('a peer took the state from the shares', 'swarm-state-taken', ({ from }) => from === 'shares'),
+  sometimesObserved(
     'a peer took the state from a peer',
     'swarm-state-taken',
     ({ from }) => from !== 'shares' && from !== 'disk',
   ),
-  sometimes('a peer rested after a failed task', 'swarm-peer-rested'),
+  sometimesObserved('a peer rested after a failed task', 'swarm-peer-rested'),
 ];

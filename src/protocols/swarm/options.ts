@@ -9,7 +9,7 @@ import type {
 } from '../../authoring/protocols/sections/carried-timeouts.ts';
 import { idleIf, onlyWith } from '../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { counted, grouped } from '../../kernel/text/plain-words.ts';
+import { counted, groupDigits } from '../../kernel/text/plain-words.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import type { Model } from '../../ml/models/models.ts';
 import { isNeverSent, isStatistic, untrainedTensorsOf } from '../../ml/models/tensor-kinds.ts';
@@ -135,7 +135,7 @@ function transferOfParts({ sections, peers }: TransferInput): TimedTransfer {
   const { allReduce, bandwidth, learners } = swarmOptionsOf(sections);
   const partBytes = bytesOfSpan(allReduce, { offset: 0, length: Math.floor(allReduce.length / learners.count) });
   const declaredUs = (8 * (learners.count - 1) * partBytes * microsPerSecond) / Math.min(...[bandwidth].flat());
-  const what = `the parts of a model, of ${grouped(partBytes)} bytes each for ${counted(peers, 'peer')},`;
+  const what = `the parts of a model, of ${groupDigits(partBytes)} bytes each for ${counted(peers, 'peer')},`;
   return { what, bytes: peers * partBytes, largestBytes: partBytes, allowanceUs: declaredUs };
 }
 

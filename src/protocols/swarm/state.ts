@@ -10,7 +10,7 @@
  * Under `result: full` the header ends with two float64 for each peer in id order: its rounds, and its summed shares.
  */
 import * as Schema from 'effect/Schema';
-import { acceptanceOf } from '../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../authoring/protocols/schemas/acceptance.ts';
 import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/node/tasks.ts';
@@ -212,5 +212,5 @@ const stepState = defineLearningTask({
 });
 
 export const stateTasks: readonly TaskDefinition[] = [firstState, openState, stepState].map((task) =>
-  task.checkedBy(acceptanceOf),
+  task.checkedBy(makeValidator),
 );

@@ -1,5 +1,5 @@
 /** Exports the numbers that nodes record in each round as CSV: a line for each observation, in the order of time. */
-import type { Cell } from '../../kernel/text/table.ts';
+import type { TableCell } from '../../kernel/text/table.ts';
 import { roundIn } from '../run-tables/node-metrics.ts';
 import { numberIn, seconds } from '../run-tables/reading.ts';
 import { csvOf } from '../table.ts';
@@ -11,7 +11,7 @@ export function* metricsCsv({ about, metrics, observations }: RunNumbers): Gener
   const fields = [...new Set(metrics.flatMap((one) => one.fields))];
   const columns = ['round', 'time_s', 'node', 'byzantine', ...fields];
   const head = csvOf({ columns, rows: [] });
-  const rows: Cell[][] = [];
+  const rows: TableCell[][] = [];
   const takeRows = (): Uint8Array => Buffer.from(csvOf({ columns, rows: rows.splice(0) }).slice(head.length));
   yield Buffer.from(head);
   for (const { at, node, kind, data } of observations) {

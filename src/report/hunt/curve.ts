@@ -1,7 +1,7 @@
 /** The growth of situations as SVG. It does without vega, which takes longer to load than many a search takes. */
 import { html } from 'htm/preact';
 import type { ComponentChildren } from 'preact';
-import { grouped } from '../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../kernel/text/plain-words.ts';
 import { amount, type ScenarioDigest } from './digest.ts';
 
 const width = 1_040;
@@ -29,7 +29,7 @@ export function curveFigure(curve: ScenarioDigest['curve']): ComponentChildren {
   const levels = ticksOf(last.situations).map(
     (count) => html`
       <line x1=${left} x2=${right} y1=${yOf(count)} y2=${yOf(count)} stroke="var(--grid)" />
-      <text x=${left - 8} y=${yOf(count) + 4} text-anchor="end">${grouped(count)}</text>`,
+      <text x=${left - 8} y=${yOf(count) + 4} text-anchor="end">${groupDigits(count)}</text>`,
   );
   return html`
     <section>
@@ -38,7 +38,7 @@ export function curveFigure(curve: ScenarioDigest['curve']): ComponentChildren {
       <div class="drawing" role="img" aria-label=${label}>
         <svg viewBox=${`0 0 ${width} ${height}`} font-size="12" text-anchor="middle" fill="var(--quiet)">
           ${levels}
-          ${ticksOf(last.runs).map((runs) => html`<text x=${xOf(runs)} y=${bottom + 18}>${grouped(runs)}</text>`)}
+          ${ticksOf(last.runs).map((runs) => html`<text x=${xOf(runs)} y=${bottom + 18}>${groupDigits(runs)}</text>`)}
           <text x=${(left + right) / 2} y=${height - 6}>runs</text>
           <polyline points=${`${left},${bottom} ${points}`} fill="none" stroke="var(--series-1)" stroke-width="2" />
         </svg>

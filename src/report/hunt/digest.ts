@@ -2,7 +2,7 @@
 import type { FailureSketch } from '../../analysis/results/story.ts';
 import type { SearchTally } from '../../analysis/search/types.ts';
 import { builtInInvariants } from '../../judge/built-in-invariants.ts';
-import { grouped } from '../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../kernel/text/plain-words.ts';
 import { listSetFlags } from '../../platform/masking.ts';
 import { shellWord } from '../../platform/user-shell.ts';
 import { scenarioArgument } from '../../scenario/project-name.ts';
@@ -82,7 +82,7 @@ export function failureTitle({ verdict, property }: DigestFailure): string {
 
 /** `41,250 runs` */
 export function amount(count: number, noun: string): string {
-  return `${grouped(count)} ${noun}${count === 1 ? '' : 's'}`;
+  return `${groupDigits(count)} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 /** A command to paste into a POSIX shell. */

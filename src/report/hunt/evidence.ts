@@ -1,6 +1,6 @@
 /** What the verdict of a hunt of either kind rests on, and what it leaves open, in words and tables. */
 import { describeWeakened, explainUnjudged, type Evidence } from '../../analysis/results/evidence.ts';
-import { grouped, printable } from '../../kernel/text/plain-words.ts';
+import { groupDigits, printable } from '../../kernel/text/plain-words.ts';
 import { describeOperations, findUnanswered, tabulateOperations } from '../../run/call-outcomes.ts';
 import { tabulateAttacks } from './attacks.ts';
 import { amount, type DigestFact, type DigestTable } from './digest.ts';
@@ -31,7 +31,7 @@ function formatTitle({ kind, name }: ExpectationCounts): string {
 function describeJudged(expectation: ExpectationCounts): string {
   const { runs, excusedRuns } = expectation;
   const excused =
-    excusedRuns === 0 ? '' : ` (missed in ${grouped(excusedRuns)} more, under faults that it was not written for)`;
+    excusedRuns === 0 ? '' : ` (missed in ${groupDigits(excusedRuns)} more, under faults that it was not written for)`;
   return `in ${runs === 0 ? 'no run' : amount(runs, 'run')}: ${formatTitle(expectation)}${excused}`;
 }
 
@@ -66,7 +66,7 @@ function describeLiveness({
       ? `not checked: nothing had to succeed after a fault; ${advice}`
       : `checked after a fault in ${amount(livenessRuns, 'run')}`;
   if (unrecoveredRuns === 0) return [checked];
-  const share = `${grouped(unrecoveredRuns)} of ${amount(faultedRuns, 'run')}`;
+  const share = `${groupDigits(unrecoveredRuns)} of ${amount(faultedRuns, 'run')}`;
   return [checked, `no call succeeded after the faults in ${share} that had faults and reached their end`];
 }
 

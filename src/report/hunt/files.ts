@@ -1,6 +1,6 @@
 /** The files of a hunt's results: hunt.json, failures.csv and runs.csv. */
 import type { LedgerEntry } from '../../analysis/results/entry.ts';
-import { tableOf, type Cell } from '../../kernel/text/table.ts';
+import { tableOf, type TableCell } from '../../kernel/text/table.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import { jsonKind, junitKind, pageKind, tableKind } from '../file-kinds.ts';
 import type { Files, ResultsKind } from '../study/files.ts';
@@ -39,7 +39,7 @@ export function huntFiles(
   results: HuntResults,
   eachEntry: (take: (scenario: number, entry: LedgerEntry) => void) => void,
 ): Files {
-  const runs: Record<string, Cell>[] = [];
+  const runs: Record<string, TableCell>[] = [];
   eachEntry((scenario, entry) => runs.push(runRecord(results.plan.scenarios[scenario]!.name, entry)));
   return new Map([
     ['hunt.json', `${JSON.stringify(huntJson(results), null, 2)}\n`],
@@ -48,7 +48,7 @@ export function huntFiles(
   ]);
 }
 
-function failureRecords({ plan, tallies, pasteLines }: HuntResults): Record<string, Cell>[] {
+function failureRecords({ plan, tallies, pasteLines }: HuntResults): Record<string, TableCell>[] {
   return plan.scenarios.flatMap((scenario, index) =>
     tallies[index]!.failures.map(({ verdict, property, shape, runs, firstSeed, message }) => ({
       scenario: scenario.name,
@@ -63,7 +63,7 @@ function failureRecords({ plan, tallies, pasteLines }: HuntResults): Record<stri
   );
 }
 
-function runRecord(scenario: string, entry: LedgerEntry): Record<string, Cell> {
+function runRecord(scenario: string, entry: LedgerEntry): Record<string, TableCell> {
   const { seed, verdict, shape, trace, id, events, virtualUs, wallSeconds, attempts } = entry;
   return {
     scenario,

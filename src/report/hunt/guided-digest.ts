@@ -12,7 +12,7 @@ import {
   type SpentTime,
 } from '../../analysis/hunt/guided/outcome.ts';
 import type { SearchTally } from '../../analysis/search/types.ts';
-import { grouped } from '../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../kernel/text/plain-words.ts';
 import { roleFilesOf } from '../../scenario/roles/role-files.ts';
 import { findProjectSystem } from '../../scenario/text/overrides.ts';
 import { listAttackFacts } from './attacks.ts';
@@ -96,7 +96,7 @@ function failuresOf(outcome: SearchOutcome): DigestFailure[] {
     property,
     shape,
     message: isProject ? describeProjectFailure({ verdict, message }) : message,
-    origin: `${run === null ? 'an earlier find that still fails' : `run ${grouped(run)}`}, ${amount(faults, 'fault')}`,
+    origin: `${run === null ? 'an earlier find that still fails' : `run ${groupDigits(run)}`}, ${amount(faults, 'fault')}`,
     commands: ['run', 'shrink', 'why'].map((verb) => commandLine([verb, path])),
   }));
   const died = lost.map(({ lane, message }) => ({
@@ -125,7 +125,7 @@ function factsOf(outcome: SearchOutcome): DigestFact[] {
   const { tally, subject } = outcome;
   const nodes = Object.entries(subject.scenario.nodes).map(([role, { length }]) => `${length} ${role}`);
   const kinds = Object.entries(tally.faultKinds).sort(([, a], [, b]) => b.hit - a.hit);
-  const hits = kinds.filter(([, { hit }]) => hit > 0).map(([kind, { hit }]) => `${kind} ${grouped(hit)}`);
+  const hits = kinds.filter(([, { hit }]) => hit > 0).map(([kind, { hit }]) => `${kind} ${groupDigits(hit)}`);
   const explored = [
     `${amount(tally.situations, 'situation')} in ${amount(tally.events, 'event')}`,
     `up to ${amount(tally.faultsMax, 'fault')} deep`,
@@ -200,7 +200,7 @@ export function growthOf({
   const hasSlowed = added / situations < growingShareMin;
   const percent = Number(((100 * added) / situations).toPrecision(2));
   const trend = hasSlowed ? 'have become rare' : 'still appear';
-  return { hasSlowed, words: `new situations ${trend}: ${grouped(added)} (${percent} % of all) ${lately}` };
+  return { hasSlowed, words: `new situations ${trend}: ${groupDigits(added)} (${percent} % of all) ${lately}` };
 }
 
 function adviceOf(

@@ -3,7 +3,7 @@ import { html } from 'htm/preact';
 import type { ComponentChildren } from 'preact';
 import { openWords } from '../../judge/failure-shape.ts';
 import { withTimerNames } from '../../kernel/node/timer-names.ts';
-import { abridged, capitalized, grouped } from '../../kernel/text/plain-words.ts';
+import { abridged, capitalized, groupDigits } from '../../kernel/text/plain-words.ts';
 import { maskerOfSource } from '../../scenario/programs/program-secrets.ts';
 import { behaviourScript } from '../page-behaviour.ts';
 import { documentOf } from '../page-document.ts';
@@ -94,7 +94,7 @@ function tablePart({ title, columns, rows }: DigestTable): ComponentChildren {
   if (first === undefined) return null;
   const classOf = (index: number): string | undefined => (typeof first[index] === 'number' ? 'number' : undefined);
   const cellOf = (cell: string | number, index: number): ComponentChildren =>
-    html`<td class=${classOf(index)}>${typeof cell === 'number' ? grouped(cell) : withTimerNames(cell)}</td>`;
+    html`<td class=${classOf(index)}>${typeof cell === 'number' ? groupDigits(cell) : withTimerNames(cell)}</td>`;
   return html`
     <section>
       <h2>${title}</h2>

@@ -5,7 +5,7 @@ import type { HuntTally } from '../../analysis/hunt/tally.ts';
 import type { HuntScenario } from '../../analysis/hunt/work.ts';
 import type { RoleTally } from '../../host/intent.ts';
 import { assert } from '../../kernel/assert.ts';
-import { grouped } from '../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../kernel/text/plain-words.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import { openScenario } from '../../scenario/resolve.ts';
 import { nodeAt, type SourceNode } from '../../scenario/text/source.ts';
@@ -80,7 +80,7 @@ function verdictOf(results: HuntResults, tally: HuntTally): ScenarioDigest['verd
 }
 
 function headlineOf({ plan: { seeds }, interrupted }: HuntResults, { runs, failures, aborted }: HuntTally): string {
-  const part = runs < seeds.length ? `${grouped(runs)} of ` : '';
+  const part = runs < seeds.length ? `${groupDigits(runs)} of ` : '';
   const effort = `${part}${amount(seeds.length, 'run')} (seeds ${huntSeedsText(seeds)})${interrupted ? ', interrupted' : ''}`;
   if (failures.length === 0 && aborted !== undefined) return `no verdict after ${effort}`;
   if (failures.length === 0) return `no failure in ${effort}; that is no proof`;
@@ -104,14 +104,14 @@ function factsOf(
   const { copies, events, virtualUs, kinds, sometimes, evidence } = tally;
   const chaos = nodeAt(root, ['chaos']);
   const explored = [
-    `${amount(events, 'event')} in ${grouped(Math.round(virtualUs / microsPerSecond))} s of virtual time`,
+    `${amount(events, 'event')} in ${groupDigits(Math.round(virtualUs / microsPerSecond))} s of virtual time`,
   ];
   if (copies > 0) {
     explored.unshift(`${amount(copies, 'run')} only repeated another seed: set warm.until before the end of runs`);
   }
   const hits = kinds
     .filter(({ runsHit }) => runsHit > 0)
-    .map(({ kind, runsHit }, index) => `${kind} in ${index === 0 ? amount(runsHit, 'run') : grouped(runsHit)}`);
+    .map(({ kind, runsHit }, index) => `${kind} in ${index === 0 ? amount(runsHit, 'run') : groupDigits(runsHit)}`);
   const rarestFirst = sometimes.toSorted((a, b) => (a.rate.mean ?? 0) - (b.rate.mean ?? 0));
   const struckRounds = new Set(evidence.struckRounds);
   const facts = [

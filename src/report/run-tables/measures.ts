@@ -4,7 +4,7 @@ import type { Measure } from '../../authoring/protocols/define.ts';
 import { namedMeasuresMax, namedValuesIn } from '../../authoring/protocols/named-measures.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Scorer } from '../../kernel/properties.ts';
-import { tableOf, type Cell, type Table } from '../../kernel/text/table.ts';
+import { tableOf, type TableCell, type Table } from '../../kernel/text/table.ts';
 import { numberIn, seconds, type RunReader } from './reading.ts';
 
 /** A measure with its recorded values. */
@@ -16,9 +16,9 @@ export interface MeasuredTable {
 
 export class Measures implements RunReader {
   readonly #byzantine: ReadonlySet<string>;
-  readonly #rows = new Map<Measure, Record<string, Cell>[]>();
+  readonly #rows = new Map<Measure, Record<string, TableCell>[]>();
   readonly #byKind = new Map<string, Measure[]>();
-  readonly #named = new Map<string, Record<string, Cell>[]>();
+  readonly #named = new Map<string, Record<string, TableCell>[]>();
   readonly #kept = new Map<Scorer, SeenObservation[]>();
 
   /** Observations of Byzantine nodes go only to scorers. */
@@ -48,7 +48,7 @@ export class Measures implements RunReader {
     }
   }
 
-  #rowsOfNamed(measure: Measure): Record<string, Cell>[] {
+  #rowsOfNamed(measure: Measure): Record<string, TableCell>[] {
     const rows = this.#named.get(measure.name) ?? [];
     if (rows.length === 0 && this.#named.size < namedMeasuresMax) {
       this.#named.set(measure.name, rows);

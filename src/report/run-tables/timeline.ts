@@ -7,7 +7,7 @@
 import type { TimelineSpan } from '../../authoring/actors/system.ts';
 import { findingTitle } from '../../judge/verdict.ts';
 import { counted, truncated } from '../../kernel/text/plain-words.ts';
-import { tableOf, type Cell, type Table } from '../../kernel/text/table.ts';
+import { tableOf, type TableCell, type Table } from '../../kernel/text/table.ts';
 import type { VerdictFile } from '../../run/folder/verdict-file.ts';
 import type { FaultTime } from './fault-times.ts';
 import type { LifeSpan } from './node-lives.ts';
@@ -18,7 +18,7 @@ const faultLanesMax = 10;
 /** Maximum number of labels side by side. */
 const leaderLabelsMax = 8;
 
-type Entry = Record<string, Cell>;
+type Entry = Record<string, TableCell>;
 
 const columns = ['lane', 'order', 'what', 'begin_s', 'end_s', 'moment_s', 'label', 'detail'];
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { FailureStory } from '../../analysis/results/story.ts';
 import { isOwnFailure } from '../../judge/verdict.ts';
-import { encodingOf } from '../../kernel/text/text-encoding.ts';
+import { detectTextEncoding } from '../../kernel/text/text-encoding.ts';
 import { writeOwnFiles } from '../../platform/own-files.ts';
 import { runFiles } from '../../run/folder/place.ts';
 import { jsonKind } from '../file-kinds.ts';
@@ -26,7 +26,7 @@ export function readStory(folder: string, run: { verdict: string; trace: string 
     const found = statSync(path);
     if (!found.isFile() || found.size > fileBytesMax) return undefined;
     const bytes = readFileSync(path);
-    const text = new TextDecoder(encodingOf(bytes)).decode(bytes);
+    const text = new TextDecoder(detectTextEncoding(bytes)).decode(bytes);
     const { trace, story } = Schema.decodeUnknownSync(StoryFile)(JSON.parse(text));
     return trace === run.trace ? story : undefined;
   } catch {

@@ -4,7 +4,7 @@
  */
 
 import type { Estimate } from '../../analysis/study/statistics.ts';
-import { grouped } from '../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../kernel/text/plain-words.ts';
 
 /** Number of digits in tables: more than the precision of any interval of a study. */
 const tableDigits = 6;
@@ -17,9 +17,9 @@ export function tableNumber(value: number | null): number | null {
 /** A figure for readers: `0.853`, `12,400`, `–` for none. */
 export function figureText(value: number | null): string {
   if (value === null) return '–';
-  if (Number.isInteger(value)) return grouped(String(value));
+  if (Number.isInteger(value)) return groupDigits(String(value));
   const size = Math.abs(value);
-  return size >= 1_000 ? grouped(value.toFixed(0)) : value.toFixed(size >= 100 ? 1 : size >= 10 ? 2 : 3);
+  return size >= 1_000 ? groupDigits(value.toFixed(0)) : value.toFixed(size >= 100 ? 1 : size >= 10 ? 2 : 3);
 }
 
 /** Maximum distance of a mean from the middle of its interval, as a share of its width, for the short form with ±. */

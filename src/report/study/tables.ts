@@ -10,7 +10,7 @@ import type { Axis, Label } from '../../analysis/study/grid.ts';
 import { figureName, type ChosenMeasure } from '../../analysis/study/measures/define.ts';
 import { intervalSeedsMin, type Index } from '../../analysis/study/sensitivity.ts';
 import type { CellEstimate, Sensitivity, StudySummary } from '../../analysis/study/summary.ts';
-import type { Cell as TableCell, Table } from '../../kernel/text/table.ts';
+import type { TableCell, Table } from '../../kernel/text/table.ts';
 import { estimateText, figureText, tableNumber } from './numbers.ts';
 
 /**

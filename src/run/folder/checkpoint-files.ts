@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import {
   checkpointFile,
   checkpointsFolder,
-  type StoredCheckpoint,
+  type CheckpointFile,
 } from '../../authoring/protocols/results/checkpoints.ts';
 import { BatchFile } from '../../platform/batch-file.ts';
 import { addVersion } from '../../platform/model-version.ts';
@@ -19,7 +19,7 @@ import { runFiles } from './place.ts';
  * Replaces the newest checkpoint. One that `stays` also gets a folder of its round, with the model. Throws
  * `FolderRefused`.
  */
-export function writeCheckpointFiles(run: string, checkpoint: StoredCheckpoint, stays: boolean): void {
+export function writeCheckpointFiles(run: string, checkpoint: CheckpointFile, stays: boolean): void {
   const { round, pieces, modelFile, bestModelFile } = checkpoint;
   const all = join(run, checkpointsFolder);
   const ofRound = join(all, String(round));

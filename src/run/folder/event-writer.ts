@@ -1,6 +1,6 @@
 /** Writes the file of events (event-format.ts) while a run goes on, one unfinished block in memory. */
 import type { Frame } from '../../host/frames.ts';
-import type { StepCommand } from '../../host/stepper/stepper.ts';
+import type { HostedCommand } from '../../host/stepper/stepper.ts';
 import { valueText } from '../../judge/first-difference.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { Input } from '../../kernel/contract.ts';
@@ -108,7 +108,7 @@ export class EventWriter implements Witness {
     this.#append(step, at, node, input.event.type, origin, by ?? noCause);
   }
 
-  command(step: number, node: NodeId, command: StepCommand): void {
+  command(step: number, node: NodeId, command: HostedCommand): void {
     this.#causes.command(step, node, command);
   }
 

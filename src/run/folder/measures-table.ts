@@ -10,7 +10,7 @@ import { namedMeasuresMax, namedValuesIn } from '../../authoring/protocols/named
 import type { MeasureSource } from '../../judge/measures.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import { formatCsvRow } from '../../kernel/text/csv.ts';
-import { numberOf } from '../../kernel/values/rich-values.ts';
+import { toNearestNumber } from '../../kernel/values/rich-values.ts';
 import { BatchFile } from '../../platform/batch-file.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
 import type { PartOfFile } from './progress-file.ts';
@@ -48,7 +48,7 @@ export class MeasuresTable {
     const columns = this.#columnsByKind.get(observation.kind);
     if (columns === undefined || !observation.honest) return;
     for (const { measure, column } of columns) {
-      const value = numberOf(observation.data[measure.field]);
+      const value = toNearestNumber(observation.data[measure.field]);
       const counted = measure.roundField === undefined ? undefined : observation.data[measure.roundField];
       const round = typeof counted === 'number' ? counted : undefined;
       if (typeof value === 'number') this.#place(observation, column, value, round);

@@ -8,7 +8,7 @@ import { signatureBytes } from '../../crypto/identity.ts';
 import type { Frame } from '../../host/frames.ts';
 import { HostedNode, type NodeSpecification } from '../../host/node.ts';
 import type { HostPorts } from '../../host/ports.ts';
-import type { StepCommand } from '../../host/stepper/stepper.ts';
+import type { HostedCommand } from '../../host/stepper/stepper.ts';
 import type { Timer } from '../../host/timers.ts';
 import { firstDifferingPath, partAt, valueText } from '../../judge/first-difference.ts';
 import type { Value } from '../../kernel/codec.ts';
@@ -18,7 +18,7 @@ import type { InputTaken, JournalEntry, LifeBegun } from '../../live/node/host/j
 import { NodeJournal } from '../../live/node/host/node-journal.ts';
 
 /** Called for each command of an actor except `record`, with the generation of a timer or the frame of a message. */
-export type HearCommand = (command: StepCommand, generation: number, frame: Frame | undefined) => void;
+export type HearCommand = (command: HostedCommand, generation: number, frame: Frame | undefined) => void;
 
 export class FoldedLife {
   readonly #hosted: HostedNode;

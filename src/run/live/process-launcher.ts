@@ -9,7 +9,7 @@ import { faultKindOf } from '../../faults/registry.ts';
 import { isObserver } from '../../faults/selector-words.ts';
 import { present } from '../../kernel/assert.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways, type Machine } from '../../kernel/network/machines.ts';
+import { Ways, type MachineNodes } from '../../kernel/network/machines.ts';
 import type { NodeOrder, Standing } from '../../live/node/host/orders.ts';
 import type { HearReport, Launcher } from './fault-injection/launcher.ts';
 import { NodeChild } from './node-child.ts';
@@ -26,7 +26,7 @@ export interface ProcessLauncherOptions {
   /** Nodes in one process, at most. */
   readonly pack: number;
   readonly faults: readonly Fault[];
-  readonly machines?: readonly Machine[] | undefined;
+  readonly machines?: readonly MachineNodes[] | undefined;
   readonly hear: HearReport;
   /** In a soak, where each machine has its own process: receives the answers to `measure`. */
   readonly measured?: (node: NodeId, answer: Extract<FromNodeProcess, { kind: 'measured' }>) => void;

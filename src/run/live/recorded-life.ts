@@ -1,12 +1,12 @@
 /** Builds the recording of one incarnation of a live node: its inputs, and its requests that were never answered. */
-import type { StepCommand } from '../../host/stepper/stepper.ts';
+import type { HostedCommand } from '../../host/stepper/stepper.ts';
 import type { Timer } from '../../host/timers.ts';
 import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import type { Input, InputEvent, Message, RecordChange, SaveCommand } from '../../kernel/contract.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { generationKeyOf } from '../../kernel/node/timer-names.ts';
-import { applySave, changesOf } from '../../kernel/storage/saves.ts';
+import { applySave, listRecordChanges } from '../../kernel/storage/saves.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { InputTaken } from '../../live/node/host/journal-entry.ts';
 import {
@@ -122,7 +122,7 @@ export class LifeInRecording {
   }
 
   /** Handles a command issued by the step of the latest input. */
-  hear(command: StepCommand, generation: number): void {
+  hear(command: HostedCommand, generation: number): void {
     if (command.type === 'arm') {
       this.#takeBack(command.id);
       const count = this.#generation(generationKeyOf(command), generation);
@@ -181,7 +181,7 @@ export class LifeInRecording {
     const saves = [...this.#asked.values()].flatMap((asked) => asked.saves ?? []);
     // A refused save never reaches the queue of a disk.
     for (const [index, save] of saves.filter(({ refused }) => refused === undefined).entries()) {
-      for (const change of changesOf(save)) compare(change);
+      for (const change of listRecordChanges(save)) compare(change);
       if (differing.size === 0) return index + 1;
     }
     return 0;

@@ -6,7 +6,7 @@
  */
 import { envelopeBytes, type Frame } from '../../host/frames.ts';
 import type { NodeSpecification } from '../../host/node.ts';
-import type { StepCommand } from '../../host/stepper/stepper.ts';
+import type { HostedCommand } from '../../host/stepper/stepper.ts';
 import { encode } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -118,7 +118,7 @@ export class ToldRun {
       case 'life':
         return this.#tellAdversary(node);
       case 'command':
-        return recorder.command(named, entry.command as unknown as StepCommand, entry.generation, undefined);
+        return recorder.command(named, entry.command as unknown as HostedCommand, entry.generation, undefined);
       case 'sent':
         return recorder.command(
           named,

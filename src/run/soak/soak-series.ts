@@ -22,7 +22,7 @@ type Line<Kind> = Extract<SoakLine, { kind: Kind }>;
 /** The supervisor has only the figures of a process. */
 type Sample = Omit<Line<'supervisor'>, 'kind'> & Partial<Omit<Line<'node'>, 'kind'>>;
 
-export interface Measure {
+export interface SoakMeasure {
   readonly name: string;
   readonly unit: string;
   readonly about: string;
@@ -42,7 +42,7 @@ const mebibyte = 1_048_576;
  * may both be open. Times vary most, even beside the reference, so they may double, and a probe may also wait for one
  * time slice of the scheduler.
  */
-export const measures: readonly Measure[] = [
+export const measures: readonly SoakMeasure[] = [
   {
     name: 'heap',
     unit: 'MiB',
@@ -147,7 +147,7 @@ export async function seriesOf(lines: AsyncIterable<SoakLine> | Iterable<SoakLin
   return { begunAt, durationUs, end: undefined, endedNetworks, processes: [...processes.values()], reference };
 }
 
-export function pointsOf({ samples }: SampledProcess, measure: Measure): Point[] {
+export function pointsOf({ samples }: SampledProcess, measure: SoakMeasure): Point[] {
   return samples.flatMap((sample, index): Point[] => {
     const before = samples[index - 1];
     const value = measure.of(sample, before?.incarnation === sample.incarnation ? before : undefined);

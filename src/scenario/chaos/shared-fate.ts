@@ -4,7 +4,7 @@
  * without being named.
  */
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import type { Machine, Ways } from '../../kernel/network/machines.ts';
+import type { MachineNodes, Ways } from '../../kernel/network/machines.ts';
 import { waysOf, type ResolveContext } from '../resolve-context.ts';
 import type { ChaosWords } from './words.ts';
 
@@ -56,12 +56,12 @@ export class SharedFate {
     const spared = machines.filter((machine) => machine.length > 1 && !this.fits(machine));
     if (spared.length === nodes.length) this.#report(['atOnce', role], spared[0], 'atOnce', atOnce);
     else if (aim[role] !== undefined) this.#report(['aim', role], spared[0], 'atOnce', atOnce);
-    const isImmortal = (machine: Machine): boolean => machine.length > 1 && !this.mayDie(machine);
+    const isImmortal = (machine: MachineNodes): boolean => machine.length > 1 && !this.mayDie(machine);
     if ((dead[role] ?? 0) > 0 && machines.every(isImmortal)) this.#report(['dead', role], machines[0], 'dead', dead);
     return nodes.filter((_, index) => !spared.includes(machines[index]!));
   }
 
-  #report(path: readonly string[], machine: Machine | undefined, key: string, most: ChaosWords['atOnce']): void {
+  #report(path: readonly string[], machine: MachineNodes | undefined, key: string, most: ChaosWords['atOnce']): void {
     if (machine === undefined) return;
     const [role, count] = this.#excess(machine, most)!;
     this.#context.report(

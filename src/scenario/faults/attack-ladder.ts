@@ -6,7 +6,7 @@
  * is one ordinary entry of `wrap`, so a stored run names its attack and needs no ladder.
  */
 import type { OptionValues } from '../../authoring/actors/adversaries/options.ts';
-import type { AttackLadder, Placement, Rung, Strength } from '../../authoring/actors/system.ts';
+import type { AttackLadder, AttackerPlacement, Rung, AttackStrength } from '../../authoring/actors/system.ts';
 import { pow } from '../../kernel/arithmetic.ts';
 import { childKey, drawUniform, purposes, type DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -19,7 +19,7 @@ import { nodeAt, plainValue, type SourceNode } from '../text/source.ts';
 export const anyAttack = 'any';
 
 /** Released seeds must keep their attacks, so the draws of this file do not change within an edition. */
-const drawnPlacements: readonly Placement[] = ['neighbours', 'spread', 'drawn'];
+const drawnPlacements: readonly AttackerPlacement[] = ['neighbours', 'spread', 'drawn'];
 /** The share of drawn attacks that begin after the first round. */
 const lateShare = 0.25;
 
@@ -33,7 +33,7 @@ function findLadder({ systems }: Systems): AttackLadder {
 }
 
 /** How the strength of an attack is set; undefined if it has none, or searches for it itself. */
-export function findStrength(registry: Systems, as: string): Strength | undefined {
+export function findStrength(registry: Systems, as: string): AttackStrength | undefined {
   return findLadder(registry).strengths.get(as);
 }
 
@@ -133,7 +133,7 @@ export function chooseAttack(
 }
 
 /** Draws on a logarithmic scale, and keeps two digits, so that the number is easy to read. */
-function drawStrength(strength: Strength | undefined, key: DrawKey): OptionValues {
+function drawStrength(strength: AttackStrength | undefined, key: DrawKey): OptionValues {
   if (strength === undefined) return {};
   const { option, min, max } = strength;
   return { [option]: Number((min * pow(max / min, drawShare(key, 'strength'))).toPrecision(2)) };
@@ -141,7 +141,7 @@ function drawStrength(strength: Strength | undefined, key: DrawKey): OptionValue
 
 /** As many of the `free` nodes as `drawn` has, which are those that a fixed attack would wrap. */
 export function placeAttackers(
-  placement: Placement,
+  placement: AttackerPlacement,
   drawn: readonly NodeId[],
   free: readonly NodeId[],
   key: DrawKey,

@@ -1,7 +1,7 @@
 /** Who signs, founds and is invited to a network with invitations. `orrery run` and `orrery deploy` decide it alike. */
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import type { Founding, RoleDuties } from '../../authoring/actors/system.ts';
-import { membersMax, roleOf, type RoleTerms } from '../../authoring/protocols/roster/signed-roster.ts';
+import { rosterMembersMax, roleOf, type RoleTerms } from '../../authoring/protocols/roster/signed-roster.ts';
 import { lateInviteesOf } from '../../faults/members.ts';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { Ways } from '../../kernel/network/machines.ts';
@@ -62,8 +62,8 @@ export function planFirstRoster(
 
   const late = lateInviteesOf(scenario);
   const listed = idsOf(scenario).filter((id) => !late.includes(id));
-  if (listed.length > membersMax) {
-    return { refusal: `a signed roster takes at most ${membersMax} nodes, and these are ${listed.length}` };
+  if (listed.length > rosterMembersMax) {
+    return { refusal: `a signed roster takes at most ${rosterMembersMax} nodes, and these are ${listed.length}` };
   }
 
   // The nodes of an earlier deployment go on with their own scenario.

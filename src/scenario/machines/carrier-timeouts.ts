@@ -10,13 +10,13 @@ import {
   type CarriedTimeout,
   type TimedTransfer,
 } from '../../authoring/protocols/sections/carried-timeouts.ts';
-import { stepsOf, valueAt } from '../../authoring/protocols/sections/idle-keys.ts';
+import { splitPath, valueAtPath } from '../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { isEnabled, newestEdition } from '../../kernel/editions.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import { Ways, type CarryRule } from '../../kernel/network/machines.ts';
-import { grouped } from '../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../kernel/text/plain-words.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import type { KeyPath } from '../problems.ts';
 import type { Registry } from '../registry.ts';
@@ -161,7 +161,7 @@ function warnOfEarlierCarrier(rule: CarryRule, scenario: ResolvedScenario, regis
 }
 
 function valueUsOf(sections: Sections, preparedPath: string, { defaultSeconds }: CarriedTimeout): Micros {
-  const value = (valueAt(sections, preparedPath) ?? defaultSeconds ?? Infinity) as number;
+  const value = (valueAtPath(sections, preparedPath) ?? defaultSeconds ?? Infinity) as number;
   return defaultSeconds === undefined ? value : value * microsPerSecond;
 }
 
@@ -177,7 +177,7 @@ function raiseDefaults(
     const us = Math.min(usMax, recommendedTimeoutUs(wait, figures));
     if (us <= valueUsOf(sections, wait.preparedPath, wait.timeout)) continue;
     const value = wait.timeout.defaultSeconds === undefined ? us : us / microsPerSecond;
-    sections = withValueAt(sections, stepsOf(wait.preparedPath), value) as Sections;
+    sections = withValueAt(sections, splitPath(wait.preparedPath), value) as Sections;
   }
   return sections;
 }
@@ -309,7 +309,7 @@ function listWaits(
 
 function checkSize(transfer: TimedTransfer | undefined, section: string, over: string): void {
   if (transfer === undefined || transfer.largestBytes <= limits.carriedBytesMax) return;
-  const limit = `a carried message has at most ${grouped(limits.carriedBytesMax)} bytes`;
+  const limit = `a carried message has at most ${groupDigits(limits.carriedBytesMax)} bytes`;
   throw new CarrierRefused(`${transfer.what} cannot go over ${over}: ${limit}`, [section]);
 }
 
@@ -360,7 +360,7 @@ function checkStated(
   const describe = (wait: Wait, toRaise: readonly Wait[]): string => {
     const what = bytesOf(wait) > 0 ? wait.transfer!.what : 'a request and its answer';
     const need = `${what} need at least ${seconds(minimumTimeoutUs(wait, figures))} over ${over ?? 'this network'}`;
-    const rate = `${grouped(bestBytesPerSecond(figures))} bytes a second`;
+    const rate = `${groupDigits(bestBytesPerSecond(figures))} bytes a second`;
     const pace = `${rate}, with a round trip of ${seconds(figures.roundTripUs)}`;
     const cause = over === undefined ? 'network' : 'carrier';
     const remedy = `raise ${toRaise.map(advise).join(' and ')}, or ${alternative}, which follows from the ${cause}`;
@@ -369,7 +369,7 @@ function checkStated(
 
   const refused = short.find((wait) => wait.timeout.ifTooShort === 'refusal' && bytesOf(wait) > 0);
   if (refused !== undefined && over !== undefined) {
-    throw new CarrierRefused(describe(refused, short), stepsOf(refused.path));
+    throw new CarrierRefused(describe(refused, short), splitPath(refused.path));
   }
-  return short.map((wait) => ({ path: stepsOf(wait.path), message: describe(wait, [wait]) }));
+  return short.map((wait) => ({ path: splitPath(wait.path), message: describe(wait, [wait]) }));
 }

@@ -7,7 +7,7 @@ import { described } from '../../authoring/protocols/schemas/quantities.ts';
 import type { SelectorSchemas } from '../../faults/define.ts';
 import type { SelectorWords } from '../../faults/selector-words.ts';
 import { inIdOrder, makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways, type CarryRule, type Machine, type Placing } from '../../kernel/network/machines.ts';
+import { Ways, type CarryRule, type MachineNodes, type Placing } from '../../kernel/network/machines.ts';
 import { resolveSelector } from '../faults/selectors.ts';
 import { nearestWord } from '../nearest-word.ts';
 import type { KeyPath } from '../problems.ts';
@@ -88,7 +88,7 @@ export function placingWordsOf({ machines, carry, sections }: ResolvedScenario, 
 function resolveCarry(
   words: CarryWords,
   key: string,
-  machines: readonly Machine[],
+  machines: readonly MachineNodes[],
   context: ResolveContext,
 ): CarryRule[] {
   let isSound = true;

@@ -3,7 +3,7 @@ import * as Schema from 'effect/Schema';
 import { listOf } from '../../authoring/protocols/define.ts';
 import { compareNodeIds, inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import type { Machine } from '../../kernel/network/machines.ts';
+import type { MachineNodes } from '../../kernel/network/machines.ts';
 import type { KeyPath } from '../problems.ts';
 import { allNodes, reportUnknown, type ResolveContext } from '../resolve-context.ts';
 
@@ -28,10 +28,10 @@ export type MachinesWords = typeof machinesWords.Type;
 type ByRole = Readonly<Record<string, number | string>>;
 
 /** Each in id order, and all by their first nodes. */
-export function resolveMachines(words: MachinesWords, key: string, context: ResolveContext): Machine[] {
+export function resolveMachines(words: MachinesWords, key: string, context: ResolveContext): MachineNodes[] {
   const known = new Set(allNodes(context));
   const placed = new Set<NodeId>();
-  const machines: Machine[] = [];
+  const machines: MachineNodes[] = [];
   for (const [index, entry] of words.entries()) {
     const path = [key, index];
     const listed: readonly NodeId[][] = Array.isArray(entry) ? [entry] : paired(entry as ByRole, path, context);

@@ -10,7 +10,7 @@ import {
   switchable,
   withDefault,
 } from '../../authoring/protocols/schemas/quantities.ts';
-import { valueAt } from '../../authoring/protocols/sections/idle-keys.ts';
+import { valueAtPath } from '../../authoring/protocols/sections/idle-keys.ts';
 import type { RadioEnvironment } from '../../faults/environment.ts';
 import { LatencyWords, latencyWordsOf, resolveLatency } from '../environment.ts';
 import type { KeyPath } from '../problems.ts';
@@ -141,7 +141,7 @@ export function resolveRadio(words: RadioWords, report: (path: KeyPath, message:
 
 /** Whether the section of a protocol that uses the radio fixes its links. */
 export const hasFixedLinks = ({ radio }: ProtocolDefinition, sections: ResolvedScenario['sections']): boolean =>
-  radio !== undefined && valueAt(sections, radio.fixedBy) !== undefined;
+  radio !== undefined && valueAtPath(sections, radio.fixedBy) !== undefined;
 
 /** Reports a radio that the scenario's protocols cannot use, and a carrier that lacks one. */
 export function checkRadioUse(

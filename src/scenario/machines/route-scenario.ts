@@ -1,7 +1,7 @@
 /** Makes a route (authoring/protocols/roster/route.ts) of a deployed scenario, and the scenario of a site's carrier of that. */
 import { join } from 'node:path';
-import { withSites } from '../../authoring/protocols/roster/placing.ts';
-import { parseRoute, routeFileOf, type Route } from '../../authoring/protocols/roster/route.ts';
+import { addSitesToPlacing } from '../../authoring/protocols/roster/placing.ts';
+import { parseRoute, routeFileOf, type CarrierRoute } from '../../authoring/protocols/roster/route.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { isEnabled } from '../../kernel/editions.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
@@ -16,7 +16,7 @@ const systemOf = (role: string) => systemsOnDemand.find(({ roleNames }) => roleN
 export function routeOf(
   { scenario, registry, words }: Extract<Loaded, { kind: 'loaded' }>,
   files: ReadonlyMap<string, string>,
-): Route | undefined {
+): CarrierRoute | undefined {
   const { machines = [], draws } = scenario;
   const carry = scenario.carry?.map(({ nodes, over, carriers }) => ({ nodes, over, carriers }));
   if (carry === undefined) return undefined;
@@ -43,7 +43,7 @@ export function routeOf(
 /** Reads the route beside a roster. */
 export async function readRoute(
   rosterFile: string,
-): Promise<{ readonly kind: 'read'; readonly route: Route } | Extract<Loaded, { kind: 'refused' }>> {
+): Promise<{ readonly kind: 'read'; readonly route: CarrierRoute } | Extract<Loaded, { kind: 'refused' }>> {
   const file = routeFileOf(rosterFile);
   const read = await readText(file, 'route');
   const parsed = read.kind === 'read' ? parseRoute(read.text) : { problem: 'cannot be read' };
@@ -65,7 +65,7 @@ export interface RoutedMachine {
 }
 
 /** A scenario with only the roles of a built-in carrier, and with the `machines` and `carry` of the whole network. */
-export async function loadRoute(route: Route, machine: RoutedMachine): Promise<Loaded> {
+export async function loadRoute(route: CarrierRoute, machine: RoutedMachine): Promise<Loaded> {
   const { node, mate, registrar, source, folder } = machine;
   const at = { file: source };
   const { role, index } = parseNodeId(mate)!;
@@ -73,7 +73,7 @@ export async function loadRoute(route: Route, machine: RoutedMachine): Promise<L
   const carrier = roles.find(({ name }) => name === role)?.carrier;
   const isOfCarrier = (id: NodeId): boolean => roles.some((one) => one.carrier && one.name === parseNodeId(id)!.role);
 
-  const placing = withSites(route, [{ node, mate }], (id) => id !== node && id !== mate);
+  const placing = addSitesToPlacing(route, [{ node, mate }], (id) => id !== node && id !== mate);
   const way = new Ways(placing).between(node, registrar);
   const isSound =
     way.kind === 'carried' &&

@@ -7,7 +7,7 @@ import { isList } from '../../kernel/collections/sparse-tree.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { factOf, type Fact, type Observation } from '../../kernel/properties.ts';
 import { abridged, printable } from '../../kernel/text/plain-words.ts';
-import { digitsOf, isRecord } from '../../kernel/values/rich-values.ts';
+import { readBigIntDigits, isRecord } from '../../kernel/values/rich-values.ts';
 import type { WorldData } from '../../kernel/verdicts/world-kinds.ts';
 import { identityOf, normalize, type Tolerance } from './value-difference.ts';
 
@@ -125,9 +125,9 @@ export function showsChange(log: ReadLog, reads: readonly Read[]): boolean {
 function wordsIn(value: Value | undefined): string[] {
   if (isList(value)) return value.flatMap(wordsIn);
   if (value instanceof Uint8Array) return value.length === 0 ? [] : [`#${identityOf(value)}`];
-  if (isRecord(value) && digitsOf(value) === undefined) {
+  if (isRecord(value) && readBigIntDigits(value) === undefined) {
     return Object.entries(value).flatMap(([field, part]) => (field === '$rich' ? [] : wordsIn(part)));
   }
-  const text = typeof value === 'string' || typeof value === 'number' ? String(value) : (digitsOf(value) ?? '');
+  const text = typeof value === 'string' || typeof value === 'number' ? String(value) : (readBigIntDigits(value) ?? '');
   return text.split(/[\s\p{P}]+/u).filter((word) => word !== '' && word !== '0');
 }

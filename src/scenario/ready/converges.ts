@@ -14,7 +14,7 @@ import {
   observing,
   satisfied,
   type Observation,
-  type Outcome,
+  type PropertyOutcome,
   type Property,
 } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -51,9 +51,9 @@ type State = {
 
 const { isKind } = observing<WorldData>();
 
-const vacuous = (because: string): Outcome => ({ applies: false, holds: true, isInconclusive: true, because });
+const vacuous = (because: string): PropertyOutcome => ({ applies: false, holds: true, isInconclusive: true, because });
 
-function failure(because: string, ...values: readonly NodeValue[]): Outcome {
+function failure(because: string, ...values: readonly NodeValue[]): PropertyOutcome {
   const facts = values.map(({ fact }) => fact).sort((a, b) => a.sequence - b.sequence);
   const failedAt = facts.at(-1);
   return { applies: true, holds: false, expired: true, because, facts, ...(failedAt && { failedAt }) };
@@ -173,7 +173,7 @@ function noteFields(
   }
 }
 
-function judgeFields({ fields, hasFieldChanged }: State, options: Options): Outcome {
+function judgeFields({ fields, hasFieldChanged }: State, options: Options): PropertyOutcome {
   const names = [...new Set(Object.values(options.state ?? {}).flat())];
   for (const field of names) {
     const values = inIdOrder(Object.keys(fields[field] ?? {})).map((node): NodeValue => {
@@ -194,7 +194,7 @@ function judgeFields({ fields, hasFieldChanged }: State, options: Options): Outc
   return vacuous(`the nodes agree only because ${names.join(', ')} never changed`);
 }
 
-function judgeReads({ log, living }: State, rules: ReadRules & Options): Outcome {
+function judgeReads({ log, living }: State, rules: ReadRules & Options): PropertyOutcome {
   if (rules.compared.size === 0) return satisfied;
   const reads = Object.values(log.reads);
   for (const read of reads) {
@@ -234,7 +234,11 @@ function judgeReads({ log, living }: State, rules: ReadRules & Options): Outcome
 }
 
 /** The failure, if a node is silent or two differ. Nodes that all decline agree, as on a key that does not exist. */
-function findDisagreement(subject: string, values: readonly NodeValue[], tolerance: Tolerance): Outcome | undefined {
+function findDisagreement(
+  subject: string,
+  values: readonly NodeValue[],
+  tolerance: Tolerance,
+): PropertyOutcome | undefined {
   const silent = values.find(({ outcome }) => outcome === 'unknown');
   if (silent !== undefined) return failure(`${silent.fact.node} does not answer ${subject} after the faults`, silent);
 

@@ -20,7 +20,7 @@ import {
   satisfied,
   type Fact,
   type Observation,
-  type Outcome,
+  type PropertyOutcome,
   type Property,
 } from '../../kernel/properties.ts';
 import { abridged, printable } from '../../kernel/text/plain-words.ts';
@@ -73,9 +73,13 @@ type State = {
 const { isKind } = observing<WorldData>();
 
 /** A `stall` gives the verdict `stalled`, and a `failure` the verdict `fail`. */
-const stall = (because: string): Outcome => ({ applies: true, holds: false, because });
-const failure = (because: string): Outcome => ({ ...stall(because), expired: true, facts: [] });
-const failureAt = (fact: Fact, because: string): Outcome => ({ ...failure(because), facts: [fact], failedAt: fact });
+const stall = (because: string): PropertyOutcome => ({ applies: true, holds: false, because });
+const failure = (because: string): PropertyOutcome => ({ ...stall(because), expired: true, facts: [] });
+const failureAt = (fact: Fact, because: string): PropertyOutcome => ({
+  ...failure(because),
+  facts: [fact],
+  failedAt: fact,
+});
 
 const kindsOf = ({ progress = {} }: Options): string[] =>
   typeof progress === 'string' ? [progress] : Object.values(progress);
@@ -235,7 +239,7 @@ function noteAbsence(
 }
 
 /** Fails if every final call and probe of one of the baseline's `lists` got the status 404 at some node. */
-function judgeLists({ absences }: State, lists: readonly string[]): Outcome | undefined {
+function judgeLists({ absences }: State, lists: readonly string[]): PropertyOutcome | undefined {
   const lost = Object.keys(absences)
     .sort()
     .map((key) => absences[key])
@@ -251,7 +255,10 @@ function judgeLists({ absences }: State, lists: readonly string[]): Outcome | un
  * An operation that no node ever answered is excused, because it may wait on purpose, as a long poll does. A server
  * error after a fault is no such wait.
  */
-function judgeResponses({ ignoredCalls, answeredNames, hasFaults }: State, excused: readonly string[]): Outcome {
+function judgeResponses(
+  { ignoredCalls, answeredNames, hasFaults }: State,
+  excused: readonly string[],
+): PropertyOutcome {
   const [ignored] = Object.values(ignoredCalls)
     .filter(({ name, reason }) => answeredNames.includes(name) || (hasFaults && readStatus(reason) >= 500))
     .filter(({ name }) => !excused.includes(name))
@@ -262,7 +269,10 @@ function judgeResponses({ ignoredCalls, answeredNames, hasFaults }: State, excus
   return failureAt(fact, `${fact.node} does not answer a final ${name} after the faults${status}`);
 }
 
-function judgeProbes(state: State, { answered, failed, unserved }: WorldData['world-probed']): Outcome | undefined {
+function judgeProbes(
+  state: State,
+  { answered, failed, unserved }: WorldData['world-probed'],
+): PropertyOutcome | undefined {
   state.isProbed = true;
   state.hasWorked ||= answered.length > 0;
   if (failed === undefined) return undefined;
@@ -292,7 +302,7 @@ function judgeEnd(
   state: State,
   { complete, finished, unfinished = [] }: WorldData['world-run-ended'],
   mustFinish: boolean,
-): Outcome {
+): PropertyOutcome {
   if (!complete) return irrelevant;
   if (!state.isProbed) {
     return { ...failure('the run ended before its recovery was checked: raise its `limits`'), isUndecided: true };

@@ -11,7 +11,7 @@ import type { SectionDefinition } from '../../authoring/protocols/define.ts';
 import { isMemberKind } from '../../faults/registry.ts';
 import { taskNameOf } from '../../host/task-runner.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
-import { isModulePath, readTitle, titleOf } from '../../kernel/user-code/modules.ts';
+import { isModulePath, readTitle, roleTitleOf } from '../../kernel/user-code/modules.ts';
 import type { KeyPath } from '../problems.ts';
 import { pathOfRole } from '../programs/program-roles.ts';
 import type { ProgramWords } from '../programs/program-words.ts';
@@ -47,7 +47,7 @@ export function versionFilesIn(root: SourceNode): VersionFile[] {
     const path = textOf(nodeAt(fault, ['upgrade', 'to']));
     if (!isModulePath(path)) continue;
     for (const name of rolesSelected(nodeAt(fault, ['upgrade', 'nodes']), root)) {
-      const title = titleOf({ name, versionFile: path });
+      const title = roleTitleOf({ name, versionFile: path });
       const first = programIn(nodeAt(root, ['roles', name]));
       const version = first === undefined ? path : pathOfRole({ ...first, program: path });
       files.set(title, { title, path: version, keys: ['faults', index, 'upgrade', 'to'] });
@@ -84,7 +84,7 @@ function withOwnSections(role: RoleDefinition, first: RoleDefinition): RoleDefin
   const renamed = <Owner extends { readonly section?: SectionDefinition }>(owner: Owner): Owner => {
     const { section } = owner;
     if (section === undefined || shared.has(section) || readTitle(section.key) !== undefined) return owner;
-    const key = titleOf({ name: section.key, versionFile: role.versionFile });
+    const key = roleTitleOf({ name: section.key, versionFile: role.versionFile });
     return { ...owner, section: { ...section, key, configures: section.key } };
   };
   return { ...renamed(role), protocols: role.protocols.map(renamed) };
@@ -107,7 +107,7 @@ export function withVersions(registry: Registry, given: readonly RoleDefinition[
     adversaries: new Map(registry.adversaries),
   };
   for (const version of given) {
-    const owner = titleOf(version);
+    const owner = roleTitleOf(version);
     for (const task of version.tasks) {
       const name = taskNameOf(owner, task.name);
       if (registry.tasks.get(task.name) !== task) joined.tasks.set(name, ownTask({ ...task, name }));
@@ -120,7 +120,7 @@ export function withVersions(registry: Registry, given: readonly RoleDefinition[
       if (!joined.adversaries.has(adversary.name)) joined.adversaries.set(adversary.name, ownAdversary(adversary));
     }
     for (const protocol of role.protocols.filter((one) => registry.protocols.get(one.name) !== one)) {
-      joined.protocols.set(titleOf({ name: protocol.name, versionFile: role.versionFile }), protocol);
+      joined.protocols.set(roleTitleOf({ name: protocol.name, versionFile: role.versionFile }), protocol);
     }
     const known = new Set(ownersIn(first).flatMap((one) => [one.invariants, one.phrases, one.measures].flat()));
     for (const { section, records = {}, invariants = [], phrases = [], measures = [] } of ownersIn(role)) {

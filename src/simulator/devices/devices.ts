@@ -11,7 +11,7 @@ import { isSameReading, plainDevice, type DeviceReading } from '../../kernel/nod
 import type { Micros } from '../../kernel/time.ts';
 import type { Chance } from '../chance.ts';
 import type { WorldExtension } from '../extension.ts';
-import type { Intake } from '../node/intake.ts';
+import type { InputIntake } from '../node/intake.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { Timeline } from '../timeline.ts';
 import type { Recorder } from '../watching/recorder.ts';
@@ -24,7 +24,7 @@ export interface DevicesParts {
   readonly chance: Chance;
   readonly byIndex: readonly SimNode[];
   readonly recorder: Recorder;
-  readonly intake: Intake;
+  readonly intake: InputIntake;
   readonly ways?: Ways | undefined;
   /** The battery of the radio on a node's machine. */
   readonly radioReading?: (node: SimNode) => DeviceReading | undefined;

@@ -19,7 +19,7 @@ import { plainDevice, type DeviceReading } from '../../kernel/node/device.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Chance } from '../chance.ts';
 import type { WorldExtension } from '../extension.ts';
-import type { Intake } from '../node/intake.ts';
+import type { InputIntake } from '../node/intake.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { Timeline } from '../timeline.ts';
 import type { Recorder } from '../watching/recorder.ts';
@@ -32,7 +32,7 @@ export interface RadioParts {
   readonly chance: Chance;
   readonly byIndex: readonly SimNode[];
   readonly recorder: Recorder;
-  readonly intake: Intake;
+  readonly intake: InputIntake;
   /** A node that has a device there has no battery here: its device pays for its frames and scans. */
   readonly devices: Devices | undefined;
   /** Undefined where no nodes share a machine. */

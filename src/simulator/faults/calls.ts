@@ -6,7 +6,7 @@ import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { ActRefused } from '../../crypto/acts.ts';
 import { CallDriver, type CallOptions, type CallWorld, type SavedCalls } from '../../faults/calls/driver.ts';
 import { isAwaited, type MadeCall } from '../../faults/calls/plan.ts';
-import { beginOperation, type Operation, type OperationOutcome } from '../../host/operations.ts';
+import { beginOperation, type OwnerOperation, type OperationOutcome } from '../../host/operations.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
@@ -14,7 +14,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Chance } from '../chance.ts';
 import type { WorldExtension } from '../extension.ts';
-import type { Intake } from '../node/intake.ts';
+import type { InputIntake } from '../node/intake.ts';
 import type { Lifecycle } from '../node/lifecycle.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { SimSupervisor } from '../supervisor/supervisor.ts';
@@ -26,7 +26,7 @@ export interface CallParts {
   readonly chance: Chance;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly recorder: Recorder;
-  readonly intake: Intake;
+  readonly intake: InputIntake;
   readonly lifecycle: Pick<Lifecycle, 'isAbsent'>;
   readonly supervisor?: SimSupervisor | undefined;
   readonly world: { triggerFaults(kind: string, data: ValueMap, node: NodeId): void };
@@ -123,7 +123,7 @@ export class SimCalls implements CallWorld, WorldExtension {
     return Number(this.#parts.nodes.get(node)!.hosted.config['draws'] ?? 1);
   }
 
-  deliver(id: NodeId, operation: Operation): void {
+  deliver(id: NodeId, operation: OwnerOperation): void {
     const { nodes, intake, chance } = this.#parts;
     const node = nodes.get(id)!;
     let event: InputEvent;
@@ -141,7 +141,7 @@ export class SimCalls implements CallWorld, WorldExtension {
     this.#parts.world.triggerFaults(kind, data, node);
   }
 
-  made(call: MadeCall): void {
+  noteCall(call: MadeCall): void {
     this.#options.onMade(call);
   }
 

@@ -5,7 +5,7 @@ import type { DnsFault } from '../../kernel/user-code/program-chart.ts';
 import type { Chance } from '../chance.ts';
 import type { SimNetwork } from '../network/network.ts';
 import type { Proxying } from '../network/proxying.ts';
-import type { Intake } from '../node/intake.ts';
+import type { InputIntake } from '../node/intake.ts';
 import type { Lifecycle } from '../node/lifecycle.ts';
 import { withFault, type SimNode } from '../node/sim-node.ts';
 import type { Playback } from '../playback/playback.ts';
@@ -70,7 +70,7 @@ export function dnsStateOf({ dnsFaults }: SimNode): { dns: DnsFault } | undefine
 }
 
 /** Begins or ends a fault of look-ups. The input goes through the mailbox, as the fault may strike within a step. */
-export function faultDns(intake: Intake, node: SimNode, fault: string, dns: DnsFault | null): void {
+export function faultDns(intake: InputIntake, node: SimNode, fault: string, dns: DnsFault | null): void {
   if (node.hosted.role.isProgram !== true) return;
   node.dnsFaults = withFault(node.dnsFaults, fault, dns);
   if (!node.up) return;

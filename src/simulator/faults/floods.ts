@@ -10,7 +10,7 @@ import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import type { Chance } from '../chance.ts';
 import type { WorldExtension } from '../extension.ts';
 import type { SimLinks } from '../network/links.ts';
-import type { Intake } from '../node/intake.ts';
+import type { InputIntake } from '../node/intake.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { Timeline } from '../timeline.ts';
 import type { Recorder } from '../watching/recorder.ts';
@@ -22,7 +22,7 @@ export interface FloodsParts {
   readonly chance: Chance;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly recorder: Recorder;
-  readonly intake: Intake;
+  readonly intake: InputIntake;
   readonly links: () => SimLinks;
   readonly isGuarded: boolean;
 }

@@ -5,7 +5,7 @@
  * any other, so that it is in the trace and a fold needs no tap. The tap `traffic` differs: it sees a frame when it
  * arrives, so it misses lost ones.
  */
-import type { Sighting, Tap, Wrapping } from '../../authoring/actors/adversaries/define.ts';
+import type { TrafficSighting, Tap, AdversaryWrapping } from '../../authoring/actors/adversaries/define.ts';
 import type { Frame } from '../../host/frames.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
@@ -47,7 +47,13 @@ export class Taps {
     for (const { node, kinds } of this.#trafficListeners) {
       if (!kinds.has(frame.kind)) continue;
       const { now } = this.#timeline;
-      const sighting: Sighting = { from: frame.from, to: frame.to, sentAt, arrivedAt: now, bytes: frame.sizeBytes };
+      const sighting: TrafficSighting = {
+        from: frame.from,
+        to: frame.to,
+        sentAt,
+        arrivedAt: now,
+        bytes: frame.sizeBytes,
+      };
       const key = childKey(frame.drawKey, `tap ${node}`);
       this.#timeline.push(now, key, { kind: 'overheard', node, event: { type: 'overheard', ...sighting } });
     }
@@ -83,7 +89,7 @@ export class Taps {
   }
 }
 
-function listenerOf(node: NodeId, { definition, liars }: Wrapping): Listener {
+function listenerOf(node: NodeId, { definition, liars }: AdversaryWrapping): Listener {
   const kinds = new Set(definition.overhears);
   return { node, kinds, colluders: liars, senders: definition.tap === 'colluders' ? new Set(liars) : undefined };
 }

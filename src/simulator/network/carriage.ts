@@ -9,7 +9,7 @@ import { carryReceive, carrySend, type CarrierFigures } from '../../authoring/ac
 import { ActRefused } from '../../crypto/acts.ts';
 import type { FaultEngine } from '../../faults/fault-engine.ts';
 import { Carriage, type CarriageEvent, type CarriagePorts } from '../../host/carriage/carriage.ts';
-import { parcelOf, type Parcel } from '../../host/carriage/parcels.ts';
+import { parcelOf, type FrameParcel } from '../../host/carriage/parcels.ts';
 import { afterDeclineUs, piecesInOutcome, hearsOfLinks, privateFieldsOf } from '../../host/carriage/passengers.ts';
 import { readAgain, type Frame } from '../../host/frames.ts';
 import { beginOperation, type OperationOutcome } from '../../host/operations.ts';
@@ -23,7 +23,7 @@ import type { BlobStore } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Chance } from '../chance.ts';
 import type { WorldExtension } from '../extension.ts';
-import type { Intake } from '../node/intake.ts';
+import type { InputIntake } from '../node/intake.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { SimSupervisor } from '../supervisor/supervisor.ts';
 import type { CarriageTurn, Timeline } from '../timeline.ts';
@@ -36,7 +36,7 @@ export interface CarriageParts {
   readonly chance: Chance;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly recorder: Recorder;
-  readonly intake: Intake;
+  readonly intake: InputIntake;
   readonly faults: FaultEngine;
   readonly blobs: BlobStore;
   readonly signer: SignerPort;
@@ -194,7 +194,7 @@ export class SimCarriage implements WorldExtension {
     if (hearsOfLinks(passenger.hosted.role)) intake.inform(passenger, told, this.#keyOf(dock));
   }
 
-  #deliver(from: NodeId, to: NodeId, { label, blobs }: Parcel): void {
+  #deliver(from: NodeId, to: NodeId, { label, blobs }: FrameParcel): void {
     const { frames } = this.#framesUnderWay.get(from)!.get(to)!;
     const frame = frames.get(label.serial);
     // It has been taken for lost.

@@ -30,7 +30,7 @@ const egressOf = (node: number): number => 4 * node;
 const ingressOf = (node: number): number => 4 * node + 2;
 
 /** When a frame's message, and when the whole frame with its blobs, has left the sender. */
-export interface Departure {
+export interface FrameDeparture {
   readonly message: Micros;
   /** No earlier than the message; equal if the frame has no blob. */
   readonly whole: Micros;
@@ -112,7 +112,7 @@ export class SimLinks {
    * Queues a frame at its sender's egress, and at its pair where that is narrower; returns when its
    * last bits have left.
    */
-  leave(frame: Frame, blobBytes: number, now: Micros, pairBitsPerSecond: number): Departure {
+  leave(frame: Frame, blobBytes: number, now: Micros, pairBitsPerSecond: number): FrameDeparture {
     const whole = this.leaveEgress(frame, blobBytes, now);
     const message = unboxed(this.#wires[egressOf(frame.sender!)]!);
     // A pair with the bandwidth of the egress never makes a frame wait longer than the egress did.
@@ -122,7 +122,7 @@ export class SimLinks {
   }
 
   /** Queues a frame at its pair, which takes no time unless a fault has narrowed it. */
-  leavePair(frame: Frame, blobBytes: number, now: Micros, pairBitsPerSecond: number): Departure {
+  leavePair(frame: Frame, blobBytes: number, now: Micros, pairBitsPerSecond: number): FrameDeparture {
     if (pairBitsPerSecond >= this.#environment.bandwidthBitsPerSecond) return { message: now, whole: now };
     const name = `${frame.from}>${frame.to}`;
     let pair = this.#pairs.get(name);

@@ -16,7 +16,7 @@ import type { Chance } from '../chance.ts';
 import type { Devices } from '../devices/devices.ts';
 import type { SimRadio } from '../devices/radio.ts';
 import type { Floods } from '../faults/floods.ts';
-import type { Intake } from '../node/intake.ts';
+import type { InputIntake } from '../node/intake.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { RecordedArrival, Playback } from '../playback/playback.ts';
 import type { SimSupervisor } from '../supervisor/supervisor.ts';
@@ -24,7 +24,7 @@ import type { SimEvent, Timeline } from '../timeline.ts';
 import type { Recorder } from '../watching/recorder.ts';
 import type { SimCarriage } from './carriage.ts';
 import { otherEndOf, type SimConnection, type ConnectionTable } from './connections.ts';
-import type { Departure, SimLinks } from './links.ts';
+import type { FrameDeparture, SimLinks } from './links.ts';
 import type { Proxying } from './proxying.ts';
 
 /** How a node looks to a handshake: `closed` refuses, `paused` keeps silent, `dark` is not there. */
@@ -35,7 +35,7 @@ export interface NetworkDependencies {
   readonly timeline: Timeline;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly recorder: Recorder;
-  readonly intake: Intake;
+  readonly intake: InputIntake;
   readonly faults: FaultEngine;
   readonly playback: Playback | undefined;
   readonly proxying: Proxying | undefined;
@@ -171,8 +171,8 @@ export class NetworkWorld {
   }
 
   /** So many bytes of what a frame names were carried before, and are not sent again. */
-  spared(frame: Frame, bytes: number): void {
-    this.#parts.recorder.spared(frame, bytes);
+  discountBytes(frame: Frame, bytes: number): void {
+    this.#parts.recorder.discountBytes(frame, bytes);
   }
 
   /** A random event affected a frame; listeners do not affect the world. */
@@ -241,7 +241,11 @@ export function linkDownOf(parts: NetworkParts, connection: SimConnection, node:
 }
 
 /** Queues a frame at its sender, with so many bytes of blobs; returns when its last bits have left. */
-export function leaveSender({ world, environment, links }: NetworkParts, frame: Frame, blobBytes: number): Departure {
+export function leaveSender(
+  { world, environment, links }: NetworkParts,
+  frame: Frame,
+  blobBytes: number,
+): FrameDeparture {
   const { bitsPerSecond, fault } = bandwidthOf(world.rules, frame, environment.bandwidthBitsPerSecond);
   if (fault !== '') world.hit(fault, frame, 'bandwidth');
   if (world.isLocal(frame)) return links.leavePair(frame, blobBytes, world.now, bitsPerSecond);

@@ -145,7 +145,7 @@ export class SimStreams {
     const { world, links, environment } = this.#parts;
     direction.sent += 1;
     const { fresh, blobBytes, before } = frame.blobBytes === 0 ? noBlobs : blobsToCarry(direction, frame);
-    if (blobBytes < frame.blobBytes) world.spared(frame, frame.blobBytes - blobBytes);
+    if (blobBytes < frame.blobBytes) world.discountBytes(frame, frame.blobBytes - blobBytes);
     const left = leaveSender(this.#parts, frame, blobBytes);
     // A named frame that is late holds up what is behind it, as one that is retransmitted does.
     const wait = named ? delayUs : this.#retransmissionWait(frame, delayUs);

@@ -6,7 +6,7 @@ import type { DiskState } from '../../kernel/storage/saves.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { SavedEvent } from '../timeline.ts';
 import type { Recorder } from '../watching/recorder.ts';
-import type { Intake } from './intake.ts';
+import type { InputIntake } from './intake.ts';
 import type { SimNode } from './sim-node.ts';
 import { FileDisk, type Crash } from './storage.ts';
 
@@ -57,7 +57,7 @@ export const diskStateOf = (node: SimNode, startUs: Micros): { disk: DiskState; 
  * A synchronous write of a program must know at once whether its disk is full. The input goes through the mailbox,
  * because the fault may have struck within a step.
  */
-export function tellOfDisk(intake: Intake, node: SimNode): void {
+export function tellOfDisk(intake: InputIntake, node: SimNode): void {
   if (!(node.disk instanceof FileDisk) || !node.up) return;
   const event = { type: 'diskChanged', disk: stateOf(node, node.disk) };
   node.enqueue({ kind: 'host', event, drawKey: node.wakeKey });

@@ -34,7 +34,7 @@ export interface IntakeParts {
 /** A program that leaves has got SIGTERM, and goes on with all its inputs until it exits. */
 const isWindingDown = (node: SimNode): boolean => node.isLeaving && node.hosted.role.isProgram !== true;
 
-export class Intake {
+export class InputIntake {
   readonly #parts: IntakeParts;
 
   constructor(parts: IntakeParts) {

@@ -30,7 +30,7 @@ import type { SavedEvent, SimEvent, Timeline } from '../timeline.ts';
 import type { Recorder } from '../watching/recorder.ts';
 import type { SimCompute } from './compute.ts';
 import { acknowledgeDiskWrite, diskStateOf, recordCrashHits, recordFullHits, tellOfDisk } from './disk-reports.ts';
-import type { Intake } from './intake.ts';
+import type { InputIntake } from './intake.ts';
 import { withFault, type SimNode } from './sim-node.ts';
 import { FileDisk } from './storage.ts';
 import type { SimTimers } from './timers.ts';
@@ -47,7 +47,7 @@ export interface LifecycleParts {
   readonly ways?: Ways | undefined;
   readonly radioReading: Required<DevicesParts>['radioReading'];
   readonly recorder: Recorder;
-  readonly intake: Intake;
+  readonly intake: InputIntake;
   readonly timers: SimTimers;
   /** Time that a node needs for one input. */
   readonly serviceUs: Micros;

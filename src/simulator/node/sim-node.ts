@@ -18,7 +18,7 @@ import { messageEvent, proofOfFrame, Vocabulary, type Frame } from '../../host/f
 import { HostedNode, type NodeSpecification } from '../../host/node.ts';
 import { OccurrenceCounter } from '../../host/occurrences.ts';
 import type { HostPorts, ObserverPort, TimerPort } from '../../host/ports.ts';
-import type { StepCommand } from '../../host/stepper/stepper.ts';
+import type { HostedCommand } from '../../host/stepper/stepper.ts';
 import type { Timer } from '../../host/timers.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { NameTable } from '../../kernel/collections/name-table.ts';
@@ -411,7 +411,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     return this.#dependencies.recorder.input(this, input, this.#cause, bytes, frame);
   }
 
-  command(_: NodeId, command: StepCommand, generation: number, frame: Frame | undefined): void {
+  command(_: NodeId, command: HostedCommand, generation: number, frame: Frame | undefined): void {
     this.#dependencies.recorder.command(this, command, generation, frame);
   }
 

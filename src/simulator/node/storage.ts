@@ -16,8 +16,8 @@ import { childKey, drawUniform, numberedKey, purposes, type DrawKey } from '../.
 import { encodedSize } from '../../kernel/encoding/encoded-size.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import type { Stored } from '../../kernel/storage/recovery.ts';
-import { cachedTicket, changesOf, type DiskState, type FileDamage } from '../../kernel/storage/saves.ts';
+import type { NodeStorage } from '../../kernel/storage/recovery.ts';
+import { cachedTicket, listRecordChanges, type DiskState, type FileDamage } from '../../kernel/storage/saves.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { vaultRecord } from '../../kernel/vault.ts';
 
@@ -91,7 +91,7 @@ export class Disk {
   #usedBytes = 0;
   #liveRecords = 0;
   /** By fault, the backups that wait for their restore. */
-  backups: { readonly [fault: string]: Stored } = {};
+  backups: { readonly [fault: string]: NodeStorage } = {};
   /** Set from a restore until the next start. */
   fromBackup: FromBackup | null = null;
   /** Whether this is the node's first disk, and it has neither kept nor acknowledged a save. */
@@ -104,7 +104,7 @@ export class Disk {
 
   /** Takes a save; says when it will be answered, and the reason if it will fail. */
   accept(command: SaveCommand, now: Micros, fault: DiskFault): { revision: number; answerAt: Micros; failed: string } {
-    const writes = changesOf(command).map(writeOf);
+    const writes = listRecordChanges(command).map(writeOf);
     this.#revision += 1;
     const revision = this.#revision;
     // At least 1 µs, so that no two answers fall due at one moment: they come in the order of the saves.
@@ -401,7 +401,7 @@ export class FileDisk extends Disk {
   tryCache(command: SaveCommand, atUs: Micros): boolean {
     if (command.ticket !== cachedTicket) return false;
     assert(command.refused === undefined, () => `the files of a program cannot be stored: ${command.refused}`);
-    this.put(changesOf(command).map(([key, value]) => [key, value && { ...(value as ValueMap), atUs }]));
+    this.put(listRecordChanges(command).map(([key, value]) => [key, value && { ...(value as ValueMap), atUs }]));
     return true;
   }
 

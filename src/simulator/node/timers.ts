@@ -12,7 +12,7 @@ import type { Playback } from '../playback/playback.ts';
 import { sourceOfTimer } from '../playback/recording.ts';
 import type { TimerEvent, Timeline } from '../timeline.ts';
 import type { Recorder } from '../watching/recorder.ts';
-import type { Intake } from './intake.ts';
+import type { InputIntake } from './intake.ts';
 import type { SimNode } from './sim-node.ts';
 
 export interface SimTimersParts {
@@ -20,7 +20,7 @@ export interface SimTimersParts {
   readonly chance: Chance;
   readonly byIndex: readonly SimNode[];
   readonly recorder: Recorder;
-  readonly intake: Intake;
+  readonly intake: InputIntake;
   readonly playback: Playback | undefined;
 }
 

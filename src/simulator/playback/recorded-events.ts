@@ -7,7 +7,7 @@ import type { DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Chance } from '../chance.ts';
 import type { SimNetwork } from '../network/network.ts';
-import type { Intake } from '../node/intake.ts';
+import type { InputIntake } from '../node/intake.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { SimEvent, Timeline } from '../timeline.ts';
 import type { Playback } from './playback.ts';
@@ -19,7 +19,7 @@ export interface RecordedEventsParts {
   readonly chance: Chance;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly network: SimNetwork;
-  readonly intake: Intake;
+  readonly intake: InputIntake;
 }
 
 export class RecordedEvents {

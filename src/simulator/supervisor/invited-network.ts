@@ -3,7 +3,7 @@ import type { OperationDefinitions } from '../../authoring/actors/define.ts';
 import type { RoleTerms } from '../../authoring/protocols/roster/signed-roster.ts';
 import type { Primitives } from '../../crypto/primitives.ts';
 import type { FaultEngine } from '../../faults/fault-engine.ts';
-import type { Operation, OperationOutcome } from '../../host/operations.ts';
+import type { OwnerOperation, OperationOutcome } from '../../host/operations.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { ComputeCommand } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -70,7 +70,7 @@ export interface SupervisedWork {
   /** Gives the result of an order, or undefined to answer it later. */
   carryOut(node: NodeId, order: ComputeCommand): Value | undefined;
   /** Answers a call that is meant for a node's owner; undefined if it is meant for the steward. */
-  callOwner(node: NodeId, operation: Operation): OperationOutcome | undefined;
+  callOwner(node: NodeId, operation: OwnerOperation): OperationOutcome | undefined;
   /** A new incarnation of the node's steward begins, which has given no orders. */
   stewardStarts(node: NodeId): void;
   /** What `rosterChanged` tells the node's actor of decliners, if anything. */

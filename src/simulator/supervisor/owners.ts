@@ -5,28 +5,28 @@
  * over. Only a command that would take effect twice is left with an unknown outcome.
  */
 import type { OperationDefinitions } from '../../authoring/actors/define.ts';
-import { schemeOf } from '../../authoring/protocols/roster/acts.ts';
+import { vaultSignatureScheme } from '../../authoring/protocols/roster/acts.ts';
 import {
   invitationSecondsDefault,
-  invitationText,
+  formatRosterInvitation,
   invitedEntries,
   newInvitation,
-  parseInvitation,
-  publicKeyOf,
+  parseRosterInvitation,
+  derivePublicKey,
   secretOfMate,
 } from '../../authoring/protocols/roster/invitation.ts';
-import { standingOf } from '../../authoring/protocols/roster/roster-changes.ts';
+import { membershipStatusOf } from '../../authoring/protocols/roster/roster-changes.ts';
 import {
-  entryOf,
+  findRosterEntry,
   networkKeyOf,
   roleOf,
   signRoster,
-  type Entry,
+  type RosterEntry,
   type SignedRoster,
 } from '../../authoring/protocols/roster/signed-roster.ts';
 import { openOperation } from '../../authoring/protocols/roster/supervision.ts';
 import { secretBytes } from '../../crypto/identity.ts';
-import type { Operation, OperationOutcome } from '../../host/operations.ts';
+import type { OwnerOperation, OperationOutcome } from '../../host/operations.ts';
 import { seededBytes } from '../../host/vault-ports.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { fromHex } from '../../kernel/encoding/bytes.ts';
@@ -64,7 +64,7 @@ const invite = 'roster.invite';
 const transientDeclines = new Set(['nodeStopped', 'diskFailed', 'notStored', 'alreadyJoining']);
 
 /** A simulated address only tells stewards that a node can be dialled. */
-const addressOf = (id: NodeId): Pick<Entry, 'addresses'> => ({ addresses: [`/dns/${id}/tcp/4001`] });
+const addressOf = (id: NodeId): Pick<RosterEntry, 'addresses'> => ({ addresses: [`/dns/${id}/tcp/4001`] });
 
 const attemptOf = ({ id, attempts }: OwnerCommand): string => `${id}/${attempts}`;
 
@@ -92,7 +92,7 @@ export class Owners {
   }
 
   publicKeyOf(id: NodeId): string {
-    return publicKeyOf(this.#secretOf(id), schemeOf(this.#supervisor.parts));
+    return derivePublicKey(this.#secretOf(id), vaultSignatureScheme(this.#supervisor.parts));
   }
 
   get #registrarsClockMs(): number {
@@ -106,9 +106,9 @@ export class Owners {
     return this.#supervisor.stateOf(registrar).roster ?? this.#state.rosterFiles[registrar]!;
   }
 
-  #membershipOf(id: NodeId): ReturnType<typeof standingOf> | undefined {
-    const entry = entryOf(this.roster, id);
-    return entry && standingOf(entry, this.#registrarsClockMs);
+  #membershipOf(id: NodeId): ReturnType<typeof membershipStatusOf> | undefined {
+    const entry = findRosterEntry(this.roster, id);
+    return entry && membershipStatusOf(entry, this.#registrarsClockMs);
   }
 
   /** A simulated proxy gets no work either, although it is no carrier. */
@@ -124,8 +124,8 @@ export class Owners {
   /** Does what `orrery deploy --invite` does. */
   deploy(): void {
     const { registrar, founders, invited, placeOf } = this.#supervisor.network;
-    const scheme = schemeOf(this.#supervisor.parts);
-    const members = founders.map((id): Entry => {
+    const scheme = vaultSignatureScheme(this.#supervisor.parts);
+    const members = founders.map((id): RosterEntry => {
       const { isDialled, ...machine } = placeOf(id);
       return { id, publicKey: this.publicKeyOf(id), ...(isDialled && addressOf(id)), ...machine };
     });
@@ -142,7 +142,9 @@ export class Owners {
     const roster = signRoster(scheme.signerOf(this.#secretOf(registrar)), { version: 1, registrar, roles, nodes });
     this.#set({
       rosterFiles: Object.fromEntries(founders.map((id) => [id, roster])),
-      invitations: Object.fromEntries(invitations.map((invitation) => [invitation.node, invitationText(invitation)])),
+      invitations: Object.fromEntries(
+        invitations.map((invitation) => [invitation.node, formatRosterInvitation(invitation)]),
+      ),
     });
   }
 
@@ -163,7 +165,7 @@ export class Owners {
   }
 
   /** Takes a call of the scenario. */
-  deliver(node: NodeId, operation: Operation): void {
+  deliver(node: NodeId, operation: OwnerOperation): void {
     const { id, name, input } = operation;
     const outcome = this.#supervisor.work?.callOwner(node, operation);
     if (outcome !== undefined) return this.#supervisor.parts.later().calls!.driver.answered(id, outcome);
@@ -199,11 +201,11 @@ export class Owners {
 
   /** Whether a site has the invitation that the registrar lists, and not one that was signed before or after it. */
   #holdsInvitation(id: NodeId): boolean {
-    const invitation = parseInvitation(this.#state.invitations[id] ?? '');
+    const invitation = parseRosterInvitation(this.#state.invitations[id] ?? '');
     if (typeof invitation === 'string') return false;
 
-    const key = publicKeyOf(fromHex(invitation.secret), schemeOf(this.#supervisor.parts));
-    return entryOf(this.roster, id)?.invitation?.key === key;
+    const key = derivePublicKey(fromHex(invitation.secret), vaultSignatureScheme(this.#supervisor.parts));
+    return findRosterEntry(this.roster, id)?.invitation?.key === key;
   }
 
   /** Begins or repeats all that can be done now. */
@@ -250,7 +252,7 @@ export class Owners {
     if (name !== invite || attempts === 0) return input;
 
     // The broken attempt may have signed an invitation that no site holds. That one is replaced.
-    const isLost = ({ id }: Entry): boolean => this.#membershipOf(id) === 'invited' && !this.#holdsInvitation(id);
+    const isLost = ({ id }: RosterEntry): boolean => this.#membershipOf(id) === 'invited' && !this.#holdsInvitation(id);
     const lost = this.roster.nodes.find((entry) => roleOf(entry) === input['role'] && isLost(entry));
     return lost === undefined ? input : { ...input, role: lost.id };
   }

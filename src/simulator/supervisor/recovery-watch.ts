@@ -3,7 +3,7 @@
  *
  * No node learns of this. It keeps a run going, and observes `world-network-checked` for the judge.
  */
-import { entryOf } from '../../authoring/protocols/roster/signed-roster.ts';
+import { findRosterEntry } from '../../authoring/protocols/roster/signed-roster.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -55,7 +55,7 @@ export class RecoveryWatch {
   #describeLag(id: NodeId): string | undefined {
     const { owners, work } = this.#supervisor;
     const { roster, members } = this.#supervisor.stateOf(id);
-    const entry = entryOf(owners.roster, id);
+    const entry = findRosterEntry(owners.roster, id);
     if (owners.wantsToJoin(id)) return 'has not joined';
     if (entry?.publicKey !== owners.publicKeyOf(id)) return undefined;
     if (entry.removed !== undefined) return roster === null ? undefined : 'has not learned of its removal';

@@ -9,7 +9,7 @@ import { stewardOf } from '../../authoring/protocols/roster/messages.ts';
 import { memberIdsOf, rosterStateOf, type SignedRoster } from '../../authoring/protocols/roster/signed-roster.ts';
 import type { Fault, Selection } from '../../faults/faults.ts';
 import type { Frame } from '../../host/frames.ts';
-import { beginOperation, type Operation, type OperationOutcome } from '../../host/operations.ts';
+import { beginOperation, type OwnerOperation, type OperationOutcome } from '../../host/operations.ts';
 import { rosterEventFor } from '../../host/roster-event.ts';
 import { assert, present } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -299,7 +299,7 @@ export class SimSupervisor extends Lifecycle implements WorldExtension {
   }
 
   /** Calls an operation of a node's steward. */
-  operate(id: NodeId, operation: Operation): void {
+  operate(id: NodeId, operation: OwnerOperation): void {
     this.#post(id, { event: beginOperation(this.stewardOf(id).secrets?.vault, operation) });
   }
 

@@ -1,9 +1,9 @@
 /** Reads the states of the nodes' charts, to detect and describe a stalled run, and to show them to properties. */
 import type { HostedNode } from '../../host/node.ts';
-import type { Snapshot } from '../../host/stepper/stepper.ts';
+import type { ChartSnapshot } from '../../host/stepper/stepper.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { labelsOf } from '../../kernel/node/labels.ts';
+import { chartLabelsOf } from '../../kernel/node/labels.ts';
 import { readNodeState, stateKindOf } from '../../kernel/verdicts/node-states.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { Recorder } from './recorder.ts';
@@ -22,11 +22,11 @@ export function* statesOfRoles(
 }
 
 /** Whether a chart is in a state, or has a tag or label, of this name. */
-export const isChartIn = (chart: Snapshot, state: string): boolean =>
-  chart.hasTag(state) || labelsOf(chart).includes(state) || chart._nodes.some(({ key }) => key === state);
+export const isChartIn = (chart: ChartSnapshot, state: string): boolean =>
+  chart.hasTag(state) || chartLabelsOf(chart).includes(state) || chart._nodes.some(({ key }) => key === state);
 
 /** The innermost states that a chart is in, by their paths and in its own order. */
-export function innermostStates({ _nodes: active }: Snapshot): string[] {
+export function innermostStates({ _nodes: active }: ChartSnapshot): string[] {
   const innermost = active.filter(({ type }) => type === 'atomic' || type === 'final');
   return innermost.sort((a, b) => a.order - b.order).map(({ path }) => path.join('.'));
 }

@@ -8,7 +8,7 @@ import type { SignedFrame } from '../../authoring/protocols/signed-frames.ts';
 import type { MadeCall } from '../../faults/calls/plan.ts';
 import type { Strike } from '../../faults/faults.ts';
 import { frameIdentityText, messageEvent, type Frame } from '../../host/frames.ts';
-import type { Snapshot, StepCommand } from '../../host/stepper/stepper.ts';
+import type { ChartSnapshot, HostedCommand } from '../../host/stepper/stepper.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { NameTable } from '../../kernel/collections/name-table.ts';
 import type { Input, InputEvent, Stamp } from '../../kernel/contract.ts';
@@ -25,7 +25,7 @@ import type { ShortHash } from '../../kernel/hashing/short-hash.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Observation } from '../../kernel/properties.ts';
-import { savesConstants, interruptedKind } from '../../kernel/storage/saves.ts';
+import { holdsOnlyConstants, interruptedKind } from '../../kernel/storage/saves.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { stateKindOf, type StateData } from '../../kernel/verdicts/node-states.ts';
 import { withoutNotes } from '../../kernel/verdicts/notes.ts';
@@ -80,7 +80,7 @@ export interface Watcher {
 export interface Witness {
   input(step: number, at: Micros, node: NodeId, input: Input, cause: number | null): void;
   /** A command other than `record`, by the step that issued it. */
-  command(step: number, node: NodeId, command: StepCommand, frame: Frame | undefined): void;
+  command(step: number, node: NodeId, command: HostedCommand, frame: Frame | undefined): void;
   /** What a node or, for kinds that begin with `world-`, the world observed. */
   observed(observation: Observation): void;
   /** Is told what happened to a frame that was not delivered normally. */
@@ -96,7 +96,7 @@ export interface Witness {
 }
 
 /** The state of a node, which has no charts while it is down. */
-export type NodeMemory = { readonly id: NodeId; readonly hosted: { readonly charts: readonly Snapshot[] } };
+export type NodeMemory = { readonly id: NodeId; readonly hosted: { readonly charts: readonly ChartSnapshot[] } };
 
 export interface Counters {
   /** Inputs given to actors. */
@@ -290,7 +290,7 @@ export class Recorder {
   }
 
   /** Records any command but an observation. A frame gets its number here. */
-  command({ id, index }: RecordedNode, command: StepCommand, generation: number, frame: Frame | undefined): void {
+  command({ id, index }: RecordedNode, command: HostedCommand, generation: number, frame: Frame | undefined): void {
     const trace = this.#trace;
     this.#witness?.command(this.#lastInput, id, command, frame);
     const record = trace.open(trace.kinds.commands, this.#clock.now, index);
@@ -318,10 +318,11 @@ export class Recorder {
     if (plain !== undefined) record.spelledOut(plain.session);
   }
 
-  #writeOtherCommand(record: CanonicalWriter, command: StepCommand, generation: number): void {
+  #writeOtherCommand(record: CanonicalWriter, command: HostedCommand, generation: number): void {
     const isShort = this.#ids === undefined;
     const { type } = command;
-    if (this.#discards && (type === 'arm' || type === 'cancel' || (type === 'save' && savesConstants(command)))) return;
+    if (this.#discards && (type === 'arm' || type === 'cancel' || (type === 'save' && holdsOnlyConstants(command))))
+      return;
     if (type === 'arm') {
       const { id, delayUs, event } = command;
       const hasEvent = !isShort || event !== id;
@@ -336,7 +337,7 @@ export class Recorder {
   }
 
   /** Takes back bytes that a frame was counted with, and that no link had to carry. */
-  spared({ kind }: Frame, bytes: number): void {
+  discountBytes({ kind }: Frame, bytes: number): void {
     this.counters.charge(kind, -bytes);
   }
 
@@ -454,7 +455,7 @@ export class Recorder {
 /**
  * A command other than `arm` as readers of a trace get it. The inputs of acts are left out: a fold gives them again.
  */
-export function tracedCommand(command: StepCommand): Value {
+export function tracedCommand(command: HostedCommand): Value {
   if (command.type === 'vault') return { type: 'vault', acts: command.calls.map(({ act }) => act) };
   if (command.type !== 'send') return command as unknown as Value;
   const { to, message, session } = command;

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { SignedFrame } from '../../../src/authoring/protocols/signed-frames.ts';
 import type { Message } from '../../../src/kernel/contract.ts';
 import { combineFingerprints } from '../../../src/ml/merging/fingerprint.ts';
-import type { Evidence } from '../../../src/protocols/learning/round-commit/messages.ts';
+import type { MergeEvidence } from '../../../src/protocols/learning/round-commit/messages.ts';
 import { blobNamed } from '../../support/actors/stepped-actor.ts';
 import type { SteppedAggregator } from '../../support/committee/stepped-aggregator.ts';
 import {
@@ -27,7 +27,7 @@ const partRequested = (attempt: number) => ({ kind: 'PartRequested', term: 1, ve
 const closesFirst = { kind: 'roundClosed', round: 1, model: modelNamed('1'), attendance: 6, admitted: 6 } as const;
 
 /** Evidence of the first round, in which this member's part has a fingerprint. */
-const sums = (fingerprint = 7, life = 0): Evidence => ({
+const sums = (fingerprint = 7, life = 0): MergeEvidence => ({
   kind: 'sums',
   total: blobNamed('6'),
   samples: 1_200,
@@ -38,7 +38,7 @@ const sums = (fingerprint = 7, life = 0): Evidence => ({
   counted: [...own, 'worker-04', 'worker-05'].map((worker) => ({ worker, digest: digestOf('a'), samples: 200 })),
 });
 
-const proposed = (actor: SteppedAggregator, evidence: Evidence = sums()): SteppedAggregator =>
+const proposed = (actor: SteppedAggregator, evidence: MergeEvidence = sums()): SteppedAggregator =>
   actor.hear(leader, appended({ sequence: 3, previousIndex: 3, commitIndex: 3, decrees: [closesFirst], evidence }));
 const recomputed = (actor: SteppedAggregator, digit = '1', fingerprints = [7, 9]): SteppedAggregator =>
   actor.finish('apply-sum', () => ({ weights: blobNamed(digit), fingerprint: combineFingerprints(fingerprints) }));

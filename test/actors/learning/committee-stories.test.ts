@@ -5,7 +5,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { combineFingerprints } from '../../../src/ml/merging/fingerprint.ts';
-import type { Evidence } from '../../../src/protocols/learning/round-commit/messages.ts';
+import type { MergeEvidence } from '../../../src/protocols/learning/round-commit/messages.ts';
 import { workersOf } from '../../../src/protocols/learning/work-sharing/rules.ts';
 import type { VoteRecord } from '../../../src/protocols/raft/disk-records.ts';
 import { blobNamed } from '../../support/actors/stepped-actor.ts';
@@ -75,7 +75,7 @@ describe('a member that restarted within a round', () => {
   /** The leader proposes round 1 from a part of aggregator-00 that it got in one of its lives. */
   function proposed(actor: SteppedAggregator, life: number): SteppedAggregator {
     const fingerprint = 9;
-    const evidence: Evidence = {
+    const evidence: MergeEvidence = {
       kind: 'sums',
       total: blobNamed('6'),
       samples: 600,

@@ -10,7 +10,7 @@ import { defineRole, type RoleDefinition } from '../../../src/authoring/actors/d
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../src/kernel/node/tasks.ts';
-import { withProgram, type ProgramCall } from '../../../src/kernel/user-code/programs.ts';
+import { runWithProgram, type ProgramCall } from '../../../src/kernel/user-code/programs.ts';
 import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
 import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
 import type { LeaseReport } from '../../../src/protocols/market/data-leases/operations.ts';
@@ -177,7 +177,7 @@ test.each([
   };
   const role = [planLeaseTask, trainRoundTask].reduce(
     (before, task) =>
-      replaceTask<never>(before, task, (input, context) => withProgram(trainer, () => task.run(input, context))),
+      replaceTask<never>(before, task, (input, context) => runWithProgram(trainer, () => task.run(input, context))),
     owner,
   );
   const sections = { owner: { trainer: 'node', foreignWeights } };

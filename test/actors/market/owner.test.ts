@@ -12,7 +12,7 @@ import type { ActContext } from '../../../src/crypto/acts.ts';
 import { decode, type ValueMap } from '../../../src/kernel/codec.ts';
 import { toHex } from '../../../src/kernel/encoding/bytes.ts';
 import type { TaskDefinition } from '../../../src/kernel/node/tasks.ts';
-import { withProgram, type ProgramCall } from '../../../src/kernel/user-code/programs.ts';
+import { runWithProgram, type ProgramCall } from '../../../src/kernel/user-code/programs.ts';
 import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
 import { privacyLoss } from '../../../src/ml/privacy/accountant.ts';
 import type { DataLease } from '../../../src/protocols/market/data-leases/entries.ts';
@@ -149,7 +149,7 @@ test("a trainer starts from a model that it made, and from no weights of a reque
     small: () => true,
     asksProgram: () => false,
     run(input, context) {
-      const result = withProgram(trainer, () => task.run(input, context));
+      const result = runWithProgram(trainer, () => task.run(input, context));
       if (task === trainRoundTask) models.push(context.read((result as RoundResult).model));
       return result;
     },

@@ -7,14 +7,14 @@ import { deathAfter } from '../../../src/analysis/search/deaths.ts';
 import type { Point } from '../../../src/analysis/search/paths.ts';
 import { GuidedSearch } from '../../../src/analysis/search/search.ts';
 import { WholeRuns } from '../../../src/analysis/search/whole-runs.ts';
-import { irrelevant, type Outcome, type Property } from '../../../src/kernel/properties.ts';
+import { irrelevant, type PropertyOutcome, type Property } from '../../../src/kernel/properties.ts';
 import { TrialRunner } from '../../../src/run/trial.ts';
 import { subjectOfText } from './subject.ts';
 
 const ticking = protocol('ticking', { messages: {}, observations: { ticked: {} } });
 
 /** A property that has one outcome from a time on, by default a violation. */
-function from(seconds: number, kind: Property['kind'], name: string, outcome: Partial<Outcome> = {}): Property {
+function from(seconds: number, kind: Property['kind'], name: string, outcome: Partial<PropertyOutcome> = {}): Property {
   return {
     name,
     kind,

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { alarm, repeatingWhile } from '../../../src/authoring/actors/alarms.ts';
 import { defineRole, roleSetup, type RoleEvent } from '../../../src/authoring/actors/define.ts';
-import { joinParts, type Part } from '../../../src/authoring/actors/parts.ts';
+import { joinParts, type RolePart } from '../../../src/authoring/actors/parts.ts';
 import { stepActions } from '../../../src/authoring/actors/step-actions.ts';
 import { Step } from '../../../src/kernel/step.ts';
 import { ActorHarness } from '../../../src/testing/actor-harness.ts';
@@ -10,7 +10,7 @@ type Kitchen = { tea: number | null; egg: number | null; alarmAt: number | null;
 
 const log = (step: Step<Kitchen>, line: string): void => step.set({ log: [...step.state.log, line] });
 
-function dish(name: 'tea' | 'egg', waitUs: number): Part<Step<Kitchen>> {
+function dish(name: 'tea' | 'egg', waitUs: number): RolePart<Step<Kitchen>> {
   return {
     on: {
       linkUp(step, { peer }) {
@@ -26,7 +26,7 @@ function dish(name: 'tea' | 'egg', waitUs: number): Part<Step<Kitchen>> {
   };
 }
 
-function kitchenWith(...more: Part<Step<Kitchen>>[]): ActorHarness {
+function kitchenWith(...more: RolePart<Step<Kitchen>>[]): ActorHarness {
   const { types, handle, wake, settle, dueAt } = joinParts([...more, dish('tea', 30_000), dish('egg', 100_000)]);
   const { actions } = stepActions((kitchen: Kitchen, event: RoleEvent) => new Step({ ...kitchen }, event), settle);
   const deadlines = alarm<Kitchen, RoleEvent>(dueAt);

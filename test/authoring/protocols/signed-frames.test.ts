@@ -2,8 +2,8 @@ import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
 import { defineMessage } from '../../../src/authoring/protocols/define.ts';
 import {
-  bytesToSign,
-  isSignedBy,
+  frameBytesToSign,
+  isFrameSignedBy,
   SignedFrameSchema,
   type SignedFrame,
 } from '../../../src/authoring/protocols/signed-frames.ts';
@@ -29,14 +29,14 @@ describe('a signed frame', () => {
     ['JavaScript', ed25519Pure.verify],
     ['OpenSSL', ed25519Node.verify],
   ])('is proof of what its sender said, in %s', (_, verify) => {
-    expect(isSignedBy(frame, keys['worker-03']!, verify)).toBe(true);
-    expect(isSignedBy(frame, keys['worker-04']!, verify)).toBe(false);
+    expect(isFrameSignedBy(frame, keys['worker-03']!, verify)).toBe(true);
+    expect(isFrameSignedBy(frame, keys['worker-04']!, verify)).toBe(false);
   });
 
   it('goes over the wire as a value and is still proof', () => {
     const arrived = decode(encode(frame)) as unknown as SignedFrame;
     expect(arrived).toEqual(frame);
-    expect(isSignedBy(arrived, keys['worker-03']!, ed25519Node.verify)).toBe(true);
+    expect(isFrameSignedBy(arrived, keys['worker-03']!, ed25519Node.verify)).toBe(true);
   });
 
   it.each([
@@ -51,19 +51,19 @@ describe('a signed frame', () => {
     ['a signature in capitals', { signature: 'AB'.repeat(64) }],
     ['a signature that is no number', { signature: 'zz'.repeat(64) }],
   ])('with %s is no proof', (_, change) => {
-    expect(isSignedBy({ ...frame, ...change }, keys['worker-03']!, ed25519Node.verify)).toBe(false);
+    expect(isFrameSignedBy({ ...frame, ...change }, keys['worker-03']!, ed25519Node.verify)).toBe(false);
   });
 });
 
 describe('what is signed', () => {
   it('does not depend on the order in which fields were written', () => {
     const { kind, round, number } = statement.message;
-    expect(bytesToSign({ ...statement, message: { number, round, kind } })).toEqual(bytesToSign(statement));
+    expect(frameBytesToSign({ ...statement, message: { number, round, kind } })).toEqual(frameBytesToSign(statement));
   });
 
   it('is the same whether the message was encoded before or not, and never changes its form', () => {
-    expect(bytesToSign(statement, encode(statement.message))).toEqual(bytesToSign(statement));
-    expect(toHex(sha256Node(bytesToSign(statement)))).toBe(
+    expect(frameBytesToSign(statement, encode(statement.message))).toEqual(frameBytesToSign(statement));
+    expect(toHex(sha256Node(frameBytesToSign(statement)))).toBe(
       '55fd68de154b6caff3276752f520193ea0fec8e4af794ecb603979bc0f39aec7',
     );
   });
@@ -74,7 +74,7 @@ describe('what is signed', () => {
     const message = { kind: 'Deep', deep };
     expect(decode(encode(message))).toEqual(message);
     expect(() => encode([message])).toThrow('nests deeper');
-    expect(bytesToSign({ ...statement, message }).length).toBeGreaterThan(0);
+    expect(frameBytesToSign({ ...statement, message }).length).toBeGreaterThan(0);
   });
 });
 

@@ -4,7 +4,7 @@
  */
 import { builtinRoles } from '../../../src/actors/registry.ts';
 import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
-import { bytesToSign } from '../../../src/authoring/protocols/signed-frames.ts';
+import { frameBytesToSign } from '../../../src/authoring/protocols/signed-frames.ts';
 import type { CheckedSystem, SystemView, TaskAnswer } from '../../../src/checker/actors/system.ts';
 import { runTask } from '../../../src/compute/inline-runner.ts';
 import { SimulatedIdentities } from '../../../src/crypto/simulated-identities.ts';
@@ -69,6 +69,6 @@ export function smallCommittee(
     computes: Object.fromEntries([...tasks.keys()].map((name) => [name, answers(name)])),
     // Chance stretches delays only, and a checker has none.
     uniforms: { retry: [0], election: [0], candidacy: [0] },
-    sign: (statement) => toHex(identities.signerOf(statement.from).sign(bytesToSign(statement))),
+    sign: (statement) => toHex(identities.signerOf(statement.from).sign(frameBytesToSign(statement))),
   };
 }

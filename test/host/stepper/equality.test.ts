@@ -2,7 +2,7 @@
 import { fc } from '@fast-check/vitest';
 import { expect, test } from 'vitest';
 import type { AnyStateMachine } from 'xstate';
-import type { Snapshot, StepCommand } from '../../../src/host/stepper/stepper.ts';
+import type { ChartSnapshot, HostedCommand } from '../../../src/host/stepper/stepper.ts';
 import { chartOf, chartShape, eventTypes } from '../../support/actors/chart-arbitrary.ts';
 import { factsOf, ListenedStepper, type ShownStep } from '../../support/actors/listened-stepper.ts';
 
@@ -12,7 +12,7 @@ const microstepsMax = 40;
 /** What the steps came to: a comparison of nothing but idle steps would prove nothing. */
 const seen = { changed: 0, done: 0, failed: 0, endless: 0, severalAtOnce: 0 };
 
-function count({ error, snapshot, took }: ShownStep, before: Snapshot | undefined): void {
+function count({ error, snapshot, took }: ShownStep, before: ChartSnapshot | undefined): void {
   if (error?.includes(`more than ${microstepsMax} microsteps`) === true) seen.endless += 1;
   else if (error !== undefined) seen.failed += 1;
   else if (snapshot?.status === 'done') seen.done += 1;
@@ -27,7 +27,7 @@ function expectSame(compiled: ShownStep, reference: ShownStep): void {
   });
 }
 
-function armedAfter(armed: readonly string[], commands: readonly StepCommand[]): string[] {
+function armedAfter(armed: readonly string[], commands: readonly HostedCommand[]): string[] {
   const after = new Set(armed);
   for (const command of commands) {
     if (command.type === 'arm') after.add(command.id);
@@ -36,11 +36,11 @@ function armedAfter(armed: readonly string[], commands: readonly StepCommand[]):
   return [...after];
 }
 
-function revived(machine: AnyStateMachine, snapshot: Snapshot): Snapshot {
+function revived(machine: AnyStateMachine, snapshot: ChartSnapshot): ChartSnapshot {
   return machine.restoreSnapshot(
     JSON.parse(JSON.stringify(machine.getPersistedSnapshot(snapshot))),
     {} as never,
-  ) as Snapshot;
+  ) as ChartSnapshot;
 }
 
 /** Gives a chart events and its own timers, by number, and compares each step. */
@@ -61,7 +61,7 @@ function compareSteps(machine: AnyStateMachine, events: readonly number[], input
     count(expected, snapshot);
     armed = armedAfter(armed, expected.commands);
     // Either goes on from what the other has left, and from what was written down.
-    const next: Snapshot = (index % 2 === 0 ? shown.snapshot : expected.snapshot) ?? snapshot;
+    const next: ChartSnapshot = (index % 2 === 0 ? shown.snapshot : expected.snapshot) ?? snapshot;
     snapshot = index % 5 === 4 ? revived(machine, next) : next;
   }
 }

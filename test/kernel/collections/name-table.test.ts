@@ -1,6 +1,6 @@
 import { fc } from '@fast-check/vitest';
 import { expect, test } from 'vitest';
-import { interned, NameTable } from '../../../src/kernel/collections/name-table.ts';
+import { intern, NameTable } from '../../../src/kernel/collections/name-table.ts';
 
 const names = ['', 'a', 'b', 'ab', '7', '__proto__', 'xstate.after'];
 
@@ -18,5 +18,5 @@ test('a table of names answers as a Map does', () => {
 });
 
 test('an interned text is the same text', () => {
-  expect(names.map(interned)).toEqual(names);
+  expect(names.map(intern)).toEqual(names);
 });

@@ -3,7 +3,7 @@ import { fc } from '@fast-check/vitest';
 import { Encoder } from 'cbor-x';
 import { expect, test } from 'vitest';
 import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
-import { isFieldName, usesBeforeGeneration } from '../../../src/kernel/compiling/generated-code.ts';
+import { isPlainIdentifier, usesBeforeGeneration } from '../../../src/kernel/compiling/generated-code.ts';
 import { CanonicalWriter } from '../../../src/kernel/encoding/canonical-writer.ts';
 import { compareKeys } from '../../../src/kernel/encoding/key-orders.ts';
 import { MapEncoders } from '../../../src/kernel/encoding/map-encoders.ts';
@@ -16,7 +16,7 @@ const expected = (map: ValueMap) =>
 
 const name = fc
   .oneof(fc.constantFrom('kind', 'type', 'blob', 'a', 'b', 'c'), fc.stringMatching(/^[a-z]\w{0,31}$/u, { size: 'max' }))
-  .filter(isFieldName);
+  .filter(isPlainIdentifier);
 const edges = [23, 255, 65_535, 2 ** 31 - 1, 2 ** 32 - 1].flatMap((edge) => [edge, edge + 1, -1 - edge, -2 - edge]);
 const part = fc.oneof(
   fc.constantFrom<Value>(null, true, 0.5, 'Ping', 'Pong', "it's", [], {}, ...edges),

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
-  Gate,
+  AdmissionGate,
   addressPrefixOf,
   nextPressure,
   publishedLimits,
@@ -13,13 +13,13 @@ import {
 const stranger = { address: '192.0.2.1' };
 const owner = { ...stranger, identity: 'owner', isTrusted: true };
 
-function admittedOf(gate: Gate, request: GateRequest, count: number, nowMs: number): number {
+function admittedOf(gate: AdmissionGate, request: GateRequest, count: number, nowMs: number): number {
   return Array.from({ length: count }, () => gate.admit(request, nowMs)).filter(({ kind }) => kind === 'admitted')
     .length;
 }
 
 it('holds the published rates: a burst of 10, then 5 a second for an address and 2 for an identity', () => {
-  const gate = new Gate(publishedLimits);
+  const gate = new AdmissionGate(publishedLimits);
   expect([0, 1_000].map((nowMs) => [stranger, owner].map((who) => admittedOf(gate, who, 12, nowMs)))).toEqual([
     [10, 10],
     [5, 2],
@@ -40,7 +40,7 @@ it('holds the published rates: a burst of 10, then 5 a second for an address and
 });
 
 it('gives no more to an address that makes up identities', () => {
-  const gate = new Gate(publishedLimits);
+  const gate = new AdmissionGate(publishedLimits);
   const admitted = Array.from({ length: 100 }, (_, index) =>
     admittedOf(gate, { ...stranger, identity: String(index) }, 1, 0),
   );
@@ -48,7 +48,7 @@ it('gives no more to an address that makes up identities', () => {
 });
 
 it('allows two jobs at once, and a job makes room only once', () => {
-  const [gate, job] = [new Gate(publishedLimits), { ...owner, isJob: true }];
+  const [gate, job] = [new AdmissionGate(publishedLimits), { ...owner, isJob: true }];
   const [first] = [gate.admit(job, 0), gate.admit(job, 0)];
   expect(gate.admit(job, 0)).toMatchObject({ code: 'QUOTA_EXCEEDED' });
   expect(gate.admit(owner, 0).kind).toBe('admitted');
@@ -57,7 +57,7 @@ it('allows two jobs at once, and a job makes room only once', () => {
 });
 
 it('greylists for 600 s, bans a caller that goes on for 1800 s, and then forgets', () => {
-  const [gate, other] = [new Gate(publishedLimits), { address: '192.0.2.2' }];
+  const [gate, other] = [new AdmissionGate(publishedLimits), { address: '192.0.2.2' }];
   for (const who of [stranger, other]) {
     for (let count = 0; count < 50; count += 1) expect(gate.offend(who, 0)).toBeUndefined();
   }
@@ -74,7 +74,7 @@ it('greylists for 600 s, bans a caller that goes on for 1800 s, and then forgets
 });
 
 it('under pressure refuses strangers and jobs for 30 s, and still lists a flooder', () => {
-  const [gate, pressure] = [new Gate(publishedLimits), 'memory' as const];
+  const [gate, pressure] = [new AdmissionGate(publishedLimits), 'memory' as const];
   const refusal = { kind: 'refused', reason: 'memory', code: 'BACKPRESSURE', retryAfterMs: 30_000 };
   expect([stranger, { ...owner, isJob: true }].map((who) => gate.admit({ ...who, pressure }, 0))).toEqual([
     refusal,
@@ -88,7 +88,7 @@ it('under pressure refuses strangers and jobs for 30 s, and still lists a floode
 it('never serves more than burst and rate allow, nor lets a request wait longer than the limit', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(100), { minLength: 30, maxLength: 120 }), fc.nat(1_000), (gaps, waitMs) => {
-      const [gate, servedAt] = [new Gate({ ...publishedLimits, waitMs, offences: null }), new Array<number>()];
+      const [gate, servedAt] = [new AdmissionGate({ ...publishedLimits, waitMs, offences: null }), new Array<number>()];
       let nowMs = 0;
       for (const gap of gaps) {
         nowMs += gap;
@@ -108,7 +108,7 @@ it('never serves more than burst and rate allow, nor lets a request wait longer 
 it('stays bounded under any number of addresses, and keeps regular callers and bans', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 120 }), fc.nat(30), (requestsEach, gapMs) => {
-      const [gate, regular] = [new Gate({ ...publishedLimits, callersMax: 16 }), { address: 'regular' }];
+      const [gate, regular] = [new AdmissionGate({ ...publishedLimits, callersMax: 16 }), { address: 'regular' }];
       admittedOf(gate, regular, 2, 0);
       admittedOf(gate, stranger, 200, 0);
       for (let index = 0; index < 200; index += 1) {

@@ -11,7 +11,7 @@ import {
   withBuggify,
   type Dice,
 } from '../../../src/kernel/draws.ts';
-import { buggify, buggifyRunFrom, isEnabled, listenToBuggify } from '../../../src/kernel/node/buggify.ts';
+import { buggify, buggifyRunFrom, isPointEnabled, listenToBuggify } from '../../../src/kernel/node/buggify.ts';
 
 const plain = (seed: number, index: number): Dice => drawDice(numberedKey(seedKey(seed, 0), index));
 const asked = (seed: number, index: number, share = 1): Dice =>
@@ -44,15 +44,17 @@ describe('a buggify point', () => {
       fc.property(seeds, fc.string(), fc.double({ min: 0.01, max: 1, noNaN: true }), (seed, point, share) => {
         const run = buggifyRunFrom(seedKey(seed, 0), share);
         const answers = Array.from({ length: 40 }, (_, index) => buggify(asked(seed, index, share), point));
-        expect(isEnabled(run, point) || !answers.includes(true)).toBe(true);
-        expect(!isEnabled(run, point) || isEnabled({ ...run, share: Math.min(1, share * 2) }, point)).toBe(true);
+        expect(isPointEnabled(run, point) || !answers.includes(true)).toBe(true);
+        expect(!isPointEnabled(run, point) || isPointEnabled({ ...run, share: Math.min(1, share * 2) }, point)).toBe(
+          true,
+        );
       }),
     );
   });
 
   it('is enabled in its share of the runs, and fires a quarter of the times there', () => {
     const runs = Array.from({ length: 2_000 }, (_, seed) => buggifyRunFrom(seedKey(seed, 0), 0.25));
-    expect(runs.filter((run) => isEnabled(run, 'early')).length / runs.length).toBeCloseTo(0.25, 1);
+    expect(runs.filter((run) => isPointEnabled(run, 'early')).length / runs.length).toBeCloseTo(0.25, 1);
     const fired = Array.from({ length: 4_000 }, (_, index) => buggify(asked(1, index), 'early')).filter(Boolean);
     expect(fired.length / 4_000).toBeCloseTo(0.25, 1);
     const seldom = Array.from({ length: 4_000 }, (_, index) => buggify(asked(1, index), 'early', 0.01)).filter(Boolean);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { shapeOf } from '../../../src/kernel/user-code/program-lines.ts';
-import { payloadText, payloadWords, shapeOfPayload } from '../../../src/kernel/user-code/program-payloads.ts';
+import { lineTemplateOf } from '../../../src/kernel/user-code/program-lines.ts';
+import { payloadText, describePayload, shapeOfPayload } from '../../../src/kernel/user-code/program-payloads.ts';
 
 const bytesOf = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'latin1'));
 
@@ -12,11 +12,11 @@ test.each([
   ['\u0000\u0001\u00FFab', '5 bytes', ''],
 ])('%j is told as %s, and has the shape "%s"', (text, words, shape) => {
   const bytes = bytesOf(text);
-  expect([payloadWords(bytes), shapeOfPayload({ toClient: false, ack: 0, bytes })]).toEqual([words, shape]);
+  expect([describePayload(bytes), shapeOfPayload({ toClient: false, ack: 0, bytes })]).toEqual([words, shape]);
 });
 
 test('lines that differ only in numbers and ids have one shape', () => {
-  expect(shapeOf('2030-01-01T00:00:01Z store-01 leads term 7')).toBe('leads term');
+  expect(lineTemplateOf('2030-01-01T00:00:01Z store-01 leads term 7')).toBe('leads term');
 });
 
 test('control characters do not reach a reader, and binary bytes are no text', () => {

@@ -4,11 +4,11 @@ import { encode, type Value } from '../../../src/kernel/codec.ts';
 import { encodedSize } from '../../../src/kernel/encoding/encoded-size.ts';
 import { limits } from '../../../src/kernel/limits.ts';
 import { isConstant } from '../../../src/kernel/values/constant-values.ts';
-import { frozen } from '../../../src/kernel/values/plain-values.ts';
+import { freezeDeep } from '../../../src/kernel/values/plain-values.ts';
 import { fromPlain, toPlain } from '../../../src/kernel/values/rich-values.ts';
 
 const { freeze } = Object;
-const entries = Array.from({ length: 20 }, (_, term) => frozen({ term, command: 'é'.repeat(term) }, 'log'));
+const entries = Array.from({ length: 20 }, (_, term) => freezeDeep({ term, command: 'é'.repeat(term) }, 'log'));
 
 describe('constant values', () => {
   it.each<[string, unknown]>([
@@ -34,7 +34,7 @@ describe('constant values', () => {
       },
     });
     const savedBytes = (log: Value): number => {
-      expect(isConstant(fromPlain(frozen(toPlain(log), 'log')))).toBe(true);
+      expect(isConstant(fromPlain(freezeDeep(toPlain(log), 'log')))).toBe(true);
       return encodedSize(log);
     };
     savedBytes([counted, ...entries]);

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { blobsForActs } from '../../../src/host/vault-ports.ts';
 import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
-import { withProgram } from '../../../src/kernel/user-code/programs.ts';
+import { runWithProgram } from '../../../src/kernel/user-code/programs.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
 import type { TrainResult } from '../../../src/ml/tasks/local-training.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
@@ -31,7 +31,7 @@ function train(stated: object | undefined, more: object = {}): TrainResult {
     privacy: { ...settings, ...more, entropy: blobs.write(new Uint8Array(32).fill(0xab)) },
   };
   const head = { loss: 0.731, samples: 40, metrics: { auc: 0.731 }, privacy: stated };
-  return withProgram(
+  return runWithProgram(
     (request) => {
       expect(request().head['privacy']).toEqual({
         ...confirmed,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withProgram } from '../../../src/kernel/user-code/programs.ts';
+import { runWithProgram } from '../../../src/kernel/user-code/programs.ts';
 import { bytesOfFloats } from '../../../src/ml/floats.ts';
 import type { ProcessModel } from '../../../src/ml/models/models.ts';
 import { trainByProcess } from '../../../src/ml/training/trainer-calls.ts';
@@ -13,7 +13,7 @@ const options = { seed: 1, worker: 'worker-00', round: 1, epochs: 1, batch: 1, r
 function trainTo(last: number, wantsUpdate: boolean): TrainingResult {
   const before = new Float32Array(length).fill(1);
   const reply = { head: { loss: 1, samples: 1 }, body: bytesOfFloats(before.with(length - 1, last)) };
-  return withProgram(
+  return runWithProgram(
     () => reply,
     () => trainByProcess(model, before, {}, { ...options, wantsUpdate }),
   );

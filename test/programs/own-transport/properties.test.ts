@@ -1,19 +1,19 @@
 /** The properties of day.yaml reject what a wrong transport would print. */
 import { expect, test } from 'vitest';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
-import { outcomeOf, startOf, type Property } from '../../../src/kernel/properties.ts';
+import { applyProperty, startProperty, type Property } from '../../../src/kernel/properties.ts';
 import { inOrder, quietWhenCalm, talkAgain } from './properties.ts';
 
 type Line = readonly [seconds: number, node: string, kind: string, data?: ValueMap];
 
 /** The reason of the first violation, after both nodes have started. */
 function complaintOf(property: Property, lines: readonly Line[]): string | undefined {
-  const state = startOf(property);
+  const state = startProperty(property);
   const all: Line[] = [[0, 'a', 'started'], [0, 'b', 'started'], ...lines];
   return all
     .filter(([, , kind]) => property.watches.includes(kind))
     .map(([seconds, node, kind, data = {}], sequence) =>
-      outcomeOf(property, state, { sequence, at: seconds * 1e6, node, role: 'peer', honest: true, kind, data }),
+      applyProperty(property, state, { sequence, at: seconds * 1e6, node, role: 'peer', honest: true, kind, data }),
     )
     .find(({ holds }) => !holds)?.because;
 }

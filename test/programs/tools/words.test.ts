@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { observationWords } from '../../../src/analysis/explain/step-words.ts';
 import { failureReport, type FailureReportInput } from '../../../src/judge/failure-report.ts';
-import { happeningOf } from '../../../src/kernel/user-code/program-chart.ts';
+import { describeProgramInput } from '../../../src/kernel/user-code/program-chart.ts';
 import { tcpProtocol, udpProtocol } from '../../../src/programs/protocol.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { folderWith, runPrograms } from '../../support/programs/programs.ts';
@@ -130,7 +130,7 @@ test('a run and a hunt that pass say that an exported property was checked', asy
 test('each message of a program has words', () => {
   const kinds = [tcpProtocol, udpProtocol].flatMap(({ messages }) => messages.map(({ kind }) => kind));
   for (const type of [...kinds, 'restored', 'saved', 'xstate.after.wake.main.running']) {
-    expect(happeningOf(type)).toMatch(/^[a-z]+ .* ?\w+$/u);
+    expect(describeProgramInput(type)).toMatch(/^[a-z]+ .* ?\w+$/u);
   }
 });
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Value } from '../../../src/kernel/codec.ts';
-import type { Observation, Outcome, Property } from '../../../src/kernel/properties.ts';
+import type { Observation, PropertyOutcome, Property } from '../../../src/kernel/properties.ts';
 import { everybodyHears, heardOnceInOrder } from '../../../src/protocols/gossip/invariants.ts';
 import { observed } from '../../support/simulations/observations.ts';
 
@@ -12,7 +12,10 @@ const killed = (sequence: number, node: string) =>
 const ended = observed(99, '', 'world-run-ended', { complete: true });
 
 /** The last outcome after some observations. */
-function lastOf<State extends Value>(property: Property<State>, ...observations: readonly Observation[]): Outcome {
+function lastOf<State extends Value>(
+  property: Property<State>,
+  ...observations: readonly Observation[]
+): PropertyOutcome {
   const state = property.start();
   return observations.map((observation) => property.observe(state, observation)).at(-1)!;
 }

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
-import type { Outcome } from '../../../src/kernel/properties.ts';
+import type { PropertyOutcome } from '../../../src/kernel/properties.ts';
 import type { TransformerShape } from '../../../src/ml/transformer/shape.ts';
 import {
   afterFailure,
@@ -96,7 +96,7 @@ describe('a property', () => {
   const killed: Seen = ['world-killed', {}, 1, 'layer-server-00'];
   const runEnded: Seen = ['world-run-ended', {}];
 
-  function lastOutcome(name: string, all: readonly Seen[]): Outcome {
+  function lastOutcome(name: string, all: readonly Seen[]): PropertyOutcome {
     const property = [...inferenceProtocol.invariants, ...inferenceProtocol.phrases].find((each) =>
       each.name.includes(name),
     )!;

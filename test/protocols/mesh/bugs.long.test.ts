@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { phone } from '../../../src/actors/mesh/phone.ts';
 import type { Phone } from '../../../src/actors/mesh/step.ts';
 import type { RoleAction, RoleDefinition } from '../../../src/authoring/actors/define.ts';
-import { sometimes } from '../../../src/authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../../src/authoring/protocols/sometimes.ts';
 import { read } from '../../../src/protocols/mesh/acts.ts';
 import { packetTypes } from '../../../src/protocols/mesh/packet.ts';
 import { runScenario, type RunOptions } from '../../../src/testing/run-scenario.ts';
@@ -35,7 +35,7 @@ const brief = { 'nodes.phone': 12, 'mesh.sendFrom': '15s', 'mesh.sendUntil': '20
 /** A world reports rejections only if a property watches them. */
 const listening = {
   ...phone,
-  invariants: [{ ...sometimes('rejections are watched', 'world-rejected'), kind: 'always' } as const],
+  invariants: [{ ...sometimesObserved('rejections are watched', 'world-rejected'), kind: 'always' } as const],
 };
 
 it.each([

@@ -5,7 +5,7 @@ import { blobsForActs } from '../../../src/host/vault-ports.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { Observation } from '../../../src/kernel/properties.ts';
 import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
-import { backedUp, restoredFrom } from '../../../src/kernel/storage/recovery.ts';
+import { selectForBackup, restoreStorage } from '../../../src/kernel/storage/recovery.ts';
 import { primitivesNode } from '../../../src/platform/primitives.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { chainRecoveryPhrases, validatorRecovery } from '../../../src/protocols/chain/recovery.ts';
@@ -48,11 +48,11 @@ describe('a restored worker', () => {
 
   it('has a backup without any person', () => {
     expect(Object.keys(stored.vault)).toContain('personal/key/ada');
-    expect(backedUp(workerRecovery, stored)).toEqual({ records: { shard: 2 }, vault: {} });
+    expect(selectForBackup(workerRecovery, stored)).toEqual({ records: { shard: 2 }, vault: {} });
   });
 
   it('takes no former consent, opens no budget for a new one, and masks no round', () => {
-    const { vault } = vaultOf(restoredFrom(workerRecovery, stored, restoring).vault);
+    const { vault } = vaultOf(restoreStorage(workerRecovery, stored, restoring).vault);
     expect(() => enrolPerson(vault, 'worker-00', consentFrom(2020), limit)).toThrow(new ActRefused('revoked'));
     enrolPerson(vault, 'worker-00', consentFrom(2027), limit);
     expect(chargedBudget(vault, 'worker-00', ada, { samplingRate: 1, noiseMultiplier: 2, steps: 1 }, limit)).toBe(
@@ -63,14 +63,14 @@ describe('a restored worker', () => {
 });
 
 it('no backup holds a key of a mix', () => {
-  expect(backedUp(sphinxKeyRecovery, { records: {}, vault: { 'mixnet/key/3.0': 1 } }).vault).toEqual({});
+  expect(selectForBackup(sphinxKeyRecovery, { records: {}, vault: { 'mixnet/key/3.0': 1 } }).vault).toEqual({});
 });
 
 it('a member whose backup has no vote keeps no record of Raft, and a validator without a vault is suspended', () => {
-  expect(restoredFrom(raftRecovery, { records: { 'log/1': 1, other: 2 }, vault: {} }, restoring).records).toEqual({
+  expect(restoreStorage(raftRecovery, { records: { 'log/1': 1, other: 2 }, vault: {} }, restoring).records).toEqual({
     other: 2,
   });
-  const { vault } = restoredFrom(validatorRecovery, { records: {}, vault: {} }, restoring);
+  const { vault } = restoreStorage(validatorRecovery, { records: {}, vault: {} }, restoring);
   expect(vault).toMatchObject({ 'chain/signer': { isSuspended: true } });
   expect([1, 3, 4, 5].map((nodes) => raftRecovery.atOnceMax!(nodes))).toEqual([0, 1, 1, 2]);
   expect([1, 3, 4, 7].map((nodes) => validatorRecovery.atOnceMax!(nodes))).toEqual([0, 0, 1, 2]);

@@ -1,6 +1,6 @@
 /** Signed frames in the simulator: delivered as proof, refused when altered, kept over a restore. */
 import { describe, expect, it } from 'vitest';
-import { isSignedBy, type SignedFrame } from '../../../src/authoring/protocols/signed-frames.ts';
+import { isFrameSignedBy, type SignedFrame } from '../../../src/authoring/protocols/signed-frames.ts';
 import { ed25519Pure } from '../../../src/crypto/ed25519.ts';
 import { SimulatedIdentities } from '../../../src/crypto/simulated-identities.ts';
 import { encodeCommands, Fold } from '../../../src/host/fold.ts';
@@ -55,7 +55,7 @@ describe('a signed message in the simulator', () => {
       const proof = proofIn(given);
       const { from, message } = given.input.event;
       expect(proof).toMatchObject({ from, incarnation: 0, to: given.node, message });
-      expect(isSignedBy(proof, keys[proof.from]!, ed25519Node.verify)).toBe(true);
+      expect(isFrameSignedBy(proof, keys[proof.from]!, ed25519Node.verify)).toBe(true);
     }
     expect(run.of('pledge-shown')).toHaveLength(pledged.length);
     expect(run.rejected('forged')).toBe(0);
@@ -107,7 +107,7 @@ describe('a signed frame that is altered on its way', () => {
     const run = simulated({ others, faults: [tampering] });
     const proofs = ids.flatMap((id) => run.inputsOf(id, 'Pledged')).map(proofIn);
     expect(proofs.length).toBeGreaterThan(3);
-    for (const proof of proofs) expect(isSignedBy(proof, keys[proof.from]!, ed25519Node.verify)).toBe(true);
+    for (const proof of proofs) expect(isFrameSignedBy(proof, keys[proof.from]!, ed25519Node.verify)).toBe(true);
   });
 });
 

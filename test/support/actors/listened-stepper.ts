@@ -3,14 +3,14 @@ import type { AnyStateMachine } from 'xstate';
 import { CompiledStepper } from '../../../src/host/stepper/compiled.ts';
 import { StepOutput } from '../../../src/host/stepper/output.ts';
 import { ReferenceStepper, scopeOf } from '../../../src/host/stepper/reference.ts';
-import type { Snapshot, StampedEvent, StepCommand, Stepper } from '../../../src/host/stepper/stepper.ts';
+import type { ChartSnapshot, StampedEvent, HostedCommand, Stepper } from '../../../src/host/stepper/stepper.ts';
 import { stamp } from './planted-role.ts';
 
 export interface ShownStep {
   /** Undefined where the step ended in an error. */
-  readonly snapshot?: Snapshot;
+  readonly snapshot?: ChartSnapshot;
   readonly error?: string;
-  readonly commands: readonly StepCommand[];
+  readonly commands: readonly HostedCommand[];
   /** By microstep, the transitions that it took. */
   readonly took: readonly (readonly object[])[];
 }
@@ -35,11 +35,11 @@ export class ListenedStepper {
     return this.#listen(() => this.#stepper.start({ ...input, ...stamp } as never));
   }
 
-  step(snapshot: Snapshot, type: string): ShownStep {
+  step(snapshot: ChartSnapshot, type: string): ShownStep {
     return this.#listen(() => this.#stepper.step(snapshot, { type, ...stamp } as StampedEvent));
   }
 
-  #listen(run: () => Snapshot): ShownStep {
+  #listen(run: () => ChartSnapshot): ShownStep {
     const took: (readonly object[])[] = [];
     const ignore = (): void => {};
     this.#output.begin({
@@ -60,7 +60,7 @@ export class ListenedStepper {
  * What of a snapshot may show anywhere. Its value is a text here, because regions answer in the order in which they
  * stand in it.
  */
-export const factsOf = (snapshot: Snapshot | undefined) =>
+export const factsOf = (snapshot: ChartSnapshot | undefined) =>
   snapshot === undefined
     ? undefined
     : {

@@ -7,7 +7,7 @@
 import {
   defineAdversary,
   type AdversaryDefinition,
-  type Wrapping,
+  type AdversaryWrapping,
 } from '../../../src/authoring/actors/adversaries/define.ts';
 import {
   act,
@@ -18,7 +18,7 @@ import {
 } from '../../../src/authoring/actors/define.ts';
 import { isActorFinished } from '../../../src/host/actor.ts';
 import { AdversaryActor, type AdversaryState } from '../../../src/host/adversary.ts';
-import type { StepCommand } from '../../../src/host/stepper/stepper.ts';
+import type { HostedCommand } from '../../../src/host/stepper/stepper.ts';
 import { encode, type Value } from '../../../src/kernel/codec.ts';
 import type { Input, InputEvent } from '../../../src/kernel/contract.ts';
 import { inputOf, roleOf, stamp } from './planted-role.ts';
@@ -74,7 +74,7 @@ export function planted<Memory extends Value = null>(
 }
 
 /** A wrapping of one node by an adversary, with no options. */
-export function wrappingOf(definition: AdversaryDefinition, more: Partial<Wrapping> = {}): Wrapping {
+export function wrappingOf(definition: AdversaryDefinition, more: Partial<AdversaryWrapping> = {}): AdversaryWrapping {
   return { id: 'wrap.clerk', definition, options: {}, liars: [], honest: [], ...more };
 }
 
@@ -86,7 +86,7 @@ export class SteppedAdversary {
   readonly #actor: AdversaryActor;
   #state: AdversaryState;
   /** Commands of the latest step. */
-  commands: readonly StepCommand[];
+  commands: readonly HostedCommand[];
 
   constructor(definition: AdversaryDefinition, role = clerk) {
     this.#actor = new AdversaryActor(role, wrappingOf(definition));

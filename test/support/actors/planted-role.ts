@@ -8,7 +8,7 @@ import {
   type RoleEvent,
 } from '../../../src/authoring/actors/define.ts';
 import { prepareMachine, startStep } from '../../../src/host/step.ts';
-import type { Snapshot } from '../../../src/host/stepper/stepper.ts';
+import type { ChartSnapshot } from '../../../src/host/stepper/stepper.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { Input, InputEvent, Stamp } from '../../../src/kernel/contract.ts';
 
@@ -48,7 +48,7 @@ export function reactingRole(
 }
 
 /** The snapshot after the first step. */
-export function startedSnapshot(role: RoleDefinition, config: ValueMap = {}): Snapshot {
+export function startedSnapshot(role: RoleDefinition, config: ValueMap = {}): ChartSnapshot {
   prepareMachine(role.machine);
   return startStep(role, { self: 'planted-00', incarnation: 0, config, ...stamp }).snapshot;
 }

@@ -1,7 +1,7 @@
 /** One actor stepped by a test: events in, commands out, no world around it. */
 import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import { step, startStep } from '../../../src/host/step.ts';
-import type { Snapshot, StepCommand } from '../../../src/host/stepper/stepper.ts';
+import type { ChartSnapshot, HostedCommand } from '../../../src/host/stepper/stepper.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { InputEvent, Message } from '../../../src/kernel/contract.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';
@@ -16,10 +16,10 @@ export function blobNamed(digit: string, bytes = 64): BlobRef {
 export class SteppedActor {
   readonly #role: RoleDefinition;
   readonly #self: NodeId;
-  #snapshot: Snapshot;
+  #snapshot: ChartSnapshot;
   #atUs = 0;
   /** Commands of the latest step. */
-  commands: readonly StepCommand[];
+  commands: readonly HostedCommand[];
 
   constructor(role: RoleDefinition, self: NodeId, config: ValueMap, incarnation = 0) {
     this.#role = role;

@@ -15,7 +15,11 @@ import {
   type RoleEvent,
 } from '../../../src/authoring/actors/define.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../../src/authoring/protocols/define.ts';
-import { isSignedBy, SignedFrameSchema, type SignedFrame } from '../../../src/authoring/protocols/signed-frames.ts';
+import {
+  isFrameSignedBy,
+  SignedFrameSchema,
+  type SignedFrame,
+} from '../../../src/authoring/protocols/signed-frames.ts';
 import { ed25519Pure } from '../../../src/crypto/ed25519.ts';
 import type { SimulatedIdentities } from '../../../src/crypto/simulated-identities.ts';
 import type { NodeSpecification } from '../../../src/host/node.ts';
@@ -84,7 +88,7 @@ const keepAndShow = act<WitnessContext, WitnessEvent>(({ context, event }) => {
 const check = act<WitnessContext, WitnessEvent>(({ context, event }) => {
   const { frame } = (event as ShownEvent).message;
   const publicKey = context.publicKeys[frame.from];
-  if (publicKey === undefined || !isSignedBy(frame, publicKey, ed25519Pure.verify)) {
+  if (publicKey === undefined || !isFrameSignedBy(frame, publicKey, ed25519Pure.verify)) {
     return { commands: [reject('forged')] };
   }
   return { commands: [record('pledge-shown', { by: frame.from, to: frame.to })] };

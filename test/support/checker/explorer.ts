@@ -9,7 +9,7 @@
  */
 import type { NodeSpecification } from '../../../src/host/node.ts';
 import { persistSnapshot, prepareMachine, startStep, step, type ChartStepResult } from '../../../src/host/step.ts';
-import type { Snapshot } from '../../../src/host/stepper/stepper.ts';
+import type { ChartSnapshot } from '../../../src/host/stepper/stepper.ts';
 import { assert, InvariantViolation, present } from '../../../src/kernel/assert.ts';
 import { encode, type Value, type ValueMap } from '../../../src/kernel/codec.ts';
 import type { InputEvent, Message } from '../../../src/kernel/contract.ts';
@@ -43,7 +43,7 @@ interface FlyingFrame {
 }
 
 interface State {
-  readonly snapshots: readonly Snapshot[];
+  readonly snapshots: readonly ChartSnapshot[];
   /** Armed timers of each node: [id, the event that the chart awaits]. */
   readonly timers: readonly (readonly (readonly [string, string])[])[];
   readonly frames: readonly FlyingFrame[];

@@ -14,7 +14,11 @@ import {
 import { wholeExploration } from '../../../src/checker/exploration.ts';
 import { ModelCheck } from '../../../src/checker/model-check.ts';
 import type { Model } from '../../../src/checker/model.ts';
-import { turnOf, type HeldEntry, type Outcome } from '../../../src/protocols/learning/round-commit/committee.ts';
+import {
+  turnOf,
+  type CommitteeEntry,
+  type CommitteeOutcome,
+} from '../../../src/protocols/learning/round-commit/committee.ts';
 import { advanceCommit } from '../../../src/protocols/raft/commitment.ts';
 import { standForElection, takeStoredVote } from '../../../src/protocols/raft/elections.ts';
 import { entryAt, heldIndex, voteIsStored } from '../../../src/protocols/raft/rules.ts';
@@ -94,7 +98,7 @@ export function freshCommittee(count: number): CommitteeWorld {
 /** Figure 8 (b) with three members: one holds an entry of term 2, another one of term 3, both undecided. */
 function figure8(): CommitteeWorld {
   const world = freshCommittee(3);
-  const held = (index: number, term: number): HeldEntry => ({
+  const held = (index: number, term: number): CommitteeEntry => ({
     index,
     term,
     decree: roundCommand(term, index),
@@ -131,7 +135,10 @@ export function figure8Led(): CommitteeWorld {
   return world;
 }
 
-export const after = ({ state, commands, heard = false }: Outcome, write: (turn: RaftStep) => void): Outcome => {
+export const after = (
+  { state, commands, heard = false }: CommitteeOutcome,
+  write: (turn: RaftStep) => void,
+): CommitteeOutcome => {
   const more = turnOf(state, write);
   return { state: more.state, commands: [...commands, ...more.commands], heard };
 };

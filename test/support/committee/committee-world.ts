@@ -5,7 +5,7 @@
  */
 import {
   acknowledgeSave,
-  applySave,
+  applySeatSave,
   beat,
   crash,
   decide,
@@ -234,7 +234,7 @@ export class CommitteeWorld {
     if (forgotten > 0) {
       const history = (this.#acknowledged.get(node) ?? []).slice(0, -forgotten);
       this.#acknowledged.set(node, history);
-      seat = { ...seat, records: history.reduce<ValueMap>(applySave, {}) };
+      seat = { ...seat, records: history.reduce<ValueMap>(applySeatSave, {}) };
     } else {
       this.#acknowledged.set(node, [
         ...(this.#acknowledged.get(node) ?? []),

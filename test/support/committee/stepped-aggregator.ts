@@ -1,6 +1,6 @@
 /** An aggregator stepped by a test, with a disk that answers when it is told to, and tasks that end then. */
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
-import type { StepCommand } from '../../../src/host/stepper/stepper.ts';
+import type { HostedCommand } from '../../../src/host/stepper/stepper.ts';
 import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
 import type { ComputeCommand, InputEvent } from '../../../src/kernel/contract.ts';
 import { SteppedActor } from '../actors/stepped-actor.ts';
@@ -20,7 +20,7 @@ export class SteppedAggregator extends SteppedActor {
 
   /** The disk acknowledges all saves, also those that follow; `commands` are those of all steps since. */
   save(): this {
-    const all: StepCommand[] = [...this.commands];
+    const all: HostedCommand[] = [...this.commands];
     for (let next = 0; next < all.length; next += 1) {
       const command = all[next]!;
       if (command.type === 'save') {

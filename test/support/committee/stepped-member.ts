@@ -6,7 +6,7 @@
 import { present } from '../../../src/kernel/assert.ts';
 import type { Message } from '../../../src/kernel/contract.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';
-import type { LogCommand, Evidence } from '../../../src/protocols/learning/round-commit/messages.ts';
+import type { LogCommand, MergeEvidence } from '../../../src/protocols/learning/round-commit/messages.ts';
 import { configurationWith, emptyDisk } from '../../actors/learning/configurations.ts';
 import { blobNamed } from '../actors/stepped-actor.ts';
 import { SteppedAggregator } from './stepped-aggregator.ts';
@@ -35,7 +35,7 @@ type Frame = {
   readonly sequence: number;
   readonly previousIndex: number;
   readonly decrees?: readonly LogCommand[];
-  readonly evidence?: Evidence;
+  readonly evidence?: MergeEvidence;
   readonly commitIndex?: number;
   readonly version?: number;
   readonly serving?: readonly NodeId[];

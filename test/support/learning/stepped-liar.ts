@@ -4,8 +4,8 @@ import type {
   AdversaryCommand,
   AdversaryDefinition,
   AdversaryStart,
-  Given,
-  Turn,
+  EventForCopy,
+  AdversaryReaction,
 } from '../../../src/authoring/actors/adversaries/define.ts';
 import { compute, send, type IssuedCommand } from '../../../src/authoring/actors/define.ts';
 import { present } from '../../../src/kernel/assert.ts';
@@ -78,7 +78,7 @@ export class SteppedLiar {
     this.#memory = this.#definition.start(start);
   }
 
-  #take(turn: Turn<Value> | undefined): Turn<Value> {
+  #take(turn: AdversaryReaction<Value> | undefined): AdversaryReaction<Value> {
     if (turn?.memory !== undefined) this.#memory = turn.memory;
     return turn ?? {};
   }
@@ -89,14 +89,14 @@ export class SteppedLiar {
   }
 
   /** What a copy learns in the place of an event, and what is asked for beside. */
-  hears(event: InputEvent, copy = 0): Required<Pick<Turn<Value>, 'give' | 'say'>> {
-    const given: Given = { copy, event };
+  hears(event: InputEvent, copy = 0): Required<Pick<AdversaryReaction<Value>, 'give' | 'say'>> {
+    const given: EventForCopy = { copy, event };
     const turn = this.#take(this.#definition.hear?.(this.#memory, given, stamp));
     return { give: turn.give ?? [given], say: turn.say ?? [] };
   }
 
   /** What it makes of what concerns itself alone. */
-  notices(event: InputEvent): Required<Pick<Turn<Value>, 'give' | 'say'>> {
+  notices(event: InputEvent): Required<Pick<AdversaryReaction<Value>, 'give' | 'say'>> {
     const turn = this.#take(this.#definition.notice?.(this.#memory, event, stamp));
     return { give: turn.give ?? [], say: turn.say ?? [] };
   }

@@ -12,7 +12,7 @@ import { decodeMessage, messageEvent, type Frame } from '../../../src/host/frame
 import { HostedNode, type NodeSpecification } from '../../../src/host/node.ts';
 import type { HostPorts } from '../../../src/host/ports.ts';
 import { persistSnapshot } from '../../../src/host/step.ts';
-import type { StepCommand } from '../../../src/host/stepper/stepper.ts';
+import type { HostedCommand } from '../../../src/host/stepper/stepper.ts';
 import { installTripwires } from '../../../src/host/tripwires.ts';
 import { present } from '../../../src/kernel/assert.ts';
 import { encode, type Value } from '../../../src/kernel/codec.ts';
@@ -28,7 +28,7 @@ import { randomBytes, randomFraction, randomInt } from '../random.ts';
 
 /** What an actor answered; the snapshot is put in once the step's commands have been carried out. */
 interface Answer extends FoldedStep {
-  readonly commands: StepCommand[];
+  readonly commands: HostedCommand[];
   snapshot: Uint8Array;
 }
 
@@ -145,7 +145,7 @@ export class RealTimeWorld {
     );
   }
 
-  #answerOf(id: NodeId): StepCommand[] {
+  #answerOf(id: NodeId): HostedCommand[] {
     return present(this.#lifeOf(id).answers.at(-1), 'the step').commands;
   }
 

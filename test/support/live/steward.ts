@@ -1,6 +1,10 @@
 /** One steward in real time, whose peers and supervisor are the test. */
 import { expect, onTestFinished } from 'vitest';
-import { entryOf, networkKeyOf, type SignedRoster } from '../../../src/authoring/protocols/roster/signed-roster.ts';
+import {
+  findRosterEntry,
+  networkKeyOf,
+  type SignedRoster,
+} from '../../../src/authoring/protocols/roster/signed-roster.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
 import { fromHex, toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { LiveSteward, type StewardParts } from '../../../src/live/service/membership/live-steward.ts';
@@ -43,7 +47,7 @@ export function startSteward(
   });
 
   const askedBy = (id: string, topic: string, body: Value): Promise<Value> =>
-    steward.answer({ id, publicKey: fromHex(entryOf(roster, id)!.publicKey!) }, topic, body);
+    steward.answer({ id, publicKey: fromHex(findRosterEntry(roster, id)!.publicKey!) }, topic, body);
   return { steward, askedBy, warnings, orders, saved };
 }
 

@@ -1,7 +1,7 @@
 /** Peers that run only the part `work`, with real vaults and tasks, over sessions that a test can cut and alter. */
 import type { Outcome, PartNode } from '../../../src/actors/peers/part.ts';
 import { workPart as part } from '../../../src/actors/peers/work/part.ts';
-import { acceptanceOf } from '../../../src/authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../../src/authoring/protocols/schemas/acceptance.ts';
 import { Vault } from '../../../src/crypto/vault.ts';
 import { assertInline } from '../../../src/host/frames.ts';
 import { assert } from '../../../src/kernel/assert.ts';
@@ -182,13 +182,13 @@ export class WorkNetwork {
   /** Begins an operation. The returned function waits for its result, and throws the reason if it is declined. */
   begin(name: string, operation: string, input: ValueMap = {}): () => ValueMap {
     const [definition, id] = [part.operations!.find((one) => one.name === operation)!, String((this.#serial += 1))];
-    if (!acceptanceOf(definition.input)(input)) throw new Error('invalid input');
+    if (!makeValidator(definition.input)(input)) throw new Error('invalid input');
     definition.run(this.nodes.get(name)!, input as never, id);
     return () => {
       this.run(600, () => this.#outcomes.has(id));
       const outcome = this.#outcomes.get(id) ?? { reason: 'never answered' };
       if ('reason' in outcome) throw new Error(outcome.reason);
-      assert(acceptanceOf(definition.result)(outcome.result), `the result of ${operation}`);
+      assert(makeValidator(definition.result)(outcome.result), `the result of ${operation}`);
       return outcome.result;
     };
   }

@@ -10,7 +10,7 @@ import { flower } from '../../../src/actors/flower/system.ts';
 import { inference } from '../../../src/actors/inference/system.ts';
 import { market } from '../../../src/actors/market/system.ts';
 import { builtinRoles } from '../../../src/actors/registry.ts';
-import type { Wrapping } from '../../../src/authoring/actors/adversaries/define.ts';
+import type { AdversaryWrapping } from '../../../src/authoring/actors/adversaries/define.ts';
 import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import { withoutModules, type SectionDefinition } from '../../../src/authoring/protocols/define.ts';
 import { InlineRunner } from '../../../src/compute/inline-runner.ts';
@@ -61,7 +61,7 @@ export interface Simulation {
   readonly sections?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   readonly faults?: readonly Fault[];
   /** Nodes that are adversaries. */
-  readonly wrap?: Readonly<Record<NodeId, Wrapping>>;
+  readonly wrap?: Readonly<Record<NodeId, AdversaryWrapping>>;
   readonly environment?: Environment;
   /** Roles in the place of the built-in ones of the same name. */
   readonly roles?: readonly RoleDefinition[];

@@ -5,7 +5,11 @@
  * gets real proof for the kinds that are signed, and nothing more for all others.
  */
 import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
-import { bytesToSign, type FrameStatement, type SignedFrame } from '../../../src/authoring/protocols/signed-frames.ts';
+import {
+  frameBytesToSign,
+  type FrameStatement,
+  type SignedFrame,
+} from '../../../src/authoring/protocols/signed-frames.ts';
 import { SimulatedIdentities } from '../../../src/crypto/simulated-identities.ts';
 import { messageEvent } from '../../../src/host/frames.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
@@ -36,7 +40,7 @@ export function publicKeysOf(nodes: readonly NodeId[], identities = testIdentiti
 
 /** A statement under the key of its sender. */
 export function signedFrame(statement: FrameStatement): SignedFrame {
-  return { ...statement, signature: toHex(testSigner.sign(statement.from, bytesToSign(statement))) };
+  return { ...statement, signature: toHex(testSigner.sign(statement.from, frameBytesToSign(statement))) };
 }
 
 /** What an actor of a role is given when it is told something. */

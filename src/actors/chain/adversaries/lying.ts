@@ -6,13 +6,13 @@ import {
   ownPrefix,
   type AdversaryCommand,
   type AdversaryStart,
-  type Turn,
+  type AdversaryReaction,
 } from '../../../authoring/actors/adversaries/define.ts';
 import { send, vault, type IssuedCommand } from '../../../authoring/actors/define.ts';
 import { defineAct, type ActContext } from '../../../crypto/acts.ts';
 import type { InputEvent, Message } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { observing, type ObservationOf } from '../../../kernel/properties.ts';
+import { observing, type ObservationOfKind } from '../../../kernel/properties.ts';
 import { secretOf, trustIn } from '../../../protocols/chain/acts.ts';
 import type { Events } from '../../../protocols/chain/ledger/events.ts';
 import type { ChainData, InBlock } from '../../../protocols/chain/observations.ts';
@@ -38,12 +38,15 @@ const { isKind } = observing<ValidatorData>();
 export function dataIn<Kind extends keyof ValidatorData>(
   command: IssuedCommand,
   kind: Kind,
-): ObservationOf<ValidatorData, Kind>['data'] | undefined {
+): ObservationOfKind<ValidatorData, Kind>['data'] | undefined {
   return command.type === 'record' && isKind(command, kind) ? command.data : undefined;
 }
 
 /** Follows the copy into a new epoch. */
-export function reseated<Memory extends Place>(memory: Memory, command: IssuedCommand): Turn<Memory> | undefined {
+export function reseated<Memory extends Place>(
+  memory: Memory,
+  command: IssuedCommand,
+): AdversaryReaction<Memory> | undefined {
   const entered = dataIn(command, 'epoch-entered');
   return entered && { memory: { ...memory, members: entered.members.map(({ node }) => node) } };
 }
@@ -85,7 +88,7 @@ export const signing = (
 ): IssuedCommand => vault(ownPrefix + what, signAnything.call({ self, letters }));
 
 /** Sends the letters that an act has made. */
-export function post<Memory>(_memory: Memory, event: InputEvent): Turn<Memory> {
+export function post<Memory>(_memory: Memory, event: InputEvent): AdversaryReaction<Memory> {
   if (event.type !== 'vaultDone') return {};
   const [letters] = event['results'] as readonly [readonly Letter[]];
   const sends = letters.flatMap(({ to, message }) => to.map((peer) => send(peer, message)));

@@ -6,8 +6,8 @@ import {
   defineAdversary,
   ownPrefix,
   type AdversaryDefinition,
-  type Given,
-  type Turn,
+  type EventForCopy,
+  type AdversaryReaction,
 } from '../../../authoring/actors/adversaries/define.ts';
 import { vault, type IssuedCommand } from '../../../authoring/actors/define.ts';
 import { defineAct } from '../../../crypto/acts.ts';
@@ -54,7 +54,7 @@ function nextNonce({ account }: Memory, command: IssuedCommand): number | undefi
   return finalized?.from === account ? finalized.nonce + 1 : undefined;
 }
 
-function handOutTransfers({ peer }: Memory, event: InputEvent): Turn<Memory> {
+function handOutTransfers({ peer }: Memory, event: InputEvent): AdversaryReaction<Memory> {
   if (event.type !== 'vaultDone' || peer === null) return {};
   const [transfers] = event['results'] as readonly [readonly Transaction[]];
   const kind = 'TransactionPassed';
@@ -73,7 +73,7 @@ function speaksWith({ sides, sidesByView }: Memory, copy: number, peer: NodeId, 
     : ofView[copy]!.includes(peer);
 }
 
-function speak(memory: Memory, command: IssuedCommand, copy: number): Turn<Memory> | undefined {
+function speak(memory: Memory, command: IssuedCommand, copy: number): AdversaryReaction<Memory> | undefined {
   if (command.type === 'vault') {
     const calls = command.calls.map(({ act, input }) => ({ act, input: { ...input, twin: true } }));
     return copy === 0 ? undefined : { say: [{ ...command, calls }] };
@@ -87,7 +87,7 @@ function speak(memory: Memory, command: IssuedCommand, copy: number): Turn<Memor
   return { say: [command, vault(`${ownPrefix}transfers`, signRivalTransfers.call({ self: memory.self, nonce }))] };
 }
 
-function hear(memory: Memory, { copy, event }: Given): Turn<Memory> | undefined {
+function hear(memory: Memory, { copy, event }: EventForCopy): AdversaryReaction<Memory> | undefined {
   // A copy that is shown a vote of the other one would stop signing.
   if (event.type === 'ChainStatus') {
     return { give: [{ copy, event: { ...event, message: { ...(event['message'] as Message), yours: null } } }] };

@@ -1,10 +1,10 @@
 /** A run's chain after its last observation, and the cells with which all pages name its parts. */
 import type { ViewCell, ViewObservation } from '../../../authoring/actors/system-view.ts';
-import { numberIn, textIn } from '../../../authoring/actors/view-fields.ts';
+import { readNumberField, readTextField } from '../../../authoring/actors/view-fields.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { isUnsigned, toBigInt } from '../../../kernel/numbers/integers.ts';
-import { grouped, printable, truncated } from '../../../kernel/text/plain-words.ts';
+import { groupDigits, printable, truncated } from '../../../kernel/text/plain-words.ts';
 import { BlockTree, viewName, viewPage } from './block-tree.ts';
 import type { History, Moment } from './history.ts';
 
@@ -20,12 +20,13 @@ export interface Chain {
 export function chainOf(history: History): Chain {
   const events = [...history.events.values()].toSorted(
     ({ data: a }, { data: b }) =>
-      numberIn(a, 'height') - numberIn(b, 'height') || numberIn(a, 'index') - numberIn(b, 'index'),
+      readNumberField(a, 'height') - readNumberField(b, 'height') ||
+      readNumberField(a, 'index') - readNumberField(b, 'index'),
   );
   const named = (kind: string, field: string) =>
     events
       .filter((event) => event.kind === kind)
-      .map(({ data }) => [textIn(data, 'account'), textIn(data, field)] as const);
+      .map(({ data }) => [readTextField(data, 'account'), readTextField(data, field)] as const);
   const names = new Map([...named('validator-registered', 'node'), ...named('genesis-account', 'name')]);
   return { history, tree: new BlockTree(history), events, names };
 }
@@ -60,7 +61,7 @@ export function heightCell({ tree }: Chain, height: number): ViewCell {
 
 export function amountCell(amount: Value | undefined): ViewCell {
   if (!isUnsigned(amount)) return '';
-  return typeof amount === 'number' ? amount : grouped(String(toBigInt(amount)));
+  return typeof amount === 'number' ? amount : groupDigits(String(toBigInt(amount)));
 }
 
 function wordsOf(chain: Chain, value: Value): string {

@@ -1,8 +1,8 @@
 /** The pages of the block tree, of one view with its votes, and of validator sets. */
 import type { ViewCell, ViewPage, ViewTable } from '../../../authoring/actors/system-view.ts';
-import { numberIn, textIn } from '../../../authoring/actors/view-fields.ts';
+import { readNumberField, readTextField } from '../../../authoring/actors/view-fields.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
-import { grouped } from '../../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../../kernel/text/plain-words.ts';
 import { voteKinds } from '../../../protocols/chain/simplex/votes.ts';
 import { fateTones, isNullified } from './block-tree.ts';
 import {
@@ -34,7 +34,7 @@ function blockRow(chain: Chain, view: SeenView, block: SeenBlock): ViewCell[] {
     digestCell(digest),
     nodeCell(chain, proposal?.node ?? view.entered?.leader ?? ''),
     parent > 0 ? viewCell({ epoch: view.epoch, view: parent }) : parent === 0 ? 'start of epoch' : '',
-    counted === undefined ? '' : numberIn(counted.data, 'transactions'),
+    counted === undefined ? '' : readNumberField(counted.data, 'transactions'),
     momentCell(proposal),
     momentCell(final?.first),
   ];
@@ -108,9 +108,9 @@ function votesTable(chain: Chain, { votes, certificates }: SeenView, members: re
 
 function doubleVotesTable(chain: Chain, only?: SeenView): ViewTable {
   const rows = [...chain.history.doubleVotes.values()].flatMap((found) => {
-    const view = { epoch: numberIn(found.data, 'epoch'), view: numberIn(found.data, 'view') };
+    const view = { epoch: readNumberField(found.data, 'epoch'), view: readNumberField(found.data, 'view') };
     if (only !== undefined && (only.epoch !== view.epoch || only.view !== view.view)) return [];
-    return [[viewCell(view), nodeCell(chain, textIn(found.data, 'accused')), found.node, momentCell(found)]];
+    return [[viewCell(view), nodeCell(chain, readTextField(found.data, 'accused')), found.node, momentCell(found)]];
   });
   return { title: 'Double votes', columns: ['view', 'validator', 'first found by', 'found'], rows };
 }
@@ -120,14 +120,14 @@ export function oneViewPage(chain: Chain, view: SeenView): ViewPage {
   const members = history.epochs.get(view.epoch)?.members ?? [];
   const blocks = [...view.blocks.values()];
   const final = blocks.map(({ digest }) => history.finals.get(digest)).find((one) => one?.view === view.view);
-  const events = chain.events.filter(({ data }) => numberIn(data, 'height') === final?.height);
+  const events = chain.events.filter(({ data }) => readNumberField(data, 'height') === final?.height);
   const certificates = view.certificates.map((certificate) => {
     const signers = certificate.signers.flatMap((index) => members[index] ?? []);
     return [
       certificate.vote,
       digestCell(certificate.digest),
       { text: `${signers.length} of ${members.length}`, full: signers.map(({ node }) => node).join(', ') },
-      `${grouped(powerOf(signers))} of ${grouped(powerOf(members))}`,
+      `${groupDigits(powerOf(signers))} of ${groupDigits(powerOf(members))}`,
       momentCell(certificate),
       certificate.holders.size,
     ];
@@ -142,7 +142,7 @@ export function oneViewPage(chain: Chain, view: SeenView): ViewPage {
       ...(final === undefined
         ? []
         : ([
-            ['state root', digestCell(textIn(final.first.data, 'state'))],
+            ['state root', digestCell(readTextField(final.first.data, 'state'))],
             ['honest validators that finalized it', final.holders.size],
           ] as const)),
     ],
@@ -163,7 +163,11 @@ export function oneViewPage(chain: Chain, view: SeenView): ViewPage {
       {
         title: 'Refused proposals',
         columns: ['validator', 'reason', 'refused'],
-        rows: view.refusals.map((refusal) => [refusal.node, textIn(refusal.data, 'reason'), momentCell(refusal)]),
+        rows: view.refusals.map((refusal) => [
+          refusal.node,
+          readTextField(refusal.data, 'reason'),
+          momentCell(refusal),
+        ]),
       },
       transactionsTable(chain, events),
       eventsTable(chain, events),
@@ -194,11 +198,11 @@ export function validatorsPage(chain: Chain): ViewPage {
   const slashings = events
     .filter(({ kind }) => kind === 'validator-slashed')
     .map(({ data, ...moment }) => [
-      heightCell(chain, numberIn(data, 'height')),
-      nodeCell(chain, textIn(data, 'node')),
-      accountCell(chain, textIn(data, 'account')),
-      textIn(data, 'offence'),
-      epochCell(numberIn(data, 'epoch')),
+      heightCell(chain, readNumberField(data, 'height')),
+      nodeCell(chain, readTextField(data, 'node')),
+      accountCell(chain, readTextField(data, 'account')),
+      readTextField(data, 'offence'),
+      epochCell(readNumberField(data, 'epoch')),
       amountCell(data['amount']),
       momentCell(moment),
     ]);

@@ -1,6 +1,6 @@
 /** The jobs and balances that follow from the ledger's own events. A module books its events in addition. */
 import type { ViewObservation } from '../../../authoring/actors/system-view.ts';
-import { numberIn, textIn } from '../../../authoring/actors/view-fields.ts';
+import { readNumberField, readTextField } from '../../../authoring/actors/view-fields.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { isUnsigned, toBigInt } from '../../../kernel/numbers/integers.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
@@ -17,8 +17,8 @@ export interface Fields {
 
 const fieldsOf = (data: ValueMap): Fields => ({
   has: (field) => (data[field] ?? null) !== null,
-  text: (field) => printable(textIn(data, field)),
-  count: (field) => numberIn(data, field),
+  text: (field) => printable(readTextField(data, field)),
+  count: (field) => readNumberField(data, field),
   tokens(field) {
     const amount = data[field];
     return isUnsigned(amount) ? toBigInt(amount) : 0n;

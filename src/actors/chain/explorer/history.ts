@@ -3,7 +3,7 @@
  * the wrong type reads as 0 or as empty text.
  */
 import type { ViewObservation } from '../../../authoring/actors/system-view.ts';
-import { numberIn, textIn } from '../../../authoring/actors/view-fields.ts';
+import { readNumberField, readTextField } from '../../../authoring/actors/view-fields.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { eventWords } from '../../../protocols/chain/ledger/events.ts';
@@ -49,7 +49,7 @@ function membersIn(members: Value | undefined): SeenMember[] {
   const list = Array.isArray(members) ? (members as readonly (ValueMap | null)[]) : [];
   return list
     .slice(0, validatorsMax)
-    .map((member) => ({ node: textIn(member ?? {}, 'node'), power: numberIn(member ?? {}, 'power') }));
+    .map((member) => ({ node: readTextField(member ?? {}, 'node'), power: readNumberField(member ?? {}, 'power') }));
 }
 
 export class History {
@@ -78,20 +78,21 @@ export class History {
 
   #observeHonest(observation: ViewObservation): void {
     const { kind, node, data, at, sequence } = observation;
-    const epoch = numberIn(data, 'epoch');
-    const view = numberIn(data, 'view');
-    const height = numberIn(data, 'height');
+    const epoch = readNumberField(data, 'epoch');
+    const view = readNumberField(data, 'view');
+    const height = readNumberField(data, 'height');
     if (kind === 'certificate-accepted') this.#certificate(observation);
-    else if (kind === 'view-entered') this.#viewOf(data).entered ??= { at, sequence, leader: textIn(data, 'leader') };
+    else if (kind === 'view-entered')
+      this.#viewOf(data).entered ??= { at, sequence, leader: readTextField(data, 'leader') };
     else if (kind === 'proposal-refused') this.#viewOf(data).refusals.push(observation);
     else if (kind === 'proof-verified' || kind === 'proof-refused' || kind === 'head-refused') {
       this.proofs.push(observation);
     } else if (kind === 'double-vote-found') {
-      entryOf(this.doubleVotes, `${viewKey(epoch, view)}/${textIn(data, 'accused')}`, () => observation);
+      entryOf(this.doubleVotes, `${viewKey(epoch, view)}/${readTextField(data, 'accused')}`, () => observation);
     } else if (kind === 'epoch-entered') {
       entryOf(this.epochs, epoch, () => ({ epoch, members: membersIn(data['members']), entered: { at, sequence } }));
     } else if (kind === 'block-finalized') {
-      const digest = textIn(data, 'digest');
+      const digest = readTextField(data, 'digest');
       entryOf(this.finals, digest, () => ({
         digest,
         height,
@@ -105,13 +106,13 @@ export class History {
       const { blocks } = this.#viewOf(data);
       entryOf(blocks, digest, () => ({ digest, parent: -1 }));
     } else if (Object.hasOwn(eventWords, kind) && 'index' in data) {
-      entryOf(this.events, `${height}/${numberIn(data, 'index')}`, () => observation);
+      entryOf(this.events, `${height}/${readNumberField(data, 'index')}`, () => observation);
     }
   }
 
   #viewOf(data: ValueMap): SeenView {
-    const epoch = numberIn(data, 'epoch');
-    const view = numberIn(data, 'view');
+    const epoch = readNumberField(data, 'epoch');
+    const view = readNumberField(data, 'view');
     return entryOf(this.views, viewKey(epoch, view), () => ({
       epoch,
       view,
@@ -123,19 +124,19 @@ export class History {
   }
 
   #blockOf(data: ValueMap): SeenBlock {
-    const digest = textIn(data, 'digest');
-    return entryOf(this.#viewOf(data).blocks, digest, () => ({ digest, parent: numberIn(data, 'parent') }));
+    const digest = readTextField(data, 'digest');
+    return entryOf(this.#viewOf(data).blocks, digest, () => ({ digest, parent: readNumberField(data, 'parent') }));
   }
 
   #vote({ node, data, at, sequence }: ViewObservation): void {
-    const vote = textIn(data, 'vote');
+    const vote = readTextField(data, 'vote');
     const digest = vote === 'nullify' ? '' : this.#blockOf(data).digest;
     const votes = entryOf(this.#viewOf(data).votes, node, (): SeenVote[] => []);
     if (!votes.some((cast) => cast.vote === vote && cast.digest === digest)) votes.push({ vote, digest, at, sequence });
   }
 
   #certificate({ node, data, at, sequence }: ViewObservation): void {
-    const vote = textIn(data, 'vote');
+    const vote = readTextField(data, 'vote');
     const block = vote === 'nullify' ? undefined : this.#blockOf(data);
     const digest = block?.digest ?? '';
     const { certificates } = this.#viewOf(data);
@@ -143,7 +144,7 @@ export class History {
     const known = certificates.find((one) => one.vote === vote && one.digest === digest);
     if (known !== undefined) return void known.holders.add(node);
     // A quorum's word on the parent goes before that of a single voter.
-    if (block !== undefined) block.parent = numberIn(data, 'parent');
+    if (block !== undefined) block.parent = readNumberField(data, 'parent');
     const signers = bitmap instanceof Uint8Array ? signersOf(bitmap.subarray(0, validatorsMax / 8)) : [];
     certificates.push({ vote, digest, at, sequence, signers, holders: new Set([node]) });
   }

@@ -1,7 +1,7 @@
 /** What all kinds of jobs have in common, and the columns in which commands and pages show it. */
 import type { ViewCell, ViewTable, ViewTone } from '../../../authoring/actors/system-view.ts';
 import { compareText } from '../../../kernel/ids.ts';
-import { grouped } from '../../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../../kernel/text/plain-words.ts';
 
 export type JobSummary = {
   readonly job: string;
@@ -44,7 +44,7 @@ export function deadlineWords({ dueAt, endedAt }: JobSummary): string {
 
 /** A number up to 2^53, and text with all its digits from there on. */
 export const tokensCell = (tokens: bigint): ViewCell =>
-  Number.isSafeInteger(Number(tokens)) ? Number(tokens) : grouped(String(tokens));
+  Number.isSafeInteger(Number(tokens)) ? Number(tokens) : groupDigits(String(tokens));
 
 function toneOf(job: JobSummary): ViewTone {
   if (isOpenJob(job)) return 'alert';

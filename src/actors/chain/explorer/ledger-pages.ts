@@ -1,6 +1,6 @@
 /** The pages of accounts, transactions and other events of the ledger, and of the proofs that clients checked. */
 import type { ViewCell, ViewObservation, ViewPage, ViewTable } from '../../../authoring/actors/system-view.ts';
-import { numberIn, textIn } from '../../../authoring/actors/view-fields.ts';
+import { readNumberField, readTextField } from '../../../authoring/actors/view-fields.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import {
@@ -22,12 +22,12 @@ export function transactionsTable(chain: Chain, events: Events): ViewTable {
   const rows = events
     .filter(({ kind }) => kind === 'transaction-finalized')
     .map(({ data, ...moment }) => [
-      heightCell(chain, numberIn(data, 'height')),
-      digestCell(textIn(data, 'id')),
-      textIn(data, 'type'),
-      accountCell(chain, textIn(data, 'from')),
-      numberIn(data, 'nonce'),
-      accountCell(chain, textIn(data, 'to')),
+      heightCell(chain, readNumberField(data, 'height')),
+      digestCell(readTextField(data, 'id')),
+      readTextField(data, 'type'),
+      accountCell(chain, readTextField(data, 'from')),
+      readNumberField(data, 'nonce'),
+      accountCell(chain, readTextField(data, 'to')),
       amountCell(data['amount']),
       amountCell(data['fee']),
       momentCell(moment),
@@ -45,7 +45,7 @@ export function eventsTable(chain: Chain, events: Events): ViewTable {
     .map(({ kind, data, ...moment }) => {
       const { height: _, index: __, ...details } = data;
       return [
-        heightCell(chain, numberIn(data, 'height')),
+        heightCell(chain, readNumberField(data, 'height')),
         { text: kind },
         valueText(chain, details),
         momentCell(moment),
@@ -93,13 +93,13 @@ function holdingsIn(events: Events): Map<string, Holdings> {
   for (const { kind, data } of events) {
     const isSent = kind === 'transaction-finalized';
     if (!isSent && kind !== 'genesis-account' && kind !== 'balance-changed' && kind !== 'stake-changed') continue;
-    const account = textIn(data, isSent ? 'from' : 'account');
+    const account = readTextField(data, isSent ? 'from' : 'account');
     const { balance, bonded, sent } = accounts.get(account) ?? { balance: 0, bonded: 0, sent: 0 };
     accounts.set(account, {
       balance: data['balance'] ?? balance,
       bonded: data['bonded'] ?? bonded,
-      sent: isSent ? numberIn(data, 'nonce') + 1 : sent,
-      changed: numberIn(data, 'height'),
+      sent: isSent ? readNumberField(data, 'nonce') + 1 : sent,
+      changed: readNumberField(data, 'height'),
     });
   }
   return accounts;
@@ -149,15 +149,15 @@ export function proofsPage(chain: Chain): ViewPage {
   const { proofs } = chain.history;
   const rowOf = (proof: ViewObservation, outcome: ViewCell): ViewCell[] => {
     const { node, kind, data } = proof;
-    const key = kind === 'head-refused' ? 'the head of the chain' : textIn(data, 'key');
+    const key = kind === 'head-refused' ? 'the head of the chain' : readTextField(data, 'key');
     const names = key.split('/').map((part) => valueText(chain, part));
     return [
       momentCell(proof),
       node,
-      nodeCell(chain, textIn(data, 'from')),
+      nodeCell(chain, readTextField(data, 'from')),
       { text: names.join('/'), full: key },
-      heightCell(chain, numberIn(data, 'height')),
-      digestCell(textIn(data, 'root')),
+      heightCell(chain, readNumberField(data, 'height')),
+      digestCell(readTextField(data, 'root')),
       outcome,
     ];
   };
@@ -166,7 +166,7 @@ export function proofsPage(chain: Chain): ViewPage {
   const verified = proofs.filter(({ kind }) => kind === 'proof-verified').map((proof) => rowOf(proof, valueOf(proof)));
   const refused = proofs
     .filter(({ kind }) => kind !== 'proof-verified')
-    .map((proof) => rowOf(proof, { text: textIn(proof.data, 'reason'), tone: 'bad' }));
+    .map((proof) => rowOf(proof, { text: readTextField(proof.data, 'reason'), tone: 'bad' }));
   const columns = ['checked', 'client', 'answered by', 'key', 'block', 'state root'];
   return {
     title: 'Proofs',

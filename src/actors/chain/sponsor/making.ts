@@ -37,7 +37,7 @@ export function makeNextModel(step: Step, own: Own<State>, round: number, update
   run(step, inspectUpdatesTask, { model, seed, round, updates });
 }
 
-export function decline(step: Step, own: Own<State>, node: NodeId, reason: string): void {
+export function declineToSponsor(step: Step, own: Own<State>, node: NodeId, reason: string): void {
   own.set({ named: { ...own.state.named, [node]: null } });
   step.observe('update-declined', { round: own.state.job!.round + 1, contributor: node, reason });
 }
@@ -48,7 +48,7 @@ export function giveUp(step: Step, own: Own<State>): void {
 
 function inspected(step: Step, own: Own<State>, making: Making, result: ValueMap): void {
   const { counted, refused } = result as { counted: NodeId[]; refused: { worker: NodeId; reason: string }[] };
-  for (const { worker, reason } of refused) decline(step, own, worker, reason);
+  for (const { worker, reason } of refused) declineToSponsor(step, own, worker, reason);
   const updates = making.updates.filter(({ worker }) => counted.includes(worker));
   if (updates.length === 0) return giveUp(step, own);
   own.set({ making: { ...making, updates } });

@@ -1,5 +1,5 @@
 /** The operations of a live validator's owner; protocols/chain/operations describes them. */
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Checkpoint } from '../../../protocols/chain/heads.ts';
 import { partAt } from '../../../protocols/chain/ledger/state-tree.ts';
@@ -61,7 +61,7 @@ const reading: Continuation<string> = {
 const readingFrozen: Continuation<string> = {
   name: 'readingFrozen',
   done(step, id, [stored]) {
-    const isFrozen = acceptanceOf(chainOperations['chain.block'].result, 'refused');
+    const isFrozen = makeValidator(chainOperations['chain.block'].result, 'refused');
     return isFrozen(stored!) ? step.answer(id, stored!) : step.decline(id, 'laterActions');
   },
   refused: declining,
@@ -119,7 +119,7 @@ const operations: {
 export function operate(step: Step, id: string, name: string, input: ValueMap): void {
   if (!Object.hasOwn(operations, name)) return declining(step, id, 'unknownOperation');
   const known = name as keyof OperationResults;
-  const result = acceptanceOf(chainOperations[known].input, 'refused')(input)
+  const result = makeValidator(chainOperations[known].input, 'refused')(input)
     ? operations[known](step, id, input as never)
     : 'badInput';
   if (typeof result === 'string') declining(step, id, result);

@@ -1,7 +1,7 @@
 /** A validator's start: from the genesis, through its newest snapshot and the blocks after it, to its log of votes. */
 import * as Schema from 'effect/Schema';
 import { BlobRefSchema, CountSchema } from '../../../authoring/protocols/define.ts';
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { trustSet, type Opened } from '../../../protocols/chain/acts.ts';
@@ -43,7 +43,7 @@ export const chainRecord = 'chain';
 const recordsVersion = 1;
 
 function recordsOf<Found>(records: ValueMap, prefix: string, fields: Schema.Struct.Fields): Found[] {
-  const accepts = acceptanceOf(Schema.Struct({ ...fields, ref: BlobRefSchema }));
+  const accepts = makeValidator(Schema.Struct({ ...fields, ref: BlobRefSchema }));
   return Object.keys(records)
     .filter((key) => key.startsWith(prefix) && accepts(records[key]))
     .map((key) => records[key] as Found);

@@ -1,7 +1,7 @@
 /** What the report and the summary of a run show of inference. */
 import type { ReportDefinition, ReportReader } from '../../../authoring/actors/system.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
-import { tableOf, type Cell, type Table } from '../../../kernel/text/table.ts';
+import { tableOf, type TableCell, type Table } from '../../../kernel/text/table.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { spanWords } from '../../../protocols/inference/placement/words.ts';
 import { ReceiptsByServer, receiptsListing } from '../receipts/report.ts';
@@ -21,7 +21,7 @@ function lineOf(text: string): string {
   return text.length > charactersMax ? `${line}…` : line;
 }
 
-function textRow({ name, prompt, tokens }: SeenRequest): Record<string, Cell> {
+function textRow({ name, prompt, tokens }: SeenRequest): Record<string, TableCell> {
   const answer = tokens.map(({ text = '' }) => text).join('');
   return {
     request: name,
@@ -29,7 +29,7 @@ function textRow({ name, prompt, tokens }: SeenRequest): Record<string, Cell> {
   };
 }
 
-function paceRow(request: SeenRequest): Record<string, Cell> {
+function paceRow(request: SeenRequest): Record<string, TableCell> {
   const { name, end, tokens, replacements } = request;
   const { firstSeconds, pauseSeconds, tokensPerSecond } = paceOf(request);
   return {

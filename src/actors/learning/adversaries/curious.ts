@@ -13,7 +13,7 @@ import {
   defineAdversary,
   ownPrefix,
   type AdversaryDefinition,
-  type Turn,
+  type AdversaryReaction,
   type Wrapped,
 } from '../../../authoring/actors/adversaries/define.ts';
 import { compute, observe } from '../../../authoring/actors/define.ts';
@@ -21,7 +21,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { leakageTask, victimsMax, viewsMax } from '../../../ml/tasks/leakage-task.ts';
-import type { Progress } from '../../../protocols/learning/private-training/leader-acts.ts';
+import type { SumProgress } from '../../../protocols/learning/private-training/leader-acts.ts';
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
 import type { TrainingMessage, UpdateSubmitted } from '../../../protocols/learning/training/messages.ts';
 import type { TrainingOptions } from '../../../protocols/learning/training/options.ts';
@@ -82,7 +82,7 @@ function withSeenUpdate(memory: Memory, workers: readonly NodeId[], update: Blob
   return { ...memory, shards: victims.length < victimsMax ? shards : [], victims: victims.map(withView) };
 }
 
-function noteSent(memory: Memory, worker: NodeId, message: TrainingMessage): Turn<Memory> | undefined {
+function noteSent(memory: Memory, worker: NodeId, message: TrainingMessage): AdversaryReaction<Memory> | undefined {
   if (message.kind === 'RoundOpened' && message.round !== memory.open?.round) {
     return { memory: { ...memory, open: { round: message.round, weights: message.weights } } };
   }
@@ -116,7 +116,7 @@ export const curious: AdversaryDefinition = defineAdversary<Memory>({
         ? { memory: withSeenUpdate(memory, [event['from'] as NodeId], update) }
         : undefined;
     }
-    const progress = event.type === 'vaultDone' ? (event['results'] as readonly (Progress | null)[])[0] : undefined;
+    const progress = event.type === 'vaultDone' ? (event['results'] as readonly (SumProgress | null)[])[0] : undefined;
     if (progress?.kind !== 'unmasked') return undefined;
     return {
       memory: progress.totals.reduce(

@@ -11,7 +11,7 @@ import {
   type AdversaryCommand,
   type AdversaryDefinition,
   type AdversaryStart,
-  type Turn,
+  type AdversaryReaction,
 } from '../../../authoring/actors/adversaries/define.ts';
 import { record } from '../../../authoring/actors/define.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
@@ -35,7 +35,7 @@ import {
   type RequestedTraining,
 } from './own-training.ts';
 
-export const forgeTask = 'learning/forge';
+export const forgeTaskName = 'learning/forge';
 const patienceTimer = `${ownPrefix}patience`;
 
 /** How long an attack waits for honest updates, unless the scenario sets `patience`. */
@@ -135,7 +135,7 @@ export function makeForgingAdversary(forgery: Forgery): AdversaryDefinition {
 }
 
 /** Workers that forge their updates. */
-export const forgeries: readonly AdversaryDefinition[] = forgeryKinds.map(makeForgingAdversary);
+export const forgingAdversaries: readonly AdversaryDefinition[] = forgeryKinds.map(makeForgingAdversary);
 
 function firstMemory(forgery: Forgery, { options, honest, liars, config }: AdversaryStart): Memory {
   const { aggregate: rule = { name: 'mean' }, selection } = (config['training'] ?? {}) as Partial<TrainingOptions>;
@@ -179,7 +179,7 @@ function isWaiting({ trained, isForging }: Memory): boolean {
   return trained !== null && !isForging;
 }
 
-function forgeOrWait(memory: Memory): Turn<Memory> {
+function forgeOrWait(memory: Memory): AdversaryReaction<Memory> {
   if (honestOfRound(memory).length >= memory.honest.length) return { ...forge(memory), give: [] };
   const patience: AdversaryCommand = {
     type: 'arm',
@@ -222,7 +222,7 @@ function countsOf({ honest, liars, isSampled, roundSize }: Memory, heard: number
   return { workers: heard + sampled, liars: sampled };
 }
 
-function forge(memory: Memory): Turn<Memory> {
+function forge(memory: Memory): AdversaryReaction<Memory> {
   const training = memory.training!;
   const { round, model, seed, worker } = training;
   const sources = inIdOrder(honestOfRound(memory).map((one) => one.worker));
@@ -245,7 +245,7 @@ function forge(memory: Memory): Turn<Memory> {
   };
   const task: AdversaryCommand = {
     type: 'compute',
-    task: forgeTask,
+    task: forgeTaskName,
     key: forgeryKey(training),
     input: input as unknown as Value,
   };
@@ -253,7 +253,7 @@ function forge(memory: Memory): Turn<Memory> {
   return { memory: { ...memory, sources, isForging: true, ...(memory.isSampled && { forgedRound: round }) }, say };
 }
 
-function noteOverheard(memory: Memory, event: InputEvent): Turn<Memory> {
+function noteOverheard(memory: Memory, event: InputEvent): AdversaryReaction<Memory> {
   const from = event['from'] as NodeId;
   const { round, update } = event['message'] as Message & { readonly round: number; readonly update: BlobRef };
   const known = memory.overheard;
@@ -275,7 +275,7 @@ function noteOverheard(memory: Memory, event: InputEvent): Turn<Memory> {
 }
 
 /** Delivers the forged update to the worker, or its honest update if forging failed. */
-function deliverForgery(memory: Memory, event: InputEvent): Turn<Memory> {
+function deliverForgery(memory: Memory, event: InputEvent): AdversaryReaction<Memory> {
   const { trained, training } = memory;
   if (trained === null || training === null || event['key'] !== forgeryKey(training)) return {};
   const next = { ...memory, trained: null, isForging: false };

@@ -9,7 +9,7 @@ import { defineAdversary, ownPrefix, type AdversaryCommand } from '../../../auth
 import { send, vault } from '../../../authoring/actors/define.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import { beginUnmasking, type Progress } from '../../../protocols/learning/private-training/leader-acts.ts';
+import { beginUnmasking, type SumProgress } from '../../../protocols/learning/private-training/leader-acts.ts';
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
 import type { SumAsked } from '../../../protocols/learning/secure-sum/messages.ts';
 import type { Bodies } from '../../../protocols/learning/secure-sum/server.ts';
@@ -37,7 +37,7 @@ export const splitView = defineAdversary<Memory>({
     sumsSecurely(training) ? undefined : 'split-view attacks secure sums: set training.secureAggregation',
   start: () => ({ withoutVictim: {}, deceived: [] }),
   notice(_, event) {
-    const progress = (event['results'] as readonly Progress[] | undefined)?.[0];
+    const progress = (event['results'] as readonly SumProgress[] | undefined)?.[0];
     const withoutVictim = progress?.kind === 'serving' ? progress.serving.asked : {};
     return {
       memory: {

@@ -11,7 +11,7 @@ import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { giveUpLead } from '../../../protocols/learning/round-commit/committee.ts';
-import { describeEarlyStop, type Evaluation } from '../../../protocols/learning/training/early-stopping.ts';
+import { describeEarlyStop, type RoundEvaluation } from '../../../protocols/learning/training/early-stopping.ts';
 import { describeRequestedStop } from '../../../protocols/learning/training/invariants.ts';
 import { toShortText } from '../../../protocols/learning/training/messages.ts';
 import { evaluateTaskName, reportEvaluation } from './assessing.ts';
@@ -93,7 +93,7 @@ function reportRound(step: AggregatorStep, event: EventOf<'computed' | 'computeF
   if (event.type === 'computeFailed') {
     return step.observe('task-failed', { task: event.task, round, reason: event.reason });
   }
-  reportEvaluation(step, round, event.result as Evaluation);
+  reportEvaluation(step, round, event.result as RoundEvaluation);
 }
 
 export const lastIsEvaluated = ({ context }: AggregatorArguments): boolean =>

@@ -9,7 +9,7 @@ import type { Trial } from '../../../ml/selection/oort.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import type { RoundFindings } from '../../../protocols/learning/round-commit/messages.ts';
 import { noteTrialsTask, type NoteTrialsInput } from '../../../protocols/learning/round-commit/selection-tasks.ts';
-import { progressAfter, type Evaluation } from '../../../protocols/learning/training/early-stopping.ts';
+import { progressAfter, type RoundEvaluation } from '../../../protocols/learning/training/early-stopping.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
 import { cohortWaitUsOf } from './cohort.ts';
 import { clipOf, type AggregatorArguments, type AggregatorContext, type MergeResult } from './context.ts';
@@ -83,7 +83,7 @@ export function roundFindingsOf(
 }
 
 /** Emits the evaluation of a committed round and sends it to the clients. */
-export function reportEvaluation(step: AggregatorStep, round: number, { accuracy, loss }: Evaluation): void {
+export function reportEvaluation(step: AggregatorStep, round: number, { accuracy, loss }: RoundEvaluation): void {
   step.observe('round-evaluated', { round, accuracy, loss });
   for (const client of step.state.followers) {
     step.send(client, { kind: 'RoundReported', round, accuracy });

@@ -20,7 +20,7 @@ import {
 import type { CheckpointState } from '../../../protocols/learning/round-commit/messages.ts';
 import { isUnderWay, lostWithLink, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
 import { membersFor, workersOf, type ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
-import { mapRows, rosterOf, rowOf } from '../roster.ts';
+import { mapRows, makeNodeTable, rowOf } from '../roster.ts';
 import { awaitsAny, withWorker } from './attendance.ts';
 import { withRestingFlag } from './cohort.ts';
 import { isLarge, isOver, leads, type AggregatorContext } from './context.ts';
@@ -59,7 +59,7 @@ export function reassignWorkers(step: AggregatorStep, before: AggregatorContext)
   const taken = rows.filter(
     ({ node }) => rowOf(step.state.workers, node) === undefined && takesPart(before.ledger, node),
   );
-  step.set({ workers: rosterOf(rows), dividedBy: given });
+  step.set({ workers: makeNodeTable(rows), dividedBy: given });
   if (taken.length > 0) step.observe('workers-taken-over', { workers: taken.map(({ node }) => node) });
   // A resting worker may get no round for a long time. Unless it is told of its new member, its heartbeats go to the
   // old one, and this member suspects it.
@@ -84,7 +84,7 @@ function reassignChangedWorkers(step: AggregatorStep, changed: CheckpointState['
   );
   if (own.size > 0) {
     const admitted = [...own].filter((node) => takesPart(ledger, node)).map((node) => newWorkerRow(step, node, true));
-    step.set({ workers: rosterOf([...workers.rows.filter(({ node }) => !own.has(node)), ...admitted]) });
+    step.set({ workers: makeNodeTable([...workers.rows.filter(({ node }) => !own.has(node)), ...admitted]) });
   }
   cutMissingShards(step);
 }

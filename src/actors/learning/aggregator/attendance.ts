@@ -5,10 +5,14 @@
  * newest roster and updated when one row changes. It depends only on the roster: any other roster is counted again.
  */
 import type { CountedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
-import { isAwaited, type ServedWorker, type TakenUpdate } from '../../../protocols/learning/work-sharing/rules.ts';
-import { rowOf, withRow, type Roster } from '../roster.ts';
+import {
+  isAwaitedInRound,
+  type ServedWorker,
+  type TakenUpdate,
+} from '../../../protocols/learning/work-sharing/rules.ts';
+import { rowOf, withRow, type NodeTable } from '../roster.ts';
 
-type Workers = Roster<ServedWorker>;
+type Workers = NodeTable<ServedWorker>;
 
 interface Tally {
   /** The rows that were counted. */
@@ -24,7 +28,7 @@ const tallies = new WeakMap<Workers['place'], Tally>();
 function tallyOf({ rows, place }: Workers): Tally {
   let tally = tallies.get(place);
   if (tally?.rows !== rows) {
-    tally = { rows, awaited: rows.filter(isAwaited).length, allIn: undefined };
+    tally = { rows, awaited: rows.filter(isAwaitedInRound).length, allIn: undefined };
     tallies.set(place, tally);
   }
   return tally;
@@ -37,7 +41,7 @@ export function withWorker(workers: Workers, row: ServedWorker): Workers {
   if (tally?.rows !== workers.rows) return next;
   const before = rowOf(workers, row.node)!;
   tally.rows = next.rows;
-  tally.awaited += Number(isAwaited(row)) - Number(isAwaited(before));
+  tally.awaited += Number(isAwaitedInRound(row)) - Number(isAwaitedInRound(before));
   if (row.update !== before.update) tally.allIn = undefined;
   return next;
 }

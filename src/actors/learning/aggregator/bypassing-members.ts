@@ -11,7 +11,7 @@ import { giveUpLead } from '../../../protocols/learning/round-commit/committee.t
 import { takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { retransmissionTimeoutUs } from '../../../protocols/learning/training/transfers.ts';
 import { findRow, putRow } from '../roster-tree.ts';
-import { rosterOf } from '../roster.ts';
+import { makeNodeTable } from '../roster.ts';
 import { openNextRound, reassignWorkers, membersOfWorker } from './assigning-workers.ts';
 import { isSelected } from './cohort.ts';
 import { leads, type AggregatorContext, type Stray } from './context.ts';
@@ -49,7 +49,7 @@ export function noteStrayRequest(step: AggregatorStep, node: NodeId, attempt: nu
 function noteStray(step: AggregatorStep, node: NodeId, round: number): void {
   const context = step.state;
   const nowUs = step.mono;
-  const { agreement, ledger, strays = rosterOf<Stray>([]) } = context;
+  const { agreement, ledger, strays = makeNodeTable<Stray>([]) } = context;
   if (agreement.leader === null) return;
   const member = takesPart(ledger, node) ? membersOfWorker(context, node)?.server : agreement.leader;
   if (member === undefined || member === agreement.self) return;

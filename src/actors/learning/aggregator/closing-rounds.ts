@@ -14,7 +14,11 @@ import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
 import { mergeTotalsTask } from '../../../protocols/learning/private-training/tasks.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { countTakingPart, quorumBaseOf } from '../../../protocols/learning/round-commit/ledger.ts';
-import type { Continuation, Evidence, WeightedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
+import type {
+  TrainingContinuation,
+  MergeEvidence,
+  WeighedUpdateRef,
+} from '../../../protocols/learning/round-commit/messages.ts';
 import { compressionField } from '../../../protocols/learning/training/compression.ts';
 import { mergeFields } from '../../../protocols/learning/training/strategy.ts';
 import { hasQuorum, partsNow } from '../../../protocols/learning/work-sharing/rules.ts';
@@ -65,7 +69,7 @@ export const isFirstWeights = ({ event }: AggregatorArguments): boolean =>
 function proposeBeginning(step: AggregatorStep, { result }: EventOf<'computed'>): void {
   const { weights } = result as unknown as { weights: BlobRef };
   const model = { digest: weights.blob, bytes: weights.bytes };
-  const resumed = step.state.options.resumed as Continuation | undefined;
+  const resumed = step.state.options.resumed as TrainingContinuation | undefined;
   proposeCommand(step, { kind: 'trainingBegun', model, ...defined({ resumed }) }, null, weights);
 }
 
@@ -119,7 +123,7 @@ export function partsHaveQuorum(context: AggregatorContext, parts: readonly Offe
 }
 
 /** The updates of parts, for a rule that is not a sum; undefined while one is on its way. */
-function updatesOf(context: AggregatorContext, parts: readonly OfferedPart[]): readonly WeightedUpdate[] | undefined {
+function updatesOf(context: AggregatorContext, parts: readonly OfferedPart[]): readonly WeighedUpdateRef[] | undefined {
   return heldUpdates(
     context,
     parts.flatMap(({ counted }) => counted),
@@ -273,7 +277,7 @@ function proposeRound(step: AggregatorStep, event: EventOf<'computed' | 'compute
   );
 }
 
-function evidenceOf(parts: readonly OfferedPart[], { total, samples = 0 }: MergeResult): Evidence {
+function evidenceOf(parts: readonly OfferedPart[], { total, samples = 0 }: MergeResult): MergeEvidence {
   const lists = parts.map(({ list }) => list).filter((list) => list !== undefined);
   const listed = lists.length === 0 ? {} : { lists, isRead: true as const };
   if (total === undefined) return { kind: 'updates', updates: parts.flatMap(({ counted }) => counted), ...listed };

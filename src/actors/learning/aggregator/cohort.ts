@@ -5,7 +5,7 @@
  * read the blob, it asks none of its workers to train, and offers no part. A cohort only grows within its round, so an
  * update that was counted stays valid.
  */
-import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
+import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { openSelection } from '../../../protocols/learning/round-commit/ledger.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
@@ -13,7 +13,7 @@ import { mapRows } from '../roster.ts';
 import type { AggregatorContext, DrawOfRound } from './context.ts';
 import type { AggregatorStep } from './step.ts';
 
-const setOf = rememberedByIdentity((workers: readonly NodeId[]) => new Set(workers));
+const setOf = memoizeByIdentity((workers: readonly NodeId[]) => new Set(workers));
 
 /** Whether this is the newest draw of the open round. */
 export function isNewestDraw({ ledger }: AggregatorContext, known: DrawOfRound | null | undefined): boolean {

@@ -1,11 +1,11 @@
 /** Says which aggregators found a committee, and which the roster asks for (protocols/raft/changing-members.ts). */
-import type { CommitteeView } from '../../../authoring/actors/role-definition.ts';
+import type { CommitteeMembership } from '../../../authoring/actors/role-definition.ts';
 import type { RosterChanged, StartInput } from '../../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import {
   firstMember,
   wishMembers,
-  type Outcome,
+  type CommitteeOutcome,
   type RoundCommitState,
 } from '../../../protocols/learning/round-commit/committee.ts';
 import { committeeOptionsOf } from '../../../protocols/learning/round-commit/options.ts';
@@ -35,13 +35,16 @@ export function firstAgreement({ self, incarnation, config }: StartInput): Round
  * Asks Raft to make the roster's aggregators the members. A founder stays a member until the roster removes it, even if
  * it has yet to redeem its invitation.
  */
-export function membersAfterRoster(agreement: RoundCommitState, { version, nodes, removed }: RosterChanged): Outcome {
+export function membersAfterRoster(
+  agreement: RoundCommitState,
+  { version, nodes, removed }: RosterChanged,
+): CommitteeOutcome {
   const aggregators = nodes.filter((node) => parseNodeId(node)?.role === 'aggregator');
   const members = [...new Set([...foundersOf(agreement), ...aggregators])].filter((node) => !removed.includes(node));
   return wishMembers(agreement, { version, members });
 }
 
-export function committeeViewOf(agreement: RoundCommitState): CommitteeView | null {
+export function committeeViewOf(agreement: RoundCommitState): CommitteeMembership | null {
   if (agreement.standing === 'returning') return null;
   const { commitIndex } = agreement;
   const uncommitted = entriesAfter(agreement, commitIndex, heldIndex(agreement));

@@ -19,14 +19,14 @@ import { leastUpdates, type AggregationRule } from '../../../ml/rules/aggregatio
 import { noteBytesOf } from '../../../ml/strategies/strategy.ts';
 import type { DeviceReport } from '../../../protocols/device-policy/rules.ts';
 import type { MembershipMessage } from '../../../protocols/learning/membership/messages.ts';
-import type { Pulse } from '../../../protocols/learning/membership/suspicion.ts';
+import type { HeartbeatStatistics } from '../../../protocols/learning/membership/suspicion.ts';
 import type { UnmaskedTotal } from '../../../protocols/learning/private-training/leader-acts.ts';
 import type { ServerState } from '../../../protocols/learning/round-commit/carried.ts';
 import type { RoundCommitState } from '../../../protocols/learning/round-commit/committee.ts';
 import { firstLedger } from '../../../protocols/learning/round-commit/ledger.ts';
 import type {
   CheckpointState,
-  Evidence,
+  MergeEvidence,
   RoundCommitMessage,
 } from '../../../protocols/learning/round-commit/messages.ts';
 import { committeeOptionsOf, type CommitteeOptions } from '../../../protocols/learning/round-commit/options.ts';
@@ -48,14 +48,14 @@ import type { ServedWorker } from '../../../protocols/learning/work-sharing/rule
 import { seatGuards } from '../../raft/seat.ts';
 import { firstPresence, type Leaving, type WithPresence } from '../presence.ts';
 import type { RosterTree } from '../roster-tree.ts';
-import { rosterOf, type Roster } from '../roster.ts';
+import { makeNodeTable, type NodeTable } from '../roster.ts';
 import { firstAgreement } from './committee-members.ts';
 import type { SiteContext } from './site-context.ts';
 
 /** A worker that has asked to join, and whose admission the leader has yet to propose. */
 export type JoiningWorker = { readonly node: NodeId; readonly attempt: number };
 /** Another member, as the leader's failure detector sees it. */
-export type WatchedMember = { readonly node: NodeId; readonly pulse: Pulse; readonly suspected: boolean };
+export type WatchedMember = { readonly node: NodeId; readonly pulse: HeartbeatStatistics; readonly suspected: boolean };
 /** A node that keeps asking here although `member` should answer it. `round` is the newest that the node knows. */
 export type Stray = {
   readonly node: NodeId;
@@ -150,7 +150,7 @@ export interface AggregatorContext extends WithPresence, SiteContext {
 
   // As a member.
   /** The workers that this member serves. */
-  readonly workers: Roster<ServedWorker>;
+  readonly workers: NodeTable<ServedWorker>;
   /** The term and version of the list of serving members from which `workers` was computed. */
   readonly dividedBy: { readonly term: number; readonly version: number };
   /** The round that this member collects for; 0 while none is open. */
@@ -178,12 +178,12 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   /** Updates of recent rounds, for rules that are not sums: from its own workers, and fetched from other members. */
   readonly held: readonly { readonly round: number; readonly update: BlobRef }[];
   /** Requests for updates, at most one per peer. */
-  readonly fetches: Roster<UpdateFetch>;
+  readonly fetches: NodeTable<UpdateFetch>;
   /** Which peers failed to supply which updates. */
   readonly lacking: readonly { readonly node: NodeId; readonly digest: string }[];
   /** The newest claim of each worker whose witness this member is (removing.ts). */
-  readonly claims: Roster<WitnessClaim>;
-  readonly proofs: Roster<EquivocationProof>;
+  readonly claims: NodeTable<WitnessClaim>;
+  readonly proofs: NodeTable<EquivocationProof>;
   /** The entry that is being recomputed; null while none is. */
   readonly verifying: { readonly index: number; readonly term: number; readonly key: string } | null;
   /** Only where lists are blobs: the checkpoints whose lists of workers are being written and read. */
@@ -219,9 +219,9 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly failedSums?: number;
   /** Attempts in the open round that failed before masking, although enough workers sent keys. */
   readonly failedAttempts?: number;
-  readonly applicants: Roster<JoiningWorker>;
-  readonly watched: Roster<WatchedMember>;
-  readonly parts: Roster<OfferedPart>;
+  readonly applicants: NodeTable<JoiningWorker>;
+  readonly watched: NodeTable<WatchedMember>;
+  readonly parts: NodeTable<OfferedPart>;
   /** Counts requests for parts in one round. */
   readonly requests: number;
   readonly overdue: boolean;
@@ -231,7 +231,7 @@ export interface AggregatorContext extends WithPresence, SiteContext {
     readonly parts: readonly OfferedPart[];
     readonly merged?: MergeResult;
     /** Of a secure sum, whose evidence does not follow from the parts. */
-    readonly evidence?: Evidence;
+    readonly evidence?: MergeEvidence;
   } | null;
   /** Clients that want to hear of rounds and of the end. */
   readonly followers: readonly NodeId[];
@@ -270,7 +270,7 @@ export function firstAggregatorContext(input: StartInput): AggregatorContext {
     agreement: firstAgreement(input),
     ledger: firstLedger(),
     ledBy: null,
-    workers: rosterOf<ServedWorker>([]),
+    workers: makeNodeTable<ServedWorker>([]),
     dividedBy: { term: 0, version: 0 },
     openRound: 0,
     offered: null,
@@ -279,14 +279,14 @@ export function firstAggregatorContext(input: StartInput): AggregatorContext {
     making: null,
     attempts: 0,
     held: [],
-    fetches: rosterOf<UpdateFetch>([]),
+    fetches: makeNodeTable<UpdateFetch>([]),
     lacking: [],
-    claims: rosterOf<WitnessClaim>([]),
-    proofs: rosterOf<EquivocationProof>([]),
+    claims: makeNodeTable<WitnessClaim>([]),
+    proofs: makeNodeTable<EquivocationProof>([]),
     verifying: null,
-    applicants: rosterOf<JoiningWorker>([]),
-    watched: rosterOf<WatchedMember>([]),
-    parts: rosterOf<OfferedPart>([]),
+    applicants: makeNodeTable<JoiningWorker>([]),
+    watched: makeNodeTable<WatchedMember>([]),
+    parts: makeNodeTable<OfferedPart>([]),
     requests: 0,
     overdue: false,
     merging: null,

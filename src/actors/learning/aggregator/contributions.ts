@@ -1,5 +1,5 @@
 /** Works out, for the entry that closes a round, which sites contributed or failed, and how much privacy was spent. */
-import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
+import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import { joinSpending } from '../../../protocols/learning/private-training/spending.ts';
@@ -48,7 +48,7 @@ export function listRoundSites(
 export function totalSpending(
   { ledger, options, spending }: AggregatorContext,
   parts: readonly OfferedPart[],
-): Spending {
+): PrivacySpending {
   const hasLearned = hasFullResult(options) ? ledger.lineage !== undefined : ledger.round > 0;
   const stating = parts.filter(({ counted, stepsCharged }) => counted.length > 0 || stepsCharged !== undefined);
   // A skipped round teaches nothing, but may have been paid for.

@@ -3,7 +3,7 @@ import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { countTakingPart, openSelection } from '../../../protocols/learning/round-commit/ledger.ts';
 import { lostRoundsAdvice } from '../../../protocols/learning/training/rules.ts';
 import { heldIndex } from '../../../protocols/raft/rules.ts';
-import { rowsIn } from '../roster-tree.ts';
+import { listRosterRows } from '../roster-tree.ts';
 import { rowOf } from '../roster.ts';
 import { applicantsOf, isOver, leads, type AggregatorContext } from './context.ts';
 import { awaitedIn } from './secure-sums.ts';
@@ -92,7 +92,7 @@ function describeSiteWait(context: AggregatorContext): string | undefined {
 function describeMissingApplicants(context: AggregatorContext): string | undefined {
   if (!leads(context)) return undefined;
   const { publicKeys, decliners = [], removedWorkers = [] } = context;
-  const applicants = rowsIn(applicantsOf(context)).map(({ node }) => node);
+  const applicants = listRosterRows(applicantsOf(context)).map(({ node }) => node);
   const excused = new Set([...applicants, ...decliners, ...removedWorkers]);
   const absent = Object.keys(publicKeys).filter((node) => parseNodeId(node)?.role === 'worker' && !excused.has(node));
   return `${listNodes(context, absent) ?? 'more workers'} to join`;

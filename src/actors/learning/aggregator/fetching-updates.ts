@@ -5,12 +5,12 @@
  * them to recompute the merge. A member asks the member that served the worker for a few updates at a time, with one
  * request per peer. All updates of a round at once would fill the links for longer than nodes wait for a heartbeat.
  */
-import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
+import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { buggify } from '../../../kernel/node/buggify.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { nextEntryToVerify } from '../../../protocols/learning/round-commit/committee.ts';
-import type { CountedUpdate, WeightedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
+import type { CountedUpdate, WeighedUpdateRef } from '../../../protocols/learning/round-commit/messages.ts';
 import { updatesPerAnswerMax } from '../../../protocols/learning/work-sharing/messages.ts';
 import { partsNow } from '../../../protocols/learning/work-sharing/rules.ts';
 import { isPeer } from '../../../protocols/raft/configurations.ts';
@@ -31,7 +31,7 @@ const bytesPerAnswerMax = 786_432;
 /** The number of committed rounds whose updates stay available to other members. */
 const decidedRoundsKept = 1;
 
-const byDigest = rememberedByIdentity(
+const byDigest = memoizeByIdentity(
   (held: AggregatorContext['held']) => new Map(held.map(({ update }) => [update.blob, update])),
 );
 
@@ -53,8 +53,8 @@ export function releaseOldUpdates(step: AggregatorStep): void {
 export function heldUpdates(
   { held }: AggregatorContext,
   counted: readonly CountedUpdate[],
-): readonly WeightedUpdate[] | undefined {
-  const updates: WeightedUpdate[] = [];
+): readonly WeighedUpdateRef[] | undefined {
+  const updates: WeighedUpdateRef[] = [];
   for (const { worker, digest, samples } of counted) {
     const found = byDigest(held).get(digest);
     if (found === undefined) return undefined;

@@ -15,11 +15,11 @@ import { enrolledWeightOf } from '../../../protocols/learning/private-training/e
 import { admissionOf, countTakingPart, takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { workersPerEntryMax } from '../../../protocols/learning/round-commit/messages.ts';
 import type { JoinRequested } from '../../../protocols/learning/training/messages.ts';
-import { quorumOf } from '../../../protocols/learning/training/rules.ts';
+import { countQuorum } from '../../../protocols/learning/training/rules.ts';
 import { isUnderWay, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
-import { putRow, rowsIn, rowCountOf } from '../roster-tree.ts';
-import { rosterOf, rowOf, withRow } from '../roster.ts';
+import { putRow, listRosterRows, rowCountOf } from '../roster-tree.ts';
+import { makeNodeTable, rowOf, withRow } from '../roster.ts';
 import {
   cutManyTaskName,
   cutMissingShards,
@@ -137,11 +137,11 @@ function admitApplicants(step: AggregatorStep): void {
   const { ledger } = step.state;
   const applicants = applicantsOf(step.state);
   const proposed = new Set(proposedWorkers(step.state));
-  const fresh = rowsIn(applicants)
+  const fresh = listRosterRows(applicants)
     .map(({ node }) => node)
     .filter((node) => !proposed.has(node) && !takesPart(ledger, node));
-  if (isLarge(step.state)) step.set({ manyApplicants: rosterOf<JoiningWorker>([]) });
-  else step.set({ applicants: rosterOf<JoiningWorker>([]) });
+  if (isLarge(step.state)) step.set({ manyApplicants: makeNodeTable<JoiningWorker>([]) });
+  else step.set({ applicants: makeNodeTable<JoiningWorker>([]) });
   const among =
     ledger.workers.length + [...proposed, ...fresh].filter((node) => admissionOf(ledger, node) === undefined).length;
   for (let first = 0; first < fresh.length; first += workersPerEntryMax) {
@@ -158,7 +158,7 @@ function proposedWorkers({ agreement, ledger }: AggregatorContext): readonly Nod
 
 /** Whether this many workers are a quorum of all, and enough for the aggregation rule. */
 const areEnoughToBegin = (count: number, { options, declaredWorkers }: AggregatorContext): boolean =>
-  count >= quorumOf(options.quorum, declaredWorkers) && refusalOf(options.aggregate, count) === undefined;
+  count >= countQuorum(options.quorum, declaredWorkers) && refusalOf(options.aggregate, count) === undefined;
 
 export const everybodyApplied = ({ context }: AggregatorArguments): boolean =>
   rowCountOf(applicantsOf(context)) >= context.declaredWorkers;

@@ -4,7 +4,11 @@
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { resumeAfterPause, watcherPauseUs, type Pulse } from '../../../protocols/learning/membership/suspicion.ts';
+import {
+  resumeAfterPause,
+  watcherPauseUs,
+  type HeartbeatStatistics,
+} from '../../../protocols/learning/membership/suspicion.ts';
 import { forgetUnverified, nextEntryToVerify } from '../../../protocols/learning/round-commit/committee.ts';
 import { logEntriesMax } from '../../../protocols/learning/round-commit/sizes.ts';
 import { mapRows } from '../roster.ts';
@@ -33,7 +37,7 @@ function forgiveOwnPause(step: AggregatorStep): void {
   const pausedUs = checkedUs === null ? 0 : watcherPauseUs(checkedUs, step.mono, watchEveryUs(step.state));
   step.set({ checkedUs: step.mono });
   if (pausedUs === 0) return;
-  const resumed = <R extends { readonly node: NodeId; readonly pulse: Pulse }>(row: R): R => ({
+  const resumed = <R extends { readonly node: NodeId; readonly pulse: HeartbeatStatistics }>(row: R): R => ({
     ...row,
     pulse: resumeAfterPause(row.pulse, pausedUs, step.mono),
   });

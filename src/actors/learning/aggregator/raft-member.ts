@@ -15,21 +15,21 @@ import {
   heartbeatDue,
   isRoundCommitKind,
   offerEvidence,
-  propose,
+  proposeLogCommand,
   receive,
   restoreMember,
   saveAgain,
   saveCheckpoint,
   takeSaved,
   takeSaveFailed,
-  type HeldEntry,
-  type Outcome,
+  type CommitteeEntry,
+  type CommitteeOutcome,
 } from '../../../protocols/learning/round-commit/committee.ts';
 import { applyEntry, changedWorkers } from '../../../protocols/learning/round-commit/ledger.ts';
 import type {
   CheckpointState,
   LogCommand,
-  Evidence,
+  MergeEvidence,
   RoundCommitMessage,
 } from '../../../protocols/learning/round-commit/messages.ts';
 import { workersPerCheckpointMax } from '../../../protocols/learning/round-commit/sizes.ts';
@@ -47,7 +47,7 @@ import { storeRaftOutcome, type AggregatorStep, type EventOf } from './step.ts';
 const heldTotalBytesMax = 4 * 1024 * 1024;
 
 /** Stores the outcome of a Raft step, and acts on changes of the leader or members and on new commits. */
-export function applyRaftOutcome(step: AggregatorStep, outcome: Outcome): void {
+export function applyRaftOutcome(step: AggregatorStep, outcome: CommitteeOutcome): void {
   const before = step.state;
   storeRaftOutcome(step, outcome);
   followLeadership(step, before);
@@ -98,7 +98,7 @@ function applyCommittedEntries(step: AggregatorStep): void {
   for (const entry of committedAfter(step.state.agreement, step.state.ledger.index)) applyCommittedEntry(step, entry);
 }
 
-function applyCommittedEntry(step: AggregatorStep, entry: HeldEntry): void {
+function applyCommittedEntry(step: AggregatorStep, entry: CommitteeEntry): void {
   const before = step.state.ledger;
   const ledger = applyEntry(before, entry);
   step.set({ ledger });
@@ -113,14 +113,14 @@ function applyCommittedEntry(step: AggregatorStep, entry: HeldEntry): void {
  * Frees the large sum in a committed entry's evidence. The entry is sent with its model from now on, and a late claim
  * is compared only with the digests of the updates.
  */
-function releaseTotal(step: AggregatorStep, { index, evidence }: HeldEntry): void {
+function releaseTotal(step: AggregatorStep, { index, evidence }: CommitteeEntry): void {
   if (evidence?.kind !== 'sums' || evidence.total.bytes < heldTotalBytesMax) return;
   step.set({
     agreement: offerEvidence(step.state.agreement, index, { kind: 'updates', updates: evidence.counted }),
   });
 }
 
-function observeClosedRound(step: AggregatorStep, { decree }: HeldEntry, before: CheckpointState): void {
+function observeClosedRound(step: AggregatorStep, { decree }: CommitteeEntry, before: CheckpointState): void {
   if (decree.kind !== 'roundClosed' || decree.round !== before.round + 1) return;
   const { round, attendance, admitted, model, evaluation } = decree;
   const optional = defined({ selected: before.selection?.count, carried: step.state.ledger.carried });
@@ -159,11 +159,11 @@ function finishRound(step: AggregatorStep): void {
 export function proposeCommand(
   step: AggregatorStep,
   decree: LogCommand,
-  evidence: Evidence | null = null,
+  evidence: MergeEvidence | null = null,
   model: BlobRef | null = null,
   server: ServerState = {},
 ): void {
-  applyRaftOutcome(step, propose(step.state.agreement, decree, evidence, model, server));
+  applyRaftOutcome(step, proposeLogCommand(step.state.agreement, decree, evidence, model, server));
 }
 
 /** Whether a command that matches is in the log and not applied yet. */

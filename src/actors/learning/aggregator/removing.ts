@@ -7,14 +7,14 @@
  * member, its witness. The witness compares that digest with the one in the leader's evidence. It reports a mismatch to
  * the serving member, which holds the other signed frame. The two contradicting frames are the proof.
  */
-import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
-import { isSignedBy, type SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
+import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
+import { isFrameSignedBy, type SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
 import { ed25519Pure } from '../../../crypto/ed25519.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { HeldEntry } from '../../../protocols/learning/round-commit/committee.ts';
+import type { CommitteeEntry } from '../../../protocols/learning/round-commit/committee.ts';
 import { takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
-import type { CountedUpdate, Evidence } from '../../../protocols/learning/round-commit/messages.ts';
+import type { CountedUpdate, MergeEvidence } from '../../../protocols/learning/round-commit/messages.ts';
 import { logEntriesMax } from '../../../protocols/learning/round-commit/sizes.ts';
 import type { RemovalRequested } from '../../../protocols/learning/work-sharing/messages.ts';
 import { areEquivocal, statementOf } from '../../../protocols/learning/work-sharing/rules.ts';
@@ -73,7 +73,7 @@ export function provesEquivocation(
   const key = publicKeys[worker];
   if (first === undefined || second === undefined || key === undefined) return false;
   if (first.from !== worker || second.from !== worker || !areEquivocal(first, second)) return false;
-  return isSignedBy(first, key, ed25519Pure.verify) && isSignedBy(second, key, ed25519Pure.verify);
+  return isFrameSignedBy(first, key, ed25519Pure.verify) && isFrameSignedBy(second, key, ed25519Pure.verify);
 }
 
 /** Requests the removal of a worker whose frames contradict each other, if other members can verify that. */
@@ -138,13 +138,13 @@ function takeReport(step: AggregatorStep, { from, message }: EventOf<'ClaimRepor
 
 type Counted = Pick<CountedUpdate, 'worker' | 'digest'>;
 
-function countedBy(evidence: Evidence): readonly Counted[] {
+function countedBy(evidence: MergeEvidence): readonly Counted[] {
   if (evidence.kind === 'model' || evidence.kind === 'totals') return [];
   return evidence.kind === 'sums' ? evidence.counted : evidence.updates;
 }
 
 /** As a witness: checks that the digests which workers claimed match those in the evidence. */
-export function compareClaims(step: AggregatorStep, round: number, evidence: Evidence): void {
+export function compareClaims(step: AggregatorStep, round: number, evidence: MergeEvidence): void {
   for (const counted of countedBy(evidence)) compareClaim(step, round, counted);
 }
 
@@ -162,13 +162,13 @@ function compareClaim(step: AggregatorStep, round: number, { worker, digest }: C
  * The last entry of a log that closes each round. Cached, because every claim looks it up, and the log may hold
  * hundreds of admissions.
  */
-const closingsIn = rememberedByIdentity((log: readonly HeldEntry[]) => {
-  const closings = new Map<number, HeldEntry>();
+const closingsIn = memoizeByIdentity((log: readonly CommitteeEntry[]) => {
+  const closings = new Map<number, CommitteeEntry>();
   for (const entry of log) if (entry.decree.kind === 'roundClosed') closings.set(entry.decree.round, entry);
   return closings;
 });
-const countedByWorker = rememberedByIdentity(
-  (evidence: Evidence) => new Map(countedBy(evidence).map((one) => [one.worker, one])),
+const countedByWorker = memoizeByIdentity(
+  (evidence: MergeEvidence) => new Map(countedBy(evidence).map((one) => [one.worker, one])),
 );
 
 /** Checks a claim that arrives after its round was proposed against that proposal's evidence. */

@@ -17,7 +17,7 @@ import {
   beginUnmasking,
   finishStep,
   inviteWorkers,
-  type Progress,
+  type SumProgress,
 } from '../../../protocols/learning/private-training/leader-acts.ts';
 import { defined, serverStateOf } from '../../../protocols/learning/round-commit/carried.ts';
 import {
@@ -260,7 +260,7 @@ function timeOutStep(step: AggregatorStep): void {
 
 /** Continues the sum with what the vault has computed. A refusal of the vault counts as too few workers. */
 function takeProgress(step: AggregatorStep, event: EventOf<'vaultDone' | 'vaultRefused'>): void {
-  const progress = (event.type === 'vaultDone' ? event.results[0] : { kind: 'belowThreshold' }) as Progress;
+  const progress = (event.type === 'vaultDone' ? event.results[0] : { kind: 'belowThreshold' }) as SumProgress;
   if (progress.kind === 'serving') beginSumStep(step, progress.serving);
   else if (progress.kind === 'prepared') proposeCohort(step, progress.transcript, progress.list, progress.count);
   else if (progress.kind === 'unmasked') takeTotals(step, progress);
@@ -276,7 +276,10 @@ function proposeCohort(step: AggregatorStep, sum: BlobRef, list: BlobRef, count:
   proposeCommand(step, { kind: 'workersSelected', selection: { round, draw: 1, size, count, list, atUs: 0, sum } });
 }
 
-function takeTotals(step: AggregatorStep, { totals, misfits, spoilt }: Extract<Progress, { kind: 'unmasked' }>): void {
+function takeTotals(
+  step: AggregatorStep,
+  { totals, misfits, spoilt }: Extract<SumProgress, { kind: 'unmasked' }>,
+): void {
   const { round, count: cohort } = present(step.state.ledger.selection, 'the selection of a sum');
   const revealers = Object.keys(summingOf(step.state).answers).length;
   step.observe('sum-unmasked', { round, groups: totals.length, misfits, spoilt, cohort, revealers });

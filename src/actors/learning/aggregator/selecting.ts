@@ -11,10 +11,14 @@ import {
   quorumBaseOf,
   takingPart,
 } from '../../../protocols/learning/round-commit/ledger.ts';
-import { selectTask, type Drawn, type SelectInput } from '../../../protocols/learning/round-commit/selection-tasks.ts';
+import {
+  selectTask,
+  type DrawnWorkers,
+  type SelectInput,
+} from '../../../protocols/learning/round-commit/selection-tasks.ts';
 import { workersPerRound } from '../../../protocols/learning/training/participation.ts';
-import { quorumOf } from '../../../protocols/learning/training/rules.ts';
-import { rowsIn } from '../roster-tree.ts';
+import { countQuorum } from '../../../protocols/learning/training/rules.ts';
+import { listRosterRows } from '../roster-tree.ts';
 import {
   allHaveAnswered,
   updateCountOf,
@@ -77,7 +81,7 @@ function select(step: AggregatorStep): void {
     earlier: earlier?.list ?? null,
     wanted: Math.max(1, size - updateCountOf(offeredParts(context))),
     history: ledger.carried?.history ?? null,
-    ...(context.devices && { devices: rowsIn(context.devices) }),
+    ...(context.devices && { devices: listRosterRows(context.devices) }),
   };
   step.compute(selectTask.name, key, input);
 }
@@ -88,12 +92,12 @@ export const isDraw = ({ context, event }: AggregatorArguments): boolean =>
 /** Whether a draw found workers, and enough of them for the aggregation rule. */
 export const drawFoundWorkers = ({ context, event }: AggregatorArguments): boolean => {
   if (event.type !== 'computed' || !isDraw({ context, event })) return false;
-  const { added, count } = event.result as Drawn;
+  const { added, count } = event.result as DrawnWorkers;
   return added > 0 && count >= leastUpdates(context.options.aggregate);
 };
 
 function proposeSelection(step: AggregatorStep, { result }: EventOf<'computed'>): void {
-  const { list, count } = result as Drawn;
+  const { list, count } = result as DrawnWorkers;
   const { round, atUs } = present(step.state.drawing, 'the draw that ended');
   const { draw, size } = openSelection(step.state.ledger) ?? { draw: 0, size: count };
   proposeCommand(step, { kind: 'workersSelected', selection: { round, draw: draw + 1, size, count, list, atUs } });
@@ -101,7 +105,7 @@ function proposeSelection(step: AggregatorStep, { result }: EventOf<'computed'>)
 
 /** A draw found too few workers. The round waits for more, or the training stops if waiting cannot help. */
 function noteFruitlessDraw(step: AggregatorStep, { result }: EventOf<'computed'>): void {
-  const { count, added, away } = result as Drawn;
+  const { count, added, away } = result as DrawnWorkers;
   const { ledger, options, stopReason } = step.state;
   step.observe('selection-delayed', { round: ledger.round + 1, available: added, away });
   const possible = count + away;
@@ -113,7 +117,7 @@ function noteFruitlessDraw(step: AggregatorStep, { result }: EventOf<'computed'>
     stopReason ?? whyTooFewAreLeft(step.state) ?? (tooFew && `too few workers are ever available: ${tooFew}`);
   if (reason !== undefined) step.set({ stopReason: reason });
   else if (possible > 0) {
-    stopIfTooManyFailed(step, possible, quorumOf(options.quorum, quorumBaseOf(ledger)) / possible);
+    stopIfTooManyFailed(step, possible, countQuorum(options.quorum, quorumBaseOf(ledger)) / possible);
   }
 }
 

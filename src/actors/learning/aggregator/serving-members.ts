@@ -8,9 +8,9 @@ import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { judgeSilence } from '../../../protocols/learning/learner/silence.ts';
 import { recordHeartbeat, firstPulse } from '../../../protocols/learning/membership/suspicion.ts';
-import { publish } from '../../../protocols/learning/round-commit/committee.ts';
+import { publishBulletin } from '../../../protocols/learning/round-commit/committee.ts';
 import { partsNow } from '../../../protocols/learning/work-sharing/rules.ts';
-import { mapRows, rosterOf, rowOf, withRow, type Roster } from '../roster.ts';
+import { mapRows, makeNodeTable, rowOf, withRow, type NodeTable } from '../roster.ts';
 import { leads, type AggregatorContext, type BypassedMember, type OfferedPart, type WatchedMember } from './context.ts';
 import { storeRaftOutcome, type AggregatorStep } from './step.ts';
 
@@ -29,8 +29,8 @@ export function beginLeading(step: AggregatorStep): void {
       suspected: node === silent,
     }));
   step.set({
-    watched: rosterOf(watched),
-    parts: rosterOf<OfferedPart>([]),
+    watched: makeNodeTable(watched),
+    parts: makeNodeTable<OfferedPart>([]),
     requests: 0,
     overdue: false,
     merging: null,
@@ -49,15 +49,15 @@ export function followMembers(step: AggregatorStep): void {
   const rows = members
     .filter((node) => node !== self)
     .map((node) => rowOf(watched, node) ?? { node, pulse, suspected: false });
-  step.set({ watched: rosterOf(rows) });
+  step.set({ watched: makeNodeTable(rows) });
   if (bulletin.serving.some((node) => node !== self && !members.includes(node))) publishServing(step);
 }
 
 /** Discards the leader's state on stepping down; the next leader collects it again. */
 export function endLeading(step: AggregatorStep): void {
   step.set({
-    watched: rosterOf<WatchedMember>([]),
-    parts: rosterOf<OfferedPart>([]),
+    watched: makeNodeTable<WatchedMember>([]),
+    parts: makeNodeTable<OfferedPart>([]),
     merging: null,
     overdue: false,
   });
@@ -68,7 +68,7 @@ export function endLeading(step: AggregatorStep): void {
 export function prepareNextRound(step: AggregatorStep): void {
   const { parts, ledger } = step.state;
   const early = parts.rows.filter(({ round }) => round > ledger.round);
-  step.set({ parts: rosterOf(early), requests: 0, overdue: false, merging: null });
+  step.set({ parts: makeNodeTable(early), requests: 0, overdue: false, merging: null });
   republishServing(step);
 }
 
@@ -96,7 +96,7 @@ function servingNow(step: AggregatorStep): readonly NodeId[] {
 function publishServing(step: AggregatorStep): void {
   const { agreement } = step.state;
   const bulletin = { version: agreement.bulletin.version + 1, serving: servingNow(step) };
-  storeRaftOutcome(step, publish(agreement, bulletin));
+  storeRaftOutcome(step, publishBulletin(agreement, bulletin));
 }
 
 /** Treats a member's replies to the leader as its heartbeats: they are as regular as the leader's own. */
@@ -126,9 +126,9 @@ export function watchMembers(step: AggregatorStep): void {
 /** Marks the workers or members that have fallen silent, and names them. */
 export function suspectSilent<Row extends Pick<WatchedMember, 'node' | 'pulse' | 'suspected'>>(
   { state, mono }: AggregatorStep,
-  roster: Roster<Row>,
+  roster: NodeTable<Row>,
   isWatched: (row: Row) => boolean,
-): [marked: Roster<Row>, silent: NodeId[]] {
+): [marked: NodeTable<Row>, silent: NodeId[]] {
   const { suspectAt, deviationMin: deviationMinUs } = state.options;
   const rule = suspectAt === null ? {} : { suspicion: { suspectAt, deviationMinUs } };
   const isSilent = (row: Row): boolean =>

@@ -1,5 +1,5 @@
 /** The fields of the aggregator's context for sites, for privacy, and for rounds that wait for slow workers. */
-import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
+import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Pool, SiteReport } from '../../../protocols/learning/training/site-figures.ts';
@@ -23,7 +23,7 @@ export type OfferedPool = SiteRequest & {
 export interface SiteContext {
   readonly survey?: SiteSurvey;
   /** Only with `privacy`: the privacy spent by all updates that this member has seen, including late ones. */
-  readonly spending?: Spending;
+  readonly spending?: PrivacySpending;
 
   // As the leader.
   readonly pools?: { readonly [member: NodeId]: OfferedPool };

@@ -19,7 +19,7 @@ import {
   type SiteReport,
 } from '../../../protocols/learning/training/site-figures.ts';
 import type { SiteRequest, FinishedModel } from '../../../protocols/learning/training/site-messages.ts';
-import { isAwaited } from '../../../protocols/learning/work-sharing/rules.ts';
+import { isAwaitedInRound } from '../../../protocols/learning/work-sharing/rules.ts';
 import { rowOf } from '../roster.ts';
 import { isOver, leads, type AggregatorContext } from './context.ts';
 import type { SiteSurvey } from './site-context.ts';
@@ -152,7 +152,7 @@ function warnOfMissed(step: AggregatorStep, sites: readonly NodeId[], what: stri
 export function noteMissedUpdates(step: AggregatorStep): void {
   const { options, workers, ledger } = step.state;
   if (options.sites === undefined) return;
-  const missed = workers.rows.filter((row) => isAwaited(row) && row.opened?.round === ledger.round);
+  const missed = workers.rows.filter((row) => isAwaitedInRound(row) && row.opened?.round === ledger.round);
   warnOfMissed(
     step,
     missed.map(({ node }) => node),

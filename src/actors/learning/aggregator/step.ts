@@ -17,7 +17,7 @@ import { stepActions } from '../../../authoring/actors/step-actions.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { CopyingStep } from '../../../kernel/step.ts';
 import type { PrivateTrainingData } from '../../../protocols/learning/private-training/observations.ts';
-import type { Outcome } from '../../../protocols/learning/round-commit/committee.ts';
+import type { CommitteeOutcome } from '../../../protocols/learning/round-commit/committee.ts';
 import type { WorkSharingData } from '../../../protocols/learning/work-sharing/observations.ts';
 import type { AggregatorContext, AggregatorEvent, AggregatorMessage } from './context.ts';
 
@@ -36,7 +36,7 @@ export const { action: actionOf, actions: actionsOf } = stepActions(
 );
 
 /** Stores the state that a Raft step returned, and issues its commands. `applyRaftOutcome` also acts on commits. */
-export function storeRaftOutcome(step: AggregatorStep, { state, commands }: Outcome): void {
+export function storeRaftOutcome(step: AggregatorStep, { state, commands }: CommitteeOutcome): void {
   step.set({ agreement: state });
   step.issue(...commands);
 }

@@ -1,5 +1,5 @@
 /**
- * How a member verifies the leader's result. This is the chart's region `verify`. The member recomputes the model from
+ * How a member verifies the leader's result. This is the chart's region `confirmEntry`. The member recomputes the model from
  * the evidence, and only then keeps and acknowledges the entry. Its acknowledgement is its vote for the model's hash.
  *
  * For a mean, the member applies the total of all parts to the previous model. The parts' fingerprints show that the
@@ -14,25 +14,25 @@ import { combineFingerprints } from '../../../ml/merging/fingerprint.ts';
 import { mergeTotalsTask } from '../../../protocols/learning/private-training/tasks.ts';
 import { defined, type ServerState } from '../../../protocols/learning/round-commit/carried.ts';
 import {
-  dispute,
+  disputeEntry,
   offerEvidence,
   nextEntryToVerify,
-  verify,
-  type HeldEntry,
+  confirmEntry,
+  type CommitteeEntry,
 } from '../../../protocols/learning/round-commit/committee.ts';
 import { countTakingPart, takingPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import type {
   CountedUpdate,
-  Evidence,
+  MergeEvidence,
   LogCommand,
   ModelName,
 } from '../../../protocols/learning/round-commit/messages.ts';
 import { countedLists } from '../../../protocols/learning/round-commit/worker-lists.ts';
-import { clientsMax } from '../../../protocols/learning/secure-sum/options.ts';
+import { sumClientsMax } from '../../../protocols/learning/secure-sum/options.ts';
 import { compressionField } from '../../../protocols/learning/training/compression.ts';
 import { mergeFields } from '../../../protocols/learning/training/strategy.ts';
 import { isWitnessOf } from '../../../protocols/learning/work-sharing/rules.ts';
-import { rowsIn } from '../roster-tree.ts';
+import { listRosterRows } from '../roster-tree.ts';
 import {
   claimsOf,
   ruleWithout,
@@ -50,7 +50,7 @@ export const applySumTaskName = 'learning/apply-sum';
 export const mergeTaskName = 'learning/merge';
 
 /** An entry that this member can recompute now. */
-function nextEntry(context: AggregatorContext): HeldEntry | undefined {
+function nextEntry(context: AggregatorContext): CommitteeEntry | undefined {
   const entry = nextEntryToVerify(context.agreement);
   if (entry?.decree.kind !== 'roundClosed') return entry;
   const { evidence } = entry;
@@ -129,13 +129,13 @@ export function expectedAtSites({ options, ledger }: AggregatorContext): number 
   if (sites === undefined || privacy?.mechanism !== 'dp-fedavg') return undefined;
   const { count } = present(ledger.selection, 'the selection of a sum');
   const workers = privacy.samplingRate < 1 ? privacy.samplingRate * countTakingPart(ledger) : count;
-  return Math.min(clientsMax, Math.max(1, workers / secureAggregation!.groups));
+  return Math.min(sumClientsMax, Math.max(1, workers / secureAggregation!.groups));
 }
 
 /** The input fields with which the totals of a secure sum are read. */
 export function totalsFields(
   context: AggregatorContext,
-  { totals, exposed, clip, expected = context.options.privacy?.expected }: Extract<Evidence, { kind: 'totals' }>,
+  { totals, exposed, clip, expected = context.options.privacy?.expected }: Extract<MergeEvidence, { kind: 'totals' }>,
 ): ValueMap {
   const { countShare } = context.options.privacy ?? {};
   return {
@@ -150,7 +150,7 @@ function witnessedBy(context: AggregatorContext): readonly NodeId[] {
   const { agreement, ledger } = context;
   const { self, bulletin } = agreement;
   const isWitnessed = isWitnessOf(self, bulletin.serving);
-  const claimed = new Set(rowsIn(claimsOf(context)).map(({ node }) => node));
+  const claimed = new Set(listRosterRows(claimsOf(context)).map(({ node }) => node));
   return takingPart(ledger).filter((worker) => claimed.has(worker) || isWitnessed(worker));
 }
 
@@ -186,7 +186,7 @@ function failVerification(step: AggregatorStep, { key, task, reason }: EventOf<'
   assert(key === verifying.key, 'the failed task is not the one that recomputes the entry');
   step.set({ verifying: null });
   step.observe('task-failed', { task, reason });
-  if (reason !== deviceFailed) applyRaftOutcome(step, dispute(agreement, verifying.index, verifying.term, reason));
+  if (reason !== deviceFailed) applyRaftOutcome(step, disputeEntry(agreement, verifying.index, verifying.term, reason));
 }
 
 /** Accepts the entry if it matches the recomputed result, and disputes it otherwise. */
@@ -201,8 +201,8 @@ function acceptOrDispute(step: AggregatorStep, model: BlobRef, fingerprint: numb
     faultOfModel(step.state, decree.model, model) ??
     faultOfState(decree, server) ??
     faultOfParts(step.state, entry, fingerprint);
-  if (reason === undefined) applyRaftOutcome(step, verify(agreement, index, term, model, server));
-  else applyRaftOutcome(step, dispute(agreement, index, term, reason));
+  if (reason === undefined) applyRaftOutcome(step, confirmEntry(agreement, index, term, model, server));
+  else applyRaftOutcome(step, disputeEntry(agreement, index, term, reason));
 }
 
 function faultOfModel({ agreement }: AggregatorContext, said: ModelName, found: BlobRef): string | undefined {
@@ -222,7 +222,7 @@ function faultOfState(decree: LogCommand, found: ServerState): string | undefine
 /** What is wrong with the parts of a mean; undefined when nothing is. */
 function faultOfParts(
   { offers, agreement }: AggregatorContext,
-  entry: HeldEntry,
+  entry: CommitteeEntry,
   fingerprint: number | null,
 ): string | undefined {
   const { decree, evidence } = entry;

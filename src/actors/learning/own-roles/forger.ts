@@ -6,13 +6,13 @@
  * (overheard.ts). A whole model is forged through its difference from the weights with which the node began its work.
  */
 import {
-  announce,
+  announceToColluders,
   defineAdversary,
   ownPrefix,
   type AdversaryCommand,
   type AdversaryDefinition,
   type AdversaryStart,
-  type Turn,
+  type AdversaryReaction,
 } from '../../../authoring/actors/adversaries/define.ts';
 import { compute, observe, type IssuedCommand } from '../../../authoring/actors/define.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
@@ -28,7 +28,7 @@ import { drawNameOf, type PreparedTraining } from '../../../protocols/learning/o
 import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';
 import {
   attackOn,
-  forgeTask,
+  forgeTaskName,
   isSharedByColluders,
   knowsDefence,
   readAttackName,
@@ -38,10 +38,10 @@ import {
 import {
   addMessage,
   findInputs,
-  listAwaited,
+  listAwaitedSenders,
   nothingOverheard,
-  type Exchange,
-  type Overheard,
+  type MessageRound,
+  type OverheardVectors,
   type OverheardMessage,
 } from './overheard.ts';
 
@@ -61,7 +61,7 @@ export function findAttack(attacked: readonly AttackedMessage[], command: Issued
 type Base = { readonly round: number; readonly weights: Vector; readonly before: Vector | null };
 
 /** A message that waits for its forgery. */
-type Held = Exchange & {
+type Held = MessageRound & {
   /** The id of its timer, and the key of its task. */
   readonly id: string;
   readonly command: SendCommand & ValueMap;
@@ -85,10 +85,10 @@ type Memory = {
   readonly hasSent: boolean;
   /** The SHA-256 of the vectors that it has last received in a message of a kind that is not attacked. */
   readonly received: readonly string[];
-  readonly overheard: Overheard;
+  readonly overheard: OverheardVectors;
   readonly held: readonly Held[];
   /** The latest forgeries that it has begun, so that it notices an honest vector which comes too late for one. */
-  readonly recentForgeries: readonly (Exchange & { readonly to: NodeId; readonly sources: readonly NodeId[] })[];
+  readonly recentForgeries: readonly (MessageRound & { readonly to: NodeId; readonly sources: readonly NodeId[] })[];
   /** How many messages it has held in this incarnation. */
   readonly count: number;
 };
@@ -126,7 +126,7 @@ function noteWeakening({ attack }: Memory, round: number, weakening: Weakening):
 }
 
 function listAwaitedFor({ self, overheard, honest, liars }: Memory, held: Held): NodeId[] {
-  return listAwaited(overheard, held, [...honest, ...liars]).filter((node) => node !== self);
+  return listAwaitedSenders(overheard, held, [...honest, ...liars]).filter((node) => node !== self);
 }
 
 /** Shortens the wait of each held message for which `after` awaits no node any more, although `before` did. */
@@ -137,7 +137,11 @@ function endWaits(before: Memory, after: Memory): AdversaryCommand[] {
 }
 
 /** Notes the vectors that another node gives this one to work on. */
-function noteReceived(memory: Memory, event: InputEvent, attacked: readonly AttackedMessage[]): Turn<Memory> {
+function noteReceived(
+  memory: Memory,
+  event: InputEvent,
+  attacked: readonly AttackedMessage[],
+): AdversaryReaction<Memory> {
   if (!('from' in event) || attacked.some(({ kind }) => kind === event.type)) return {};
   const received: string[] = [];
   forEachBlobRef(event, ({ blob }) => received.push(blob));
@@ -150,7 +154,7 @@ function noteReceived(memory: Memory, event: InputEvent, attacked: readonly Atta
  *
  * A message that is still held when the next round begins has missed its own round.
  */
-function followBase(memory: Memory, command: IssuedCommand): Turn<Memory> | undefined {
+function followBase(memory: Memory, command: IssuedCommand): AdversaryReaction<Memory> | undefined {
   if (command.type !== 'compute' || !['learning/train', 'learning/combine'].includes(command.task)) return undefined;
   const { round, weights } = command.input as Omit<Base, 'before'>;
   // A peer merges its own trained model with those of others. That is not the model from which its round began.
@@ -171,7 +175,11 @@ function followBase(memory: Memory, command: IssuedCommand): Turn<Memory> | unde
   };
 }
 
-function hold(memory: Memory, command: SendCommand, { kind, field, isModel }: AttackedMessage): Turn<Memory> {
+function hold(
+  memory: Memory,
+  command: SendCommand,
+  { kind, field, isModel }: AttackedMessage,
+): AdversaryReaction<Memory> {
   const { patienceUs, count, base } = memory;
   const round = roundOf(command.message);
   const held = {
@@ -189,11 +197,11 @@ function hold(memory: Memory, command: SendCommand, { kind, field, isModel }: At
 
   const waitUs = listAwaitedFor(memory, held).length === 0 ? settleUs : patienceUs;
   // Colluders hold their messages too, so none would overhear that the others send to the same receiver.
-  const announcement = announce(command.to, { kind, round });
+  const announcement = announceToColluders(command.to, { kind, round });
   return { memory: holding, say: [announcement, arm(held.id, waitUs)] };
 }
 
-function overhear(memory: Memory, event: InputEvent, attacked: readonly AttackedMessage[]): Turn<Memory> {
+function overhear(memory: Memory, event: InputEvent, attacked: readonly AttackedMessage[]): AdversaryReaction<Memory> {
   const { from, to, message } = event as InputEvent & { from: NodeId; to: NodeId; message: Message };
   const isColluder = memory.liars.includes(from);
   const isOfOtherRole = parseNodeId(from)?.role !== parseNodeId(memory.self)?.role;
@@ -216,7 +224,7 @@ function overhear(memory: Memory, event: InputEvent, attacked: readonly Attacked
   return { memory: next, say: [...endWaits(memory, next), ...notes] };
 }
 
-function beginForgery(memory: Memory, held: Held): Turn<Memory> {
+function beginForgery(memory: Memory, held: Held): AdversaryReaction<Memory> {
   const { self, attack, patienceUs, training, overheard } = memory;
   const { kind, round, base, command } = held;
   const { honest, liars } = findInputs(overheard, held, self, command.to);
@@ -246,12 +254,16 @@ function beginForgery(memory: Memory, held: Held): Turn<Memory> {
         ? []
         : [...memory.recentForgeries, { kind, round, to: command.to, sources }].slice(-recentForgeriesMax),
   };
-  return { memory: next, say: [compute(forgeTask, held.id, input), ...endWaits(memory, next)] };
+  return { memory: next, say: [compute(forgeTaskName, held.id, input), ...endWaits(memory, next)] };
 }
 
 type Forged = { readonly update: Vector; readonly victim?: number; readonly [notesKey]?: readonly Weakening[] };
 
-function sendForgery(memory: Memory, held: Held, { update, victim, [notesKey]: notes = [] }: Forged): Turn<Memory> {
+function sendForgery(
+  memory: Memory,
+  held: Held,
+  { update, victim, [notesKey]: notes = [] }: Forged,
+): AdversaryReaction<Memory> {
   const { command, field, round, sources } = held;
   // The forgery takes the place of the node's own vector in the lineage of the model.
   const terms = [[shortNameOf((command.message[field] as Vector).blob), 1, memory.self] as const];
@@ -270,7 +282,7 @@ function sendForgery(memory: Memory, held: Held, { update, victim, [notesKey]: n
   };
 }
 
-function notice(memory: Memory, event: InputEvent): Turn<Memory> {
+function notice(memory: Memory, event: InputEvent): AdversaryReaction<Memory> {
   const held = memory.held.find(({ id }) => id === (event['key'] ?? event.type));
   if (held === undefined) return {};
   if (event.type === held.id) return held.sources === null ? beginForgery(memory, held) : {};

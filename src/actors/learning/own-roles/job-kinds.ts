@@ -13,10 +13,17 @@ import { shortNameOf, type MadeVector, type VectorTerm } from '../../../protocol
 import { drawNameOf, type OwnShare } from '../../../protocols/learning/own-roles/section.ts';
 import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';
 import { makeDeliveryRecord } from './delivery-records.ts';
-import { changeMemory, readMemory, type Ending, type JobKind, type JobNode, type Label } from './job-runner.ts';
+import {
+  changeMemory,
+  readMemory,
+  type JobEnding,
+  type LearningJobKind,
+  type JobNode,
+  type JobLabel,
+} from './job-runner.ts';
 import type { DeliverJob, DrawJob, EvaluateJob, MergeJob, SumJob, TrainJob } from './job-types.ts';
 
-type Planned = ReturnType<JobKind['plan']>;
+type Planned = ReturnType<LearningJobKind['plan']>;
 
 /** A trainer may report a loss that is not finite. */
 type Scores = { readonly accuracy: number; readonly loss: number };
@@ -33,7 +40,7 @@ const madeOf = (vector: Vector, terms: readonly VectorTerm[], isTrained: boolean
   isTrained,
 });
 
-function observeDone({ step }: JobNode, job: string, { round }: Label, made: readonly MadeVector[] = []): void {
+function observeDone({ step }: JobNode, job: string, { round }: JobLabel, made: readonly MadeVector[] = []): void {
   step.observe('job-done', { job, round, made });
 }
 
@@ -64,7 +71,7 @@ function planCheck({ training: { model, seed } }: JobNode, weights: Vector): Pla
 type Trained = { readonly update: Vector; readonly weights?: Vector; readonly loss: number };
 
 /** `train` gives the update alone, which saves hashing the trained weights. `fit` gives both. */
-function makeTrainingKind(job: 'train' | 'fit'): JobKind<TrainJob, Trained | { readonly vector: Vector }> {
+function makeTrainingKind(job: 'train' | 'fit'): LearningJobKind<TrainJob, Trained | { readonly vector: Vector }> {
   return {
     plan(node, { round, weights, near, ...settings }) {
       const { training, step } = node;
@@ -143,7 +150,7 @@ function listParts({ updates }: MergeRequest): Part[] {
   }));
 }
 
-const mergeKind: JobKind<MergeRequest, Combined> = {
+const mergeKind: LearningJobKind<MergeRequest, Combined> = {
   plan(node, request) {
     const { model, aggregate } = node.training;
     const rule = request.rule === 'mean' ? { name: 'mean' } : aggregate;
@@ -175,9 +182,9 @@ const mergeKind: JobKind<MergeRequest, Combined> = {
   },
 };
 
-type SumRequest = Label & { readonly terms: readonly (SumJob['terms'] extends Iterable<infer One> ? One : never)[] };
+type SumRequest = JobLabel & { readonly terms: readonly (SumJob['terms'] extends Iterable<infer One> ? One : never)[] };
 
-const sumKind: JobKind<SumRequest, { readonly vector: Vector }> = {
+const sumKind: LearningJobKind<SumRequest, { readonly vector: Vector }> = {
   plan: ({ training: { model } }, { terms }) => ({
     task: 'learning/sum-vectors',
     input: { model, terms: terms.map(([factor, vector]) => ({ factor, vector })) },
@@ -189,7 +196,7 @@ const sumKind: JobKind<SumRequest, { readonly vector: Vector }> = {
   },
 };
 
-const drawKind: JobKind<DrawJob & Label, { readonly weights: Vector }> = {
+const drawKind: LearningJobKind<DrawJob & JobLabel, { readonly weights: Vector }> = {
   plan({ training: { model, seed, firstWeights } }, { index }) {
     if (index > 0 && model.name === 'process') {
       throw new Error('the job draw needs a model that Orrery can initialise, and a trainer has its own first weights');
@@ -227,7 +234,7 @@ function readScores({ training }: JobNode, on: Rows, result: Partial<Scores>): S
   return { accuracy: result.accuracy ?? 0, loss: result.loss ?? 0, samples };
 }
 
-const evaluateKind: JobKind<EvaluateJob, Partial<Scores>> = {
+const evaluateKind: LearningJobKind<EvaluateJob, Partial<Scores>> = {
   plan: (node, { weights, on }) => planEvaluation(node, 'evaluate', weights, on),
   end(node, request, result) {
     observeDone(node, 'evaluate', request);
@@ -237,12 +244,12 @@ const evaluateKind: JobKind<EvaluateJob, Partial<Scores>> = {
 
 const rowsOfDelivery = ({ personal }: DeliverJob): Rows => (personal === true ? 'heldOut' : 'test');
 
-const deliverKind: JobKind<DeliverJob, Partial<Scores>> = {
+const deliverKind: LearningJobKind<DeliverJob, Partial<Scores>> = {
   plan(node, request) {
     const evaluation = planEvaluation(node, 'deliver', request.weights, rowsOfDelivery(request));
     return request.round === 0 ? planCheck(node, request.weights) : evaluation;
   },
-  end(node, request, result): Ending {
+  end(node, request, result): JobEnding {
     const { step } = node;
     const { round, weights, personal: isPersonal = false } = request;
     const scores = readScores(node, rowsOfDelivery(request), result);
@@ -261,7 +268,7 @@ const deliverKind: JobKind<DeliverJob, Partial<Scores>> = {
 };
 
 /** The kinds of job, by the name of the function that starts each. */
-export const jobKinds = {
+export const learningJobKinds = {
   train: makeTrainingKind('train'),
   fit: makeTrainingKind('fit'),
   merge: mergeKind,

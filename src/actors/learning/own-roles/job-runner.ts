@@ -5,7 +5,13 @@
  * job, so the runner repeats that stage after a wait. A task that refuses its input would do so again, so the job then
  * ends with `jobFailed`. job-kinds.ts says what each kind of job computes.
  */
-import { entriesOf, lookUp, sizeOf, withItem, type Lookup } from '../../../authoring/actors/handlers/lookup.ts';
+import {
+  listLookupEntries,
+  lookUp,
+  countLookupEntries,
+  withItem,
+  type Lookup,
+} from '../../../authoring/actors/handlers/lookup.ts';
 import {
   jobPrefix,
   jobTimer,
@@ -22,7 +28,7 @@ import { taskFailed } from '../../../protocols/learning/learner/observations.ts'
 import type { PreparedTraining } from '../../../protocols/learning/own-roles/section.ts';
 
 /** What every job is given, and its event repeats. */
-export type Label = { readonly round: number; readonly tag?: string };
+export type JobLabel = { readonly round: number; readonly tag?: string };
 
 /** The node that runs a job. */
 export interface JobNode {
@@ -31,31 +37,31 @@ export interface JobNode {
 }
 
 /** How a job ends. The runner saves `record` first, unless it has saved that record for a later round. */
-export interface Ending {
+export interface JobEnding {
   readonly event: JobEnd;
   readonly record?: { readonly key: string; readonly value: Value };
 }
 
 /** One kind of job. A request is plain data, and has been checked. */
-export interface JobKind<Request extends Label = Label, Result = never> {
+export interface LearningJobKind<Request extends JobLabel = JobLabel, Result = never> {
   /** The task that the job runs, and its input. */
   plan(node: JobNode, request: Request): { readonly task: string; readonly input: object };
   /** Observes what the task has made. */
-  end(node: JobNode, request: Request, result: Result): Ending;
+  end(node: JobNode, request: Request, result: Result): JobEnding;
 }
 
 /** The kinds of job, by name. */
-export type JobKinds = Readonly<Record<string, JobKind<never>>>;
+export type JobKinds = Readonly<Record<string, LearningJobKind<never>>>;
 
 type Job = {
   readonly kind: string;
-  readonly request: Label;
+  readonly request: JobLabel;
   /** How often the device or the disk has failed it. */
   readonly failures: number;
   /** Whether it waits for the timer, which then repeats its stage. */
   readonly isWaiting: boolean;
   /** Set once its task is done, while its record is being saved. */
-  readonly ending?: Ending;
+  readonly ending?: JobEnding;
 };
 
 /** The part of `context.jobs` that the runner keeps. */
@@ -99,19 +105,19 @@ function putJob(step: JobStep, key: string, job: Job | undefined): void {
 
 function enqueue(step: JobStep, job: Job): void {
   const { queued, dequeued = 0 } = readMemory<Memory>(step.state);
-  if (sizeOf(queued) >= queuedJobsMax) {
+  if (countLookupEntries(queued) >= queuedJobsMax) {
     throw new Error(
       `the job ${job.kind} of round ${job.request.round} would wait behind ${queuedJobsMax} others: ` +
         'wait for the event of a job before you start more',
     );
   }
-  changeMemory(step, { queued: withItem(queued, String(dequeued + sizeOf(queued)), job) });
+  changeMemory(step, { queued: withItem(queued, String(dequeued + countLookupEntries(queued)), job) });
 }
 
 /** The jobs of a node that have not ended, each as its kind and its request. */
 export function listRunning(context: JobContext): Pick<Job, 'kind' | 'request'>[] {
   const { running, queued } = readMemory<Memory>(context);
-  return [...entriesOf(running), ...entriesOf(queued)].map(([, job]) => job);
+  return [...listLookupEntries(running), ...listLookupEntries(queued)].map(([, job]) => job);
 }
 
 /** Runs the jobs of these kinds. It keeps nothing itself: all state is in the node's context. */
@@ -122,10 +128,10 @@ export class JobRunner {
     this.#kinds = kinds;
   }
 
-  start(step: JobStep, kind: string, request: Label): void {
+  start(step: JobStep, kind: string, request: JobLabel): void {
     const { running } = readMemory<Memory>(step.state);
     const job = { kind, request, failures: 0, isWaiting: false };
-    let number = sizeOf(running);
+    let number = countLookupEntries(running);
     if (number >= runningJobsMax) return enqueue(step, job);
 
     // A key that names the round keeps the draws of its task when other jobs come or go, as shrinking needs.
@@ -150,7 +156,7 @@ export class JobRunner {
   advance(step: JobStep, input: JobInput): JobEnd | undefined {
     const { running } = readMemory<Memory>(step.state);
     if (input.type === 'timer') {
-      for (const [key, job] of entriesOf(running)) if (job.isWaiting) this.#beginStage(step, key, job);
+      for (const [key, job] of listLookupEntries(running)) if (job.isWaiting) this.#beginStage(step, key, job);
       return undefined;
     }
 

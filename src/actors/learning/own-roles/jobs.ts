@@ -1,9 +1,9 @@
 /** The functions with which a user's role starts the jobs of `orrery/ml`. Each checks what it is given. */
 import * as Schema from 'effect/Schema';
-import { wrongFields } from '../../../authoring/actors/handlers/mistakes.ts';
+import { makeFieldsError } from '../../../authoring/actors/handlers/mistakes.ts';
 import { jobStepKey, type JobStep } from '../../../authoring/actors/jobs.ts';
 import { between, CountSchema, listOf } from '../../../authoring/protocols/define.ts';
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { isObject } from '../../../kernel/user-code/user-calls.ts';
@@ -12,12 +12,12 @@ import { toPlain } from '../../../kernel/values/rich-values.ts';
 import { localStepsMax } from '../../../ml/tasks/task-inputs.ts';
 import { roundOpened } from '../../../protocols/learning/learner/observations.ts';
 import { Vector } from '../../../protocols/learning/own-roles/vector.ts';
-import { jobKinds } from './job-kinds.ts';
-import { JobRunner, type Label } from './job-runner.ts';
+import { learningJobKinds } from './job-kinds.ts';
+import { JobRunner, type JobLabel } from './job-runner.ts';
 import type { DeliverJob, DrawJob, EvaluateJob, LearningNode, MergeJob, SumJob, TrainJob } from './job-types.ts';
 
 /** It runs the jobs of every node. */
-export const jobRunner: JobRunner = new JobRunner(jobKinds);
+export const jobRunner: JobRunner = new JobRunner(learningJobKinds);
 
 const optional = Schema.optionalKey;
 const Rate = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1_000 }));
@@ -53,12 +53,12 @@ const fieldsOfJobs = {
   draw: { index: CountSchema },
   evaluate: { ...label, weights: Vector, on: Schema.Literals(['train', 'heldOut', 'test']) },
   deliver: { ...label, weights: Vector, name: optional(ModelName), personal: optional(Schema.Boolean) },
-} satisfies Record<keyof typeof jobKinds, Schema.Struct.Fields>;
+} satisfies Record<keyof typeof learningJobKinds, Schema.Struct.Fields>;
 
 type JobName = keyof typeof fieldsOfJobs;
 
 const acceptors = new Map(
-  Object.entries(fieldsOfJobs).map(([job, fields]) => [job, acceptanceOf(Schema.Struct(fields))]),
+  Object.entries(fieldsOfJobs).map(([job, fields]) => [job, makeValidator(Schema.Struct(fields))]),
 );
 
 function stepOf(node: LearningNode, job: JobName): JobStep {
@@ -82,13 +82,13 @@ function readRequest(job: JobName, given: unknown): ValueMap {
       isObject(value) && Symbol.iterator in value ? [...(value as Iterable<unknown>)] : value,
     ]);
   const request = copyOf(toPlain(Object.fromEntries(fields) as Record<string, unknown>));
-  if (!acceptors.get(job)!(request)) throw wrongFields(`the job ${job}`, fieldsOfJobs[job], request);
+  if (!acceptors.get(job)!(request)) throw makeFieldsError(`the job ${job}`, fieldsOfJobs[job], request);
   return request;
 }
 
 function startJob(node: LearningNode, job: JobName, given: object): void {
   const step = stepOf(node, job);
-  const request = { round: 0, ...readRequest(job, given) } as Label & ValueMap;
+  const request = { round: 0, ...readRequest(job, given) } as JobLabel & ValueMap;
   if (request['localEpochs'] !== undefined && request['localSteps'] !== undefined) {
     throw new Error(`the job ${job} has both localEpochs and localSteps: give it one of them`);
   }

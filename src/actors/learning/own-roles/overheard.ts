@@ -8,10 +8,10 @@ import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';
 
 /** The messages of one kind and round. A protocol without rounds has only the round 0. */
-export type Exchange = { readonly kind: string; readonly round: number };
+export type MessageRound = { readonly kind: string; readonly round: number };
 
 /** One message, or the announcement of a colluder, which has no vector yet. */
-export type OverheardMessage = Exchange & {
+export type OverheardMessage = MessageRound & {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly vector: Vector | null;
@@ -19,7 +19,7 @@ export type OverheardMessage = Exchange & {
 
 type Vectors = Readonly<Record<NodeId, Vector | null>>;
 
-type HeardExchange = Exchange & {
+type HeardExchange = MessageRound & {
   /** By sender, its latest vector. */
   readonly bySender: Vectors;
   /** By receiver and then by sender. */
@@ -27,7 +27,7 @@ type HeardExchange = Exchange & {
 };
 
 /** What one attacker has heard. */
-export type Overheard = {
+export type OverheardVectors = {
   /** In the order of their rounds. */
   readonly exchanges: readonly HeardExchange[];
   /** The nodes for which it has waited in vain. It waits for them again once they have sent. */
@@ -35,15 +35,19 @@ export type Overheard = {
 };
 
 /** What an attacker has heard at its start. */
-export const nothingOverheard: Overheard = { exchanges: [], absent: [] };
+export const nothingOverheard: OverheardVectors = { exchanges: [], absent: [] };
 
 /** In a decentralised training, distant nodes may be this many rounds ahead of the attacker's neighbours. */
 const exchangesMax = 64;
 
-const isSame = (a: Exchange, b: Exchange): boolean => a.kind === b.kind && a.round === b.round;
+const isSame = (a: MessageRound, b: MessageRound): boolean => a.kind === b.kind && a.round === b.round;
 
 /** Adds a message. Exchanges before `roundMin` are forgotten, so that their vectors can be freed. */
-export function addMessage({ exchanges, absent }: Overheard, heard: OverheardMessage, roundMin: number): Overheard {
+export function addMessage(
+  { exchanges, absent }: OverheardVectors,
+  heard: OverheardMessage,
+  roundMin: number,
+): OverheardVectors {
   const { kind, round, from, to, vector } = heard;
   const { bySender = {}, byReceiver = {} } = exchanges.find((one) => isSame(one, heard)) ?? {};
   const changed = {
@@ -60,7 +64,11 @@ export function addMessage({ exchanges, absent }: Overheard, heard: OverheardMes
 }
 
 /** Those of `nodes` that have not sent in an exchange, and for which the attacker still waits. */
-export function listAwaited({ exchanges, absent }: Overheard, exchange: Exchange, nodes: readonly NodeId[]): NodeId[] {
+export function listAwaitedSenders(
+  { exchanges, absent }: OverheardVectors,
+  exchange: MessageRound,
+  nodes: readonly NodeId[],
+): NodeId[] {
   const { bySender = {} } = exchanges.find((one) => isSame(one, exchange)) ?? {};
   const isAbsent = new Set(absent);
   return nodes.filter((node) => !Object.hasOwn(bySender, node) && !isAbsent.has(node));
@@ -76,7 +84,7 @@ export interface Inputs {
 const honestMin = 2;
 
 /** What the node `to` gets in an exchange in which the attacker `self` sends to it. */
-export function findInputs({ exchanges }: Overheard, exchange: Exchange, self: NodeId, to: NodeId): Inputs {
+export function findInputs({ exchanges }: OverheardVectors, exchange: MessageRound, self: NodeId, to: NodeId): Inputs {
   const { bySender = {}, byReceiver = {} } = exchanges.find((one) => isSame(one, exchange)) ?? {};
   const sent = { ...byReceiver[to] };
   // A peer merges its own vector too. It does not send that to itself, but it sends it to others.

@@ -18,7 +18,7 @@ import {
 import { observeOwn, type QueuePart, type QueueStep } from './step.ts';
 
 /** What a node tells the registrar: that it has loaded a training, or its reason for declining the training. */
-export const NodeReport = Schema.Struct({
+export const LoadReport = Schema.Struct({
   number: Schema.Int,
   /** Earlier releases send none. */
   id: Schema.optionalKey(Schema.String),
@@ -28,7 +28,7 @@ export const NodeReport = Schema.Struct({
   /** Sent by a peer that has the last model. */
   result: Schema.optionalKey(PlayResult),
 });
-export type NodeReport = typeof NodeReport.Type;
+export type LoadReport = typeof LoadReport.Type;
 
 /** What the registrar has last heard from a node. */
 export type Attendee = {
@@ -68,7 +68,7 @@ export const isNodeSilent = ({ state, mono }: QueueStep, node: NodeId): boolean 
   judgeSilence(silenceRule, mono - (state.attendees[node]?.heardAt ?? 0)) === 'silent';
 
 /** Notes that a node is alive, with its report and for whom its actor waits. */
-export function hearNode(step: QueueStep, node: NodeId, given: NodeReport | null, waiting: string | null): void {
+export function hearNode(step: QueueStep, node: NodeId, given: LoadReport | null, waiting: string | null): void {
   const { attendees, list } = step.state;
   const id = given === null ? undefined : list.trainings[given.number - 1]?.id;
   // A report counts only if the list has the same training under that number.
@@ -113,14 +113,14 @@ export function declinesOf({ state }: QueueStep, number: number): Decline[] {
 }
 
 /** Makes the report of the steward's own node. */
-export function reportOwn(step: QueueStep, { number, reason, ...ofPeer }: NodeReport): void {
+export function reportOwn(step: QueueStep, { number, reason, ...ofPeer }: LoadReport): void {
   const report = { number, reason, id: step.state.list.trainings[number - 1]!.id, ...ofPeer };
   if (reason !== null) observeOwn(step, 'queue-declined', { number, reason });
   step.set({ report, isReportNew: true });
   hearNode(step, step.state.config.node, report, null);
 }
 
-function reportLeaving(step: QueueStep, report: NodeReport, call: string): void {
+function reportLeaving(step: QueueStep, report: LoadReport, call: string): void {
   reportOwn(step, report);
   step.answer(call, null);
 }

@@ -3,7 +3,7 @@
  * So a version is on the disk before any node acts on it.
  */
 import type { Callback } from '../../../authoring/actors/roster/step.ts';
-import type { Declined } from '../../../authoring/protocols/roster/acts.ts';
+import type { DeclinedProposal } from '../../../authoring/protocols/roster/acts.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -12,15 +12,15 @@ import {
   emptyList,
   findRolledBack,
   freeName,
-  hasBegun,
+  mayHaveRun,
   mergeTrainings,
   trainingsMax,
   type CheckedList,
   type SignedList,
   type TrainingEntry,
 } from '../../../protocols/learning/queue/list.ts';
-import { listRecord, type Submission } from '../../../protocols/learning/queue/supervision.ts';
-import { hasEnded } from '../../../protocols/learning/training-operations.ts';
+import { listRecord, type SubmittedTraining } from '../../../protocols/learning/queue/supervision.ts';
+import { hasTrainingEnded } from '../../../protocols/learning/training-operations.ts';
 import { forgetReports } from './attendance.ts';
 import { observeOwn, type QueuePart, type QueueStep } from './step.ts';
 
@@ -33,7 +33,7 @@ export type ListProposal =
   | {
       readonly kind: 'add';
       readonly id: string;
-      readonly submission: Submission;
+      readonly submission: SubmittedTraining;
       readonly takenNames: readonly string[];
     }
   | { readonly kind: 'update'; readonly from: TrainingEntry; readonly changes: Partial<TrainingEntry> }
@@ -41,7 +41,7 @@ export type ListProposal =
 
 export type ListChange = {
   readonly proposal: ListProposal;
-  /** Called when the change has ended, with the reason why it was `Declined`, or null. */
+  /** Called when the change has ended, with the reason why it was `DeclinedProposal`, or null. */
   readonly callback: Callback;
 };
 
@@ -49,7 +49,7 @@ export function proposeToList(step: QueueStep, proposal: ListProposal, callback:
   step.set({ listChanges: [...step.state.listChanges, { proposal, callback }] });
 }
 
-function endChange(step: QueueStep, declined: Declined | null): void {
+function endChange(step: QueueStep, declined: DeclinedProposal | null): void {
   const [change, ...later] = step.state.listChanges;
   step.set({ listChanges: later });
   step.callBack(change!.callback, declined);
@@ -91,13 +91,13 @@ function entryAfter(
     return { ...submission, number, name, id, state: 'queued', decliners: [], round: null, reason: null, files: [] };
   }
 
-  if (training === undefined || hasEnded(training)) return undefined;
+  if (training === undefined || hasTrainingEnded(training)) return undefined;
   if (proposal.kind === 'update') {
     const { from, changes } = proposal;
     return training.state === from.state && training.number === from.number ? { ...training, ...changes } : undefined;
   }
 
-  const isAtOnce = proposal.isForced || !hasBegun(training);
+  const isAtOnce = proposal.isForced || !mayHaveRun(training);
   return isAtOnce ? { ...training, state: 'stopped', decliners: [] } : { ...training, state: 'stopping' };
 }
 

@@ -6,12 +6,12 @@
  */
 import * as Schema from 'effect/Schema';
 import { holdRemoval, membersToRemove, releaseRemoval } from '../../../authoring/actors/roster/changes.ts';
-import type { Asker, Reply } from '../../../authoring/actors/roster/step.ts';
+import type { Asker, StewardReply } from '../../../authoring/actors/roster/step.ts';
 import { memberIdsOf } from '../../../authoring/protocols/roster/signed-roster.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { currentTrainingOf, hasBegun } from '../../../protocols/learning/queue/list.ts';
+import { currentTrainingOf, mayHaveRun } from '../../../protocols/learning/queue/list.ts';
 import { CommitteeView, isAggregator, shortageWithout } from '../../../protocols/learning/queue/rules.ts';
 import type { Inspection } from '../../../protocols/learning/queue/supervision.ts';
 import type { QueuePart, QueueStep } from './step.ts';
@@ -46,7 +46,7 @@ function advance(step: QueueStep): void {
 function beginCheck(step: QueueStep): void {
   const leaving = membersToRemove(step).filter(isAggregator);
   const training = currentTrainingOf(step.state.list);
-  if (leaving.length === 0 || training === undefined || !hasBegun(training)) return;
+  if (leaving.length === 0 || training === undefined || !mayHaveRun(training)) return;
 
   const asked = memberIdsOf(step.state.roster!).filter(isAggregator);
   const deadline = step.mono + answerUsMax;
@@ -55,7 +55,7 @@ function beginCheck(step: QueueStep): void {
   for (const node of asked) step.ask(node, 'committee', training.id, ['takeView', deadline]);
 }
 
-function takeView(step: QueueStep, { peer, body }: Reply, deadline: Micros): void {
+function takeView(step: QueueStep, { peer, body }: StewardReply, deadline: Micros): void {
   const check = step.state.committeeCheck;
   if (check?.deadline !== deadline) return;
 

@@ -4,7 +4,7 @@
  */
 import type { Micros } from '../../../kernel/time.ts';
 import { trainingFilesOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
-import { hasEnded } from '../../../protocols/learning/training-operations.ts';
+import { hasTrainingEnded } from '../../../protocols/learning/training-operations.ts';
 import { isSubmitting } from './operations.ts';
 import { ownResultOf } from './peer-results.ts';
 import { observeOwn, trainingSourcesOf, type QueuePart, type QueueStep } from './step.ts';
@@ -55,7 +55,7 @@ function queueLeftTrainings(step: QueueStep, turn: number): void {
 function pruneInputs(step: QueueStep): void {
   const { delivery, list } = step.state;
   step.set({ delivery: { ...delivery, isPruneDue: false } });
-  const kept = list.trainings.filter((training) => !hasEnded(training)).flatMap(trainingFilesOf);
+  const kept = list.trainings.filter((training) => !hasTrainingEnded(training)).flatMap(trainingFilesOf);
   step.order('queue/prune', { kept });
 }
 

@@ -6,14 +6,14 @@
  */
 import * as Schema from 'effect/Schema';
 import { compareWith } from '../../../authoring/actors/roster/gossip.ts';
-import type { Asker, Callback, Reply } from '../../../authoring/actors/roster/step.ts';
-import type { Declined } from '../../../authoring/protocols/roster/acts.ts';
+import type { Asker, Callback, StewardReply } from '../../../authoring/actors/roster/step.ts';
+import type { DeclinedProposal } from '../../../authoring/protocols/roster/acts.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { currentTrainingOf, hasBegun, currentTrainingNumberOf } from '../../../protocols/learning/queue/list.ts';
+import { currentTrainingOf, mayHaveRun, currentTrainingNumberOf } from '../../../protocols/learning/queue/list.ts';
 import type { Inspection } from '../../../protocols/learning/queue/supervision.ts';
-import { hearNode, NodeReport } from './attendance.ts';
+import { hearNode, LoadReport } from './attendance.ts';
 import { proposeToList } from './changes.ts';
 import { trainingSourcesOf, type QueuePart, type QueueStep } from './step.ts';
 
@@ -21,7 +21,7 @@ import { trainingSourcesOf, type QueuePart, type QueueStep } from './step.ts';
 const ListQuestion = Schema.Struct({
   version: Schema.Int,
   signature: Schema.optionalKey(Schema.String),
-  report: Schema.NullOr(NodeReport),
+  report: Schema.NullOr(LoadReport),
   /** Whether the answer may wait for news. */
   waits: Schema.Boolean,
   /** For whom the asking node's actor waits. */
@@ -74,7 +74,7 @@ function pollRegistrar(step: QueueStep, { waiting }: Inspection): void {
 }
 
 /** Takes the answer to a request for the list. The callback gets the reason why the answer was of no use, or null. */
-function takeList(step: QueueStep, { peer, body, failure }: Reply, callback: Callback = ['ignore']): void {
+function takeList(step: QueueStep, { peer, body, failure }: StewardReply, callback: Callback = ['ignore']): void {
   if (failure !== null) return step.callBack(callback, { reason: failure });
   if (body === null) return step.callBack(callback, null);
 
@@ -88,11 +88,11 @@ function takeList(step: QueueStep, { peer, body, failure }: Reply, callback: Cal
   proposeToList(step, { kind: 'offer', peer, offered: body }, callback);
 }
 
-function scheduleNextPoll(step: QueueStep, problem: Pick<Declined, 'reason'> | null): void {
+function scheduleNextPoll(step: QueueStep, problem: Pick<DeclinedProposal, 'reason'> | null): void {
   const { list, polling, firstUnbegun } = step.state;
   if (problem === null) {
     const current = currentTrainingOf(list);
-    const unbegun = current !== undefined && hasBegun(current) ? current.number + 1 : currentTrainingNumberOf(list);
+    const unbegun = current !== undefined && mayHaveRun(current) ? current.number + 1 : currentTrainingNumberOf(list);
     return step.set({ polling: { dueAt: 0, failures: 0, disputes: false }, firstUnbegun: firstUnbegun ?? unbegun });
   }
 

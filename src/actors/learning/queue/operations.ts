@@ -1,17 +1,17 @@
 /** Answers the operations that list, submit and stop trainings. */
 import { referToRegistrar } from '../../../authoring/actors/roster/registrar.ts';
-import type { Declined } from '../../../authoring/protocols/roster/acts.ts';
+import type { DeclinedProposal } from '../../../authoring/protocols/roster/acts.ts';
 import { listedIdsOf, memberIdsOf, workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
-import type { ResultOf } from '../../../authoring/protocols/roster/supervision.ts';
+import type { RosterOrderResult } from '../../../authoring/protocols/roster/supervision.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { drawTrainingId } from '../../../protocols/learning/queue/acts.ts';
-import { hasBegun, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
+import { mayHaveRun, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { isAggregator } from '../../../protocols/learning/queue/rules.ts';
 import type { Inspection, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
 import {
-  hasEnded,
+  hasTrainingEnded,
   type ListedTraining,
-  type trainingOperations,
+  type trainingQueueOperations,
 } from '../../../protocols/learning/training-operations.ts';
 import { declinesOf, isNodeSilent } from './attendance.ts';
 import { proposeToList } from './changes.ts';
@@ -19,8 +19,8 @@ import { reportedResults } from './peer-results.ts';
 import { listAwaitedNodes } from './registrar.ts';
 import { followsTrainings, type QueuePart, type QueueStep } from './step.ts';
 
-type Input<Name extends keyof typeof trainingOperations> = (typeof trainingOperations)[Name]['input']['Type'];
-type Stored = ResultOf<QueueOrders['queue/store']>;
+type Input<Name extends keyof typeof trainingQueueOperations> = (typeof trainingQueueOperations)[Name]['input']['Type'];
+type Stored = RosterOrderResult<QueueOrders['queue/store']>;
 
 /** An operation that is answered with the training of an id. */
 type Call = { readonly call: string; readonly id: string };
@@ -31,7 +31,7 @@ type Call = { readonly call: string; readonly id: string };
  */
 function nextNodes({ state }: QueueStep): NodeId[] {
   const [first] = state.list.trainings;
-  const countsInvited = first === undefined || !hasBegun(first) || workingRoleOf(state.roster!) !== undefined;
+  const countsInvited = first === undefined || !mayHaveRun(first) || workingRoleOf(state.roster!) !== undefined;
   const ids = countsInvited ? listedIdsOf(state.roster!) : memberIdsOf(state.roster!);
   return ids.filter((id) => followsTrainings(id, state.roster!));
 }
@@ -39,8 +39,8 @@ function nextNodes({ state }: QueueStep): NodeId[] {
 /** What only the registrar knows of a training: the nodes that it misses, and for whom the rounds wait. */
 function describeWaits(step: QueueStep, training: TrainingEntry): Pick<ListedTraining, 'waitsFor' | 'waiting'> {
   const { roster, attendees, turn, config } = step.state;
-  if (!step.isRegistrar || hasEnded(training)) return { waitsFor: [] };
-  if (!hasBegun(training)) return { waitsFor: turn?.id === training.id ? listAwaitedNodes(step) : [] };
+  if (!step.isRegistrar || hasTrainingEnded(training)) return { waitsFor: [] };
+  if (!mayHaveRun(training)) return { waitsFor: turn?.id === training.id ? listAwaitedNodes(step) : [] };
 
   const excused = new Set([config.node, ...declinesOf(step, training.number).map(({ node }) => node)]);
   const expected = memberIdsOf(roster!).filter((id) => followsTrainings(id, roster!) && !excused.has(id));
@@ -53,10 +53,10 @@ function describeWaits(step: QueueStep, training: TrainingEntry): Pick<ListedTra
 
 function describeTraining(step: QueueStep, training: TrainingEntry, inspection: Inspection): ListedTraining {
   const { number, name, state, reason, files } = training;
-  const { round } = hasBegun(training) && !hasEnded(training) ? inspection : training;
+  const { round } = mayHaveRun(training) && !hasTrainingEnded(training) ? inspection : training;
   // The reason of a removed node still explains how an earlier training ended.
   const declined = declinesOf(step, number)
-    .filter(({ node }) => hasEnded(training) || step.isMember(node))
+    .filter(({ node }) => hasTrainingEnded(training) || step.isMember(node))
     .map((decline) => ({ node: decline.node, reason: decline.reason }));
   return { number, name, state, round, reason, files, ...describeWaits(step, training), declined };
 }
@@ -113,7 +113,7 @@ function stop(step: QueueStep, { number, force = false }: Input<'training.stop'>
   else proposeToList(step, { kind: 'stop', id, isForced: force }, ['trainingChanged', { call, id }]);
 }
 
-function answerChange(step: QueueStep, declined: Declined | null, { call, id }: Call): void {
+function answerChange(step: QueueStep, declined: DeclinedProposal | null, { call, id }: Call): void {
   const training = step.state.list.trainings.find((entry) => entry.id === id);
   if (declined !== null) step.declineWith(call, declined);
   else if (training === undefined) step.decline(call, 'noSuchTraining');

@@ -13,7 +13,7 @@ import { drawTrainingId, signList, verifyList } from '../../../protocols/learnin
 import { emptyList } from '../../../protocols/learning/queue/list.ts';
 import { queueProtocol } from '../../../protocols/learning/queue/protocol.ts';
 import { resultRecord } from '../../../protocols/learning/queue/supervision.ts';
-import { trainingOperations } from '../../../protocols/learning/training-operations.ts';
+import { trainingQueueOperations } from '../../../protocols/learning/training-operations.ts';
 import { attendancePart } from './attendance.ts';
 import { listChangesPart } from './changes.ts';
 import { committeePart } from './committee.ts';
@@ -63,7 +63,7 @@ const advancingOnceJoined = (part: QueuePart): QueuePart => ({
 });
 
 // The supervisor answers these two itself, because they only move the bytes of files.
-const { 'training.upload': _upload, 'training.read': _read, ...operations } = trainingOperations;
+const { 'training.upload': _upload, 'training.read': _read, ...operations } = trainingQueueOperations;
 
 export const trainingQueue: StewardExtension = {
   protocols: [queueProtocol],

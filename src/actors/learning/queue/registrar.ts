@@ -3,14 +3,14 @@
  * the nodes load it. It is `running` once they are ready, and ends with the result of its committee or its peers.
  */
 import { diskRetryUs } from '../../../authoring/actors/roster/changes.ts';
-import type { Declined } from '../../../authoring/protocols/roster/acts.ts';
+import type { DeclinedProposal } from '../../../authoring/protocols/roster/acts.ts';
 import { listedIdsOf, roleOf, workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
-import type { ResultOf } from '../../../authoring/protocols/roster/supervision.ts';
+import type { RosterOrderResult } from '../../../authoring/protocols/roster/supervision.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { abridged } from '../../../kernel/text/plain-words.ts';
 import {
   currentTrainingOf,
-  hasBegun,
+  mayHaveRun,
   reasonLengthMax,
   type TrainingEntry,
 } from '../../../protocols/learning/queue/list.ts';
@@ -60,7 +60,7 @@ function decide(
     fail(step, 'the registrar has lost its files, and no peer has sent them: submit it again');
   } else if (state === 'preparing' && (phase === 'loaded' || refusal !== null)) {
     beginIfReady(step);
-  } else if (hasBegun(training) && isAmongPeers(step.state.roster!)) {
+  } else if (mayHaveRun(training) && isAmongPeers(step.state.roster!)) {
     endIfPeersAreDone(step, training);
   } else if (state === 'stopping' && phase === 'playing') {
     updateTurn(step, { phase: 'stopping' });
@@ -102,7 +102,7 @@ function updateCurrent(step: QueueStep, changes: Partial<TrainingEntry>): void {
   proposeToList(step, { kind: 'update', from: currentTrainingOf(step.state.list)!, changes }, ['decisionEnded']);
 }
 
-function pauseIfDeclined(step: QueueStep, declined: Declined | null): void {
+function pauseIfDeclined(step: QueueStep, declined: DeclinedProposal | null): void {
   if (declined !== null) step.set({ decideAt: step.mono + diskRetryUs });
 }
 
@@ -110,13 +110,16 @@ function fail(step: QueueStep, reason: string): void {
   updateCurrent(step, { state: 'failed', reason: abridged(reason, reasonLengthMax) });
 }
 
-function addDeployed(step: QueueStep, { id, ...submission }: ResultOf<QueueOrders['queue/store-deployed']>): void {
+function addDeployed(
+  step: QueueStep,
+  { id, ...submission }: RosterOrderResult<QueueOrders['queue/store-deployed']>,
+): void {
   if (step.state.list.trainings.length > 0) return;
   proposeToList(step, { kind: 'add', id, submission, takenNames: [] }, ['decisionEnded']);
 }
 
 /** Lets the nodes load the training. */
-function announce(step: QueueStep, result: ResultOf<QueueOrders['queue/summarize']>): void {
+function announce(step: QueueStep, result: RosterOrderResult<QueueOrders['queue/summarize']>): void {
   updateTurn(step, { phase: 'entered' });
   // A restored registrar may have learned in the meantime that it has announced the training before.
   if (currentTrainingOf(step.state.list)!.state !== 'queued') return;

@@ -7,7 +7,7 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { SignedList } from '../../../protocols/learning/queue/list.ts';
 import type { QueueData } from '../../../protocols/learning/queue/observations.ts';
 import type { Decline, OwnResult, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
-import type { Attendee, NodeReport } from './attendance.ts';
+import type { Attendee, LoadReport } from './attendance.ts';
 import type { ListChange } from './changes.ts';
 import type { CommitteeCheck } from './committee.ts';
 import type { ResultDelivery } from './delivery.ts';
@@ -28,7 +28,7 @@ export interface QueueState {
   /** This node's progress with the current training. */
   turn: TrainingTurn | null;
   /** This node's latest report, and whether the registrar has yet to be told of it. */
-  report: NodeReport | null;
+  report: LoadReport | null;
   isReportNew: boolean;
   /** At the registrar: the nodes that this incarnation has heard. */
   attendees: Readonly<Record<NodeId, Attendee>>;

@@ -6,12 +6,12 @@
  */
 import type { Callback } from '../../../authoring/actors/roster/step.ts';
 import { listedIdsOf } from '../../../authoring/protocols/roster/signed-roster.ts';
-import type { ResultOf } from '../../../authoring/protocols/roster/supervision.ts';
+import type { RosterOrderResult } from '../../../authoring/protocols/roster/supervision.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import {
   currentTrainingOf,
-  hasBegun,
+  mayHaveRun,
   currentTrainingNumberOf,
   type TrainingEntry,
 } from '../../../protocols/learning/queue/list.ts';
@@ -87,7 +87,7 @@ function advance(step: QueueStep): void {
   if (turn.phase === 'entered' && training.state !== 'queued' && step.isDueElseWake(turn.downloadAt)) {
     download(step, training);
   }
-  if (turn.phase === 'loaded' && hasBegun(training)) play(step, training);
+  if (turn.phase === 'loaded' && mayHaveRun(training)) play(step, training);
   if (turn.phase === 'playing' && isAggregator(step.state.config.node)) tellDecliners(step, training);
 }
 
@@ -103,7 +103,7 @@ function tellDecliners(step: QueueStep, { decliners }: TrainingEntry): void {
  */
 function awaitsRegistrar({ state }: QueueStep, training: TrainingEntry | undefined): boolean {
   const isUnsure = !state.isNew && state.firstUnbegun === null;
-  return isUnsure && isAggregator(state.config.node) && (training === undefined || !hasBegun(training));
+  return isUnsure && isAggregator(state.config.node) && (training === undefined || !mayHaveRun(training));
 }
 
 /** Begins the turn of the current training. The supervisor empties the records of an earlier one. */
@@ -156,7 +156,7 @@ function awaitOwner(step: QueueStep): void {
   step.order('queue/await-owner', { training }, withinTurn(step, 'load'));
 }
 
-function finishLoading(step: QueueStep, result: ResultOf<QueueOrders['queue/load']>): void {
+function finishLoading(step: QueueStep, result: RosterOrderResult<QueueOrders['queue/load']>): void {
   if ('needsApproval' in result) return awaitOwner(step);
   if ('refusal' in result) {
     // The registrar still has to begin the training, and does not know its nodes.
@@ -174,7 +174,7 @@ function finishLoading(step: QueueStep, result: ResultOf<QueueOrders['queue/load
 
 /** Whether a training fails if this node declines it. Once announced, peers go on without the registrar's own peer. */
 export function isIndispensable(step: QueueStep, training: TrainingEntry): boolean {
-  return step.isRegistrar && (isAmongPeers(step.state.roster!) ? training.state === 'queued' : !hasBegun(training));
+  return step.isRegistrar && (isAmongPeers(step.state.roster!) ? training.state === 'queued' : !mayHaveRun(training));
 }
 
 /** The node stays idle until the training is over. */

@@ -11,19 +11,19 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Kept } from '../../../ml/tasks/local-training.ts';
 import type { DeviceReport } from '../../../protocols/device-policy/rules.ts';
-import type { Opened } from '../../../protocols/learning/learner/row-access.ts';
-import { hostSettingsOf, type HostSettings, type Site } from '../../../protocols/learning/learner/site.ts';
+import type { OpenedForRound } from '../../../protocols/learning/learner/row-access.ts';
+import { hostSettingsOf, type HostSettings, type TrainingNode } from '../../../protocols/learning/learner/site.ts';
 import type { MembershipMessage } from '../../../protocols/learning/membership/messages.ts';
 import type { OwnSpending } from '../../../protocols/learning/private-training/step-count.ts';
-import type { Basis } from '../../../protocols/learning/private-training/worker-acts.ts';
+import type { TrainingBasis } from '../../../protocols/learning/private-training/worker-acts.ts';
 import type { SecureSumMessage } from '../../../protocols/learning/secure-sum/messages.ts';
 import { onlyWithinRounds } from '../../../protocols/learning/training/idle-keys.ts';
 import type { TrainingMessage } from '../../../protocols/learning/training/messages.ts';
 import { trainingOptionsOf, type TrainingOptions } from '../../../protocols/learning/training/options.ts';
 import { resumedStateOf } from '../../../protocols/learning/training/resumed.ts';
-import type { Figures, SiteReport } from '../../../protocols/learning/training/site-figures.ts';
+import type { MeasuredFigures, SiteReport } from '../../../protocols/learning/training/site-figures.ts';
 import type { SiteRequest } from '../../../protocols/learning/training/site-messages.ts';
-import type { Pace, Transfer } from '../../../protocols/learning/training/transfers.ts';
+import type { TransferPace, Transfer } from '../../../protocols/learning/training/transfers.ts';
 import { firstPresence, type Leaving, type WithPresence } from '../presence.ts';
 
 /** The first record of a worker: its share of the data, and who gave it. */
@@ -57,11 +57,11 @@ export type TrainedRound = {
   /** Once the update is compressed: the residual that went into it. */
   readonly compressed?: { readonly residualBefore: BlobRef | null };
   /** With secure sums: the model that the worker trained on. After a restart the round may be opened with another model. */
-  readonly basis?: Basis;
+  readonly basis?: TrainingBasis;
   /** The metrics for the `client-trained` observation. */
   readonly figures: Readonly<Record<string, number>>;
   /** Of a site: the figures that go with its evaluation of this round. */
-  readonly measured?: Figures;
+  readonly measured?: MeasuredFigures;
   /** Models that remain to be evaluated; always empty on disk. */
   readonly toEvaluate: readonly { readonly name: string; readonly weights: BlobRef; readonly test: BlobRef | null }[];
 };
@@ -104,7 +104,7 @@ export interface WorkerContext extends WithPresence, HostSettings {
   /** The sealed rows that the node's owner has enrolled. */
   readonly enrolled?: BlobRef;
   /** The rows that the vault has opened for a round. They are dropped when the training ends. */
-  readonly opened?: Opened | null;
+  readonly opened?: OpenedForRound | null;
   /** What the vault has counted as spent of the privacy budget. The finished model states it. */
   readonly spending?: OwnSpending;
   /** The update of the present round, once it may be sent, and its weight. */
@@ -115,7 +115,7 @@ export interface WorkerContext extends WithPresence, HostSettings {
   /** The transfer of the update, while the worker waits for a receipt. */
   readonly submitted: (Transfer & { readonly to: NodeId }) | null;
   /** How long updates take to reach the aggregator; null until one has been measured. */
-  readonly pace: Pace | null;
+  readonly pace: TransferPace | null;
   /** Heartbeats since an aggregator said anything. */
   readonly unheard: number;
   /** Whether the worker is about to ask another aggregator which one serves it, because its own is silent. */
@@ -203,14 +203,14 @@ export const protectsUpdate = ({ options }: WorkerContext): boolean =>
   (options.consent ?? options.privacy ?? options.secureAggregation) !== undefined;
 
 /** The round and the model that an update belongs to. */
-export const basisOf = ({ round, weights, broadcast }: WorkerContext): Basis => ({
+export const basisOf = ({ round, weights, broadcast }: WorkerContext): TrainingBasis => ({
   round,
   model: present(weights, 'the model of the round').blob,
   broadcast: broadcast?.blob ?? '',
 });
 
 /** The worker as the functions of protocols/learning/learner take it, which all ways of training share. */
-export function learnerSiteOf(context: WorkerContext): Site {
+export function learnerSiteOf(context: WorkerContext): TrainingNode {
   const { presence, options, enrolled, held } = context;
   const sealedRows = options.consent?.rows === 'enrolled' ? enrolled : held?.sealed?.rows;
   return { self: presence.self, options, host: context, sealedRows: sealedRows ?? null };

@@ -5,7 +5,7 @@
  * The vault decides all that concerns secrets (protocols/learning/private-training/worker-acts.ts). An action here asks
  * it with `step.vault` and a ticket. The answer is the next event, and the chart's guards tell answers apart by the ticket.
  */
-import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
+import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
@@ -29,8 +29,8 @@ import { spendingOf } from '../../../protocols/learning/private-training/spendin
 import type { OwnSpending } from '../../../protocols/learning/private-training/step-count.ts';
 import { zeroUpdateTask } from '../../../protocols/learning/private-training/tasks.ts';
 import { checkSum, maskUpdate, describeActRefusal } from '../../../protocols/learning/private-training/worker-acts.ts';
-import { answerRequest, type ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';
-import type { Place } from '../../../protocols/learning/secure-sum/messages.ts';
+import { answerSumRequest, type ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';
+import type { SumPlace } from '../../../protocols/learning/secure-sum/messages.ts';
 import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
 import { followsNoPolicy, policyOf, siteDataOf, unitField } from '../../../protocols/learning/training/site-options.ts';
 import { vectorsOfUpdate } from '../../../protocols/learning/training/strategy.ts';
@@ -50,7 +50,7 @@ import { trainingInput, trainTaskName } from './training.ts';
 type VaultAnswer = EventOf<'vaultDone' | 'vaultRefused'>;
 
 /** The ticket of a step of the secure sum: who has asked, and for which step. All other tickets are strings. */
-type SumTicket = Place & { readonly from: NodeId };
+type SumTicket = SumPlace & { readonly from: NodeId };
 
 const isOfVault = (event: WorkerEvent): event is VaultAnswer =>
   event.type === 'vaultDone' || event.type === 'vaultRefused';
@@ -145,7 +145,7 @@ function takeSpending(step: WorkerStep, event: VaultAnswer): void {
 }
 
 /** The spending that goes with an update. Earlier releases reject it, so it is left out if the round implies it. */
-export function statedSpending({ spending, round, options }: WorkerContext): Spending {
+export function statedSpending({ spending, round, options }: WorkerContext): PrivacySpending {
   if (spending === undefined || spending.stepsCharged === 0) return {};
   const hasRepeated = spending.stepsCharged > round * options.privacy!.steps;
   return hasRepeated || spending.spansReset || spending.isByPerson ? spendingOf(spending) : {};
@@ -260,7 +260,7 @@ function askVaultForAnswer(step: WorkerStep, { from, message: request }: EventOf
     return step.reject('foreignSum', from);
   }
   const checks = request.step === 'keys' ? checkingCalls(learnerSiteOf(step.state), step) : [];
-  const answering = answerRequest.call({
+  const answering = answerSumRequest.call({
     options: options.secureAggregation,
     self: presence.self,
     length: maskedLengthOf(options),

@@ -6,7 +6,7 @@
 import { roleSetup } from '../../../authoring/actors/define.ts';
 import { perhapsLater, perhapsSooner, periodMs, retryDelayMs } from '../../../authoring/actors/delays.ts';
 import { stepActions } from '../../../authoring/actors/step-actions.ts';
-import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
+import { memoizeByText } from '../../../authoring/protocols/remembered.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { buggify } from '../../../kernel/node/buggify.ts';
@@ -55,7 +55,7 @@ import { isTrial, trialActions } from './trial.ts';
 /** Unanswered heartbeats after which the worker asks other aggregators which one serves it. */
 const heartbeatsUnheardMax = 5;
 
-const isAggregator = rememberedByText(
+const isAggregator = memoizeByText(
   limits.nodesMax,
   (node: NodeId): boolean => parseNodeId(node)?.role === 'aggregator',
 );

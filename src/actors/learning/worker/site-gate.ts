@@ -28,19 +28,19 @@ type Control =
 type Screened = 'UpdateSubmitted' | 'UpdateClaimed' | 'SiteReported' | 'HeartbeatSent' | 'WorkerLeft' | 'SumDeclined';
 
 /** The messages that a worker may send. */
-export type WorkerMessage<Kind = Control | Screened> = Extract<
+export type SentByWorker<Kind = Control | Screened> = Extract<
   MembershipMessage | TrainingMessage | SecureSumMessage,
   { readonly kind: Kind }
 >;
 
 /** What may be sent of a message, and its line in the owner's log if it derives from rows. */
 interface Release {
-  readonly message: WorkerMessage;
+  readonly message: SentByWorker;
   readonly logged?: ValueMap | undefined;
 }
 
 /** Removes from a site's message what its owner's policy does not let out. */
-export function screenMessage(options: TrainingOptions, message: WorkerMessage): Release {
+export function screenMessage(options: TrainingOptions, message: SentByWorker): Release {
   switch (message.kind) {
     case 'UpdateSubmitted':
       return screenUpdate(options, message);
@@ -54,21 +54,21 @@ export function screenMessage(options: TrainingOptions, message: WorkerMessage):
     case 'SumDeclined':
       return releaseOfReason(message, message.reason);
     default:
-      return { message: message satisfies WorkerMessage<Control> };
+      return { message: message satisfies SentByWorker<Control> };
   }
 }
 
-const releaseOfReason = (message: WorkerMessage<Screened>, reason: string | undefined): Release =>
+const releaseOfReason = (message: SentByWorker<Screened>, reason: string | undefined): Release =>
   reason === undefined ? { message } : { message, logged: { what: 'refusal', round: message.round, reason } };
 
-function screenUpdate(options: TrainingOptions, submitted: WorkerMessage<'UpdateSubmitted'>): Release {
+function screenUpdate(options: TrainingOptions, submitted: SentByWorker<'UpdateSubmitted'>): Release {
   const { metrics, ...bare } = submitted;
   const logged = updateEntry(options, submitted);
   if (metrics === undefined || !allows(policyOf(options).metrics, 'train.loss')) return { message: bare, logged };
   return { message: submitted, logged: { ...logged, figures: { 'train.lossRms': metrics.lossRms } } };
 }
 
-function screenReport(options: TrainingOptions, reported: WorkerMessage<'SiteReported'>): Release {
+function screenReport(options: TrainingOptions, reported: SentByWorker<'SiteReported'>): Release {
   const report = releasableReport(options, reported.report);
   return { message: { ...reported, report }, logged: reportEntry(reported.round, report) };
 }

@@ -20,7 +20,7 @@ import { Merger } from '../../../kernel/values/merging.ts';
 import { logRelease } from '../../../protocols/learning/learner/releases.ts';
 import type { PrivateTrainingData } from '../../../protocols/learning/private-training/observations.ts';
 import type { WorkerContext, WorkerEvent } from './context.ts';
-import { screenMessage, type WorkerMessage } from './site-gate.ts';
+import { screenMessage, type SentByWorker } from './site-gate.ts';
 
 /** The worker's events of one type, such as `EventOf<'RoundOpened'>` or `EventOf<'saved'>`. */
 export type EventOf<Type extends WorkerEvent['type']> = Extract<WorkerEvent, { readonly type: Type }>;
@@ -32,13 +32,13 @@ type Observations = PrivateTrainingData & Record<string, ValueMap>;
 const merger = new Merger();
 
 /** One step of a worker. `set` replaces `state` by a copy, so read `step.state` again after it. */
-export class WorkerStep extends Step<WorkerContext, WorkerMessage, Observations> {
+export class WorkerStep extends Step<WorkerContext, SentByWorker, Observations> {
   override set(changes: Partial<WorkerContext>): void {
     this.state = merger.merge(this.state, changes);
   }
 
   /** Sends a message. A site sends only what its owner's policy allows, and logs what it has released. */
-  override send(to: NodeId, message: WorkerMessage): void {
+  override send(to: NodeId, message: SentByWorker): void {
     const { options } = this.state;
     if (options.sites === undefined) return super.send(to, message);
     const release = screenMessage(options, message);

@@ -23,7 +23,7 @@ import { definePart, type Happened, type Own } from '../../chain/client/part.ts'
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { accountOf, mayOrder, placeAction } from '../../chain/client/wallet.ts';
-import { without } from '../party/state.ts';
+import { withoutEntry } from '../party/state.ts';
 
 /** The record of an audit: a proved entry with its height, and the files that have passed the check. */
 type Stored = { readonly lease: DataLease; readonly provedAt: number; readonly files: RoundFiles | null };
@@ -100,7 +100,7 @@ function takeLease(step: Step, own: Own<State>, id: Digest, lease: DataLease | n
 
   if (before?.files) step.save(recordPrefix + id, null);
   if (hasSeat) putAudit(own, { ...unbegun, lease, provedAt: step.height, files: null });
-  else own.set({ audits: without(own.state.audits, id) });
+  else own.set({ audits: withoutEntry(own.state.audits, id) });
 }
 
 /** The auditor reads each id of its member's entry as a job. An id without a job may be that of a data lease. */

@@ -5,7 +5,7 @@
  */
 import type { Value } from '../../../kernel/codec.ts';
 import { toBigInt } from '../../../kernel/numbers/integers.ts';
-import { isDigest, type BlobRef } from '../../../kernel/storage/blobs.ts';
+import { isSha256Hex, type BlobRef } from '../../../kernel/storage/blobs.ts';
 import { isLess } from '../../../protocols/chain/ledger/amounts.ts';
 import { accountKey, type AccountEntry, type Key } from '../../../protocols/chain/ledger/entries.ts';
 import { isPersonalStart, keepWeightsTask, type KeptWeights } from '../../../protocols/market/data-leases/delivery.ts';
@@ -150,7 +150,7 @@ function requestEntry<Entry extends Value>(
 
 /** Returns the offered products that a name or id means, and asks for proofs of them until all have come. */
 function requestProducts(step: Step, inquiry: Inquiry, written: string): Product[] | undefined {
-  const isId = isDigest(written);
+  const isId = isSha256Hex(written);
   const ids = isId ? [written] : requestEntry(step, inquiry, productsKey);
   const products = (ids ?? []).map((id) => requestEntry(step, inquiry, productKey(id)));
   if (ids === undefined || products.includes(undefined)) return undefined;
@@ -201,7 +201,7 @@ function findSameLease(inquiry: Inquiry, state: LeasingState): Repeated | undefi
 
   const terms = trainingDigest(trainingOf(inquiry, start));
   const isOfProduct = ({ request, lease }: LeaseRecord): boolean =>
-    product === (isDigest(product) ? request.product : lease?.name);
+    product === (isSha256Hex(product) ? request.product : lease?.name);
   const isSame = (kept: LeaseRecord): boolean =>
     isOfProduct(kept) && kept.request.terms === terms && (kept.name ?? null) === inquiry.name;
   const held = allHeld(state).findLast(({ kept }) => isSame(kept) && !endedWithoutCost(kept));

@@ -11,7 +11,7 @@ import type { LeaseTraining } from '../../../protocols/market/home/terms.ts';
 import type { CommonModel } from '../../../protocols/market/joint-leases/merge.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { without } from '../party/state.ts';
+import { withoutEntry } from '../party/state.ts';
 import { allHeld, type CheckedRound, type HeldLease, type LeasingState } from './state.ts';
 
 /** One of the products that the user named. */
@@ -99,7 +99,7 @@ export function eraseJoint(step: Step, own: Own<LeasingState>, id: Digest): void
   // The older record goes first, so that a crash cannot leave it as the newest.
   const { turn } = own.state.joints![id]!;
   for (const one of [turn, 1 - turn]) step.save(recordOf(id, one), null);
-  own.set({ joints: without(own.state.joints!, id) });
+  own.set({ joints: withoutEntry(own.state.joints!, id) });
 }
 
 export function changeJoint(own: Own<LeasingState>, id: Digest, changes: Partial<HeldJoint>): void {

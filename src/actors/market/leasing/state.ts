@@ -16,7 +16,7 @@ import type { LeaseReport } from '../../../protocols/market/data-leases/operatio
 import type { LeaseTraining } from '../../../protocols/market/home/terms.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { without } from '../party/state.ts';
+import { withoutEntry } from '../party/state.ts';
 import type { HeldJoint } from './joint-state.ts';
 
 export type LeaseProof = Omit<ProofGiven, 'kind'>;
@@ -161,7 +161,7 @@ function makeRoom(step: Step, own: Own<LeasingState>): void {
   const oldest = single.find((held) => hasLeaseEnded(held.kept) && isOnDisk(held) && held.checking === null);
   if (all.length < heldMax || oldest === undefined) return;
   for (const turn of [0, 1]) step.save(recordOf(oldest.kept.id, turn), null);
-  own.set({ held: without(own.state.held, oldest.kept.id) });
+  own.set({ held: withoutEntry(own.state.held, oldest.kept.id) });
 }
 
 /** Adds a new lease. A request that the ledger declined leaves its id to the next one, which takes over its slots. */

@@ -1,5 +1,5 @@
 /** The turn of a sponsor: its consent, its drafts and their funding, and the review of each lease. */
-import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
+import { memoizeByText } from '../../../authoring/protocols/remembered.ts';
 import { wholeBps } from '../../../protocols/chain/ledger/amounts.ts';
 import { drawBelow } from '../../../protocols/market/audits/draws.ts';
 import { tokensOf } from '../../../protocols/market/economy/profits.ts';
@@ -18,7 +18,7 @@ import type { Floor, Leased, Participant } from './floor.ts';
 
 const purpose = 'training';
 const retention = { from: '1970-01-01T00:00:00Z', until: '9999-01-01T00:00:00Z' };
-const manifestOf = rememberedByText(1_024, (subject) =>
+const manifestOf = memoizeByText(1_024, (subject) =>
   grantConsent({ subject, dataProduct: 'surrogate', purpose, retention }),
 );
 

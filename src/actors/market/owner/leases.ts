@@ -13,7 +13,7 @@ import { parseTaskFailure } from '../../../protocols/market/home/reasons.ts';
 import type { RoundResult } from '../../../protocols/market/home/round.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { without } from '../party/state.ts';
+import { withoutEntry } from '../party/state.ts';
 import { storeCommonModel } from './joint.ts';
 import { answerLeaseRequest } from './requests.ts';
 import { finishCheck, hasLostDelivery } from './results.ts';
@@ -86,7 +86,7 @@ function handleTaskFailure(
   }
 
   // The device may recover. Without a run, the owner asks for the terms and plans again.
-  if (isPlanning) own.set({ runs: without(own.state.runs, id) });
+  if (isPlanning) own.set({ runs: withoutEntry(own.state.runs, id) });
   else postponeWork(step, own, id);
 }
 

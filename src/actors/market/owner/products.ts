@@ -15,7 +15,7 @@ import {
 import { limitOfPolicy } from '../../../protocols/market/home/policy.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { without } from '../party/state.ts';
+import { withoutEntry } from '../party/state.ts';
 import { describeRequest, lacksApproval, listPlanned } from './approvals.ts';
 import { mayTrade, stakingCall } from './stake.ts';
 import { answerWhenSaved, idsOf, offersKey, stockOf, surveyOfProduct, type DueCall, type OwnerState } from './state.ts';
@@ -102,7 +102,7 @@ export function takeProductOffer(step: Step, own: Own<OwnerState>, call: string,
   const others = idsOf(offers).filter((other) => other !== id && !offers[other]!.isWithdrawn);
   if (!isWithdrawn && others.length >= productsOfOwnerMax) return step.decline(call, 'tooManyProducts');
   const offer = { ...offerDefaults, purpose: null, ...offers[id], ...changes, name, price, isWithdrawn };
-  own.set({ offers: { ...offers, [id]: offer }, survey: null, refused: without(refused, id) });
+  own.set({ offers: { ...offers, [id]: offer }, survey: null, refused: withoutEntry(refused, id) });
   answerWhenSaved(own, call, offersKey, { product: id });
 }
 

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { isLess } from '../../../protocols/chain/ledger/amounts.ts';
-import { findCode, trainerModel } from '../../../protocols/learning/learner/installed-models.ts';
+import { findModelCode, trainerModel } from '../../../protocols/learning/learner/installed-models.ts';
 import type { DataCall } from '../../../protocols/market/data-leases/calls.ts';
 import type { DataLease } from '../../../protocols/market/data-leases/entries.ts';
 import type { TrainingGiven } from '../../../protocols/market/home/messages.ts';
@@ -55,7 +55,7 @@ function beginPlanning(step: Step, own: Own<OwnerState>, lease: DataLease, messa
   const { state } = own;
   const { training, start, possession, encoding } = message;
   const stock = stockOf(state, lease.name)!;
-  const code = findCode(state.options, training.model);
+  const code = findModelCode(state.options, training.model);
   storeRun(own, lease.id, { training, cohort: stock.cohort, code, plan: null, results: [] });
 
   const claimed = possession === undefined ? {} : { claim: { requester: lease.requester, possession } };

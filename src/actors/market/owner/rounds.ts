@@ -3,7 +3,7 @@ import { assert } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { defaultPolicy } from '../../../ml/data/sites/site-policy.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
-import { findCode } from '../../../protocols/learning/learner/installed-models.ts';
+import { findModelCode } from '../../../protocols/learning/learner/installed-models.ts';
 import { chargeOf } from '../../../protocols/learning/private-training/options.ts';
 import type { DataCall } from '../../../protocols/market/data-leases/calls.ts';
 import type { DataLease } from '../../../protocols/market/data-leases/entries.ts';
@@ -48,7 +48,7 @@ export function runRound(step: Step, own: Own<OwnerState>, lease: DataLease): Da
     return { type: 'deliver-round', lease: id, artifact: newest.chunks };
   }
 
-  if (run.code !== findCode(own.state.options, run.training.model)) {
+  if (run.code !== findModelCode(own.state.options, run.training.model)) {
     return giveUpLease(step, own, id, 'unknownModel', "the model's code has changed");
   }
   if (lacksCommonModel(run, lease)) return askForCommonModel(step, own, lease);

@@ -6,7 +6,7 @@ import type { OwnerReason } from '../../../protocols/market/home/reasons.ts';
 import type { RoundResult } from '../../../protocols/market/home/round.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { without } from '../party/state.ts';
+import { withoutEntry } from '../party/state.ts';
 import { finishWork, markChanged, runPrefix, type LeaseRun, type OwnerState, type ProvedAt } from './state.ts';
 
 /**
@@ -55,10 +55,10 @@ export function forgetLease(own: Own<OwnerState>, id: Digest): void {
   if (id in runs) markChanged(own, runPrefix + id);
 
   own.set({
-    runs: without(runs, id),
-    leases: without(leases, id),
-    stops: without(stops, id),
-    refused: without(refused, id),
+    runs: withoutEntry(runs, id),
+    leases: withoutEntry(leases, id),
+    stops: withoutEntry(stops, id),
+    refused: withoutEntry(refused, id),
   });
 
   // The save that erases the lease's record must wait for one that is under way.

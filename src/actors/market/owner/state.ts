@@ -18,7 +18,7 @@ import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import type { Bond } from '../party/membership.ts';
-import { without } from '../party/state.ts';
+import { withoutEntry } from '../party/state.ts';
 
 export const offersKey = 'offers';
 export const runPrefix = 'lease/';
@@ -122,7 +122,7 @@ export function tryBeginWork(step: Step, own: Own<OwnerState>, work: string): bo
 }
 
 export const finishWork = (own: Own<OwnerState>, work: string): void =>
-  own.set({ begun: without(own.state.begun, work) });
+  own.set({ begun: withoutEntry(own.state.begun, work) });
 
 /** Keeps some work from beginning again before the next status period. */
 export function postponeWork(step: Step, own: Own<OwnerState>, work: string): void {

@@ -1,5 +1,5 @@
 /** Computes, saves, restores and drops the items of a job's folder. role.ts explains the `ensure…` functions. */
-import { prefixing } from '../../../authoring/protocols/remembered.ts';
+import { makePrefixer } from '../../../authoring/protocols/remembered.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -14,7 +14,7 @@ import type { Step } from '../../chain/client/step.ts';
 import {
   jobFolderOf,
   observeEffort,
-  without,
+  withoutEntry,
   type Folder,
   type FolderItem,
   type JobScope,
@@ -32,7 +32,7 @@ const emptyFolder: Folder = { job: null, shownAt: 0, items: {}, asking: {}, offe
 
 /** The number of a job's current lease, or of its next one if it has none. */
 export const eraOf = ({ lease, leases }: MarketJob): number => lease?.number ?? leases + 1;
-export const stateLabel: (digest: Digest) => string = prefixing('state ');
+export const stateLabel: (digest: Digest) => string = makePrefixer('state ');
 
 /** Changes fields of a job's folder, and opens the folder if there is none. */
 export function changeJobFolder(own: Own<PartyState>, id: Digest, changes: Partial<Folder>): void {
@@ -121,7 +121,7 @@ export function ensureVaultResult<Result extends Value>(
  */
 export function finishItem(own: Own<PartyState>, key: string, value: Value | undefined): void {
   const { job: id, label, era } = own.state.making[key]!;
-  own.set({ making: without(own.state.making, key) });
+  own.set({ making: withoutEntry(own.state.making, key) });
   const job = own.state.folders[id]?.job;
   if (value === undefined || job === undefined) return;
   const isStillNeeded = era === 0 || (job !== null && eraOf(job) === era);
@@ -203,12 +203,12 @@ export function dropItems(
   for (const label of dropped) {
     if (items[label]!.record !== null) step.save(`${recordPrefix}${items[label]!.record}`, null);
   }
-  changeJobFolder(own, id, { items: dropped.reduce(without, items) });
+  changeJobFolder(own, id, { items: dropped.reduce(withoutEntry, items) });
 }
 
 export function dropFolder(step: Step, own: Own<PartyState>, id: Digest): void {
   dropItems(step, own, id, () => true);
-  own.set({ folders: without(own.state.folders, id) });
+  own.set({ folders: withoutEntry(own.state.folders, id) });
 }
 
 /** Takes the proved entry of a job. Of earlier leases, it keeps only the models from which the job may continue. */

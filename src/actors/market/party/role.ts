@@ -58,7 +58,7 @@ import { partyRecovery } from './recovery.ts';
 import {
   jobFolderOf,
   jobTransaction,
-  without,
+  withoutEntry,
   type JobScope,
   type PartyState,
   type PendingTransaction,
@@ -275,7 +275,7 @@ function reconcile<State extends PartyState>(behaviour: PartyBehaviour<State>, s
 function finishTransaction(step: Step, own: Own<PartyState>, reason: string | null): void {
   const { ordered, refused } = own.state;
   const { ticks } = step.context;
-  const recent = Object.entries(without(refused, ordered)).filter(
+  const recent = Object.entries(withoutEntry(refused, ordered)).filter(
     ([, { times, until }]) => ticks < until + (2 << times),
   );
   const times = Math.min(20, (refused[ordered]?.times ?? -1) + 1);

@@ -139,5 +139,5 @@ export function observeEffort(
   if (gas > 0) step.observe('effort-spent', { account, on, gas, cost: costOf(workload, gas, parameters) });
 }
 
-export const without = <Entries extends ValueMap>(entries: Entries, key: string): Entries =>
+export const withoutEntry = <Entries extends ValueMap>(entries: Entries, key: string): Entries =>
   Object.fromEntries(Object.entries(entries).filter(([other]) => other !== key)) as Entries;

@@ -44,7 +44,7 @@ const awaitedMax = 128;
 /** The requests of peers leave half of the places to the owner. */
 export const isBusy = ({ state }: WorkNode): boolean => Object.keys(state.awaited).length >= awaitedMax / 2;
 
-export function compute<Input extends ValueMap>(
+export function computeThen<Input extends ValueMap>(
   node: WorkNode,
   task: PeerTask<Input, unknown>,
   input: NoInfer<Input>,
@@ -55,7 +55,7 @@ export function compute<Input extends ValueMap>(
   } else node.compute(task.name, ticketFor(node, next), input);
 }
 
-export function save(node: WorkNode, key: string, value: Value, next: Continuation): void {
+export function saveThen(node: WorkNode, key: string, value: Value, next: Continuation): void {
   saveRecord(node, key, value, ticketFor(node, next));
 }
 

@@ -17,7 +17,7 @@ import {
 import type { PacketSource } from '../../../protocols/peers/ueps/acts.ts';
 import { intents, type Intent } from '../../../protocols/peers/ueps/dispatcher.ts';
 import type { PeerName } from '../part.ts';
-import { answered, continuation, isError, save } from './continuations.ts';
+import { answered, continuation, isError, saveThen } from './continuations.ts';
 import {
   candidateKeys,
   field,
@@ -107,7 +107,7 @@ const workOperations = [
       }
       change(node, { authorized: allowed ? [...others, key] : others });
       observeAuthorized(node);
-      save(
+      saveThen(
         node,
         `authorized/${key}`,
         allowed ? true : null,
@@ -235,7 +235,7 @@ const ratingOperations = [
       if (key === undefined) return;
       const result = { ...ratingOf(node, key), ...place };
       put(node, 'ratings', key, result);
-      save(node, `rating/${key}`, result, answered({ id, result }));
+      saveThen(node, `rating/${key}`, result, answered({ id, result }));
     },
   }),
   operation({
@@ -295,7 +295,7 @@ const bundleOperations = [
     run: (node, { peer, name }, id) =>
       withBundle(node, id, peer, name, ({ root }, path) => {
         take(node, 'bundles', path);
-        save(node, `bundle/${path}`, null, answered({ id, result: { root } }));
+        saveThen(node, `bundle/${path}`, null, answered({ id, result: { root } }));
       }),
   }),
 ];

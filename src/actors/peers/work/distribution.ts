@@ -14,7 +14,7 @@ import {
   type Shard,
   type SplitData,
 } from '../../../protocols/peers/training/tasks.ts';
-import { compute, continuation, gather, isError, resume, save, type Fallible } from './continuations.ts';
+import { computeThen, continuation, gather, isError, resume, saveThen, type Fallible } from './continuations.ts';
 import { saveRecord } from './records.ts';
 import { errorWords, request, requestStatistics, secondsToWait } from './requests.ts';
 import { nearest } from './scores.ts';
@@ -61,7 +61,7 @@ const surveyed = continuation(
       );
     }
     const name = source.csv === undefined ? 'digits' : 'csv';
-    compute(node, splitTask, { ...source, keys: [node.key, ...chosen] }, split({ id, name, seed: source.seed }));
+    computeThen(node, splitTask, { ...source, keys: [node.key, ...chosen] }, split({ id, name, seed: source.seed }));
   },
 );
 
@@ -89,7 +89,7 @@ const split = continuation(
       );
     }
     change(node, { dataset, absent: {}, problem: null });
-    save(
+    saveThen(
       node,
       'dataset',
       { ...dataset, shards: data.shards.length },

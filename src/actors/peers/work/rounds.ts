@@ -24,12 +24,12 @@ import {
 import { intents } from '../../../protocols/peers/ueps/dispatcher.ts';
 import {
   after,
-  compute,
+  computeThen,
   continuation,
   gather,
   isError,
   resume,
-  save,
+  saveThen,
   type Fallible,
   type Next,
 } from './continuations.ts';
@@ -90,7 +90,7 @@ function ask(node: WorkNode, shard: Shard, attempt: string, next: Continuation):
     shard: shard.data.blob,
     shardBytes: shard.data.bytes,
   };
-  if (shard.key === node.key) return compute(node, trainShardTask, { order, weights, data: shard.data }, next);
+  if (shard.key === node.key) return computeThen(node, trainShardTask, { order, weights, data: shard.data }, next);
   const { built: _, ...sent } = order;
   const source = { intent: intents.compute, payload: encode(sent), weights };
   request(node, shard.key, { kind: 'Packet', source }, contributed({ shard, attempt, next }), timeoutSeconds);
@@ -100,7 +100,7 @@ const contributed = continuation('contributed', (node, asked: Asked, reply: Cont
   if (node.state.attempt !== asked.attempt) return resume(node, asked.next, reply);
   if (isError(reply)) return leaveOut(node, asked, reply);
   const { update } = reply;
-  compute(
+  computeThen(
     node,
     inspectTask,
     { update, parameters: parametersOf(node.state.training!.settings) },
@@ -169,7 +169,12 @@ const collected = continuation('collected', (node, { attempt, shards }: Attempt,
     return place > 0 && isError(result) ? [[key, errorWords(nameOf(node, key), result)] as const] : [];
   });
   const counted = training!.tally && { tally: addRound(node, training!.tally, weighed, Object.fromEntries(failures)) };
-  compute(node, nextModelTask, input, merged({ attempt, workers, updates: updates.length, submitters, ...counted }));
+  computeThen(
+    node,
+    nextModelTask,
+    input,
+    merged({ attempt, workers, updates: updates.length, submitters, ...counted }),
+  );
 });
 
 export function endAttempt(node: WorkNode): void {
@@ -239,7 +244,7 @@ export function adopt(node: WorkNode, training: Training, point: CurvePoint, nex
     problem: null,
   });
   saveRecord(node, `point/${point.round % curvePointsMax}`, { training: training.id, point });
-  save(node, 'training', training, next);
+  saveThen(node, 'training', training, next);
 }
 
 type Closing = Pick<Merge, 'attempt' | 'submitters'> & { report: CurvePoint };
@@ -257,7 +262,7 @@ const roundSaved = continuation('roundSaved', (node, closing: Closing, failure: 
 });
 
 const saveAgain: Next<Closing> = continuation('saveAgain', (node, closing: Closing) => {
-  if (node.state.attempt === closing.attempt) save(node, 'training', node.state.training, roundSaved(closing));
+  if (node.state.attempt === closing.attempt) saveThen(node, 'training', node.state.training, roundSaved(closing));
 });
 
 export function restoreTraining(node: WorkNode, records: ValueMap): void {

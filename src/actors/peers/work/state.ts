@@ -22,7 +22,7 @@ import type { HeldModel, SplitData, Update } from '../../../protocols/peers/trai
 import type { PacketSource } from '../../../protocols/peers/ueps/acts.ts';
 import type { PartNode } from '../part.ts';
 
-export type Table<Entry> = { readonly [key: string]: Entry };
+export type WorkTable<Entry> = { readonly [key: string]: Entry };
 
 /** What to do with a result, as a plain value (continuations.ts). */
 export type Continuation = { readonly name: string; readonly data: Value };
@@ -71,22 +71,22 @@ export type WorkState = {
   /** The part then does nothing, so that it overwrites none. */
   readonly hasLaterRecords: boolean;
   readonly serial: number;
-  readonly requests: Table<PendingRequest>;
+  readonly requests: WorkTable<PendingRequest>;
   /** Tasks and saves under way. */
-  readonly awaited: Table<Continuation>;
-  readonly timers: Table<{ readonly at: Micros; readonly next: Continuation }>;
-  readonly gatherings: Table<{ readonly replies: readonly (ReplyBody | null)[]; readonly next: Continuation }>;
-  readonly ratings: Table<Rating>;
+  readonly awaited: WorkTable<Continuation>;
+  readonly timers: WorkTable<{ readonly at: Micros; readonly next: Continuation }>;
+  readonly gatherings: WorkTable<{ readonly replies: readonly (ReplyBody | null)[]; readonly next: Continuation }>;
+  readonly ratings: WorkTable<Rating>;
   readonly log: readonly string[];
 
   // As a worker.
   readonly authorized: readonly string[];
   /** By `KEY/NAME`. */
-  readonly bundles: Table<OpenedBundle>;
+  readonly bundles: WorkTable<OpenedBundle>;
   readonly isStopped: boolean;
   readonly pausedUntil: Micros;
   /** Until when a coordinator is dialled if there is no session with it. */
-  readonly callBackUntil: Table<Micros>;
+  readonly callBackUntil: WorkTable<Micros>;
   readonly trainingFor: readonly string[];
   readonly done: { readonly rounds: number; readonly samples: number; readonly loss: number | null };
   /** The last model that it trained, with the key of its coordinator. */
@@ -101,7 +101,7 @@ export type WorkState = {
   /** The id of the attempt at a round that is under way. */
   readonly attempt: string | null;
   /** Workers that rounds do not wait for, with the reason. */
-  readonly absent: Table<string>;
+  readonly absent: WorkTable<string>;
   /** Submitted gradients for the next round. */
   readonly submitted: readonly (Update & { readonly submitter: Submitter })[];
   readonly problem: string | null;
@@ -182,13 +182,13 @@ export function take<Name extends TableName>(
   table: Name,
   key: string,
 ): WorkState[Name][string] | undefined {
-  const { [key]: entry, ...others } = node.state[table] as Table<unknown>;
+  const { [key]: entry, ...others } = node.state[table] as WorkTable<unknown>;
   if (entry !== undefined) change(node, { [table]: others });
   return entry as WorkState[Name][string] | undefined;
 }
 
 /** The entries whose keys begin with `prefix`, without it, in the order of the keys. */
-export function entriesOf<Entry>(table: Table<Entry>, prefix = ''): [key: string, entry: Entry][] {
+export function entriesOf<Entry>(table: WorkTable<Entry>, prefix = ''): [key: string, entry: Entry][] {
   return Object.keys(table)
     .filter((key) => key.startsWith(prefix))
     .sort()
@@ -204,6 +204,6 @@ export function newId(node: WorkNode): string {
 export const nameOf = (node: WorkNode, key: string): string =>
   key === node.key ? node.self : (node.contactByKey(key)?.name ?? key);
 
-export function log(node: WorkNode, text: string): void {
+export function addToLog(node: WorkNode, text: string): void {
   change(node, { log: [...node.state.log, lineOf(`${toSecondsText(node.now)} ${text}`)].slice(-logLinesMax) });
 }

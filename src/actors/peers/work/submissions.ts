@@ -6,7 +6,7 @@ import { errorCodes, requestError, type RequestBody } from '../../../protocols/p
 import { parametersOf, trainingLimits } from '../../../protocols/peers/training/rules.ts';
 import { inspectTask } from '../../../protocols/peers/training/tasks.ts';
 import type { PeerName } from '../part.ts';
-import { compute, continuation, isBusy, isError, type Fallible } from './continuations.ts';
+import { computeThen, continuation, isBusy, isError, type Fallible } from './continuations.ts';
 import { remoteShards } from './distribution.ts';
 import { errorWords, reply, request, type Caller } from './requests.ts';
 import { endSubmission, scheduleRound } from './rounds.ts';
@@ -81,7 +81,12 @@ export function receiveUpdate(node: WorkNode, message: SubmitUpdate, from: PeerN
     return decline(`\`samples\` may be at most ${shard.samples}, the size of this node's shard`);
   }
   if (isBusy(node)) return decline('it is busy; try again');
-  compute(node, inspectTask, { update, parameters }, inspected({ submitter, samples, update, training: training.id }));
+  computeThen(
+    node,
+    inspectTask,
+    { update, parameters },
+    inspected({ submitter, samples, update, training: training.id }),
+  );
 }
 
 type Inspection = Fallible<{ readonly fault: string | null }>;

@@ -3,7 +3,7 @@ import { truncated } from '../../../kernel/text/plain-words.ts';
 import { addReasons, countRound, type WeighedSite } from '../../../protocols/learning/training/contributions.ts';
 import type { TalliedModel, Tally } from '../../../protocols/peers/training/result.ts';
 import type { Evaluated } from '../../../protocols/peers/training/tasks.ts';
-import { entriesOf, nameOf, type Table, type Training, type WorkNode } from './state.ts';
+import { entriesOf, nameOf, type WorkTable, type Training, type WorkNode } from './state.ts';
 
 const reasonLengthMax = 200;
 
@@ -15,7 +15,12 @@ export function beginTally({ state }: WorkNode, first: string): Pick<Training, '
 }
 
 /** Adds a round, and why workers were absent from it. One that `failed` in it may have answered a probe since. */
-export function addRound(node: WorkNode, tally: Tally, updates: readonly WeighedSite[], failed: Table<string>): Tally {
+export function addRound(
+  node: WorkNode,
+  tally: Tally,
+  updates: readonly WeighedSite[],
+  failed: WorkTable<string>,
+): Tally {
   const reasons = entriesOf({ ...failed, ...node.state.absent }).map(([key, words]) => {
     const reason = words.replace(`${nameOf(node, key)}: `, '');
     return [key, truncated(reason, reasonLengthMax)] as const;

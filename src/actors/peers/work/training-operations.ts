@@ -26,7 +26,7 @@ import {
   type Built,
   type Evaluated,
 } from '../../../protocols/peers/training/tasks.ts';
-import { answered, compute, continuation, isError, save, type Fallible } from './continuations.ts';
+import { answered, computeThen, continuation, isError, saveThen, type Fallible } from './continuations.ts';
 import { distribute, remoteShards } from './distribution.ts';
 import { FileContent, keysOf, Name, operation, optional, Peers, type WorkOperation } from './operation.ts';
 import { secondsToWait } from './requests.ts';
@@ -172,7 +172,7 @@ function beginModel(node: WorkNode, request: Request, model: Built | Pick<Built,
     round: 0,
     rounds,
   };
-  compute(node, nextModelTask, { ...model, test, weights: null, updates: [] }, initialised({ id, first }));
+  computeThen(node, nextModelTask, { ...model, test, weights: null, updates: [] }, initialised({ id, first }));
 }
 
 const modelBuilt = continuation('modelBuilt', (node, request: Request, built: Fallible<Built>) => {
@@ -231,13 +231,13 @@ const trainingStart = operation({
     change(node, { absent: {}, problem: null });
     if (unbuilt === undefined && before?.settings.hidden === settings.hidden) {
       change(node, { training: { ...before, ...planRounds(node, settings, request), rounds: before.round + rounds } });
-      save(node, 'training', node.state.training, statusSaved(id));
+      saveThen(node, 'training', node.state.training, statusSaved(id));
       return scheduleRound(node);
     }
     change(node, { isPreparing: true });
     if (unbuilt === undefined) return beginModel(node, request, { settings });
     const allowed = node.state.allowed ?? {};
-    compute(node, buildTask, { settings, allowed, model: unbuilt, shard }, modelBuilt(request));
+    computeThen(node, buildTask, { settings, allowed, model: unbuilt, shard }, modelBuilt(request));
   },
 });
 
@@ -275,7 +275,7 @@ const trainingStop = operation({
     if (isPreparing) return node.decline(id, stillPreparing);
     if (training === null || training.phase === 'finished') return node.answer(id, statusOf(node));
     change(node, { training: { ...training, phase: 'stopped' } });
-    save(node, 'training', node.state.training, statusSaved(id));
+    saveThen(node, 'training', node.state.training, statusSaved(id));
     endAttempt(node);
   },
 });
@@ -308,7 +308,7 @@ const gradientSubmit = operation({
       'coordinator' in model
         ? forwardGradient({ id, samples, coordinator: model.coordinator, shard: model.settings.shard })
         : enqueueGradient({ submitter: id, samples, training: model.id });
-    compute(node, gradientTask, { settings: { ...model.settings, ...chosen }, gradient }, next);
+    computeThen(node, gradientTask, { settings: { ...model.settings, ...chosen }, gradient }, next);
   },
 });
 
@@ -327,7 +327,7 @@ const modelGet = operation({
   run(node, _input, id) {
     const model = nameTally(node, node.state.training) ?? node.state.training ?? node.state.received;
     if (model === null) node.decline(id, noModel);
-    else compute(node, modelFileTask, { description: null, ...model }, answered({ id }));
+    else computeThen(node, modelFileTask, { description: null, ...model }, answered({ id }));
   },
 });
 

@@ -18,9 +18,18 @@ import { verifyPacket } from '../../../protocols/peers/ueps/acts.ts';
 import { dispatch } from '../../../protocols/peers/ueps/dispatcher.ts';
 import type { Packet } from '../../../protocols/peers/ueps/packet.ts';
 import type { PeerName } from '../part.ts';
-import { after, compute, continuation, isBusy, isError, save, type Fallible } from './continuations.ts';
+import { after, computeThen, continuation, isBusy, isError, saveThen, type Fallible } from './continuations.ts';
 import { repliedOnceSaved, reply, type Caller } from './requests.ts';
-import { change, entriesOf, log, nameOf, put, whyModelIsRefused, type Continuation, type WorkNode } from './state.ts';
+import {
+  change,
+  entriesOf,
+  addToLog,
+  nameOf,
+  put,
+  whyModelIsRefused,
+  type Continuation,
+  type WorkNode,
+} from './state.ts';
 import { receiveUpdate } from './submissions.ts';
 
 const bundlesPerPeerMax = 32;
@@ -46,9 +55,9 @@ export function statisticsOf({ state, now }: WorkNode): Omit<Extract<ReplyBody, 
 export function switchWork(node: WorkNode, state: 'started' | 'stopped', by: string, next: Continuation): void {
   const isStopped = state === 'stopped';
   change(node, { isStopped, pausedUntil: 0 });
-  log(node, `${state} by ${by}`);
+  addToLog(node, `${state} by ${by}`);
   node.observe('work-switched', { state, life: node.incarnation });
-  save(node, 'stopped', isStopped ? true : null, next);
+  saveThen(node, 'stopped', isStopped ? true : null, next);
 }
 
 export function observeAuthorized(node: WorkNode): void {
@@ -73,7 +82,7 @@ const callBack = continuation('callBack', (node, key: string) => {
 
 function refuse(node: WorkNode, caller: Caller, reason: string, words: string = reason): void {
   node.reject(reason);
-  log(node, `refused a request of ${nameOf(node, caller.key)}: ${words}`);
+  addToLog(node, `refused a request of ${nameOf(node, caller.key)}: ${words}`);
   reply(node, caller, requestError('invalid', words));
 }
 
@@ -134,9 +143,9 @@ const opened = continuation('opened', (node, caller: Caller, bundle: Fallible<Op
     );
   }
   put(node, 'bundles', path, bundle);
-  log(node, `received the bundle ${name} from ${nameOf(node, caller.key)}`);
+  addToLog(node, `received the bundle ${name} from ${nameOf(node, caller.key)}`);
   node.observe('bundle-accepted', { peer: nameOf(node, caller.key), name, root });
-  save(node, `bundle/${path}`, bundle, repliedOnceSaved({ caller, body: { kind: 'DeployAck', root } }));
+  saveThen(node, `bundle/${path}`, bundle, repliedOnceSaved({ caller, body: { kind: 'DeployAck', root } }));
 });
 
 type Arrival = { readonly caller: Caller; readonly weights: BlobRef | null };
@@ -158,12 +167,12 @@ const verified = continuation('verified', (node, { caller, weights }: Arrival, p
     compute: given(isOrder, (order) => train(node, { caller, weights }, order)),
     rehab: given<number>(isPause, (seconds) => {
       change(node, { pausedUntil: node.now + seconds * microsPerSecond });
-      log(node, `paused for ${seconds} s by ${peer}`);
+      addToLog(node, `paused for ${seconds} s by ${peer}`);
       node.observe('work-paused', { until: node.state.pausedUntil, life: node.incarnation });
       acknowledge();
     }),
     custom: given<string>(isLine, (text) => {
-      log(node, `note from ${peer}: ${text}`);
+      addToLog(node, `note from ${peer}: ${text}`);
       acknowledge();
     }),
   });
@@ -181,7 +190,7 @@ function withBuiltModel({ state: { received } }: WorkNode, order: Order): Order 
 function train(node: WorkNode, { caller, weights }: Arrival, sent: Order): void {
   const refusal = whyModelIsRefused(node, sent);
   if (refusal !== undefined) {
-    log(node, `refused a round of ${nameOf(node, caller.key)}: ${refusal}`);
+    addToLog(node, `refused a round of ${nameOf(node, caller.key)}: ${refusal}`);
     return reply(node, caller, requestError('unauthorized', refusal));
   }
 
@@ -209,7 +218,7 @@ function train(node: WorkNode, { caller, weights }: Arrival, sent: Order): void 
     life: node.incarnation,
   });
   const building = !isKnown && { allowed: node.state.allowed ?? {} };
-  compute(node, trainShardTask, { order, weights, data, ...building }, trained({ caller, order, weights }));
+  computeThen(node, trainShardTask, { order, weights, data, ...building }, trained({ caller, order, weights }));
 }
 
 const trained = continuation(
@@ -219,7 +228,7 @@ const trained = continuation(
     const { done, trainingFor } = node.state;
     change(node, { trainingFor: trainingFor.filter((key) => key !== caller.key) });
     const outcome = isError(result) ? result.reason : `${result.samples} samples, loss ${result.loss.toFixed(4)}`;
-    log(node, `round ${order.round} for ${nameOf(node, caller.key)}: ${outcome}`);
+    addToLog(node, `round ${order.round} for ${nameOf(node, caller.key)}: ${outcome}`);
     if (isError(result)) {
       return reply(node, caller, requestError(result.reason === missingShard ? 'notFound' : 'failed', result.reason));
     }

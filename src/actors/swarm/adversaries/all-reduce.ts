@@ -4,7 +4,7 @@ import {
   defineAdversary,
   ownPrefix,
   type AdversaryDefinition,
-  type Turn,
+  type AdversaryReaction,
 } from '../../../authoring/actors/adversaries/define.ts';
 import { compute, send } from '../../../authoring/actors/define.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -28,7 +28,12 @@ type Memory = {
   readonly count: number;
 };
 
-type Interception = (memory: Memory, cut: CutInput, to: NodeId, message: AllReduceMessage) => Turn<Memory> | undefined;
+type Interception = (
+  memory: Memory,
+  cut: CutInput,
+  to: NodeId,
+  message: AllReduceMessage,
+) => AdversaryReaction<Memory> | undefined;
 
 const hasValues = (message: AllReduceMessage): message is WithValues & { values: BlobRef } =>
   'values' in message && message.values !== null;

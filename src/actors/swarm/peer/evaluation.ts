@@ -8,7 +8,7 @@ import { failedTrainingsMax } from '../../../protocols/learning/learner/attendan
 import * as learner from '../../../protocols/learning/learner/local-learner.ts';
 import { taskFailed } from '../../../protocols/learning/learner/observations.ts';
 import {
-  addReport,
+  addSiteReport,
   hasReported,
   poolReports,
   reportsKept,
@@ -62,7 +62,7 @@ function shareReport(step: PeerStep, { round, weights }: Evaluation, report: Sit
   const { self, site, options } = step.state;
   if (options.sites === undefined || !sharesMetrics(options)) return;
   const own = { round, weights: weights.blob, report };
-  changeSite(step, { reports: addReport(site!.reports, self, own, options.sites) });
+  changeSite(step, { reports: addSiteReport(site!.reports, self, own, options.sites) });
   sendStatus(step);
 }
 

@@ -3,9 +3,9 @@ import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { siteRefused } from '../../../protocols/learning/learner/delivery.ts';
-import { addReport } from '../../../protocols/learning/learner/pooling.ts';
+import { addSiteReport } from '../../../protocols/learning/learner/pooling.ts';
 import { joinCounts, replaceSpending } from '../../../protocols/learning/private-training/spending.ts';
-import { addReasons, failingReason, type Lineage } from '../../../protocols/learning/training/contributions.ts';
+import { addReasons, failingReason, type ModelLineage } from '../../../protocols/learning/training/contributions.ts';
 import { hasFullResult, sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
 import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
 import type { PeerSiteStatus } from '../../../protocols/swarm/messages.ts';
@@ -46,7 +46,7 @@ export function stoppedField({ site, held, options }: Peer): { readonly stopped?
 }
 
 /** Under `result: full`: what has made the state that the peer holds. */
-export function lineageField({ self, site, held }: Peer): { readonly lineage?: Lineage } {
+export function lineageField({ self, site, held }: Peer): { readonly lineage?: ModelLineage } {
   const { contributions, weights } = held!;
   if (contributions === undefined) return {};
   const lineage = { hasMoved: weights.blob !== site!.firstDigest, sites: contributions };
@@ -80,7 +80,7 @@ export function noteSiteStatus(step: PeerStep, from: NodeId, status: PeerSiteSta
   if (site === undefined) return;
   step.set({ site: replaceSpending(site, joinCounts([site, status])) });
   if (status.evaluated !== undefined && options.sites !== undefined) {
-    changeSite(step, { reports: addReport(site.reports, from, status.evaluated, options.sites) });
+    changeSite(step, { reports: addSiteReport(site.reports, from, status.evaluated, options.sites) });
   }
 
   if (hasFullResult(options)) {

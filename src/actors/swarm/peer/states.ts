@@ -9,7 +9,7 @@ import {
   firstWeightsCommand,
   shardCommand,
   type OwnShard,
-  type Trained,
+  type TrainedUpdate,
 } from '../../../protocols/learning/learner/commands.ts';
 import { checkSiteFits } from '../../../protocols/learning/learner/local-learner.ts';
 import { roundFinished } from '../../../protocols/learning/learner/observations.ts';
@@ -177,7 +177,7 @@ export function abandonCatchUp(step: PeerStep, from: NodeId, why: string): void 
 export function finishTask(step: PeerStep, awaited: Awaited, result: Value): void {
   switch (awaited.purpose) {
     case 'train':
-      return finishTraining(step, result as Trained, awaited);
+      return finishTraining(step, result as TrainedUpdate, awaited);
     case 'step':
       return finishOptimizerStep(step, result as Held, awaited.isWhole);
     case 'open':

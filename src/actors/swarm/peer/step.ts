@@ -11,9 +11,9 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Step } from '../../../kernel/step.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import type { OptimizerState, OwnShard } from '../../../protocols/learning/learner/commands.ts';
+import type { StoredOptimizerState, OwnShard } from '../../../protocols/learning/learner/commands.ts';
 import type { LocalState } from '../../../protocols/learning/learner/local-learner.ts';
-import type { Reports } from '../../../protocols/learning/learner/pooling.ts';
+import type { ReportsBySite } from '../../../protocols/learning/learner/pooling.ts';
 import type { AllReduceState } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
 import type { AllReduceMessage } from '../../../protocols/swarm/all-reduce/messages.ts';
 import type { Group, MatchmakingMessage } from '../../../protocols/swarm/matchmaking/messages.ts';
@@ -63,7 +63,7 @@ export type SiteState = {
   readonly isByPerson?: true;
   /** Consecutive failed trainings. Under `result: full` uncharged ones count too; the name is a stored key. */
   readonly chargedFailures: number;
-  readonly reports: Reports;
+  readonly reports: ReportsBySite;
   /** The models whose figures are awaited from `members`, the oldest first. */
   readonly pools: readonly (Evaluation & { readonly members: readonly NodeId[] })[];
   /** Since when too few sites for a group are present and able to train. */
@@ -106,7 +106,7 @@ export interface Peer {
   readonly saved: BlobRef | null;
   /** The disk refused that state, and the next heartbeat tries again. */
   readonly mustSave?: boolean;
-  readonly optimizerState: OptimizerState | null;
+  readonly optimizerState: StoredOptimizerState | null;
   /** The error of compression, which is added to the next update (error feedback). */
   readonly residual: BlobRef | null;
   /** The result of training from `held`, with the `samples` of its steps. A site's update counts by its `rows`. */

@@ -1,8 +1,8 @@
 /** How a peer's training ends: with an update, a refusal of the local learner, or a failed task. */
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { failedTrainingsMax, failedTrainingsReason } from '../../../protocols/learning/learner/attendance.ts';
-import type { Trained } from '../../../protocols/learning/learner/commands.ts';
-import { checkUpdate, releaseRefusal, type Refusal } from '../../../protocols/learning/learner/local-learner.ts';
+import type { TrainedUpdate } from '../../../protocols/learning/learner/commands.ts';
+import { checkUpdate, releaseRefusal, type LearnerRefusal } from '../../../protocols/learning/learner/local-learner.ts';
 import { costsBudget } from '../../../protocols/learning/learner/site.ts';
 import { failingReason } from '../../../protocols/learning/training/contributions.ts';
 import { hasFullResult } from '../../../protocols/learning/training/site-metrics.ts';
@@ -16,7 +16,7 @@ import type { Peer, PeerStep } from './step.ts';
 /** Takes the result of a training, and looks for a group. */
 export function finishTraining(
   step: PeerStep,
-  trained: Trained,
+  trained: TrainedUpdate,
   { samples, since }: { samples: number; since: number },
 ): void {
   const peer = step.state;
@@ -45,7 +45,7 @@ const countedRows = ({ self, options }: Peer, rows: number): number =>
   Math.min(rows, options.consent?.rowsAt?.[self] ?? rows);
 
 /** Takes the vault's refusal to open the rows for a training. */
-export function takeRefusal(step: PeerStep, { reason, isFinal }: Refusal): void {
+export function takeRefusal(step: PeerStep, { reason, isFinal }: LearnerRefusal): void {
   if (!isFinal) return restAfterFailure(step, reason);
   leaveOut(step, reason);
   proceed(step);

@@ -2,7 +2,7 @@
 import * as Schema from 'effect/Schema';
 import type { SystemDefinition } from '../../../authoring/actors/system.ts';
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
-import { bytesToSign } from '../../../authoring/protocols/signed-frames.ts';
+import { frameBytesToSign } from '../../../authoring/protocols/signed-frames.ts';
 import { ActorSystem, modelOfSystem, nodesMax } from '../../../checker/actors/actor-model.ts';
 import { FrameTable } from '../../../checker/actors/network.ts';
 import { CheckRefused } from '../../../checker/actors/refused.ts';
@@ -135,7 +135,7 @@ function castOf(
   };
   return {
     nodes: specifications.map(({ id, role, config }): CheckedNode => ({ id, role, config })),
-    sign: (statement) => toHex(identities.signerOf(statement.from).sign(bytesToSign(statement))),
+    sign: (statement) => toHex(identities.signerOf(statement.from).sign(frameBytesToSign(statement))),
     computes: Object.fromEntries([...registry.tasks.keys()].map((name) => [name, answersOf(name)])),
   };
 }

@@ -7,7 +7,7 @@ import { calledKind, endedKind, hasOrdinaryCalls } from '../../../faults/calls/p
 import { builtInInvariants } from '../../../judge/built-in-invariants.ts';
 import { runEndedKind } from '../../../judge/measures.ts';
 import type { Value } from '../../../kernel/codec.ts';
-import type { Outcome, Property } from '../../../kernel/properties.ts';
+import type { PropertyOutcome, Property } from '../../../kernel/properties.ts';
 import { isRecord, toPlain } from '../../../kernel/values/rich-values.ts';
 import { isWorldKind } from '../../../kernel/verdicts/world-kinds.ts';
 import { evaluationOptions } from '../../../scenario/properties/evaluation-options.ts';
@@ -69,7 +69,7 @@ const dayUs = 86_400_000_000;
 
 /** Notes when a property depends on the time of an observation, by also giving it that observation a day later. */
 export function noticingTime(property: Property, simplifications: Simplifications): Property {
-  const resultOf = (outcome: Outcome | undefined, state: Value): number =>
+  const resultOf = (outcome: PropertyOutcome | undefined, state: Value): number =>
     hashOfValue([outcome?.applies === true, outcome?.holds === true, withoutFacts(toPlain(state))]);
   return {
     ...property,

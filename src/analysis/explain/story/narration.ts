@@ -1,5 +1,5 @@
 /** The story of a system that puts its observations into words itself (`SystemDefinition.narrate`). */
-import type { Narrated, SystemDefinition } from '../../../authoring/actors/system.ts';
+import type { NodeNarration, SystemDefinition } from '../../../authoring/actors/system.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Registry } from '../../../scenario/registry.ts';
@@ -8,7 +8,7 @@ import type { Moment } from './moments.ts';
 import type { Story } from './story.ts';
 
 type Narrate = NonNullable<SystemDefinition['narrate']>;
-type Line = Narrated & Pick<Observation, 'at' | 'node' | 'sequence'>;
+type Line = NodeNarration & Pick<Observation, 'at' | 'node' | 'sequence'>;
 
 const keptLinesMax = 100_000;
 const toldLinesMax = 300;

@@ -3,8 +3,8 @@
  * usually compared that with an earlier one.
  */
 import { parseNodeId } from '../../../kernel/ids.ts';
-import { outcomeOf, PropertyFailed, type Observation, type Property } from '../../../kernel/properties.ts';
-import { partedFields } from '../../../kernel/user-code/program-lines.ts';
+import { applyProperty, PropertyFailed, type Observation, type Property } from '../../../kernel/properties.ts';
+import { separateLoggerFields } from '../../../kernel/user-code/program-lines.ts';
 import type { Activity } from '../../../programs/causes/activity.ts';
 import { leavesOf, sketchOf } from './sketches.ts';
 
@@ -31,7 +31,7 @@ function printedBy(activity: Activity, { watches }: Property): Printed[] {
 function isViolatedBy(property: Property, ...all: readonly Printed[]): boolean {
   const state = property.start();
   try {
-    const { applies, holds } = all.map(({ observation }) => outcomeOf(property, state, observation)).at(-1)!;
+    const { applies, holds } = all.map(({ observation }) => applyProperty(property, state, observation)).at(-1)!;
     return applies && !holds;
   } catch (error) {
     // A handler may rely on an observation that is left out here.
@@ -41,7 +41,7 @@ function isViolatedBy(property: Property, ...all: readonly Printed[]): boolean {
 }
 
 function valuesOf({ observation }: Printed): Set<string> {
-  const leaves = leavesOf(sketchOf(partedFields(observation.data).own));
+  const leaves = leavesOf(sketchOf(separateLoggerFields(observation.data).own));
   return new Set(leaves.map(({ name, value }) => (typeof value === 'string' ? `"${value}"` : `${name}=${value}`)));
 }
 

@@ -7,7 +7,7 @@ import type { Finding } from '../../../judge/verdict.ts';
 import type { Property } from '../../../kernel/properties.ts';
 import { interruptedKind } from '../../../kernel/storage/saves.ts';
 import { isUnblockEvent } from '../../../kernel/user-code/program-chart.ts';
-import { logKind, partedFields, shapeOf } from '../../../kernel/user-code/program-lines.ts';
+import { logKind, separateLoggerFields, lineTemplateOf } from '../../../kernel/user-code/program-lines.ts';
 import type { Activity, Deed, Request } from '../../../programs/causes/activity.ts';
 import type { StepLog } from '../step-log.ts';
 import type { FaultImpact } from './fault-moments.ts';
@@ -117,7 +117,7 @@ function addCauses(chosen: Chosen, effects: Iterable<Activity>, words: ProgramWo
       for (const cause of [effect.waiter, effect.trigger, ...effect.sources]) {
         if (cause === undefined || chosen.has(cause)) continue;
         const isFarther = isTold(cause) && cause.sequence !== effect.sequence;
-        const likeness = `${cause.node} ${shapeOf(words.describeInput(cause))} ${cause.resumes}`;
+        const likeness = `${cause.node} ${lineTemplateOf(words.describeInput(cause))} ${cause.resumes}`;
         if (isFarther) met.set(likeness, (met.get(likeness) ?? 0) + 1);
         if (isFarther && distance > 2 && met.get(likeness)! > repeatsMax) continue;
         chosen.set(cause, distance <= mainDistanceMax ? 'value' : 'related');
@@ -170,7 +170,7 @@ function addRequests(chosen: Chosen, activities: readonly Activity[]): Set<Reque
 function listFailureTexts({ message }: Finding, facts: readonly Activity[], watches: ReadonlySet<string>): string[] {
   const printed = facts
     .flatMap(({ deeds }) => deeds)
-    .flatMap((deed) => (deed.type === 'record' && watches.has(deed.kind) ? partedFields(deed.data).own : []))
+    .flatMap((deed) => (deed.type === 'record' && watches.has(deed.kind) ? separateLoggerFields(deed.data).own : []))
     .map((fields) => JSON.stringify(leavesOf(sketchOf(fields)).map(({ value }) => value)));
   const firstLine = message.split('\n')[0]!.replace(/ at \S+:\d+.*$/u, '');
   return [firstLine, ...printed.toReversed()];

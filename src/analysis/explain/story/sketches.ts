@@ -3,7 +3,7 @@ import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { isList } from '../../../kernel/collections/sparse-tree.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { abridged, truncated } from '../../../kernel/text/plain-words.ts';
-import { digitsOf, isRecord, withoutTrees } from '../../../kernel/values/rich-values.ts';
+import { readBigIntDigits, isRecord, withoutTrees } from '../../../kernel/values/rich-values.ts';
 
 const partsMax = 256;
 const lettersMax = 80;
@@ -43,7 +43,7 @@ function sketchOfFields(fields: readonly (readonly [string, Value | undefined])[
 }
 
 function sketchOfRich(tagged: ValueMap, room: { parts: number }): Value {
-  const digits = digitsOf(tagged);
+  const digits = readBigIntDigits(tagged);
   if (digits !== undefined) return Number.isSafeInteger(Number(digits)) ? Number(digits) : sketchOf(digits);
   const flat = 'root' in tagged ? withoutTrees(tagged) : tagged;
   if (!isRecord(flat)) return sketchOf(flat, room);

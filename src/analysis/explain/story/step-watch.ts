@@ -1,11 +1,11 @@
 /** Notes what each step in a window of a run got, changed, saved, sent and observed. */
 import { calledKind, endedKind } from '../../../faults/calls/plan.ts';
-import type { StepCommand } from '../../../host/stepper/stepper.ts';
+import type { HostedCommand } from '../../../host/stepper/stepper.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Input, InputEvent } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';
-import { changesOf } from '../../../kernel/storage/saves.ts';
+import { listRecordChanges } from '../../../kernel/storage/saves.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { isRecord } from '../../../kernel/values/rich-values.ts';
 import { isWorldKind } from '../../../kernel/verdicts/world-kinds.ts';
@@ -132,7 +132,7 @@ export class StepWatch {
     this.#steps.push(this.#open);
   }
 
-  command(sequence: number, id: NodeId, command: StepCommand): void {
+  command(sequence: number, id: NodeId, command: HostedCommand): void {
     const step = this.#steps.at(-1);
     if (step?.sequence !== sequence) return;
     if (command.type === 'send' && step.sent.length < outputsMax) {
@@ -142,7 +142,7 @@ export class StepWatch {
     const { disk, saving } = this.#nodes.get(id)!;
     saving.push({ key: command.key, ticket: command.ticket, step });
     step.unfinishedSaves += 1;
-    for (const [key, value] of changesOf(command)) {
+    for (const [key, value] of listRecordChanges(command)) {
       const after = value === null ? undefined : sketchOf(value);
       if (!step.isRestart && step.saves.length < outputsMax) {
         step.saves.push({ path: [key], before: disk.get(key), after });

@@ -4,10 +4,10 @@ import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { amountOf, idOf, motionOf, type Call } from './flags.ts';
 import { furthestOf, validatorsOf } from './nodes.ts';
 import type { Shown } from './outcomes.ts';
-import { send } from './sending.ts';
+import { sendTransaction } from './sending.ts';
 import { accountOf } from './wallets.ts';
 
-const sendAction = (call: Call, action: Action): Promise<Shown> => send(call, () => action);
+const sendAction = (call: Call, action: Action): Promise<Shown> => sendTransaction(call, () => action);
 
 export const transfer = (call: Call, to: string, amount: string): Promise<Shown> =>
   sendAction(call, { type: 'transfer', to: accountOf(to, call), amount: amountOf(amount, 'the amount') });
@@ -22,7 +22,7 @@ export const unjail = (call: Call): Promise<Shown> => sendAction(call, { type: '
 
 export function register(call: Call, name: string): Promise<Shown> {
   const candidates = validatorsOf(call, name);
-  return send(call, async (account, { chain }) => {
+  return sendTransaction(call, async (account, { chain }) => {
     const { validator } = await furthestOf(candidates, chain);
     const { node, key, proof } = await validator.ask('chain.possession', { account });
     return { type: 'register', node, key, possession: proof };

@@ -18,7 +18,7 @@ import { readFile, replaceFile, writeNewFile, type Files } from './files.ts';
 import { changeWords, countOf, idOf, motionOf, walletFileOf, type Call } from './flags.ts';
 import { ChainFailed, tableLines, type Shown } from './outcomes.ts';
 import { readerOf } from './reader.ts';
-import { send } from './sending.ts';
+import { sendTransaction } from './sending.ts';
 import { notVerified } from './verifier.ts';
 import { accountOf, readWallet } from './wallets.ts';
 
@@ -118,7 +118,7 @@ export async function sendOrder(call: Call, files: readonly string[]): Promise<S
   if (approvals.length > councilMax) {
     throw new CommandRefused(`the files have more than ${councilMax} signers: leave out some copies`);
   }
-  return send(call, async (_, reader) => {
+  return sendTransaction(call, async (_, reader) => {
     if (reader.chain !== chain) {
       throw new ChainFailed('declined', 'otherChain', `${files[0]} is an order for the chain ${chain}`);
     }

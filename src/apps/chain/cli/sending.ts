@@ -214,7 +214,7 @@ async function deliver(
 type ActionOf = (from: string, reader: Reader) => Action | Promise<Action>;
 
 /** `actionOf` gets the sender's account. */
-export async function send(call: Call, actionOf: ActionOf): Promise<Shown> {
+export async function sendTransaction(call: Call, actionOf: ActionOf): Promise<Shown> {
   const { flags, terminal } = call;
   const untilMs = terminal.nowMs() + 1_000 * countOf(flags.timeout!.replace(/s$/u, ''), '--timeout', 0, 86_400);
   for (;;) {

@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 import { present } from '../../../kernel/assert.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { grouped } from '../../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../../kernel/text/plain-words.ts';
 import { LanguageModelRefused, refuse } from '../../../ml/language/refused.ts';
 import { modelFile } from '../../../ml/transformer/manifest-file.ts';
 import { modelRequestOf } from '../../../ml/transformer/model-names.ts';
@@ -29,9 +29,9 @@ export async function packModel(
     (a, b) => a + b,
   );
   if (attachesWeights && bytes > limits.blobBytesResidentMax) {
-    const most = `a process holds at most ${grouped(limits.blobBytesResidentMax)} bytes of blobs`;
+    const most = `a process holds at most ${groupDigits(limits.blobBytesResidentMax)} bytes of blobs`;
     refuse(
-      `the model ${name} has ${grouped(bytes)} bytes in ${precision}, and ${most}: use a lower precision or a smaller model`,
+      `the model ${name} has ${groupDigits(bytes)} bytes in ${precision}, and ${most}: use a lower precision or a smaller model`,
     );
   }
   return modelFile(

@@ -2,7 +2,7 @@
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import * as Schema from 'effect/Schema';
-import { grouped } from '../../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../../kernel/text/plain-words.ts';
 import { decodeJson, parseJsonObject } from '../../../ml/language/json-files.ts';
 import { LanguageModelRefused, refuse, refusingAs } from '../../../ml/language/refused.ts';
 import { checkpointTypes, type StoredTensor } from '../../../ml/language/stored-tensors.ts';
@@ -23,7 +23,7 @@ function sizeOf(path: string, bytesMax: number): number {
   const status = orRefuseAs(LanguageModelRefused, 'read', path, () => statSync(path));
   if (!status.isFile()) refuse(`${basename(path)} is not a file`);
   if (status.size > bytesMax) {
-    refuse(`${basename(path)} has ${grouped(status.size)} bytes, and at most ${grouped(bytesMax)} are read`);
+    refuse(`${basename(path)} has ${groupDigits(status.size)} bytes, and at most ${groupDigits(bytesMax)} are read`);
   }
   if (new TextDecoder().decode(readRange(path, 0, Math.min(status.size, pointerStart.length))) === pointerStart) {
     refuse(`${basename(path)} is only a pointer of Git LFS: run "git lfs pull" in the model's folder`);
@@ -33,7 +33,7 @@ function sizeOf(path: string, bytesMax: number): number {
 
 function readRange(path: string, from: number, length: number): Uint8Array {
   const bytes = refusingAs(
-    `${grouped(length)} bytes of ${basename(path)} do not fit into memory`,
+    `${groupDigits(length)} bytes of ${basename(path)} do not fit into memory`,
     () => new Uint8Array(length),
   );
   orRefuseAs(LanguageModelRefused, 'read', path, () => {
@@ -71,7 +71,7 @@ export async function readCheckpoint(files: ModelFiles): Promise<StoredTensor[]>
       `it has neither model.safetensors nor ${indexName}; convert other weights with save_pretrained of transformers`,
     );
   const shards = new Set(Object.values(decodeJson(indexName, Index, parseJsonObject(indexName, index)).weight_map));
-  if (shards.size > shardsMax) refuse(`${indexName} names more than ${grouped(shardsMax)} files`);
+  if (shards.size > shardsMax) refuse(`${indexName} names more than ${groupDigits(shardsMax)} files`);
   const tensors: StoredTensor[][] = [];
   for (const shard of shards) {
     if (!/^\w[\w.-]{0,150}\.safetensors$/u.test(shard)) {

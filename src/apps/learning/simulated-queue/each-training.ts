@@ -7,11 +7,11 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import {
   irrelevant,
   observing,
-  outcomeOf,
+  applyProperty,
   satisfied,
   unmet,
   type Observation,
-  type Outcome,
+  type PropertyOutcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import type { QueueData } from '../../../protocols/learning/queue/observations.ts';
@@ -72,7 +72,8 @@ export function judgeEachTraining(property: Property, scenario: ResolvedScenario
       const outcomes = property.watches.includes(observation.kind) ? foldParts(state, observation, property) : [];
       if (property.kind === 'eventually') return observation.kind === 'world-run-ended' ? judgeEnd(state) : unmet;
 
-      const isDecisive = ({ applies, holds }: Outcome): boolean => applies && holds === (property.kind === 'sometimes');
+      const isDecisive = ({ applies, holds }: PropertyOutcome): boolean =>
+        applies && holds === (property.kind === 'sometimes');
       return outcomes.find(isDecisive) ?? outcomes.find(({ applies }) => applies) ?? irrelevant;
     },
   };
@@ -91,18 +92,18 @@ function noteTurn(state: Split, observation: Observation, property: Property): v
 }
 
 /** What the world observes of no node concerns all trainings. */
-function foldParts({ playing, parts }: Split, observation: Observation, property: Property): Outcome[] {
+function foldParts({ playing, parts }: Split, observation: Observation, property: Property): PropertyOutcome[] {
   const ids = observation.node === '' ? Object.keys(parts).sort() : [playing[observation.node] ?? []].flat();
   return ids.map((id) => {
     const part = parts[id]!;
-    const outcome = outcomeOf(property, part.state, observation);
+    const outcome = applyProperty(property, part.state, observation);
     part.hasHeld ||= outcome.applies && outcome.holds;
     part.because = outcome.because ?? part.because;
     return outcome;
   });
 }
 
-function judgeEnd({ parts, listed, stopped }: Split): Outcome {
+function judgeEnd({ parts, listed, stopped }: Split): PropertyOutcome {
   const all = Object.values(listed);
   const lacking = all.filter(({ id }) => parts[id]?.hasHeld !== true);
   const [first] = lacking.length === all.length ? lacking : lacking.filter(({ number }) => !stopped.includes(number));

@@ -1,10 +1,10 @@
 /** The queue of trainings in a scenario with `invite`. A deployed node loads only this file of the folder. */
 import * as Schema from 'effect/Schema';
 import { trainingQueue } from '../../../actors/learning/queue/queue.ts';
-import { trainingOperations } from '../../../protocols/learning/training-operations.ts';
+import { trainingQueueOperations } from '../../../protocols/learning/training-operations.ts';
 import type { JobQueue } from '../../../scenario/invitations/stewardship.ts';
 
-const submit = trainingOperations['training.submit'];
+const submit = trainingQueueOperations['training.submit'];
 
 const answer = {
   changes: true,

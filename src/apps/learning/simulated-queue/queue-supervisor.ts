@@ -1,7 +1,7 @@
 /** Joins the simulator's supervisor to the `OrderExecutor` of each node. */
 import { loadingUsMax } from '../../../actors/learning/queue/registrar.ts';
 import type { QueueState } from '../../../actors/learning/queue/step.ts';
-import type { Operation, OperationOutcome } from '../../../host/operations.ts';
+import type { OwnerOperation, OperationOutcome } from '../../../host/operations.ts';
 import { assert, present } from '../../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand } from '../../../kernel/contract.ts';
@@ -9,7 +9,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { siteAccountHandle, type SiteAccount } from '../../../protocols/learning/private-training/site-budget.ts';
 import { currentTrainingOf, type SignedList } from '../../../protocols/learning/queue/list.ts';
 import type { QueueOrder } from '../../../protocols/learning/queue/supervision.ts';
-import { hasEnded, type TrainingFile } from '../../../protocols/learning/training-operations.ts';
+import { hasTrainingEnded, type TrainingFile } from '../../../protocols/learning/training-operations.ts';
 import type { SupervisedWork } from '../../../simulator/supervisor/invited-network.ts';
 import type { SimSupervisor } from '../../../simulator/supervisor/supervisor.ts';
 import { noOpenOrders, type OpenOrders } from '../trainings/order-executor.ts';
@@ -59,12 +59,12 @@ export class QueueSupervisor implements SupervisedWork {
     return result;
   }
 
-  callOwner(id: NodeId, { name, input }: Operation): OperationOutcome | undefined {
+  callOwner(id: NodeId, { name, input }: OwnerOperation): OperationOutcome | undefined {
     if (!isOwnerOperation(name) || !this.controls(id)) return undefined;
 
     const number = Number(input['number']);
     const training = this.#listOf(id)?.trainings[number - 1];
-    if (training !== undefined && hasEnded(training)) return { declined: 'trainingEnded' };
+    if (training !== undefined && hasTrainingEnded(training)) return { declined: 'trainingEnded' };
 
     const { owner, executor } = this.#portsOf(id);
     const outcome = owner.decide(name, number);
@@ -125,7 +125,7 @@ export class QueueSupervisor implements SupervisedWork {
     const { members } = this.#supervisor.stateOf(registrar);
     const exists = (file: TrainingFile): boolean =>
       members.some((peer) => this.#network.hasFile(peer, 'results', file));
-    const over = list.trainings.slice(0, (currentTrainingOf(list)?.number ?? Infinity) - 1).filter(hasEnded);
+    const over = list.trainings.slice(0, (currentTrainingOf(list)?.number ?? Infinity) - 1).filter(hasTrainingEnded);
     const missing = over.find((one) => !this.#portsOf(id).state.delivered.includes(one.id) && one.files.every(exists));
     return missing && `lacks the results of training ${missing.number}`;
   }

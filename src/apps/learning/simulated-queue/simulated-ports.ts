@@ -12,7 +12,7 @@ import { forEachBlobRef } from '../../../kernel/storage/blobs.ts';
 import { whyNoUpdate } from '../../../protocols/learning/learner/releases.ts';
 import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { invitedTooLateReason } from '../../../protocols/learning/queue/rules.ts';
-import type { OrderInput, LoadRefusal, Submission } from '../../../protocols/learning/queue/supervision.ts';
+import type { OrderInput, LoadRefusal, SubmittedTraining } from '../../../protocols/learning/queue/supervision.ts';
 import type { TrainingFile } from '../../../protocols/learning/training-operations.ts';
 import { toAsciiName } from '../../../scenario/name.ts';
 import type { SimNode } from '../../../simulator/node/sim-node.ts';
@@ -152,7 +152,7 @@ export class SimulatedPorts implements QueuePorts {
     if (!this.has(kind, file)) this.#set({ [kind]: [...this.state[kind], file.sha256] });
   }
 
-  #store(name: string, submitted: Submitted): Submission {
+  #store(name: string, submitted: Submitted): SubmittedTraining {
     const bytes = encode(submitted);
     const scenario = { name: 'scenario.json', sha256: toHex(sha256Pure(bytes)), bytes: bytes.length };
     this.#network.submitted = { ...this.#network.submitted, [scenario.sha256]: submitted };

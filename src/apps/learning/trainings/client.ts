@@ -6,13 +6,13 @@ import type { CallOptions, ControlClient } from '../../../live/client/control-cl
 import { BadAnswer, NoAnswer } from '../../../live/client/errors.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import {
-  hasEnded,
+  hasTrainingEnded,
   type ListedTraining,
-  type trainingOperations,
+  type trainingQueueOperations,
 } from '../../../protocols/learning/training-operations.ts';
 import { receiveFile, sha256OfFile } from './pieces.ts';
 
-export type TrainingsClient = Pick<ControlClient<typeof trainingOperations>, 'address' | 'call'>;
+export type TrainingsClient = Pick<ControlClient<typeof trainingQueueOperations>, 'address' | 'call'>;
 
 const pollMs = 500;
 /** A wait outlasts a restart of the node. */
@@ -29,7 +29,7 @@ export async function waitForTraining(
     try {
       const training = (await client.call('training.list', {}, { signal })).trainings[number - 1];
       if (training === undefined) throw new RangeError(`${client.address} knows no training ${number}`);
-      if (hasEnded(training)) return training;
+      if (hasTrainingEnded(training)) return training;
       answeredAtMs = performance.now();
       seen(training);
     } catch (error) {

@@ -4,7 +4,7 @@ import { createReadStream } from 'node:fs';
 import { mkdir, open, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { publishDraft } from '../../../platform/whole-file.ts';
-import { pieceBytes, type TrainingFile } from '../../../protocols/learning/training-operations.ts';
+import { filePieceBytes, type TrainingFile } from '../../../protocols/learning/training-operations.ts';
 
 /** Undefined if there is no such file. */
 export async function sha256OfFile(path: string): Promise<string | undefined> {
@@ -12,7 +12,7 @@ export async function sha256OfFile(path: string): Promise<string | undefined> {
   if (stats?.isFile() !== true) return undefined;
   const digest = createHash('sha256');
   try {
-    for await (const piece of createReadStream(path, { highWaterMark: pieceBytes })) digest.update(piece);
+    for await (const piece of createReadStream(path, { highWaterMark: filePieceBytes })) digest.update(piece);
   } catch (error) {
     // A staged result may have moved meanwhile.
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
@@ -26,7 +26,7 @@ export async function readPiece(path: string, offset: number): Promise<Uint8Arra
   const file = await open(path).catch(() => {});
   if (file === undefined) return undefined;
   try {
-    const { buffer, bytesRead } = await file.read(new Uint8Array(pieceBytes), 0, pieceBytes, offset);
+    const { buffer, bytesRead } = await file.read(new Uint8Array(filePieceBytes), 0, filePieceBytes, offset);
     return buffer.subarray(0, bytesRead);
   } finally {
     await file.close();
@@ -49,7 +49,7 @@ export async function receiveFile(
     let offset = (await file.stat()).size;
     while (offset < bytes) {
       const piece = await pieceAt(offset);
-      if (piece?.length !== Math.min(pieceBytes, bytes - offset)) return false;
+      if (piece?.length !== Math.min(filePieceBytes, bytes - offset)) return false;
       await file.appendFile(piece);
       offset += piece.length;
     }

@@ -23,7 +23,7 @@ import {
   type OrderResult,
   type QueueOrder,
 } from '../../../protocols/learning/queue/supervision.ts';
-import { trainingOperations } from '../../../protocols/learning/training-operations.ts';
+import { trainingQueueOperations } from '../../../protocols/learning/training-operations.ts';
 import { placingWordsFor } from './network-placing.ts';
 import { OrderExecutor } from './order-executor.ts';
 import type { Participant } from './participant.ts';
@@ -35,7 +35,7 @@ import { TrainingPlayer } from './training-player.ts';
 import { trainingRequests } from './training-requests.ts';
 import { openFilePort, pieceQuestion } from './training-transfers.ts';
 
-const isPieceQuestion = Schema.is(trainingOperations['training.read'].input);
+const isPieceQuestion = Schema.is(trainingQueueOperations['training.read'].input);
 
 export class QueueService implements StewardService {
   readonly extension = trainingQueue;

@@ -1,14 +1,14 @@
 /** Checks a scenario at the registrar, and stores the files from which nodes will load it. */
 import { hash } from 'node:crypto';
 import { dirname, isAbsolute, join } from 'node:path';
-import type { InputOf, ResultOf } from '../../../authoring/protocols/roster/supervision.ts';
+import type { RosterOrderInput, RosterOrderResult } from '../../../authoring/protocols/roster/supervision.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { summaryFile } from '../../../live/service/data/data-summary.ts';
 import type { MemberHandle } from '../../../live/service/supervisor/member.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import type { QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
-import { hasEnded } from '../../../protocols/learning/training-operations.ts';
+import { hasTrainingEnded } from '../../../protocols/learning/training-operations.ts';
 import { readText } from '../../../scenario/load.ts';
 import { toAsciiName } from '../../../scenario/name.ts';
 import { admitScenario } from './installed-code.ts';
@@ -28,7 +28,7 @@ export async function storeDeployed(
   { deployed, membership }: Participant,
   files: TrainingFiles,
   first: TrainingEntry | undefined,
-): Promise<ResultOf<QueueOrders['queue/store-deployed']> | undefined> {
+): Promise<RosterOrderResult<QueueOrders['queue/store-deployed']> | undefined> {
   const read = await readText(file);
   if (read.kind === 'refused') throw new TrainingRefused(read.problems);
 
@@ -36,7 +36,7 @@ export async function storeDeployed(
   const text = travellingText(wordsOf(read.text, file, changes));
   const scenario = files.putInput(scenarioFile, text);
   // A backup has the list, but not the inputs that it names.
-  const isNeeded = first === undefined || !hasEnded(first);
+  const isNeeded = first === undefined || !hasTrainingEnded(first);
   const summary = isNeeded ? await files.copyInput(summaryFile, join(dirname(file), summaryFile)) : null;
   if (first !== undefined) {
     const warning = `${file} has changed, but training 1 stays as it was: use orrery node training submit`;
@@ -48,13 +48,13 @@ export async function storeDeployed(
   return { id, name: toAsciiName(deployed!.scenario.name), scenario, summary };
 }
 
-type Stored = ResultOf<QueueOrders['queue/store']>;
+type Stored = RosterOrderResult<QueueOrders['queue/store']>;
 
 const declined = (reason: string, message: string): Stored => ({ declined: { reason, message } });
 
 /** The order `queue/store`. No submission ends the registrar. */
 export async function storeSubmission(
-  input: InputOf<QueueOrders['queue/store']>,
+  input: RosterOrderInput<QueueOrders['queue/store']>,
   participant: Participant,
   files: TrainingFiles,
 ): Promise<Stored> {

@@ -7,7 +7,7 @@ import type { LiveSteward } from '../../../live/service/membership/live-steward.
 import type { Membership } from '../../../live/service/membership/membership.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import type { SignedList } from '../../../protocols/learning/queue/list.ts';
-import { trainingOperations } from '../../../protocols/learning/training-operations.ts';
+import { trainingQueueOperations } from '../../../protocols/learning/training-operations.ts';
 import type { TrainingFiles } from './training-files.ts';
 
 interface RequestParts {
@@ -19,11 +19,11 @@ interface RequestParts {
   readonly list: () => SignedList;
 }
 
-type Input<Name extends keyof typeof trainingOperations> = (typeof trainingOperations)[Name]['input']['Type'];
+type Input<Name extends keyof typeof trainingQueueOperations> = (typeof trainingQueueOperations)[Name]['input']['Type'];
 
 export function trainingRequests(parts: RequestParts): ServedOperations {
   return {
-    definitions: trainingOperations,
+    definitions: trainingQueueOperations,
     takesLarge: parts.membership.isRegistrar,
     async operate(name, input, signal) {
       if (name === 'training.upload') return upload(input as Input<typeof name>, parts);

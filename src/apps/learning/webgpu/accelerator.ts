@@ -9,7 +9,7 @@ import type { TaskJob, TaskAnswer, TaskRunner } from '../../../host/task-runner.
 import { present } from '../../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
-import { BackendUnavailable, deviceFailed, TaskRefused, type Placement } from '../../../kernel/node/tasks.ts';
+import { BackendUnavailable, deviceFailed, TaskRefused, type TaskPlacement } from '../../../kernel/node/tasks.ts';
 import { forEachBlobRef, type BlobRef, type BlobStore } from '../../../kernel/storage/blobs.ts';
 import { backOff } from '../../../kernel/time.ts';
 import { DeviceFailure, webGpuNumerics } from '../../../ml/backend.ts';
@@ -41,21 +41,21 @@ function requireTraining(sections: Sections, registry: Registry): void {
 export class WebGpuAccelerator implements Accelerator {
   readonly numerics = webGpuNumerics;
   readonly #makeHolder: () => DeviceHolder;
-  readonly #changed: (placement: Placement) => void;
+  readonly #changed: (placement: TaskPlacement) => void;
   #held: DeviceHolder | undefined;
-  #placement: Placement = { failure: 'no device was asked for yet' };
+  #placement: TaskPlacement = { failure: 'no device was asked for yet' };
   #failures = 0;
   #retryAtMs = 0;
   #last: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
   /** `changed` is called when a device was taken, or has failed. */
-  constructor(makeHolder: () => DeviceHolder, changed: (placement: Placement) => void = () => {}) {
+  constructor(makeHolder: () => DeviceHolder, changed: (placement: TaskPlacement) => void = () => {}) {
     this.#makeHolder = makeHolder;
     this.#changed = changed;
   }
 
-  get placement(): Placement {
+  get placement(): TaskPlacement {
     return this.#placement;
   }
 
@@ -74,7 +74,7 @@ export class WebGpuAccelerator implements Accelerator {
     this.#last = this.#last.then(() => this.#try(async () => undefined));
   }
 
-  beside(others: TaskRunner, blobs: BlobStore, placed: (placement: Placement) => void = () => {}): TaskRunner {
+  beside(others: TaskRunner, blobs: BlobStore, placed: (placement: TaskPlacement) => void = () => {}): TaskRunner {
     return {
       clear: () => others.clear?.(),
       begin: (task, input, caller) => {
@@ -105,7 +105,7 @@ export class WebGpuAccelerator implements Accelerator {
   /** Gives no result where there is no working device. */
   async #try<Result>(
     compute: (device: DeviceHolder) => Promise<Result>,
-  ): Promise<readonly [Result | undefined, Placement]> {
+  ): Promise<readonly [Result | undefined, TaskPlacement]> {
     const beganMs = performance.now();
     if (this.#isClosed || beganMs < this.#retryAtMs) return [undefined, this.#placement];
     try {
@@ -138,7 +138,7 @@ export class WebGpuAccelerator implements Accelerator {
     if (!('failure' in this.#placement && this.#placement.failure === message)) this.#place({ failure: message });
   }
 
-  #place(placement: Placement): void {
+  #place(placement: TaskPlacement): void {
     this.#placement = placement;
     if (!this.#isClosed) this.#changed(placement);
   }

@@ -1,5 +1,5 @@
 /** A WebGPU device as training uses it: compiled kernels, buffers, and errors as exceptions. */
-import { grouped } from '../../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../../kernel/text/plain-words.ts';
 import { DeviceFailure } from '../../../ml/backend.ts';
 import { bufferNames, shaderOf, type Kernel } from '../../../ml/webgpu/kernel.ts';
 
@@ -17,7 +17,7 @@ const storage = 0x80;
 const computeStage = 0x4;
 
 const pipelinesMax = 4_096;
-const mebibytes = (bytes: number): string => `${grouped(Math.ceil(bytes / 1_048_576))} MiB`;
+const mebibytes = (bytes: number): string => `${groupDigits(Math.ceil(bytes / 1_048_576))} MiB`;
 
 export class TrainingDevice {
   readonly gpu: GPUDevice;

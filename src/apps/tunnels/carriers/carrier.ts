@@ -3,7 +3,7 @@
  * back-pressure. `dial` (dial.ts) and `listen` (listen.ts) make its two ends.
  */
 import type { Duplex } from 'node:stream';
-import type { Rate } from '../../../kernel/network/token-bucket.ts';
+import type { TokenRate } from '../../../kernel/network/token-bucket.ts';
 import type { ProxyDialer } from '../../../live/node/proxy/proxy-dialer.ts';
 import { isOnion } from '../../../live/node/proxy/proxy.ts';
 import {
@@ -104,7 +104,7 @@ export interface CarrierLimits {
   /** Open pipes and tickets being judged. A network is a /24 or a /56; loopback has no limits of its own. */
   readonly sessionsMax: number;
   readonly sessionsOfNetworkMax: number;
-  readonly attemptsOfNetwork: Rate;
+  readonly attemptsOfNetwork: TokenRate;
   readonly connectionsMax: number;
   readonly connectionsOfNetworkMax: number;
   /** Time for a dial, and for a new connection to send the head of its first request. */

@@ -1,8 +1,8 @@
 /** Asks the registrar through a tunnel before a site has joined: its tunnel-client runs for this one question. */
 import { join } from 'node:path';
 import { secretOfMate } from '../../../authoring/protocols/roster/invitation.ts';
-import type { Failure } from '../../../authoring/protocols/roster/messages.ts';
-import { peerOf } from '../../../authoring/protocols/roster/signed-roster.ts';
+import type { QuestionFailure } from '../../../authoring/protocols/roster/messages.ts';
+import { peerOfEntry } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { observing } from '../../../kernel/properties.ts';
 import { BlobStore } from '../../../kernel/storage/blobs.ts';
 import { unconducted, type NodeReport } from '../../../live/node/host/orders.ts';
@@ -42,7 +42,7 @@ async function loadNetwork({ route, mate, options }: FirstContact, folder: strin
   if (loaded.kind === 'refused') throw new NodeRefused(loaded.problems.map(problemText).join('\n'));
 
   const { scenario, registry } = loaded;
-  const casting = { scenario, registry, sections: scenario.sections, peers: (route.contacts ?? []).map(peerOf) };
+  const casting = { scenario, registry, sections: scenario.sections, peers: (route.contacts ?? []).map(peerOfEntry) };
   const shared = new BlobStore(sha256Node);
   return { ...casting, shared, sharedFolder: folder, medium: 'tcp', now: wallClock(), code: '' };
 }
@@ -125,7 +125,7 @@ class RouteWatch implements NodeWatcher {
     this.#attemptsLeft = routes.length > 0 ? routes.length : (scenario.nodes['gateway']?.length ?? 0);
   }
 
-  get failure(): Failure {
+  get failure(): QuestionFailure {
     if (this.#wasReady) return 'broken';
     const isRefusedByGateway = this.#hasMetGateway && !this.#inputTypes.has('linkUp');
     return isRefusedByGateway || this.#inputTypes.has('Refused') ? 'refused' : 'unreachable';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
-import { membersMax } from '../../../authoring/protocols/roster/signed-roster.ts';
+import { rosterMembersMax } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { Ways } from '../../../kernel/network/machines.ts';
 import { isLoopback } from '../../../live/node/control/loopback.ts';
@@ -166,7 +166,7 @@ async function listenOn(
 ): Promise<void> {
   // All clients may be in one network, and each may hold a link while it opens the next.
   const listed = network.scenario.nodes['tunnel-client']?.length ?? 0;
-  const links = network.membership === undefined ? 2 * listed : membersMax;
+  const links = network.membership === undefined ? 2 * listed : rosterMembersMax;
   const { sessionsMax, sessionsOfNetworkMax, connectionsMax, connectionsOfNetworkMax } = defaultCarrierLimits;
   const limits = {
     sessionsMax: sessionsMax + links,

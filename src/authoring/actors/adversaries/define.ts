@@ -18,13 +18,13 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { OwnModule } from '../../../kernel/user-code/modules.ts';
 import { notePrefix } from '../../../kernel/verdicts/notes.ts';
-import type { DeliveredResult, ReadBlob } from '../../protocols/results/result.ts';
+import type { DeliveredResult, BlobReader } from '../../protocols/results/result.ts';
 import type { IssuedCommand } from '../define.ts';
 import type { OptionName, OptionValues } from './options.ts';
 
 /**
  * The frames that an adversary reads besides those that are sent to it: none, those of colluding adversaries, or those
- * of all honest nodes (the omniscient adversary of the literature). `traffic` reads no frame: it gets a `Sighting` of
+ * of all honest nodes (the omniscient adversary of the literature). `traffic` reads no frame: it gets a `TrafficSighting` of
  * each one of the kinds in `overhears`, on every link, so list all kinds that look alike there. No tap reads a node's
  * private state.
  */
@@ -38,16 +38,16 @@ export type AdversaryCommand =
   | { readonly type: 'act'; readonly what: string };
 
 /** An event for one of the copies, counted from 0. */
-export interface Given {
+export interface EventForCopy {
   readonly copy: number;
   readonly event: InputEvent;
 }
 
 /** An adversary's reaction to one event or command. Omitted fields change nothing. */
-export interface Turn<Memory> {
+export interface AdversaryReaction<Memory> {
   readonly memory?: Memory;
   /** The events that copies receive instead; if omitted, the copy receives the original event. */
-  readonly give?: readonly Given[];
+  readonly give?: readonly EventForCopy[];
   /**
    * The commands that the node issues: instead of an intercepted command, otherwise in addition to those of the copies.
    */
@@ -67,21 +67,21 @@ export interface AdversaryStart extends StartInput {
 export const ownPrefix = 'adversary/';
 
 /** A frame that a tap has overheard: the host gives it to `notice`, never to a copy. */
-export interface Overheard {
+export interface OverheardFrame {
   readonly type: 'overheard';
   readonly from: NodeId;
   readonly to: NodeId;
   readonly message: Message;
 }
 
-/** The kind of the note that `announce` makes. */
+/** The kind of the note that `announceToColluders` makes. */
 export const announcementKind: string = `${notePrefix}frame-announced`;
 
 /**
  * The command with which an adversary tells its colluders of a frame that it has yet to send. Their taps overhear the
  * message at once, and no other node learns of it.
  */
-export function announce(to: NodeId, message: Message): RecordCommand {
+export function announceToColluders(to: NodeId, message: Message): RecordCommand {
   return { type: 'record', kind: announcementKind, data: { to, message } };
 }
 
@@ -89,7 +89,7 @@ export function announce(to: NodeId, message: Message): RecordCommand {
  * What the tap `traffic` shows of a frame that has crossed a link, as the fields of an `overheard` event. Times are the
  * world's.
  */
-export type Sighting = {
+export type TrafficSighting = {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly sentAt: Micros;
@@ -111,7 +111,7 @@ export interface AttackedResult {
   readonly sections: Readonly<Record<string, ValueMap>>;
   /** Those of the delivered model; undefined if the run has none. */
   readonly weights: Uint8Array | undefined;
-  readonly read: ReadBlob;
+  readonly read: BlobReader;
 }
 
 /** @internal A measure of how far an adversary has reached its aim. A protocol declares it, with `ofAdversary`. */
@@ -157,11 +157,11 @@ export interface AdversaryDefinition<Memory extends Value = Value> {
   readonly measure?: AdversaryMeasure;
   start(input: AdversaryStart): Memory;
   /** Handles the adversary's own events: overheard frames, its own timers (by event type) and tasks (by key). */
-  notice?(memory: Memory, event: InputEvent, stamp: Stamp): Turn<Memory>;
+  notice?(memory: Memory, event: InputEvent, stamp: Stamp): AdversaryReaction<Memory>;
   /** Intercepts an event before a copy receives it. */
-  hear?(memory: Memory, given: Given, stamp: Stamp): Turn<Memory> | undefined;
+  hear?(memory: Memory, given: EventForCopy, stamp: Stamp): AdversaryReaction<Memory> | undefined;
   /** Intercepts a command of a copy. */
-  speak?(memory: Memory, command: IssuedCommand, copy: number, stamp: Stamp): Turn<Memory> | undefined;
+  speak?(memory: Memory, command: IssuedCommand, copy: number, stamp: Stamp): AdversaryReaction<Memory> | undefined;
 }
 
 /** An entry of `wrap` whose `as` is the path of a file. */
@@ -176,7 +176,7 @@ export interface AttackFile extends Wrapped {
 export type FileAdversaryMaker = (file: AttackFile) => AdversaryDefinition;
 
 /** An adversary as it wraps the nodes of a role in one scenario. */
-export interface Wrapping {
+export interface AdversaryWrapping {
   /** Names the wrapping as a fault of the scenario: its acts are counted under this id. */
   readonly id: string;
   readonly definition: AdversaryDefinition;
@@ -234,7 +234,7 @@ function readRoundField(command: IssuedCommand): number | undefined {
  */
 export function delayAdversary(definition: AdversaryDefinition, fromRound: number): AdversaryDefinition {
   const { start, notice, hear, speak, readRound = readRoundField } = definition;
-  const remember = ({ hasBegun, own }: Delayed, turn: Turn<Value> = {}): Turn<Delayed> => ({
+  const remember = ({ hasBegun, own }: Delayed, turn: AdversaryReaction<Value> = {}): AdversaryReaction<Delayed> => ({
     ...turn,
     memory: { hasBegun, own: turn.memory === undefined ? own : turn.memory },
   });

@@ -6,7 +6,7 @@ import { twins } from './twins.ts';
 const general: readonly AdversaryDefinition[] = [twins];
 
 /** By name, in the order of names. */
-export function adversariesOf(systems: Iterable<SystemDefinition>): ReadonlyMap<string, AdversaryDefinition> {
+export function collectAdversaries(systems: Iterable<SystemDefinition>): ReadonlyMap<string, AdversaryDefinition> {
   const all = [...general, ...Array.from(systems, ({ adversaries = [] }) => adversaries).flat()];
   return new Map(all.map((adversary) => [adversary.name, adversary] as const).sort(([a], [b]) => (a < b ? -1 : 1)));
 }

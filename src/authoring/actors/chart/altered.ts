@@ -9,10 +9,10 @@
 import type { AnyStateMachine, AnyTransitionDefinition } from 'xstate';
 import { assert, present } from '../../../kernel/assert.ts';
 import { actType, defineRole, stampOf, type IssuedCommand, type RoleDefinition } from '../define.ts';
-import { placesOf, stateNodeOf } from './places.ts';
+import { listChartPlaces, stateNodeOf } from './places.ts';
 import { kindOfKey } from './watched.ts';
 
-/** One change of a chart. Names are those of `placesOf`. */
+/** One change of a chart. Names are those of `listChartPlaces`. */
 export type ChartChange =
   | { readonly kind: 'guard'; readonly transition: string; readonly answer: boolean }
   | { readonly kind: 'timer'; readonly timer: string }
@@ -20,7 +20,7 @@ export type ChartChange =
   | { readonly kind: 'save'; readonly records: string };
 
 /** The role with its chart altered in one place. */
-export function alteredRole(role: RoleDefinition, change: ChartChange): RoleDefinition {
+export function alterRole(role: RoleDefinition, change: ChartChange): RoleDefinition {
   const machine = role.machine.provide({});
   switch (change.kind) {
     case 'guard':
@@ -35,7 +35,7 @@ export function alteredRole(role: RoleDefinition, change: ChartChange): RoleDefi
 }
 
 function forceGuard(machine: AnyStateMachine, transition: string, answer: boolean): void {
-  const place = placesOf(machine).transitions.find(({ name }) => name === transition);
+  const place = listChartPlaces(machine).transitions.find(({ name }) => name === transition);
   assert(place !== undefined && place.guard !== null, `the chart has no guarded transition "${transition}"`);
   (place.definition as { guard?: unknown }).guard = () => answer;
 }
@@ -43,7 +43,7 @@ function forceGuard(machine: AnyStateMachine, transition: string, answer: boolea
 /** The timer is armed as before, and no transition awaits its firing. */
 function dropTimer(machine: AnyStateMachine, timer: string): void {
   const { source, eventType } = present(
-    placesOf(machine).timers.find(({ name }) => name === timer),
+    listChartPlaces(machine).timers.find(({ name }) => name === timer),
     `the timer "${timer}"`,
   );
   (stateNodeOf(machine, source).transitions as Map<string, AnyTransitionDefinition[]>).delete(eventType);
@@ -69,12 +69,12 @@ function withoutWaiting(machine: AnyStateMachine, records: string): AnyStateMach
   const released = (take: (scope: Scope) => Snapshot, event: unknown, scope: Scope): Snapshot => {
     const saves: Save[] = [];
     const hand = (scope as unknown as { actionExecutor: (action: HandedOut) => void }).actionExecutor;
-    const listening = (action: HandedOut): void => {
+    const noteAction = (action: HandedOut): void => {
       hand(action);
       if (action.type !== actType) return;
       for (const command of action.params!.commands!) if (isAwaited(command)) saves.push(command);
     };
-    let snapshot = take({ ...(scope as object), actionExecutor: listening } as unknown as Scope);
+    let snapshot = take({ ...(scope as object), actionExecutor: noteAction } as unknown as Scope);
     for (const { key, ticket } of saves) {
       const { at, mono, dice } = stampOf(event);
       snapshot = step(snapshot, { type: 'saved', key, ticket, at, mono, dice } as StepEvent, scope);

@@ -10,10 +10,10 @@ import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { BaseStep, Step } from '../../../kernel/step.ts';
 import { isObject } from '../../../kernel/user-code/user-calls.ts';
-import { copyOf, frozen, frozenWithOwnBytes, holdsBytes, holdsRich } from '../../../kernel/values/plain-values.ts';
+import { copyOf, freezeDeep, freezeWithOwnBytes, holdsBytes, holdsRich } from '../../../kernel/values/plain-values.ts';
 import { readOnlyFromPlain } from '../../../kernel/values/read-only.ts';
 import { toPlain } from '../../../kernel/values/rich-values.ts';
-import { speakerInto, type RoleFacts } from '../handlers/context.ts';
+import { makeSpeaker, type RoleFacts } from '../handlers/context.ts';
 import { unknownName } from '../handlers/mistakes.ts';
 import { checkRecord, readDisk } from '../handlers/saves.ts';
 import { jobStepKey, type JobContext, type JobStep } from '../jobs.ts';
@@ -32,8 +32,8 @@ export const reservedFields: readonly string[] = ['self', 'known', 'options', 'j
 
 /** A value as a user's function gets it. Bytes cannot be frozen, so each reader gets a copy of them. */
 function toReadOnly(plain: Value | undefined, field: string): unknown {
-  const value = frozen(plain, field);
-  return holdsRich(value) || holdsBytes(value) ? readOnlyFromPlain(frozenWithOwnBytes(value, field), field) : value;
+  const value = freezeDeep(plain, field);
+  return holdsRich(value) || holdsBytes(value) ? readOnlyFromPlain(freezeWithOwnBytes(value, field), field) : value;
 }
 
 /** The context as a user's function gets it. */
@@ -97,7 +97,7 @@ export class CheckedStep extends BaseStep<Readonly<Record<string, unknown>>> {
       if (!ownFields.includes(field)) {
         throw unknownName(`the context of ${this.#facts.owner} has no field`, field, ownFields);
       }
-      const plain = frozenWithOwnBytes(toPlain(value), field);
+      const plain = freezeWithOwnBytes(toPlain(value), field);
       this.plain.set({ [field]: plain });
       view[field] = toReadOnly(plain, field);
     }
@@ -109,7 +109,7 @@ export class CheckedStep extends BaseStep<Readonly<Record<string, unknown>>> {
       throw new Error("in a chart, send takes a node and a message, as in step.send(from, { kind: 'Pong', n })");
     }
     const { kind, ...fields } = message;
-    speakerInto(this.commands, this.#facts.checked).send(to, String(kind), fields);
+    makeSpeaker(this.commands, this.#facts.checked).send(to, String(kind), fields);
   }
 
   override observe(kind: string, data?: object): void {

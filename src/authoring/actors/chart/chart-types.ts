@@ -5,9 +5,9 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Property } from '../../../kernel/properties.ts';
 import type { Step } from '../../../kernel/step.ts';
 import type { DurationText, Frozen } from '../handlers/node-types.ts';
-import type { DataArgument, DataOf, Fields, Kinds, None, Protocol } from '../handlers/protocol.ts';
+import type { DataArgument, DataOf, SchemaFields, Kinds, None, Protocol } from '../handlers/protocol.ts';
 import type { RecordKey, RecordValue, RestoredDisk } from '../handlers/records.ts';
-import type { FieldsIn, Part, Protocols } from '../handlers/role-types.ts';
+import type { FieldsIn, DeclaredPart, Protocols } from '../handlers/role-types.ts';
 import type { JobEventsIn, JobRecordsIn } from '../jobs.ts';
 import type { RoleDefinition } from '../role-definition.ts';
 
@@ -16,12 +16,12 @@ export interface ChartTypes {
   readonly protocol: Protocols;
   readonly context: object;
   readonly disk: object;
-  readonly options: Fields;
+  readonly options: SchemaFields;
   readonly known: string;
 }
 
 /** The fields that Orrery adds to the context of every chart. */
-export interface NodeFacts<P extends Protocols, Options extends Fields, Known extends string> {
+export interface NodeFacts<P extends Protocols, Options extends SchemaFields, Known extends string> {
   readonly self: NodeId;
   /** The nodes of each role that `knows` names, in id order. */
   readonly known: Readonly<Record<Known, readonly NodeId[]>>;
@@ -121,7 +121,7 @@ interface Behaviour<T extends ChartTypes, Sibling extends string, Delay extends 
 }
 
 /** A state, with xstate's keys. */
-export interface ChartState<T extends ChartTypes, Sibling extends string, Delay extends string> extends Behaviour<
+export interface ChartStateConfig<T extends ChartTypes, Sibling extends string, Delay extends string> extends Behaviour<
   T,
   Sibling,
   Delay
@@ -130,7 +130,7 @@ export interface ChartState<T extends ChartTypes, Sibling extends string, Delay 
   readonly description?: string;
   readonly type?: 'parallel' | 'final';
   readonly initial?: string;
-  readonly states?: Readonly<Record<string, ChartState<T, string, Delay>>>;
+  readonly states?: Readonly<Record<string, ChartStateConfig<T, string, Delay>>>;
   readonly onDone?: Transitions<T, AnyEvent, Sibling>;
 }
 
@@ -139,7 +139,7 @@ export interface ChartDeclarations<
   P extends Protocols,
   Context extends object,
   Disk extends object,
-  Options extends Fields,
+  Options extends SchemaFields,
   Known extends string,
 > {
   /** What the role speaks: one protocol, or a list. */
@@ -165,18 +165,18 @@ export interface ChartBehaviour<T extends ChartTypes, State extends string, Dela
   readonly type?: 'parallel';
   readonly initial?: NoInfer<State>;
   // `NoInfer` around the whole state would hide from its actions the context that a function makes.
-  readonly states: { readonly [Name in State]: ChartState<T, NoInfer<State>, NoInfer<Delay>> };
+  readonly states: { readonly [Name in State]: ChartStateConfig<T, NoInfer<State>, NoInfer<Delay>> };
 }
 
 /** The context itself, for one that is given as a function. */
 type Returned<Context> = Context extends (...given: never[]) => infer Result ? Extract<Result, object> : Context;
 
 type TypesIn<Source> = {
-  protocol: Part<Source, 'protocol', Protocols, Protocol>;
-  context: Returned<Part<Source, 'context', object, None>>;
-  disk: Part<Source, 'disk', object, None>;
-  options: Part<Source, 'options', Fields, None>;
-  known: Part<Source, 'knows', readonly string[], []>[number];
+  protocol: DeclaredPart<Source, 'protocol', Protocols, Protocol>;
+  context: Returned<DeclaredPart<Source, 'context', object, None>>;
+  disk: DeclaredPart<Source, 'disk', object, None>;
+  options: DeclaredPart<Source, 'options', SchemaFields, None>;
+  known: DeclaredPart<Source, 'knows', readonly string[], []>[number];
 };
 
 /**

@@ -9,16 +9,16 @@ import { createMachine, type AnyStateMachine } from 'xstate';
 import type { StartInput } from '../../../kernel/contract.ts';
 import { microsPerMs } from '../../../kernel/time.ts';
 import { isObject } from '../../../kernel/user-code/user-calls.ts';
-import { frozenWithOwnBytes } from '../../../kernel/values/plain-values.ts';
+import { freezeWithOwnBytes } from '../../../kernel/values/plain-values.ts';
 import { toPlain } from '../../../kernel/values/rich-values.ts';
 import { act, defineRole, stampOf, type IssuedCommand, type RoleDefinition } from '../define.ts';
-import { checkCall, checkHandlers, checkKeys, explained } from '../handlers/mistakes.ts';
+import { checkCall, checkHandlers, checkKeys, addAdviceToError } from '../handlers/mistakes.ts';
 import { hostEvents } from '../handlers/parts.ts';
-import { byStanding } from '../handlers/property.ts';
-import { commandsOf, sectionOf, type Fields, type None, type Protocol } from '../handlers/protocol.ts';
+import { splitInvariants } from '../handlers/property.ts';
+import { makeCheckedCommands, sectionOf, type SchemaFields, type None, type Protocol } from '../handlers/protocol.ts';
 import type { Protocols } from '../handlers/role-types.ts';
 import { checkDiskNames, diskEvents } from '../handlers/saves.ts';
-import { checkDisjoint, joined, listOfProtocols, readOptions } from '../handlers/spoken.ts';
+import { checkDisjoint, joinProtocols, toProtocolList, readNodeOptions } from '../handlers/spoken.ts';
 import { microsOf } from '../handlers/timers.ts';
 import { findJobs, makeJobTransitions, type Jobs, type JobTransitions } from '../jobs.ts';
 import {
@@ -41,7 +41,7 @@ const partNames = ['protocol', 'knows', 'options', 'context', 'disk', 'delays', 
 /** A state or a transition, as the user wrote it or as xstate takes it. Node runs TypeScript without checking types. */
 type Config = Readonly<Record<string, unknown>>;
 type Given = { readonly context: PlainContext; readonly event: PlainEvent };
-type AnyParts = ChartDeclarations<Protocols, object, object, Fields, string> &
+type AnyParts = ChartDeclarations<Protocols, object, object, SchemaFields, string> &
   ChartBehaviour<ChartTypes, string, string>;
 
 const listOf = (given: unknown): readonly unknown[] => [given ?? []].flat();
@@ -151,7 +151,7 @@ function takeStep(
       throw new Error('an action returns an object, which has no effect: call set, send or observe of its step');
     }
   } catch (error) {
-    throw explained(error, 'give new values to step.set({ … })');
+    throw addAdviceToError(error, 'give new values to step.set({ … })');
   }
   step.checkUnchanged();
   return { wholeContext: step.plain.state, commands: step.commands as readonly IssuedCommand[] };
@@ -168,14 +168,18 @@ function requireJobsEnded(jobs: Jobs): unknown {
 
 function makeFirstContext(name: string, parts: AnyParts, protocols: readonly Protocol[], input: StartInput): object {
   const { self, config } = input;
-  const facts = { self, known: config['known'] ?? {}, options: readOptions(name, parts.options, protocols, config) };
+  const facts = {
+    self,
+    known: config['known'] ?? {},
+    options: readNodeOptions(name, parts.options, protocols, config),
+  };
   const { context = {} } = parts;
   const own: object = typeof context === 'function' ? context(viewContext(facts)) : context;
   const taken = reservedFields.find((field) => Object.hasOwn(own, field));
   if (taken !== undefined) {
     throw new Error(`the context of the role "${name}" has a field "${taken}", which Orrery fills: rename it`);
   }
-  return { ...mapValues(own, (value, field) => frozenWithOwnBytes(toPlain(value), field)), ...facts };
+  return { ...mapValues(own, (value, field) => freezeWithOwnBytes(toPlain(value), field)), ...facts };
 }
 
 function makeMachine(
@@ -184,7 +188,7 @@ function makeMachine(
   protocols: readonly Protocol[],
   facts: ChartFacts,
 ): AnyStateMachine {
-  const translator = new Translator(facts, joined(protocols), parts.delays ?? {});
+  const translator = new Translator(facts, joinProtocols(protocols), parts.delays ?? {});
   const root = Object.fromEntries(Object.entries(parts).filter(([key]) => behaviourKeys.includes(key)));
   const delays = mapValues(parts.delays, (delay, delayName) => {
     const read = translator.translateReader(delay, delayName, facts.owner);
@@ -223,7 +227,7 @@ export function chart<
   P extends Protocols,
   Context extends object = None,
   Disk extends object = None,
-  Options extends Fields = None,
+  Options extends SchemaFields = None,
   Known extends string = never,
   State extends string = never,
   Delay extends string = never,
@@ -240,16 +244,16 @@ export function chart(name: string, given: object): RoleDefinition {
   checkCall('chart', name, given, partNames);
   const parts = given as AnyParts;
   const owner = `the role "${name}"`;
-  const protocols = listOfProtocols(owner, parts.protocol);
+  const protocols = toProtocolList(owner, parts.protocol);
   for (const noun of ['message', 'observation', 'option'] as const) checkDisjoint(owner, protocols, noun);
-  const protocol = joined(protocols);
+  const protocol = joinProtocols(protocols);
   const twice = Object.keys(parts.options ?? {}).find((option) => Object.hasOwn(protocol.fields.options, option));
   if (twice !== undefined) throw new Error(`${owner} and its protocol both have the option "${twice}": rename one`);
 
   const { disk = {}, tasks = [], adversaries = [] } = parts;
   checkDiskNames(owner, disk);
   const jobs = findJobs(owner, protocols, disk);
-  const facts = { owner, disk, jobs, checked: commandsOf(protocol), keep: frozenWithOwnBytes };
+  const facts = { owner, disk, jobs, checked: makeCheckedCommands(protocol), keep: freezeWithOwnBytes };
   return defineRole({
     name,
     about: parts.about ?? `The role ${name}.`,
@@ -262,7 +266,7 @@ export function chart(name: string, given: object): RoleDefinition {
     ticks: parts.ticks ?? false,
     machine: makeMachine(name, parts, protocols, facts),
     ...sectionOf(name, parts.options),
-    ...byStanding(parts.properties),
+    ...splitInvariants(parts.properties),
     ...(handles(given as Config, 'deviceRead') && { sensesDevice: () => true }),
     ...(handles(given as Config, 'rosterChanged') && { followsRoster: true }),
   });

@@ -50,7 +50,7 @@ export const rootName = 'anywhere';
 const stateName = ({ path }: AnyStateNode): string => (path.length === 0 ? rootName : path.join('.'));
 
 /** The places of a machine, in the order of its chart. */
-export function placesOf({ root }: AnyStateMachine): ChartPlaces {
+export function listChartPlaces({ root }: AnyStateMachine): ChartPlaces {
   const nodes = descendantsOf(root);
   const given = new Map<string, number>();
   const unique = (name: string): string => {

@@ -13,7 +13,7 @@ export interface StateShape {
 }
 
 /** All states in pre-order, starting with the root. */
-export function shapeOf({ root }: AnyStateMachine): StateShape[] {
+export function listStateShapes({ root }: AnyStateMachine): StateShape[] {
   return shapesWithin(root, null);
 }
 

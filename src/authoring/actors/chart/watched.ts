@@ -7,7 +7,7 @@
  */
 import type { AnyStateMachine, AnyTransitionDefinition } from 'xstate';
 import { defineRole, type RoleDefinition } from '../define.ts';
-import { placesOf, type ChartPlaces } from './places.ts';
+import { listChartPlaces, type ChartPlaces } from './places.ts';
 
 /** The stepper of a chart reports its steps to this. */
 export interface ChartWatch {
@@ -97,9 +97,9 @@ export function kindOfKey(key: string): string {
 }
 
 /** The role with a chart of its own that is watched. */
-export function watchedRole(role: RoleDefinition): WatchedRole {
+export function watchRole(role: RoleDefinition): WatchedRole {
   const machine = role.machine.provide({});
-  const watch = new ChartMarks(placesOf(machine));
+  const watch = new ChartMarks(listChartPlaces(machine));
   for (const [index, { definition }] of watch.places.transitions.entries()) {
     listenToGuard(machine, definition, index, watch);
   }

@@ -5,15 +5,15 @@
  * what is new.
  */
 import { isObject } from '../../../kernel/user-code/user-calls.ts';
-import { frozen, holdsRich } from '../../../kernel/values/plain-values.ts';
+import { freezeDeep, holdsRich } from '../../../kernel/values/plain-values.ts';
 import { escaped, fromPlain, isRecord, toPlain, withParts } from '../../../kernel/values/rich-values.ts';
 
 const untaggedForms = new WeakMap<object, object>();
 const taggedForms = new WeakMap<object, object>();
 
 function link(tagged: object, untagged: object): void {
-  untaggedForms.set(tagged, frozen(untagged, 'state'));
-  taggedForms.set(untagged, frozen(tagged, 'state'));
+  untaggedForms.set(tagged, freezeDeep(untagged, 'state'));
+  taggedForms.set(untagged, freezeDeep(tagged, 'state'));
 }
 
 export function withBigInts(tagged: object): object {

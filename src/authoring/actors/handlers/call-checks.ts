@@ -1,6 +1,12 @@
 /** The parts of a property that watch calls: a typed handler for each operation. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { irrelevant, observing, type Observation, type Outcome, type Property } from '../../../kernel/properties.ts';
+import {
+  irrelevant,
+  observing,
+  type Observation,
+  type PropertyOutcome,
+  type Property,
+} from '../../../kernel/properties.ts';
 import type { WorldData } from '../../../kernel/verdicts/world-kinds.ts';
 import { checkHandlers, checkKeys } from './mistakes.ts';
 import type { InputIn, ResultIn } from './role-types.ts';
@@ -16,14 +22,14 @@ export interface CallChecks<Operations, Seen> {
   readonly operations?: Operations;
   /** By operation, a handler for each call with a valid input. */
   readonly called?: NoInfer<{
-    readonly [Name in keyof Operations]?: (call: Call<Operations[Name]>, seen: Seen) => boolean | Outcome;
+    readonly [Name in keyof Operations]?: (call: Call<Operations[Name]>, seen: Seen) => boolean | PropertyOutcome;
   }>;
   /** By operation, a handler for each answer, with the input of its call. */
   readonly answered?: NoInfer<{
     readonly [Name in keyof Operations]?: (
       call: Call<Operations[Name]> & { readonly result: ResultIn<Operations[Name]> },
       seen: Seen,
-    ) => boolean | Outcome;
+    ) => boolean | PropertyOutcome;
   }>;
 }
 
@@ -36,7 +42,7 @@ const { isKind } = observing<WorldData>();
 export function withCallChecks(
   property: Property,
   { operations, called = {}, answered = {} }: Handlers,
-  ask: (handler: Function, memory: Value, observation: Observation) => Outcome,
+  ask: (handler: Function, memory: Value, observation: Observation) => PropertyOutcome,
 ): Property<CallState> {
   const owner = `the expectation "${property.name}"`;
   if (operations === undefined) throw new Error(`${owner} watches calls: give it the role's \`operations\``);
@@ -46,7 +52,7 @@ export function withCallChecks(
   }
   const onCall = new Map(Object.entries(called));
   const onAnswer = new Map(Object.entries(answered));
-  const judgeCall = ({ memory, open }: CallState, observation: Observation): Outcome => {
+  const judgeCall = ({ memory, open }: CallState, observation: Observation): PropertyOutcome => {
     if (isKind(observation, 'world-operation-called') && observation.data.isMalformed !== true) {
       const { call, name } = observation.data;
       if (onAnswer.has(name)) open[call] = observation.data;

@@ -10,7 +10,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
 import { Step } from '../../../kernel/step.ts';
 import { isObject, isPromise } from '../../../kernel/user-code/user-calls.ts';
-import { frozenWithOwnBytes, handlerCharts, frozen } from '../../../kernel/values/plain-values.ts';
+import { freezeWithOwnBytes, handlerCharts, freezeDeep } from '../../../kernel/values/plain-values.ts';
 import { readOnlyFromPlain } from '../../../kernel/values/read-only.ts';
 import { fromPlain, statePartOf } from '../../../kernel/values/rich-values.ts';
 import { timerId } from '../alarms.ts';
@@ -21,7 +21,7 @@ import { stepActions } from '../step-actions.ts';
 import {
   copyContext,
   type AnyEvent,
-  type Handle,
+  type EventHandler,
   type HandlerContext,
   type HandlerStep,
   type RoleFacts,
@@ -29,22 +29,27 @@ import {
 } from './context.ts';
 import { isScalar } from './drafts/object-draft.ts';
 import { settleLabels } from './labels.ts';
-import { asyncHandler, explained } from './mistakes.ts';
+import { asyncHandler, addAdviceToError } from './mistakes.ts';
 import type { RoleNode, RoleTypes } from './node-types.ts';
-import { nodeOf } from './node.ts';
-import { definitionsOf, isTyped, resultChecksOf, serving, settleCalls } from './operations.ts';
+import { makeRoleNode } from './node.ts';
+import { expandOperations, isTyped, resultChecksOf, makeCallHandler, settleCalls } from './operations.ts';
 import type { AnyParts } from './parts.ts';
-import { commandsOf, type Protocol } from './protocol.ts';
-import { diskEvents, restoring, saveTransitions } from './saves.ts';
-import { readOptions } from './spoken.ts';
-import { enterStep, firstState, sparingDrafts, StepState } from './state.ts';
+import { makeCheckedCommands, type Protocol } from './protocol.ts';
+import { diskEvents, makeRestoreHandler, saveTransitions } from './saves.ts';
+import { readNodeOptions } from './spoken.ts';
+import { enterStep, makeInitialState, sparingDrafts, StepState } from './state.ts';
 import { cancelAllTimers, payloadChecksOf, timerTransitions } from './timers.ts';
 
-export function chartOf(name: string, parts: AnyParts, protocols: readonly Protocol[], jobs?: Jobs): AnyStateMachine {
+export function makeHandlerChart(
+  name: string,
+  parts: AnyParts,
+  protocols: readonly Protocol[],
+  jobs?: Jobs,
+): AnyStateMachine {
   const { protocol, disk = {}, timers = {}, concludes = false } = parts;
   const events = new Map(Object.keys(timers).map((timer) => [timer, timerId(name, timer)]));
-  const keep = sparingDrafts(parts.immutable === true ? frozen : frozenWithOwnBytes);
-  const checked = commandsOf(protocol, keep);
+  const keep = sparingDrafts(parts.immutable === true ? freezeDeep : freezeWithOwnBytes);
+  const checked = makeCheckedCommands(protocol, keep);
   const facts: RoleFacts = {
     owner: `the role "${name}"`,
     checked,
@@ -57,10 +62,10 @@ export function chartOf(name: string, parts: AnyParts, protocols: readonly Proto
     labels: parts.labels,
     payloads: payloadChecksOf(parts),
     results: resultChecksOf(parts),
-    revealing: isTyped(parts) && (parts.acts ?? parts.ciphers) !== undefined ? definitionsOf(parts) : undefined,
+    revealing: isTyped(parts) && (parts.acts ?? parts.ciphers) !== undefined ? expandOperations(parts) : undefined,
   };
-  const state = firstState(facts.owner, parts.state ?? {});
-  const restore = restoring(parts, facts);
+  const state = makeInitialState(facts.owner, parts.state ?? {});
+  const restore = makeRestoreHandler(parts, facts);
   const own = Object.fromEntries(
     Array.from(transitionsOf(parts, facts), ([type, handler, handle]) => [
       type,
@@ -106,7 +111,7 @@ function firstContext(
     self,
     incarnation,
     known,
-    options: readOptions(name, options, protocols, config),
+    options: readNodeOptions(name, options, protocols, config),
     state,
     periods: {},
     saving: {},
@@ -127,12 +132,12 @@ function* transitionsOf(parts: AnyParts, facts: RoleFacts): Generator<Transition
       // Without its kind, a message can be passed on as the fields of another one or of an observation.
       yield [type, type, (node, { message }) => handler(readFields(message as ValueMap, type), node)];
     } else if (facts.jobs?.events.includes(type) === true) {
-      yield [type, type, (node, event) => handler(frozen(dataOfJobEnd(event), type), node)];
+      yield [type, type, (node, event) => handler(freezeDeep(dataOfJobEnd(event), type), node)];
     } else if (!diskEvents.includes(type)) {
       yield [type, type, (node, event) => handler(withRichData(event), node)];
     }
   }
-  if (isTyped(parts)) yield ['operation', 'operation', serving(parts)];
+  if (isTyped(parts)) yield ['operation', 'operation', makeCallHandler(parts)];
   const { leave } = parts;
   if (leave !== undefined) yield ['leaving', 'leave', (node) => leave(node)];
   yield* saveTransitions(parts, facts);
@@ -172,7 +177,7 @@ const { action } = stepActions(
   (context: HandlerContext, event: AnyEvent): HandlerStep => new Step(copyContext(context), event),
 );
 
-function actionOf(facts: RoleFacts, handler: string, handle: Handle): RoleAction<HandlerContext, AnyEvent> {
+function actionOf(facts: RoleFacts, handler: string, handle: EventHandler): RoleAction<HandlerContext, AnyEvent> {
   return action((step, event) => {
     const context = step.state;
     // After `finish` a node only waits for its saves.
@@ -184,13 +189,13 @@ function actionOf(facts: RoleFacts, handler: string, handle: Handle): RoleAction
     enterStep(state);
     let returned: unknown;
     try {
-      const node = nodeOf(facts, step, event, state);
+      const node = makeRoleNode(facts, step, event, state);
       returned = handle(node, event, step);
       state.closeDraft();
       if (facts.labels !== undefined) settleLabels(facts, step, node);
       state.commit();
     } catch (error) {
-      throw explained(error, 'give new values to set({ … }) and send, or change node.draft');
+      throw addAdviceToError(error, 'give new values to set({ … }) and send, or change node.draft');
     } finally {
       enterStep(undefined);
     }

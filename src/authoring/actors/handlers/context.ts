@@ -4,7 +4,7 @@ import type { SendCommand, Stamp } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Step, StepCommand } from '../../../kernel/step.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import type { frozen } from '../../../kernel/values/plain-values.ts';
+import type { freezeDeep } from '../../../kernel/values/plain-values.ts';
 import type { JobContext, Jobs } from '../jobs.ts';
 import type { OperationDefinitions } from '../role-definition.ts';
 import type { Lookup } from './lookup.ts';
@@ -13,7 +13,7 @@ import type { AnyParts } from './parts.ts';
 import type { PendingSaves } from './pending-saves.ts';
 import type { CheckedCommands, Kinds } from './protocol.ts';
 
-export type RunningTimer = { readonly payload?: Value; readonly periodUs?: Micros };
+export type HandlerTimer = { readonly payload?: Value; readonly periodUs?: Micros };
 
 /** A new field also needs its place in `copyContext`. */
 export interface HandlerContext extends JobContext {
@@ -26,7 +26,7 @@ export interface HandlerContext extends JobContext {
   saving: PendingSaves;
   finished: boolean;
   /** The timers that have a computed name or a payload. */
-  timers?: Lookup<RunningTimer>;
+  timers?: Lookup<HandlerTimer>;
   /** The operation of each open call of a typed role. When it is full, it replaces `olderCalls`. */
   calls?: Lookup<string>;
   olderCalls?: Lookup<string>;
@@ -56,14 +56,14 @@ export interface RoleFacts {
   readonly concludes: boolean;
   readonly immutable?: boolean | undefined;
   /** Protects a value from later changes: freezes it and, unless the role is `immutable`, copies its bytes. */
-  readonly keep: typeof frozen;
+  readonly keep: typeof freezeDeep;
 }
 
 export type HandlerStep = Step<HandlerContext>;
 export type AnyEvent = Stamp & { readonly type: string } & ValueMap;
-export type Handle = (node: RoleNode<RoleTypes>, event: AnyEvent, step: HandlerStep) => unknown;
+export type EventHandler = (node: RoleNode<RoleTypes>, event: AnyEvent, step: HandlerStep) => unknown;
 /** What a type of event does while the node runs. `handler` is its name in errors. */
-export type Transition = readonly [type: string, handler: string, handle: Handle];
+export type Transition = readonly [type: string, handler: string, handle: EventHandler];
 
 /** A shallow copy. The optional fields give contexts so many shapes that a spread would take V8's slow path. */
 export function copyContext(context: HandlerContext): HandlerContext {
@@ -79,12 +79,12 @@ export function copyContext(context: HandlerContext): HandlerContext {
   return copy;
 }
 
-export function without<Item>(table: Readonly<Record<string, Item>>, key: string): Record<string, Item> {
+export function omitKey<Item>(table: Readonly<Record<string, Item>>, key: string): Record<string, Item> {
   const { [key]: _, ...others } = table;
   return others;
 }
 
-export function speakerInto(commands: StepCommand[], checked: CheckedCommands): Speaker<Kinds, Kinds> {
+export function makeSpeaker(commands: StepCommand[], checked: CheckedCommands): Speaker<Kinds, Kinds> {
   return {
     send(to, kind, data?: object) {
       let first: SendCommand | undefined;

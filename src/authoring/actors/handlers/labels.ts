@@ -1,6 +1,6 @@
 /** Keeps the labels of a handler role (kernel/node/labels) in step with its state. */
 import { labelKinds } from '../../../kernel/node/labels.ts';
-import { valueWords } from '../../../kernel/user-code/user-calls.ts';
+import { describeValue } from '../../../kernel/user-code/user-calls.ts';
 import type { HandlerStep, RoleFacts } from './context.ts';
 import { checkHandlers } from './mistakes.ts';
 import type { RoleNode, RoleTypes } from './node-types.ts';
@@ -30,7 +30,7 @@ export function settleLabels({ labels = {} }: RoleFacts, step: HandlerStep, node
   const now = Object.keys(labels).filter((label) => {
     const applies: unknown = labels[label]!(state, { self, known, options });
     if (typeof applies === 'boolean') return applies;
-    throw new Error(`the label "${label}" returned ${valueWords(applies)}: return true or false`);
+    throw new Error(`the label "${label}" returned ${describeValue(applies)}: return true or false`);
   });
   if (step.state.$labels?.length === now.length && now.every((label, index) => label === before[index])) return;
   for (const label of before) if (!now.includes(label)) step.observe('label-lost', { label });

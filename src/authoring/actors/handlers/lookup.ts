@@ -21,10 +21,11 @@ const placeOf = (hash: number, level: number): number => (hash >>> (level * bits
 const hashIn = (table: Lookup<unknown>, name: string): number => ('parts' in table ? hashOfText(name) : 0);
 const byName = (a: Entry<unknown>, b: Entry<unknown>): number => (a[0] < b[0] ? -1 : 1);
 
-export const sizeOf = (table: Lookup<unknown> = []): number => ('parts' in table ? table.size : table.length);
+export const countLookupEntries = (table: Lookup<unknown> = []): number =>
+  'parts' in table ? table.size : table.length;
 
-export function entriesOf<Item>(table: Lookup<Item> = []): readonly Entry<Item>[] {
-  return 'parts' in table ? table.parts.flatMap((part) => entriesOf(part)) : table;
+export function listLookupEntries<Item>(table: Lookup<Item> = []): readonly Entry<Item>[] {
+  return 'parts' in table ? table.parts.flatMap((part) => listLookupEntries(part)) : table;
 }
 
 export function lookUp<Item>(table: Lookup<Item> | undefined, name: string): Item | undefined {
@@ -46,9 +47,9 @@ export function withItem<Item>(table: Lookup<Item> | undefined, name: string, it
     }
     const place = placeOf(hash, level);
     const changed = change(part.parts[place]!, level + 1);
-    const size = part.size + sizeOf(changed) - sizeOf(part.parts[place]);
+    const size = part.size + countLookupEntries(changed) - countLookupEntries(part.parts[place]);
     const branch = { size, parts: part.parts.with(place, changed) };
-    return size > listEntriesMax ? branch : tableOf(entriesOf(branch), level);
+    return size > listEntriesMax ? branch : tableOf(listLookupEntries(branch), level);
   };
   return change(table ?? [], 0);
 }

@@ -58,7 +58,7 @@ export function checkSchemas(owner: string, fields: unknown): void {
 }
 
 /** Says why the schemas of `fields` have refused a value. */
-export function wrongFields(owner: string, fields: Schema.Struct.Fields, given: Table): Error {
+export function makeFieldsError(owner: string, fields: Schema.Struct.Fields, given: Table): Error {
   const other = Object.keys(given).find((name) => !Object.hasOwn(fields, name));
   if (other !== undefined) return unknownName(`${owner} has no field`, other, Object.keys(fields));
   for (const [name, schema] of Object.entries(fields)) {
@@ -74,7 +74,7 @@ export function wrongFields(owner: string, fields: Schema.Struct.Fields, given: 
 }
 
 /** Adds advice to the engine's error about a change in place. The error keeps its stack, which has the user's line. */
-export function explained(error: unknown, advice: string): unknown {
+export function addAdviceToError(error: unknown, advice: string): unknown {
   if (isChangeOfFrozen(error)) {
     error.message = `state and messages cannot be changed in place: ${advice} (${error.message})`;
   } else if (error instanceof Error && error.name === 'DataCloneError') {

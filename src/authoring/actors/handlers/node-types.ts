@@ -42,7 +42,7 @@ export interface RoleTypes {
 }
 
 /** The id of a call. Its type remembers what the result must be. */
-export type Call<Result> = string & { readonly resultType?: [Result] };
+export type CallId<Result> = string & { readonly resultType?: [Result] };
 
 /** The result of any operation. Where all have the long form, any plain value is accepted too. */
 type AnyResult<T extends RoleTypes> = T extends { readonly operations: infer Operations }
@@ -50,7 +50,7 @@ type AnyResult<T extends RoleTypes> = T extends { readonly operations: infer Ope
   : Value;
 
 type ResultFor<Id, Otherwise> = 'resultType' extends keyof Id
-  ? Id extends Call<infer Result>
+  ? Id extends CallId<infer Result>
     ? Result
     : never
   : Otherwise;

@@ -5,19 +5,19 @@
 import type { Stamp } from '../../../kernel/contract.ts';
 import { choose, uniform } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { copyOf, frozen } from '../../../kernel/values/plain-values.ts';
+import { copyOf, freezeDeep } from '../../../kernel/values/plain-values.ts';
 import { toPlain } from '../../../kernel/values/rich-values.ts';
 import type { SignedFrame } from '../../protocols/signed-frames.ts';
 import { reject } from '../define.ts';
 import { jobStepKey, type JobStep } from '../jobs.ts';
-import { speakerInto, type HandlerStep, type RoleFacts } from './context.ts';
+import { makeSpeaker, type HandlerStep, type RoleFacts } from './context.ts';
 import type { RoleNode, RoleTypes } from './node-types.ts';
-import { answerOf, declineOf, outcomeUnknown } from './operations.ts';
+import { makeAnswerCommand, makeDeclineCommand, outcomeUnknown } from './operations.ts';
 import { removeRecord, saveRecords } from './saves.ts';
 import { stateField, stateKey, StepState, type WithState } from './state.ts';
 import { cancelTimer, startTimer } from './timers.ts';
 
-export { speakerInto, without } from './context.ts';
+export { makeSpeaker, omitKey } from './context.ts';
 export type { RoleNode, Speaker } from './node-types.ts';
 
 type Origin = {
@@ -69,7 +69,7 @@ class HandlerNode implements Node, WithState {
 
   constructor(role: RoleFacts, step: HandlerStep, event: Origin, state: StepState) {
     const context = step.state;
-    const { send, observe } = speakerInto(step.commands, role.checked);
+    const { send, observe } = makeSpeaker(step.commands, role.checked);
     let draws = 0;
     this.self = context.self;
     this.incarnation = context.incarnation;
@@ -80,7 +80,7 @@ class HandlerNode implements Node, WithState {
     this.send = send;
     this.observe = observe;
     // A context that was read from a checkpoint is not frozen yet.
-    this.known = frozen(context.known, 'known');
+    this.known = freezeDeep(context.known, 'known');
     this.options = role.keep(context.options, 'options');
     this.set = young((changes) => state.set(changes));
     this.after = young((delay, timer, payload?: unknown) => startTimer(role, step, timer, delay, false, payload));
@@ -107,9 +107,9 @@ class HandlerNode implements Node, WithState {
       }
       step.send(to, role.checked.send(to, kind, data).message, session);
     });
-    this.answer = young((call, result) => step.issue(answerOf(role, step, call, result)));
-    this.decline = young((call, reason) => step.issue(declineOf(role, call, reason)));
-    this.abandon = young((call) => step.issue(declineOf(role, call, outcomeUnknown)));
+    this.answer = young((call, result) => step.issue(makeAnswerCommand(role, step, call, result)));
+    this.decline = young((call, reason) => step.issue(makeDeclineCommand(role, call, reason)));
+    this.abandon = young((call) => step.issue(makeDeclineCommand(role, call, outcomeUnknown)));
     this.reject = young((reason, data) => step.issue(reject(reason, data && copyOf(toPlain(data)))));
     this.pick = young((items) => {
       if (!(items?.length > 0)) throw new Error('pick needs a list with at least one item');
@@ -136,7 +136,7 @@ class HandlerNode implements Node, WithState {
   }
 }
 
-export function nodeOf(
+export function makeRoleNode(
   role: RoleFacts,
   step: HandlerStep,
   event: Stamp & Origin,

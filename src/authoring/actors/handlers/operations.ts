@@ -6,12 +6,12 @@
  */
 import * as Schema from 'effect/Schema';
 import type { AnswerCommand, DeclineCommand } from '../../../kernel/contract.ts';
-import { isObject, isPromise, valueWords } from '../../../kernel/user-code/user-calls.ts';
+import { isObject, isPromise, describeValue } from '../../../kernel/user-code/user-calls.ts';
 import { readOnlyFromPlain } from '../../../kernel/values/read-only.ts';
 import { toPlain } from '../../../kernel/values/rich-values.ts';
 import type { OperationDefinition, OperationDefinitions } from '../role-definition.ts';
-import type { Handle, HandlerContext, HandlerStep, RoleFacts } from './context.ts';
-import { entriesOf, lookUp, sizeOf, withItem } from './lookup.ts';
+import type { EventHandler, HandlerContext, HandlerStep, RoleFacts } from './context.ts';
+import { listLookupEntries, lookUp, countLookupEntries, withItem } from './lookup.ts';
 import { checkHandlers, checkKeys, checkSchemas } from './mistakes.ts';
 import type { AnyParts, OperationParts } from './parts.ts';
 import { declaredHandles } from './private-results.ts';
@@ -50,7 +50,7 @@ export function checkOperations(owner: string, parts: AnyParts): void {
 }
 
 /** The operations in the long form, which hosts read. */
-export function definitionsOf(parts: AnyParts): OperationDefinitions {
+export function expandOperations(parts: AnyParts): OperationDefinitions {
   const mark = isTyped(parts) && { isTyped: true };
   const operations = Object.entries(parts.operations ?? {});
   return Object.fromEntries(operations.map(([name, given]) => [name, { ...definitionOf(name, given), ...mark }]));
@@ -73,7 +73,7 @@ function definitionOf(name: string, operation: OperationParts): OperationDefinit
 export function resultChecksOf(parts: AnyParts): RoleFacts['results'] {
   if (!isTyped(parts)) return undefined;
   return new Map(
-    Object.entries(definitionsOf(parts)).map(([name, { result = Schema.Unknown }]) => [
+    Object.entries(expandOperations(parts)).map(([name, { result = Schema.Unknown }]) => [
       name,
       checkerOf(`the result of "${name}"`, result),
     ]),
@@ -86,7 +86,7 @@ const operationOf = ({ calls, olderCalls }: HandlerContext, call: string): strin
 
 function openCall(step: HandlerStep, call: string, name: string): void {
   const { calls = [] } = step.state;
-  if (sizeOf(calls) >= openCallsMax) step.set({ olderCalls: calls, calls: [] });
+  if (countLookupEntries(calls) >= openCallsMax) step.set({ olderCalls: calls, calls: [] });
   step.set({ calls: withItem(step.state.calls, call, name) });
 }
 
@@ -102,11 +102,11 @@ function closeCall(step: HandlerStep, call: string): boolean {
 function checkId(call: unknown): void {
   if (typeof call === 'string') return;
   throw new Error(
-    `a call is named by its id, and not by ${valueWords(call)}: pass node.call, which only a handler of \`serve\` has`,
+    `a call is named by its id, and not by ${describeValue(call)}: pass node.call, which only a handler of \`serve\` has`,
   );
 }
 
-export function answerOf(role: RoleFacts, step: HandlerStep, call: string, result: unknown): AnswerCommand {
+export function makeAnswerCommand(role: RoleFacts, step: HandlerStep, call: string, result: unknown): AnswerCommand {
   if (role.results !== undefined) {
     checkId(call);
     if (result === undefined) throw new Error('an answer needs a result, and got undefined: give null for none');
@@ -119,7 +119,7 @@ export function answerOf(role: RoleFacts, step: HandlerStep, call: string, resul
   return { ...answer, reveals: declaredHandles(schema.ast, result) };
 }
 
-export function declineOf(role: RoleFacts, call: string, reason: string): DeclineCommand {
+export function makeDeclineCommand(role: RoleFacts, call: string, reason: string): DeclineCommand {
   if (role.results !== undefined) {
     checkId(call);
     if (typeof reason !== 'string') throw new Error("decline needs a reason, as in decline(node.call, 'notLeader')");
@@ -128,7 +128,7 @@ export function declineOf(role: RoleFacts, call: string, reason: string): Declin
 }
 
 /** Gives a call to its handler in a typed role. */
-export function serving({ serve = {}, on, operations = {} }: AnyParts): Handle {
+export function makeCallHandler({ serve = {}, on, operations = {} }: AnyParts): EventHandler {
   return (node, event, step) => {
     const call = String(event['id']);
     const name = String(event['name']);
@@ -161,7 +161,8 @@ export function settleCalls(step: HandlerStep): void {
 
   const { finished, saving, calls, olderCalls } = step.state;
   if (!finished || Object.keys(saving).length > 0) return;
-  for (const [call] of [...entriesOf(olderCalls), ...entriesOf(calls)]) step.decline(call, outcomeUnknown);
+  for (const [call] of [...listLookupEntries(olderCalls), ...listLookupEntries(calls)])
+    step.decline(call, outcomeUnknown);
   step.set({ calls: [] });
   delete step.state.olderCalls;
 }

@@ -6,11 +6,11 @@ import type { RecoveryRule } from '../../../kernel/storage/recovery.ts';
 import type { SignedFrame } from '../../protocols/signed-frames.ts';
 import type { OperationDefinition, OperationDefinitions, RoleDefinition } from '../define.ts';
 import type { JobEventsIn, JobRecordsIn } from '../jobs.ts';
-import type { Call, RoleNode, RoleTypes } from './node-types.ts';
-import type { DataOf, Fields, None, Protocol } from './protocol.ts';
+import type { CallId, RoleNode, RoleTypes } from './node-types.ts';
+import type { DataOf, SchemaFields, None, Protocol } from './protocol.ts';
 import type { RestoredDisk, SavedRecord } from './records.ts';
 import type { FieldsIn, InputIn, Protocols, ResultIn } from './role-types.ts';
-import type { Shape, TypeOfShape } from './shapes.ts';
+import type { SchemaOrFields, TypeOfShape } from './shapes.ts';
 
 /** Unlike `void` alone, this refuses a promise and a returned state. An arrow function may end with a `save`. */
 type NoResult = void | { readonly thenSend: unknown };
@@ -38,16 +38,16 @@ type Sender = { readonly from: NodeId; readonly session?: string; readonly signe
 /** An operation that a node's owner or a scenario can call. */
 export interface OperationParts {
   /** The fields of the input; none by default. */
-  readonly input?: Fields | OperationDefinition['input'];
+  readonly input?: SchemaFields | OperationDefinition['input'];
   /** A schema, or the fields of an object; any value by default. */
-  readonly result?: Shape;
+  readonly result?: SchemaOrFields;
   /** False for an operation that only reads. */
   readonly changes?: boolean;
   readonly about?: string;
 }
 
 export type OperationTable = Readonly<Record<string, OperationParts>>;
-export type PayloadTable = Readonly<Record<string, Shape>>;
+export type PayloadTable = Readonly<Record<string, SchemaOrFields>>;
 
 /** Where all operations have the long form, the event is as general as a chart's. */
 type OperationEvent<Operations> = Operations[keyof Operations] extends OperationDefinition
@@ -55,7 +55,7 @@ type OperationEvent<Operations> = Operations[keyof Operations] extends Operation
   : {
       [Name in keyof Operations]: {
         readonly type: 'operation';
-        readonly id: Call<ResultIn<Operations[Name]>>;
+        readonly id: CallId<ResultIn<Operations[Name]>>;
         readonly name: Name;
         readonly input: InputIn<Operations[Name]>;
       };
@@ -64,7 +64,7 @@ type OperationEvent<Operations> = Operations[keyof Operations] extends Operation
 type Servers<T extends RoleTypes, Operations> = {
   readonly [Name in keyof Operations]?: (
     input: InputIn<Operations[Name]>,
-    node: RoleNode<T> & { readonly call: Call<ResultIn<Operations[Name]>> },
+    node: RoleNode<T> & { readonly call: CallId<ResultIn<Operations[Name]>> },
   ) => NoResult;
 };
 
@@ -95,7 +95,16 @@ type JobHandlers<T extends RoleTypes, Events> = {
   readonly [Type in keyof Events]?: (data: Events[Type], node: RoleNode<T>) => Nothing;
 };
 
-export type TypesOf<P extends Protocols, State, Disk, Options extends Fields, Known, Timer, Operations, Payloads> = {
+export type TypesOf<
+  P extends Protocols,
+  State,
+  Disk,
+  Options extends SchemaFields,
+  Known,
+  Timer,
+  Operations,
+  Payloads,
+> = {
   messages: FieldsIn<P, 'messages'>;
   observations: FieldsIn<P, 'observations'>;
   options: DataOf<FieldsIn<P, 'options'>> & DataOf<Options>;
@@ -112,7 +121,7 @@ export interface RoleParts<
   P extends Protocols,
   State extends object,
   Disk extends object,
-  Options extends Fields,
+  Options extends SchemaFields,
   Known extends string,
   Timer extends string,
   T extends RoleTypes = TypesOf<P, State, Disk, Options, Known, Timer, OperationDefinitions, None>,
@@ -167,7 +176,7 @@ export type AnyParts = RoleParts<
   Protocol,
   object,
   object,
-  Fields,
+  SchemaFields,
   string,
   string,
   RoleTypes,

@@ -8,7 +8,7 @@ import type { Value } from '../../../kernel/codec.ts';
 import type { RecordChange } from '../../../kernel/contract.ts';
 import type { IssuedCommand } from '../define.ts';
 
-export interface PendingSave {
+export interface AwaitedSave {
   /** Of a single record with a fixed key; null where there are `changes`. */
   readonly value: Value;
   readonly changes?: readonly RecordChange[];
@@ -20,7 +20,7 @@ type Ticket = `save-${number}`;
 
 /** It has no field while no save is under way. */
 export interface PendingSaves {
-  readonly [ticket: Ticket]: PendingSave;
+  readonly [ticket: Ticket]: AwaitedSave;
   readonly more?: Branch;
   /** The number of saves without changes, and how many of the oldest of them wait for a save that has failed. */
   readonly empty?: { readonly count: number; readonly failed: number };
@@ -29,7 +29,7 @@ export interface PendingSaves {
 /** `size` counts the saves below it. A branch without any is left out. */
 interface Branch {
   readonly size: number;
-  readonly [index: number]: Branch | PendingSave;
+  readonly [index: number]: Branch | AwaitedSave;
 }
 
 const width = 32;
@@ -52,13 +52,13 @@ function freeSlot(branch: Branch, span: number): number {
   return index * span + freeSlot(childOf(branch, index), span / width);
 }
 
-function saveAt(branch: Branch, span: number, slot: number): PendingSave | undefined {
+function saveAt(branch: Branch, span: number, slot: number): AwaitedSave | undefined {
   const child = branch[Math.floor(slot / span)];
   return child !== undefined && 'size' in child ? saveAt(child, span / width, slot % span) : child;
 }
 
 /** Fills a free slot or, without a save, frees a full one. */
-function withSlot(branch: Branch, span: number, slot: number, save?: PendingSave): Branch | undefined {
+function withSlot(branch: Branch, span: number, slot: number, save?: AwaitedSave): Branch | undefined {
   const size = branch.size + (save === undefined ? -1 : 1);
   if (size === 0) return undefined;
   const index = Math.floor(slot / span);
@@ -86,13 +86,13 @@ function hasOnlyFirst(saves: PendingSaves): boolean {
   return true;
 }
 
-const isEmpty = (save: PendingSave): boolean => save.changes?.length === 0;
+const isEmpty = (save: AwaitedSave): boolean => save.changes?.length === 0;
 
 /** Adds a save. `tableSize` is the number of tickets in the table, which is constant for a role. */
 export function withSave(
   before: PendingSaves,
   tableSize: number,
-  save: PendingSave,
+  save: AwaitedSave,
 ): { saving: PendingSaves; ticket: Ticket } {
   if (before === noSaves && tableSize > 0) {
     return { saving: isEmpty(save) ? { empty: oneEmpty, 'save-1': save } : { 'save-1': save }, ticket: 'save-1' };
@@ -112,7 +112,7 @@ export function withSave(
 
 export interface EndedSave {
   readonly saving: PendingSaves;
-  readonly save: PendingSave;
+  readonly save: AwaitedSave;
   /** False if it has failed, or has no changes and waited for one that has failed. */
   readonly isDurable: boolean;
 }

@@ -2,11 +2,11 @@
 import * as Schema from 'effect/Schema';
 import type { AST } from 'effect/SchemaAST';
 import { isObject } from '../../../kernel/user-code/user-calls.ts';
-import { isMap, isRecord, isSet } from '../../../kernel/values/rich-values.ts';
+import { isPlainMap, isRecord, isSet } from '../../../kernel/values/rich-values.ts';
 import type { Handle } from '../../../kernel/vault.ts';
 import { PrivateRefSchema } from '../../protocols/define.ts';
 import { fieldSchema, itemSchema } from '../../protocols/schemas/json-form.ts';
-import { collectionOf } from '../../protocols/schemas/rich-schemas.ts';
+import { findCollectionSchema } from '../../protocols/schemas/rich-schemas.ts';
 
 /** The handles at the places where the schema says `Private`. The value must follow the schema. */
 export function declaredHandles(ast: AST, value: unknown): Handle[] {
@@ -24,8 +24,8 @@ export function declaredHandles(ast: AST, value: unknown): Handle[] {
     if (fieldSchema(ast, 'private') === PrivateRefSchema.fields.private.ast) return [String(value['private'])];
     return Object.entries(value).flatMap(([key, part]) => declaredHandles(fieldSchema(ast, key), part));
   }
-  const collection = collectionOf(ast);
-  if (collection?.kind === 'Map' && isMap(value)) {
+  const collection = findCollectionSchema(ast);
+  if (collection?.kind === 'Map' && isPlainMap(value)) {
     return [...value.values()].flatMap((part) => declaredHandles(collection.value, part));
   }
   if (collection?.kind !== 'Set' || !isSet(value)) return [];

@@ -8,25 +8,25 @@ import {
   warnOfConstantViolation,
   type Fact,
   type Observation,
-  type Outcome,
+  type PropertyOutcome,
   type Property,
   type PropertyKind,
 } from '../../../kernel/properties.ts';
 import { jsonText } from '../../../kernel/text/rich-text.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { partedFields } from '../../../kernel/user-code/program-lines.ts';
+import { separateLoggerFields } from '../../../kernel/user-code/program-lines.ts';
 import { asyncMistake, isPromise } from '../../../kernel/user-code/user-calls.ts';
-import { frozen } from '../../../kernel/values/plain-values.ts';
+import { freezeDeep } from '../../../kernel/values/plain-values.ts';
 import { fromPlain, toPlain } from '../../../kernel/values/rich-values.ts';
 import { isWorldKind, worldKinds } from '../../../kernel/verdicts/world-kinds.ts';
 import { withCallChecks, type CallChecks } from './call-checks.ts';
 import { checkCall, checkHandlers, checkKeys } from './mistakes.ts';
 import { type DataOf, type Kinds, type None, type Protocol } from './protocol.ts';
 import type { FieldsIn } from './role-types.ts';
-import { checkDisjoint, joined, listOfProtocols } from './spoken.ts';
+import { checkDisjoint, joinProtocols, toProtocolList } from './spoken.ts';
 import { withStateCheck, type StateCheck, type StateSources } from './state-check.ts';
 
-export interface Seen<Memory> {
+export interface PropertyInput<Memory> {
   /** What the property remembers of this run. Handlers change it in place. */
   readonly memory: Memory;
   /** The node that made the observation. */
@@ -36,7 +36,7 @@ export interface Seen<Memory> {
   fact(words?: string): Fact;
 }
 
-type Check<Data, Memory> = (data: Data, seen: Seen<Memory>) => boolean | Outcome;
+type Check<Data, Memory> = (data: Data, seen: PropertyInput<Memory>) => boolean | PropertyOutcome;
 
 export interface PropertyParts<Observations extends Kinds, Memory> {
   readonly protocol: Protocol<Kinds, Observations>;
@@ -57,7 +57,7 @@ export interface PropertyParts<Observations extends Kinds, Memory> {
 
 /** Nothing declares what a program prints. As a method, a handler may state the type of its data. */
 interface Undeclared<Memory> {
-  check(data: Readonly<Record<string, unknown>>, seen: Seen<Memory>): boolean | Outcome;
+  check(data: Readonly<Record<string, unknown>>, seen: PropertyInput<Memory>): boolean | PropertyOutcome;
 }
 
 type Handlers<Observations extends Kinds, Memory> = string extends keyof Observations
@@ -73,7 +73,7 @@ type PropertyMaker = <
   Roles extends StateSources = None,
 >(
   name: string,
-  parts: CallChecks<Operations, Seen<Memory>> &
+  parts: CallChecks<Operations, PropertyInput<Memory>> &
     StateCheck<Roles, Memory> & {
       /** A property that watches only calls, or what programs print, needs none. */
       readonly protocol?: Protocol<Kinds, Observations> | readonly Listed[];
@@ -86,14 +86,14 @@ type PropertyMaker = <
 
 /** The fields of a logger come last, where a line is cut. */
 function observedWords({ kind, data }: Observation): string {
-  const { own, ofLogger } = partedFields(data);
+  const { own, ofLogger } = separateLoggerFields(data);
   return `observed ${kind} ${jsonText(own === data ? data : { ...own, ...ofLogger })}`;
 }
 
-function ask(handler: Function, memory: Value, observation: Observation): Outcome {
+function ask(handler: Function, memory: Value, observation: Observation): PropertyOutcome {
   const { node, at, data } = observation;
   const fact = (words = observedWords(observation)): Fact => factOf(observation, words);
-  const answer: boolean | Outcome = handler(fromPlain(data), { memory, node, at, fact });
+  const answer: boolean | PropertyOutcome = handler(fromPlain(data), { memory, node, at, fact });
   if (typeof answer === 'boolean') return answer ? satisfied : { applies: true, holds: false, facts: [fact()] };
   if (isPromise(answer)) throw asyncMistake('its handler');
   if (answer?.applies === undefined) {
@@ -113,9 +113,9 @@ const makerOf =
     const watchesStates = 'states' in parts || 'roles' in parts;
     // An undefined `protocol` beside `on` is usually an import that failed.
     const hasNone = parts.protocol === undefined && (watchesCalls || !('protocol' in parts));
-    const protocols = hasNone ? [] : listOfProtocols(owner, parts.protocol ?? []);
+    const protocols = hasNone ? [] : toProtocolList(owner, parts.protocol ?? []);
     checkDisjoint(owner, protocols, 'observation');
-    const protocol = joined(protocols);
+    const protocol = joinProtocols(protocols);
     const speaker = protocols.length === 0 ? 'the world' : `the protocol "${protocol.name}"`;
     const isBuiltIn = (watched: string): boolean => isWorldKind(watched) || Object.hasOwn(labelKinds, watched);
     // Without a protocol, the scenario checks that its programs or roles can observe the kinds.
@@ -133,7 +133,7 @@ const makerOf =
       throw new Error(`${owner} watches nothing: give \`on\` a handler for a kind of observation`);
     }
     if (typeof first !== 'object') throw new Error(`the memory of ${owner} has to be an object, such as { count: 0 }`);
-    frozen(toPlain(first), 'memory');
+    freezeDeep(toPlain(first), 'memory');
     const property: Property = {
       name,
       kind,
@@ -187,7 +187,7 @@ export const sometimes: PropertyMaker = makerOf('sometimes');
 export const eventually: PropertyMaker = makerOf('eventually');
 
 /** Properties as a role's definition lists them. */
-export function byStanding(properties: readonly Property[] = []): { invariants: Property[]; phrases: Property[] } {
+export function splitInvariants(properties: readonly Property[] = []): { invariants: Property[]; phrases: Property[] } {
   return {
     invariants: properties.filter(({ kind }) => kind === 'always'),
     phrases: properties.filter(({ kind }) => kind !== 'always'),

@@ -6,7 +6,7 @@ import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand, SendCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { frozenWithOwnBytes, type frozen } from '../../../kernel/values/plain-values.ts';
+import { freezeWithOwnBytes, type freezeDeep } from '../../../kernel/values/plain-values.ts';
 import { toPlain } from '../../../kernel/values/rich-values.ts';
 import {
   defineMessage,
@@ -17,25 +17,25 @@ import {
   type ProtocolDefinition,
   type SectionDefinition,
 } from '../../protocols/define.ts';
-import { acceptanceOf } from '../../protocols/schemas/acceptance.ts';
-import { acceptingPlain } from '../../protocols/schemas/rich-schemas.ts';
+import { makeValidator } from '../../protocols/schemas/acceptance.ts';
+import { acceptPlainForm } from '../../protocols/schemas/rich-schemas.ts';
 import { findBlobSize } from '../../protocols/schemas/sized-blobs.ts';
 import { observe, send } from '../define.ts';
-import { checkCall, checkKeys, checkSchemas, unknownName, wrongFields } from './mistakes.ts';
+import { checkCall, checkKeys, checkSchemas, unknownName, makeFieldsError } from './mistakes.ts';
 
-export type Fields = Schema.Struct.Fields;
+export type SchemaFields = Schema.Struct.Fields;
 /** The fields of each kind of message or observation. */
-export type Kinds = Readonly<Record<string, Fields>>;
+export type Kinds = Readonly<Record<string, SchemaFields>>;
 export type None = Record<never, never>;
-export type DataOf<F extends Fields> = Schema.Struct<F>['Type'];
+export type DataOf<F extends SchemaFields> = Schema.Struct<F>['Type'];
 /** The last argument of `send` and `observe`, which may be left out where no field is required. */
-export type DataArgument<F extends Fields> = None extends DataOf<F> ? [data?: DataOf<F>] : [data: DataOf<F>];
+export type DataArgument<F extends SchemaFields> = None extends DataOf<F> ? [data?: DataOf<F>] : [data: DataOf<F>];
 
 /** The second argument of `protocol`. */
 export interface ProtocolParts<
   Messages extends Kinds,
   Observations extends Kinds,
-  Options extends Fields,
+  Options extends SchemaFields,
 > extends Partial<Pick<ProtocolDefinition, 'about' | 'version' | 'transport' | 'tolerates'>> {
   /** By kind, in PascalCase. */
   readonly messages: Messages;
@@ -56,7 +56,7 @@ export interface ProtocolParts<
 export interface Protocol<
   Messages extends Kinds = Kinds,
   Observations extends Kinds = Kinds,
-  Options extends Fields = Fields,
+  Options extends SchemaFields = SchemaFields,
 > extends ProtocolDefinition {
   readonly fields: { readonly messages: Messages; readonly observations: Observations; readonly options: Options };
 }
@@ -93,10 +93,11 @@ const partNames = [
  * });
  * ```
  */
-export function protocol<Messages extends Kinds, Observations extends Kinds = None, Options extends Fields = None>(
-  name: string,
-  parts: ProtocolParts<Messages, Observations, Options>,
-): Protocol<Messages, Observations, Options> {
+export function protocol<
+  Messages extends Kinds,
+  Observations extends Kinds = None,
+  Options extends SchemaFields = None,
+>(name: string, parts: ProtocolParts<Messages, Observations, Options>): Protocol<Messages, Observations, Options> {
   checkCall('protocol', name, parts, partNames);
   const {
     messages = {},
@@ -106,7 +107,7 @@ export function protocol<Messages extends Kinds, Observations extends Kinds = No
     sealed = [],
     signed = [],
     ...others
-  } = parts as ProtocolParts<Kinds, Kinds, Fields>;
+  } = parts as ProtocolParts<Kinds, Kinds, SchemaFields>;
   for (const [kind, fields] of Object.entries(messages)) {
     checkSchemas(`the message ${kind}`, fields);
     if ('$rich' in fields) throw new Error(`the message ${kind} has a field "$rich", which is reserved: rename it`);
@@ -126,7 +127,7 @@ export function protocol<Messages extends Kinds, Observations extends Kinds = No
     Object.fromEntries([...sealed, ...signed].map((kind) => [kind, true])),
     Object.keys(messages),
   );
-  const aboutOf = (fields: Fields): string =>
+  const aboutOf = (fields: SchemaFields): string =>
     `an observation of ${name}, with ${Object.keys(fields).join(', ') || 'no field'}`;
   const definition: Protocol = {
     name,
@@ -159,10 +160,10 @@ export function protocol<Messages extends Kinds, Observations extends Kinds = No
 
 /** Hosts see a message in its plain form (kernel/values/rich-values), while its schema describes what handlers get. */
 export function withPlainForm(message: MessageDefinition): MessageDefinition {
-  return Object.freeze({ ...message, accepts: acceptingPlain(message.schema, message.accepts) });
+  return Object.freeze({ ...message, accepts: acceptPlainForm(message.schema, message.accepts) });
 }
 
-function privateFieldOf(kind: string, fields: Fields): string | undefined {
+function privateFieldOf(kind: string, fields: SchemaFields): string | undefined {
   const [field, second] = Object.keys(fields).filter((name) => fields[name] === PrivateRefSchema);
   if (second !== undefined) {
     throw new Error(`the message ${kind} has two Private fields, "${field}" and "${second}": it may have one`);
@@ -171,7 +172,7 @@ function privateFieldOf(kind: string, fields: Fields): string | undefined {
 }
 
 /** The section of a scenario that holds some options. */
-export function sectionOf(key: string, options: Fields | undefined): { readonly section?: SectionDefinition } {
+export function sectionOf(key: string, options: SchemaFields | undefined): { readonly section?: SectionDefinition } {
   if (options === undefined) return {};
   checkSchemas(`the options of "${key}"`, options);
   return {
@@ -198,13 +199,13 @@ export interface CheckedCommands {
 }
 
 /** `keep` protects the data of a command from later changes. */
-export function commandsOf(
+export function makeCheckedCommands(
   { name, messages, fields }: Protocol,
-  keep: typeof frozen = frozenWithOwnBytes,
+  keep: typeof freezeDeep = freezeWithOwnBytes,
 ): CheckedCommands {
   const sent = new Map(messages.map(({ kind, accepts }) => [kind, accepts]));
   const observed = new Map(
-    Object.entries(fields.observations).map(([kind, own]) => [kind, acceptanceOf(Schema.Struct(own))]),
+    Object.entries(fields.observations).map(([kind, own]) => [kind, makeValidator(Schema.Struct(own))]),
   );
   return {
     send(to, kind, data) {
@@ -221,7 +222,7 @@ export function commandsOf(
       // A field behind a spread would give each message a shape of its own. `assign` drops a key `__proto__`.
       const message = Object.assign(toPlain(Object.assign<ValueMap, unknown>({}, data)), { kind });
       const isValid = accepts(message) && !Object.hasOwn(data ?? message, '__proto__');
-      if (!isValid) throw wrongFields(`the message ${kind}`, fields.messages[kind]!, { ...data });
+      if (!isValid) throw makeFieldsError(`the message ${kind}`, fields.messages[kind]!, { ...data });
       // It is encoded after the step, so a later change of a list in it would be sent too.
       return send(to, keep(message, kind));
     },
@@ -231,7 +232,7 @@ export function commandsOf(
         throw unknownName(`the protocol "${name}" has no observation`, kind, [...observed.keys()]);
       }
       const copy: ValueMap = { ...data };
-      if (!accepts(copy)) throw wrongFields(`the observation "${kind}"`, fields.observations[kind]!, copy);
+      if (!accepts(copy)) throw makeFieldsError(`the observation "${kind}"`, fields.observations[kind]!, copy);
       return observe(kind, keep(toPlain(copy), kind));
     },
   };

@@ -1,7 +1,7 @@
 /** Records under computed keys: their declaration in `disk`, their types, and the spelling of their keys on a disk. */
 import { compareText } from '../../../kernel/ids.ts';
 import { isObject } from '../../../kernel/user-code/user-calls.ts';
-import { rememberedByIdentity } from '../../protocols/remembered.ts';
+import { memoizeByIdentity } from '../../protocols/remembered.ts';
 import type { Frozen } from './node-types.ts';
 
 /** What `records` returns. */
@@ -75,7 +75,7 @@ export type RestoredDisk<Disk> = {
 export const isRecords = (declared: unknown): boolean => isObject(declared) && declared['$records'] === true;
 
 /** A computed key is slow as the name of a property, because the engine has to intern it. So keys are compared. */
-const namesOf = rememberedByIdentity((disk: object) => {
+const namesOf = memoizeByIdentity((disk: object) => {
   const entries = Object.entries(disk);
   return {
     fixed: entries.flatMap(([name, declared]) => (isRecords(declared) ? [] : name)),
@@ -87,7 +87,7 @@ const namesOf = rememberedByIdentity((disk: object) => {
 export const isFixed = (disk: object, key: string): boolean => namesOf(disk).fixed.includes(key);
 
 /** The name of the `records` to which a key belongs; undefined for any other key. */
-export function prefixOf(disk: object, key: string): string | undefined {
+export function findRecordsName(disk: object, key: string): string | undefined {
   const slash = key.indexOf('/');
   if (slash < 0 || isFixed(disk, key)) return undefined;
   return namesOf(disk).prefixes.find((name) => name.length === slash && key.startsWith(name));

@@ -2,7 +2,7 @@
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { RoleDefinition } from '../role-definition.ts';
 import type { RoleNode, RoleTypes } from './node-types.ts';
-import type { DataOf, Fields, Kinds, None, Protocol } from './protocol.ts';
+import type { DataOf, SchemaFields, Kinds, None, Protocol } from './protocol.ts';
 import type { TypeOfShape } from './shapes.ts';
 
 /** One protocol, or several. */
@@ -27,9 +27,9 @@ export interface Role<_Parts = unknown> extends RoleDefinition {}
 
 type PartsOf<Source> = Source extends Role<infer Parts> ? Parts : Source;
 /** One part of a role or of its parts, or `Absent` if there is none that fits `Bound`. */
-export type Part<Source, Name extends string, Bound, Absent> =
+export type DeclaredPart<Source, Name extends string, Bound, Absent> =
   PartsOf<Source> extends { readonly [_ in Name]: infer Given extends Bound } ? Given : Absent;
-type ProtocolsOf<Source> = Part<Source, 'protocol', Protocols, Protocol>;
+type ProtocolsOf<Source> = DeclaredPart<Source, 'protocol', Protocols, Protocol>;
 
 /** As a type of its own it is compared by its members, so a node with certain timers fits one that allows any. */
 interface HelperNode<T extends RoleTypes> extends RoleNode<T> {
@@ -44,13 +44,14 @@ interface HelperNode<T extends RoleTypes> extends RoleNode<T> {
 export type NodeOf<Source extends RoleDefinition | { readonly protocol: Protocols }> = HelperNode<{
   messages: FieldsIn<ProtocolsOf<Source>, 'messages'>;
   observations: FieldsIn<ProtocolsOf<Source>, 'observations'>;
-  options: DataOf<FieldsIn<ProtocolsOf<Source>, 'options'>> & DataOf<Part<Source, 'options', Fields, None>>;
-  state: Part<Source, 'state', object, None>;
-  disk: Part<Source, 'disk', object, None>;
-  known: Part<Source, 'knows', readonly string[], []>[number];
-  timer: keyof Part<Source, 'timers', object, Record<string, unknown>> & string;
-  operations: Part<Source, 'operations', object, None>;
-  payloads: Part<Source, 'payloads', object, None>;
+  options: DataOf<FieldsIn<ProtocolsOf<Source>, 'options'>> &
+    DataOf<DeclaredPart<Source, 'options', SchemaFields, None>>;
+  state: DeclaredPart<Source, 'state', object, None>;
+  disk: DeclaredPart<Source, 'disk', object, None>;
+  known: DeclaredPart<Source, 'knows', readonly string[], []>[number];
+  timer: keyof DeclaredPart<Source, 'timers', object, Record<string, unknown>> & string;
+  operations: DeclaredPart<Source, 'operations', object, None>;
+  payloads: DeclaredPart<Source, 'payloads', object, None>;
 }>;
 
 export type InputIn<Operation> = Operation extends { readonly input: infer Input } ? TypeOfShape<Input> : None;
@@ -58,7 +59,7 @@ export type ResultIn<Operation, Undeclared = unknown> = Operation extends { read
   ? TypeOfShape<Result>
   : Undeclared;
 
-type OperationsOf<R> = Part<R, 'operations', object, Record<string, unknown>>;
+type OperationsOf<R> = DeclaredPart<R, 'operations', object, Record<string, unknown>>;
 
 /** The names of a role's operations; any string for a role that `role` has not made. */
 export type OperationNameOf<R> = keyof OperationsOf<R> & string;

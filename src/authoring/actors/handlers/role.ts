@@ -1,13 +1,13 @@
 /** The short form of a role: handlers by kind of message, which become a chart. */
 import { labelKinds } from '../../../kernel/node/labels.ts';
-import { frozen } from '../../../kernel/values/plain-values.ts';
+import { freezeDeep } from '../../../kernel/values/plain-values.ts';
 import { toPlain } from '../../../kernel/values/rich-values.ts';
 import { defineRole, type OperationDefinitions } from '../define.ts';
 import { findJobs, type Jobs } from '../jobs.ts';
-import { chartOf } from './chart.ts';
+import { makeHandlerChart } from './chart.ts';
 import { checkLabels } from './labels.ts';
 import { checkCall, checkHandlers, checkKeys } from './mistakes.ts';
-import { checkOperations, definitionsOf } from './operations.ts';
+import { checkOperations, expandOperations } from './operations.ts';
 import {
   hostEvents,
   type AnyParts,
@@ -16,11 +16,11 @@ import {
   type RoleParts,
   type TypesOf,
 } from './parts.ts';
-import { byStanding } from './property.ts';
-import { sectionOf, type Fields } from './protocol.ts';
+import { splitInvariants } from './property.ts';
+import { sectionOf, type SchemaFields } from './protocol.ts';
 import type { Protocols, Role } from './role-types.ts';
 import { diskEvents } from './saves.ts';
-import { checkDisjoint, joined, listOfProtocols } from './spoken.ts';
+import { checkDisjoint, joinProtocols, toProtocolList } from './spoken.ts';
 
 const partNames = [
   'protocol',
@@ -66,7 +66,7 @@ export function role<
   P extends Protocols,
   State extends object = Record<never, never>,
   Disk extends object = Record<never, never>,
-  Options extends Fields = Record<never, never>,
+  Options extends SchemaFields = Record<never, never>,
   Known extends string = never,
   Timer extends string = never,
   Operations extends OperationTable = OperationDefinitions,
@@ -96,9 +96,9 @@ export function role<
 }> {
   checkCall('role', name, given, partNames);
   const owner = `the role "${name}"`;
-  const protocols = listOfProtocols(owner, given.protocol);
+  const protocols = toProtocolList(owner, given.protocol);
   for (const noun of ['message', 'observation', 'option'] as const) checkDisjoint(owner, protocols, noun);
-  const parts = { ...given, protocol: joined(protocols) } as unknown as AnyParts;
+  const parts = { ...given, protocol: joinProtocols(protocols) } as unknown as AnyParts;
   const jobs = findJobs(owner, protocols, parts.disk);
   checkParts(owner, parts, jobs);
   checkOperations(owner, parts);
@@ -121,13 +121,13 @@ export function role<
     ticks,
     adversaries: [...adversaries, ...(jobs?.adversaries ?? [])],
     ...(jobs?.makeFileAdversary && { makeFileAdversary: jobs.makeFileAdversary }),
-    machine: chartOf(name, parts, protocols, jobs),
+    machine: makeHandlerChart(name, parts, protocols, jobs),
     ...sectionOf(name, parts.options),
-    ...byStanding(parts.properties),
+    ...splitInvariants(parts.properties),
     ...(parts.labels && { labels: Object.keys(parts.labels), records: labelKinds }),
     ...(parts.acts && { acts: parts.acts }),
     ...(parts.ciphers && { ciphers: parts.ciphers, ...(protocols.length > 1 && { sealsByProtocol: true }) }),
-    ...(parts.operations && { operations: definitionsOf(parts) }),
+    ...(parts.operations && { operations: expandOperations(parts) }),
     ...(parts.recovery && { recovery: parts.recovery }),
     ...(parts.immutable === true && { immutable: true }),
     ...(parts.on?.deviceRead && { sensesDevice: () => true }),
@@ -149,7 +149,7 @@ function checkParts(
     if (typeof value !== 'object' || Array.isArray(value)) {
       throw new Error(`the ${part} of ${owner} has to be an object, such as { n: 0 }`);
     }
-    frozen(toPlain(value), part);
+    freezeDeep(toPlain(value), part);
   }
   const odd = Object.keys(timers).find((timer) => !/^[A-Za-z][\w-]*$/u.test(timer));
   if (odd !== undefined) {

@@ -1,28 +1,26 @@
 /** The records of a handler role: saving them, what waits for a save, and what a start gets from the disk. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordChange, SaveCommand } from '../../../kernel/contract.ts';
-import { changesOf, saveAll } from '../../../kernel/storage/saves.ts';
+import { listRecordChanges, saveAll } from '../../../kernel/storage/saves.ts';
 import { isObject, warnOnce } from '../../../kernel/user-code/user-calls.ts';
-import { frozenRich, readOnlyFromPlain } from '../../../kernel/values/read-only.ts';
+import { freezeRich, readOnlyFromPlain } from '../../../kernel/values/read-only.ts';
 import { toPlain } from '../../../kernel/values/rich-values.ts';
-import { rememberedByIdentity } from '../../protocols/remembered.ts';
+import { memoizeByIdentity } from '../../protocols/remembered.ts';
 import { save } from '../define.ts';
 import { splitRecords, type JobContext } from '../jobs.ts';
-import { speakerInto, type Handle, type HandlerStep, type RoleFacts, type Transition } from './context.ts';
+import { makeSpeaker, type EventHandler, type HandlerStep, type RoleFacts, type Transition } from './context.ts';
 import { unknownName } from './mistakes.ts';
 import type { AfterSave, RoleNode, RoleTypes } from './node-types.ts';
-import { answerOf } from './operations.ts';
+import { makeAnswerCommand } from './operations.ts';
 import type { AnyParts } from './parts.ts';
-import { withoutSave, withSave, type PendingSave } from './pending-saves.ts';
+import { withoutSave, withSave, type AwaitedSave } from './pending-saves.ts';
 import type { Kinds } from './protocol.ts';
-import { escapedKey, inKeyOrder, isFixed, isRecords, prefixOf, unescapedKey } from './records.ts';
+import { escapedKey, inKeyOrder, isFixed, isRecords, findRecordsName, unescapedKey } from './records.ts';
 
 export const diskEvents = ['saved', 'saveFailed'];
 
 /** A role without `records` keeps all pending saves in the table, as the snapshots in its stored journals do. */
-const tableSizeOf = rememberedByIdentity((disk: object): number =>
-  Object.values(disk).some(isRecords) ? 8 : Infinity,
-);
+const tableSizeOf = memoizeByIdentity((disk: object): number => (Object.values(disk).some(isRecords) ? 8 : Infinity));
 
 /** `node.save`, with a key and a value or with several changes. */
 export function saveRecords(
@@ -39,7 +37,7 @@ export function saveRecords(
   const given = typeof what === 'string' ? [[what, value]] : pairsOf(what);
   const command = saveAll(given.map((pair) => checkRecord(role, pair)));
   if (Object.keys(disk).length === 0) throw new Error(`${owner} calls save(): declare its records under \`disk\``);
-  return beginSave(role, step, command, { value: null, changes: changesOf(command), commands: [] });
+  return beginSave(role, step, command, { value: null, changes: listRecordChanges(command), commands: [] });
 }
 
 export function removeRecord(role: RoleFacts, step: HandlerStep, key: unknown): AfterSave<Kinds, Kinds> {
@@ -63,7 +61,7 @@ export function checkRecord({ owner, disk, keep }: DiskFacts, pair: unknown): Re
   const [key, value]: readonly unknown[] = Array.isArray(pair) ? pair : [];
   if (typeof key !== 'string') throw new Error(usage);
   if (isFixed(disk, key)) return [key, keep(toPlain(value), key)];
-  if (prefixOf(disk, key) !== undefined) return [escapedKey(key), keep(toPlain(value), key)];
+  if (findRecordsName(disk, key) !== undefined) return [escapedKey(key), keep(toPlain(value), key)];
   const known = Object.keys(disk).map((name) => (isFixed(disk, name) ? name : `${name}/KEY`));
   throw unknownName(`the \`disk\` of ${owner} has no record`, key, known);
 }
@@ -72,17 +70,17 @@ function beginSave(
   role: RoleFacts,
   step: HandlerStep,
   command: SaveCommand,
-  pending: PendingSave,
+  pending: AwaitedSave,
 ): AfterSave<Kinds, Kinds> {
   const { disk, checked } = role;
   const { saving, ticket } = withSave(step.state.saving, tableSizeOf(disk), pending);
   const { type, key, value, changes } = command;
   step.state.saving = saving;
   step.commands.push(changes === undefined ? { type, key, value, ticket } : { type, key, value, ticket, changes });
-  const later = speakerInto(pending.commands, checked);
+  const later = makeSpeaker(pending.commands, checked);
   const afterSave: AfterSave<Kinds, Kinds> = {
     thenAnswer(call, result) {
-      pending.commands.push(answerOf(role, step, call, result));
+      pending.commands.push(makeAnswerCommand(role, step, call, result));
       return afterSave;
     },
     thenSend(to, kind, ...data) {
@@ -103,7 +101,7 @@ export function* saveTransitions(parts: AnyParts, { disk, keep }: RoleFacts): Ge
   >;
   const tableSize = tableSizeOf(disk);
   for (const type of parts.disk === undefined ? [] : diskEvents) {
-    const endSave: Handle = (node, { key, ticket, reason }, step) => {
+    const endSave: EventHandler = (node, { key, ticket, reason }, step) => {
       const ended = withoutSave(step.state.saving, tableSize, String(ticket), type === 'saved');
       if (ended === undefined) return undefined;
       step.state.saving = ended.saving;
@@ -125,7 +123,7 @@ export function* saveTransitions(parts: AnyParts, { disk, keep }: RoleFacts): Ge
 /** A key of the disk as the role wrote it. */
 function writtenKey(disk: object, key: string): string {
   const unescaped = unescapedKey(key);
-  return unescaped === key || prefixOf(disk, key) === undefined ? key : unescaped;
+  return unescaped === key || findRecordsName(disk, key) === undefined ? key : unescaped;
 }
 
 /** Throws if `records()` is declared under a name that cannot begin a key. */
@@ -138,7 +136,7 @@ export function checkDiskNames(owner: string, disk: object): void {
 }
 
 /** Gives the records of the disk to `start`. */
-export function restoring({ start }: AnyParts, role: RoleFacts): Handle {
+export function makeRestoreHandler({ start }: AnyParts, role: RoleFacts): EventHandler {
   checkDiskNames(role.owner, role.disk);
   return (node, event, step) => {
     const { records, damaged } = readDisk(role, step.state, event);
@@ -163,7 +161,7 @@ export function readDisk(
 
 /** Only another version of the role can have saved a record that this one does not declare. */
 function warnOfUndeclared({ owner, disk }: DiskFacts, keys: readonly string[]): void {
-  const undeclared = keys.filter((key) => !isFixed(disk, key) && prefixOf(disk, key) === undefined);
+  const undeclared = keys.filter((key) => !isFixed(disk, key) && findRecordsName(disk, key) === undefined);
   for (const name of new Set(undeclared.map((key) => key.replace(/\/.*/su, '/…')))) {
     if (name === 'twin/…') continue;
     warnOnce(
@@ -182,10 +180,10 @@ function restoredDisk({ disk, keep }: DiskFacts, records: ValueMap): object {
   }
   for (const key of Object.keys(records)) {
     const value = readOnlyFromPlain(keep(records[key], key), key);
-    const prefix = prefixOf(disk, key);
+    const prefix = findRecordsName(disk, key);
     if (prefix === undefined) restored[key] = value;
     else lists.get(prefix)!.push([unescapedKey(key).slice(prefix.length + 1), value]);
   }
-  for (const [name, entries] of lists) restored[name] = frozenRich(inKeyOrder(entries));
-  return frozenRich(restored);
+  for (const [name, entries] of lists) restored[name] = freezeRich(inKeyOrder(entries));
+  return freezeRich(restored);
 }

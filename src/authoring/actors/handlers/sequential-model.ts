@@ -1,5 +1,5 @@
 /** A user's description of what a role's operations do when they come one after another. */
-import { isObject, UserMistake, valueWords } from '../../../kernel/user-code/user-calls.ts';
+import { isObject, UserMistake, describeValue } from '../../../kernel/user-code/user-calls.ts';
 import type { RoleDefinition } from '../role-definition.ts';
 import type { InputOf, OperationNameOf, ResultOf } from './role-types.ts';
 
@@ -85,12 +85,12 @@ function mistakeIn(role: RoleDefinition, parts: Omit<SequentialModel, 'isSequent
   const { state, apply, partition, unchecked = [], overwrites = [] } = parts;
   const stray = Object.keys(parts).find((part) => !partNames.includes(part));
   if (stray !== undefined) return `there is no part "${stray}": expected one of ${partNames.join(', ')}`;
-  if (!isObject(state)) return `\`state\` is ${valueWords(state)}: it is changed in place, so write { value: … }`;
+  if (!isObject(state)) return `\`state\` is ${describeValue(state)}: it is changed in place, so write { value: … }`;
   if (partition !== undefined && typeof partition !== 'function') return 'write `partition` as ({ key }) => key';
   const operations = Object.keys(role.operations);
   for (const [name, applied] of Object.entries(apply)) {
     if (!operations.includes(name)) return `${role.name} has no operation "${name}", but ${operations.join(', ')}`;
-    if (typeof applied !== 'function') return `\`apply.${name}\` is ${valueWords(applied)}: write a function`;
+    if (typeof applied !== 'function') return `\`apply.${name}\` is ${describeValue(applied)}: write a function`;
   }
   const unknown = [...unchecked, ...overwrites].find((name) => !Object.hasOwn(apply, name));
   return unknown === undefined

@@ -1,9 +1,9 @@
 /** Joins the protocols of a role or of a property, so that handlers see one set of kinds and options. */
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { checkProtocol, type Fields, type Protocol } from './protocol.ts';
+import { checkProtocol, type SchemaFields, type Protocol } from './protocol.ts';
 import type { Protocols } from './role-types.ts';
 
-export function listOfProtocols(owner: string, given: Protocols): readonly Protocol[] {
+export function toProtocolList(owner: string, given: Protocols): readonly Protocol[] {
   const protocols = [...new Set([given].flat())];
   if (protocols.length === 0) checkProtocol(owner, undefined);
   for (const protocol of protocols) checkProtocol(owner, protocol);
@@ -35,7 +35,7 @@ export function checkDisjoint(owner: string, protocols: readonly Protocol[], nou
 }
 
 /** The kinds and fields of all protocols. It only checks what handlers do: hosts get the protocols themselves. */
-export function joined(protocols: readonly Protocol[]): Protocol {
+export function joinProtocols(protocols: readonly Protocol[]): Protocol {
   if (protocols.length === 1) return protocols[0]!;
   const all = <Table extends object>(tableOf: (protocol: Protocol) => Table): Table =>
     Object.assign({}, ...protocols.map(tableOf));
@@ -62,9 +62,9 @@ function optionsOf(
 }
 
 /** All options of a node: those of its protocols, and those of the role `name` itself if it declares `own` ones. */
-export function readOptions(
+export function readNodeOptions(
   name: string,
-  own: Fields | undefined,
+  own: SchemaFields | undefined,
   protocols: readonly Protocol[],
   config: ValueMap,
 ): ValueMap {

@@ -9,18 +9,18 @@ import {
   type Fact,
   type JudgedNode,
   type Observation,
-  type Outcome,
+  type PropertyOutcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import { looksLike } from '../../../kernel/text/misspelt.ts';
 import { jsonText } from '../../../kernel/text/rich-text.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { asyncMistake, isObject, isPromise, valueWords } from '../../../kernel/user-code/user-calls.ts';
+import { asyncMistake, isObject, isPromise, describeValue } from '../../../kernel/user-code/user-calls.ts';
 import { carriesState, stateKindOf, type StateData } from '../../../kernel/verdicts/node-states.ts';
 import type { RoleDefinition } from '../role-definition.ts';
 import { isSameValue } from './drafts/same-value.ts';
 import { viewState } from './drafts/views.ts';
-import { explained, unknownName } from './mistakes.ts';
+import { addAdviceToError, unknownName } from './mistakes.ts';
 import type { Frozen } from './node-types.ts';
 import type { Role } from './role-types.ts';
 
@@ -55,7 +55,7 @@ export interface StateCheck<Roles, Memory> {
     (
       nodes: { readonly [Key in keyof Roles]: NodeWithState<StateOf<Roles[Key]>>[] },
       seen: StatesSeen<Memory>,
-    ) => boolean | Outcome
+    ) => boolean | PropertyOutcome
   >;
 }
 
@@ -86,7 +86,7 @@ interface BoundCheck {
 const shownNodesMax = 8;
 const fieldCharactersMax = 120;
 
-const unchanged: Outcome = { ...irrelevant, because: 'no state that it reads ever changed' };
+const unchanged: PropertyOutcome = { ...irrelevant, because: 'no state that it reads ever changed' };
 
 /** A property that judges states too. With `hasCallChecks`, its memory is a field of its state. */
 export function withStateCheck(
@@ -106,9 +106,9 @@ export function withStateCheck(
     // Otherwise "all nodes agree" would be fulfilled by the first node that starts.
     const awaited = all.filter(({ role, isLate }) => isLate !== true && watches.includes(stateKindOf(role)));
     // A guided hunt gives the same past to the judge of each branch.
-    const outcomes = needsHistory ? undefined : new WeakMap<Observation, Outcome>();
+    const outcomes = needsHistory ? undefined : new WeakMap<Observation, PropertyOutcome>();
 
-    const observe = (run: RunState, observation: Observation): Outcome => {
+    const observe = (run: RunState, observation: Observation): PropertyOutcome => {
       if (!carriesState(observation)) return property.observe(run.inner, observation);
       assert(all.length > 0, 'a property over states is told the nodes of its run');
       noteState(run, observation);
@@ -140,7 +140,7 @@ function roleNamesIn(owner: string, roles: unknown): (readonly [key: string, rol
     if (typeof source === 'string') return [key, source];
     if (isObject(source) && typeof source['name'] === 'string') return [key, source['name']];
     if (isObject(source) && isObject(source['state'])) return [key, key];
-    throw new Error(`\`roles.${key}\` of ${owner} is ${valueWords(source)}: give a role, its name, or { state }`);
+    throw new Error(`\`roles.${key}\` of ${owner} is ${describeValue(source)}: give a role, its name, or { state }`);
   });
 }
 
@@ -166,7 +166,7 @@ function noteState(run: RunState, { node, sequence, at, data }: Observation<stri
   run.hasChanged ||= Boolean(known); // The first state of an incarnation is no change.
 }
 
-function judgeStates(bound: BoundCheck, run: RunState, memory: unknown, observation: Observation): Outcome {
+function judgeStates(bound: BoundCheck, run: RunState, memory: unknown, observation: Observation): PropertyOutcome {
   const { property, check, groups } = bound;
   const isUp = (id: NodeId): boolean => Boolean(run.nodes[id]);
   const lists = groups.map(
@@ -176,7 +176,7 @@ function judgeStates(bound: BoundCheck, run: RunState, memory: unknown, observat
   if (views.length === 0) return irrelevant;
   const down = groups.flatMap(([, ids]) => ids.filter((id) => !isUp(id)));
 
-  let answer: boolean | Outcome;
+  let answer: boolean | PropertyOutcome;
   try {
     answer = check(Object.fromEntries(lists), {
       memory,
@@ -187,12 +187,12 @@ function judgeStates(bound: BoundCheck, run: RunState, memory: unknown, observat
     });
   } catch (error) {
     if (error instanceof TypeError) error.message += downWords(down);
-    throw explained(error, 'an expectation only reads them, so use toSorted or a copy');
+    throw addAdviceToError(error, 'an expectation only reads them, so use toSorted or a copy');
   }
   if (answer === true) return (property.kind === 'always' && NodeView.findIdleRead(views)) || satisfied;
   if (isPromise(answer)) throw asyncMistake('its `states`');
   if (answer !== false && answer?.applies === undefined) {
-    throw new Error(`its \`states\` returned ${valueWords(answer)}: return true, false, violated(…) or irrelevant`);
+    throw new Error(`its \`states\` returned ${describeValue(answer)}: return true, false, violated(…) or irrelevant`);
   }
 
   const outcome = answer === false ? unmet : answer;
@@ -241,7 +241,7 @@ class NodeView implements NodeWithState<object> {
   }
 
   /** The outcome of a check that has read only fields which no state has, and so has tested nothing. */
-  static findIdleRead(views: readonly NodeView[]): Outcome | undefined {
+  static findIdleRead(views: readonly NodeView[]): PropertyOutcome | undefined {
     const view = views.find((one) => one.#absentField !== undefined);
     if (view === undefined || views.some((one) => NodeView.wasRead(one))) return undefined;
     const fields = Object.keys(view.#known.state).join(', ');

@@ -13,9 +13,9 @@ import {
   holdsBytes,
   holdsCollections,
   holdsRich,
-  frozen,
+  freezeDeep,
 } from '../../../kernel/values/plain-values.ts';
-import { frozenRich } from '../../../kernel/values/read-only.ts';
+import { freezeRich } from '../../../kernel/values/read-only.ts';
 import { isRecord, toPlain } from '../../../kernel/values/rich-values.ts';
 import { withBigInts, withBigIntTags } from './big-integers.ts';
 import type { HandlerStep, RoleFacts } from './context.ts';
@@ -45,7 +45,7 @@ function needsViews(state: ValueMap): boolean {
     const part = state[key];
     if (isRecord(part) && part['$rich'] !== undefined && part['$rich'] !== 'BigInt') return true;
   }
-  return holdsCollections(frozen(state, 'state'));
+  return holdsCollections(freezeDeep(state, 'state'));
 }
 
 /** The state during one step. */
@@ -126,7 +126,7 @@ export class StepState implements DraftStep {
     }
     const state = { ...withBigInts(context.state), ...changes };
     try {
-      if (holdsCollections(frozen(state, 'state'))) return false;
+      if (holdsCollections(freezeDeep(state, 'state'))) return false;
     } catch {
       return false; // The draft stores a Map or a Set, and names what cannot be stored.
     }
@@ -161,7 +161,7 @@ export function enterStep(state: StepState | undefined): void {
 
 /** Makes `keep` freeze a copy while a draft is open: an object that is sent may be in the draft too, and change on. */
 export const sparingDrafts =
-  (keep: typeof frozen): typeof frozen =>
+  (keep: typeof freezeDeep): typeof freezeDeep =>
   (value, field) =>
     keep(active?.hasDraft ? copyOfUnfrozen(value) : value, field);
 
@@ -180,14 +180,14 @@ export const stateField: PropertyDescriptor = {
 };
 
 /** The state with which every start begins. It is frozen in depth, even if its author froze only the top. */
-export function firstState(owner: string, given: object): ValueMap {
-  const plain = frozen(copyOf(toPlain({ ...given })), 'state');
+export function makeInitialState(owner: string, given: object): ValueMap {
+  const plain = freezeDeep(copyOf(toPlain({ ...given })), 'state');
   if (!holdsCollections(plain)) {
-    frozen(given, 'state');
+    freezeDeep(given, 'state');
     return plain;
   }
-  frozenRich(given);
+  freezeRich(given);
   const draft = new StateDraft({ owner, loans: new Loans(false) }, plain);
   Object.assign(draft.root.proxy, given);
-  return frozen(draft.close(), 'state');
+  return freezeDeep(draft.close(), 'state');
 }

@@ -9,16 +9,16 @@ import { dimensions, readQuantity } from '../../../kernel/text/units.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { readOnlyFromPlain } from '../../../kernel/values/read-only.ts';
 import { toPlain } from '../../../kernel/values/rich-values.ts';
-import { rememberedByText } from '../../protocols/remembered.ts';
+import { memoizeByText } from '../../protocols/remembered.ts';
 import {
-  without,
-  type Handle,
+  omitKey,
+  type EventHandler,
   type HandlerStep,
   type RoleFacts,
-  type RunningTimer,
+  type HandlerTimer,
   type Transition,
 } from './context.ts';
-import { entriesOf, lookUp, sizeOf, withItem } from './lookup.ts';
+import { listLookupEntries, lookUp, countLookupEntries, withItem } from './lookup.ts';
 import { unknownName } from './mistakes.ts';
 import type { AnyParts } from './parts.ts';
 import { checkerOf, schemaOf } from './shapes.ts';
@@ -44,9 +44,9 @@ const nameIn = (event: string, id: string): string =>
   id.slice(id.indexOf(idPrefix) + idPrefix.length, -idSuffixOf(event).length);
 
 /** An empty table is left out, so that a context whose timers have ended equals one that never had any. */
-function setRunning(step: HandlerStep, timer: string, running: RunningTimer | undefined): void {
+function setRunning(step: HandlerStep, timer: string, running: HandlerTimer | undefined): void {
   const timers = withItem(step.state.timers, timer, running);
-  if (sizeOf(timers) === 0) delete step.state.timers;
+  if (countLookupEntries(timers) === 0) delete step.state.timers;
   else step.state.timers = timers;
 }
 
@@ -57,18 +57,18 @@ export function cancelTimer(role: RoleFacts, step: HandlerStep, timer: string): 
   const id = handler === timer ? event : idOf(event, timer);
   const isListed = lookUp(step.state.timers, timer) !== undefined;
   if (isListed) setRunning(step, timer, undefined);
-  if (Object.hasOwn(step.state.periods, timer)) step.set({ periods: without(step.state.periods, timer) });
+  if (Object.hasOwn(step.state.periods, timer)) step.set({ periods: omitKey(step.state.periods, timer) });
   if (isListed || handler === timer) step.cancel(id);
   return id;
 }
 
 export function cancelAllTimers(role: RoleFacts, step: HandlerStep): void {
   for (const timer of role.timers.keys()) cancelTimer(role, step, timer);
-  for (const [timer] of entriesOf(step.state.timers)) step.cancel(idOf(eventOf(role, handlerOf(timer)), timer));
+  for (const [timer] of listLookupEntries(step.state.timers)) step.cancel(idOf(eventOf(role, handlerOf(timer)), timer));
   delete step.state.timers;
 }
 
-const durationUsOf = rememberedByText(256, (text) => readQuantity(text, dimensions.duration));
+const durationUsOf = memoizeByText(256, (text) => readQuantity(text, dimensions.duration));
 
 /** A delay as microseconds. Throws for a delay that no timer can have. */
 export function microsOf(delay: string | number, repeats: boolean): Micros {
@@ -110,7 +110,7 @@ export function startTimer(
     );
   }
   setRunning(step, timer, repeats ? { ...running, periodUs: delayUs } : (running ?? {}));
-  if (sizeOf(step.state.timers) > limits.computedTimersPerNodeMax) {
+  if (countLookupEntries(step.state.timers) > limits.computedTimersPerNodeMax) {
     throw new Error(`more than ${limits.computedTimersPerNodeMax} timers run: cancel those that are no longer needed`);
   }
   step.issue({ type: 'arm', id: idOf(event, timer), delayUs, event });
@@ -128,7 +128,7 @@ export function payloadChecksOf({ payloads }: AnyParts): RoleFacts['payloads'] {
 
 export function* timerTransitions(parts: AnyParts, { timers, keep }: RoleFacts): Generator<Transition> {
   for (const [handler, event] of timers) {
-    const fire: Handle = (node, { timer: id }, step) => {
+    const fire: EventHandler = (node, { timer: id }, step) => {
       const timer = typeof id === 'string' ? nameIn(event, id) : handler;
       const { periods } = step.state;
       const running = lookUp(step.state.timers, timer);

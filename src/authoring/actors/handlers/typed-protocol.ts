@@ -1,13 +1,13 @@
 /** Gives a protocol of the long form the fields and types that handlers need. */
 import * as Schema from 'effect/Schema';
 import type { MessageDefinition, ProtocolDefinition, TypedMessage } from '../../protocols/define.ts';
-import { without } from './context.ts';
+import { omitKey } from './context.ts';
 import { checkKeys } from './mistakes.ts';
-import type { Fields, Kinds, None, Protocol } from './protocol.ts';
+import type { SchemaFields, Kinds, None, Protocol } from './protocol.ts';
 
 type KindOf<Message> = Message extends { readonly Type: { readonly kind: infer Kind extends string } } ? Kind : string;
 type KindsOf<Messages> = {
-  [Message in Messages as KindOf<Message>]: Message extends TypedMessage<infer _Kind, infer Own> ? Own : Fields;
+  [Message in Messages as KindOf<Message>]: Message extends TypedMessage<infer _Kind, infer Own> ? Own : SchemaFields;
 };
 
 /** The type of a section as nodes get it. The scenario has checked its value already. */
@@ -42,7 +42,7 @@ export const sectionType = <Options>(): Schema.Codec<Options> => Schema.make(Sch
 export function typedProtocol<
   Messages extends MessageDefinition,
   Observations extends Kinds = None,
-  Options extends Fields = None,
+  Options extends SchemaFields = None,
 >(
   definition: ProtocolDefinition,
   types: { readonly messages: readonly Messages[]; readonly observations?: Observations; readonly options?: Options },
@@ -53,11 +53,11 @@ export function typedProtocol(
     messages,
     observations = {},
     options = {},
-  }: { messages: readonly MessageDefinition[]; observations?: Kinds; options?: Fields },
+  }: { messages: readonly MessageDefinition[]; observations?: Kinds; options?: SchemaFields },
 ): Protocol {
   const { name, section, records } = definition;
   const fieldsOf = (list: readonly MessageDefinition[]): Kinds =>
-    Object.fromEntries(list.map(({ kind, schema }) => [kind, without(schema.fields, 'kind')]));
+    Object.fromEntries(list.map(({ kind, schema }) => [kind, omitKey(schema.fields, 'kind')]));
   const fields = { messages: fieldsOf(definition.messages), observations, options };
   checkKeys(`the protocol "${name}" has no message`, fieldsOf(messages), Object.keys(fields.messages));
   checkKeys(`the protocol "${name}" has no observation`, observations, Object.keys(records));

@@ -5,33 +5,33 @@
  */
 import { assert } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { decideProposal, type Decision, type Proposal } from '../../protocols/roster/acts.ts';
+import { decideProposal, type RosterDecision, type RosterProposal } from '../../protocols/roster/acts.ts';
 import type { RosterData } from '../../protocols/roster/observations.ts';
 import {
-  entryOf,
+  findRosterEntry,
   isMember,
   listedIdsOf,
   rosterStateOf,
-  type Entry,
+  type RosterEntry,
   type SignedRoster,
 } from '../../protocols/roster/signed-roster.ts';
 import { rosterRecord } from '../../protocols/roster/supervision.ts';
 import type { Callback, StewardPart, StewardStep } from './step.ts';
 
 export type RosterChange = {
-  readonly proposal: Proposal;
-  /** It gets the `Decision`. */
+  readonly proposal: RosterProposal;
+  /** It gets the `RosterDecision`. */
   readonly callback: Callback;
   /** Between `decided` and `saving`, another part may object to a removal. */
   readonly phase: 'queued' | 'deciding' | 'decided' | 'held' | 'saving' | 'done';
-  readonly decision: Decision;
+  readonly decision: RosterDecision;
 };
 
 /** After a save that has failed, a steward waits so long. */
 export const diskRetryUs = 2_000_000;
 
 /** Queues a proposal. Peers and owners have only a few requests open at a time, which bounds the queue. */
-export function propose(step: StewardStep, proposal: Proposal, callback: Callback): void {
+export function proposeRosterChange(step: StewardStep, proposal: RosterProposal, callback: Callback): void {
   step.set({ rosterChanges: [...step.state.rosterChanges, { proposal, callback, phase: 'queued', decision: {} }] });
 }
 
@@ -92,7 +92,7 @@ function rosterSavedAgain(step: StewardStep, failure: string | null): void {
   else step.set({ saveRosterAt: step.mono + diskRetryUs });
 }
 
-function rosterDecided(step: StewardStep, decision: Decision): void {
+function rosterDecided(step: StewardStep, decision: RosterDecision): void {
   const { proposal } = step.state.rosterChanges[0]!;
   if (proposal.kind === 'offer' && decision.declined !== undefined) {
     step.warnOnce(`refuses the roster from ${proposal.peer}, which ${decision.declined.message}`);
@@ -115,7 +115,7 @@ function rosterSaved(step: StewardStep, failure: string | null): void {
   update(step, { phase: 'done' });
 }
 
-function describeEntry(entry: Entry): string {
+function describeEntry(entry: RosterEntry): string {
   if (isMember(entry)) return `${entry.id} has joined`;
   return entry.removed === undefined ? `${entry.id} is invited` : `${entry.id} is removed`;
 }
@@ -131,7 +131,7 @@ export function adoptRoster(step: StewardStep, roster: SignedRoster, isSaved: bo
   const adopted: RosterData['roster-adopted'] = { node, version, keys, invited, removed, isSaved };
   step.observe('roster-adopted', adopted);
 
-  if (entryOf(roster, node)?.removed !== undefined) leaveNetwork(step);
+  if (findRosterEntry(roster, node)?.removed !== undefined) leaveNetwork(step);
   else if (step.hasJoined) step.order('roster/admit', { roster });
 }
 

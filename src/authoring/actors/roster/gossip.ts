@@ -7,15 +7,15 @@
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { verifyRemoval, type Decision } from '../../protocols/roster/acts.ts';
+import { verifyRemoval, type RosterDecision } from '../../protocols/roster/acts.ts';
 import { hasRoster, hasSignature, isRemoval, isSummary, wholeRosterOf } from '../../protocols/roster/messages.ts';
 import { isMember } from '../../protocols/roster/signed-roster.ts';
-import { leaveNetwork, propose } from './changes.ts';
+import { leaveNetwork, proposeRosterChange } from './changes.ts';
 import { answerGuest } from './registrar.ts';
-import type { Asker, Reply, StewardPart, StewardStep } from './step.ts';
+import type { Asker, StewardReply, StewardPart, StewardStep } from './step.ts';
 
 /** The upstream node, or a member that is connected or has asked. */
-export type Contact = {
+export type GossipContact = {
   readonly peer: NodeId;
   /** The signature of this steward's roster when the two last compared; null if they have to again. */
   readonly compared: string | null;
@@ -33,11 +33,11 @@ const failuresMax = 3;
 
 const signatureOf = ({ state }: StewardStep): string => state.roster?.signature ?? '';
 
-const contactOf = ({ state }: StewardStep, peer: NodeId): Contact | undefined =>
+const contactOf = ({ state }: StewardStep, peer: NodeId): GossipContact | undefined =>
   state.contacts.find((contact) => contact.peer === peer);
 
 /** Adds the contact if it is new. */
-function updateContact(step: StewardStep, peer: NodeId, changes: Partial<Contact>): void {
+function updateContact(step: StewardStep, peer: NodeId, changes: Partial<GossipContact>): void {
   const known = contactOf(step, peer) ?? { peer, compared: null, isComparing: false, dueAt: 0, failures: 0 };
   const others = step.state.contacts.filter((contact) => contact !== known);
   step.set({ contacts: [...others, { ...known, ...changes }] });
@@ -102,7 +102,7 @@ function retryComparison(step: StewardStep, peer: NodeId): void {
   if (others.length > 0) updateContact(step, others[failures % others.length]!, {});
 }
 
-function summaryAnswered(step: StewardStep, { peer, body, failure }: Reply): void {
+function summaryAnswered(step: StewardStep, { peer, body, failure }: StewardReply): void {
   const { networkKey, config } = step.state;
   if (isRemoval(body)) {
     step.act(verifyRemoval.call({ networkKey, node: config.node, signature: body.removed }), ['removalVerified']);
@@ -110,21 +110,22 @@ function summaryAnswered(step: StewardStep, { peer, body, failure }: Reply): voi
   if (failure !== null || !hasSignature(body)) return retryComparison(step, peer);
 
   const theirs = { peer, signature: body.signature };
-  if (hasRoster(body)) propose(step, { kind: 'offer', peer, text: body.roster }, ['offerOwnRoster', theirs]);
+  if (hasRoster(body))
+    proposeRosterChange(step, { kind: 'offer', peer, text: body.roster }, ['offerOwnRoster', theirs]);
   else offerOwnRoster(step, {}, theirs);
 }
 
 type Theirs = { readonly peer: NodeId; readonly signature: string };
 
-function offerOwnRoster(step: StewardStep, { declined }: Decision, { peer, signature }: Theirs): void {
+function offerOwnRoster(step: StewardStep, { declined }: RosterDecision, { peer, signature }: Theirs): void {
   if (declined?.reason === 'diskFailed') retryComparison(step, peer);
   else if (signature === signatureOf(step) || !step.isMember(peer)) endComparison(step, peer);
   else step.ask(peer, 'roster', wholeRosterOf(step.state.roster!), ['offerAnswered']);
 }
 
-function offerAnswered(step: StewardStep, { peer, body, failure }: Reply): void {
+function offerAnswered(step: StewardStep, { peer, body, failure }: StewardReply): void {
   if (failure !== null) return retryComparison(step, peer);
-  if (hasRoster(body)) propose(step, { kind: 'offer', peer, text: body.roster }, ['ignore']);
+  if (hasRoster(body)) proposeRosterChange(step, { kind: 'offer', peer, text: body.roster }, ['ignore']);
   endComparison(step, peer);
 }
 
@@ -135,7 +136,10 @@ function answerQuestion(step: StewardStep, body: Value, asker: Asker): void {
   const signature = hasSignature(body) ? body.signature : '';
   if (contactOf(step, peer) === undefined) updateContact(step, peer, { compared: signatureOf(step) });
   if (hasRoster(body)) {
-    return propose(step, { kind: 'offer', peer, text: body.roster }, ['answerMember', { asker, signature }]);
+    return proposeRosterChange(step, { kind: 'offer', peer, text: body.roster }, [
+      'answerMember',
+      { asker, signature },
+    ]);
   }
 
   const isBehind = isSummary(body) && body.version > step.state.roster!.version;
@@ -144,7 +148,11 @@ function answerQuestion(step: StewardStep, body: Value, asker: Asker): void {
 }
 
 /** `signature` is that of the asker's roster. */
-function answerMember(step: StewardStep, _: Decision, { asker, signature }: { asker: Asker; signature: string }): void {
+function answerMember(
+  step: StewardStep,
+  _: RosterDecision,
+  { asker, signature }: { asker: Asker; signature: string },
+): void {
   step.replyToMember(asker, signature === signatureOf(step) ? { signature } : wholeRosterOf(step.state.roster!));
 }
 

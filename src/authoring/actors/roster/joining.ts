@@ -6,16 +6,16 @@
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { isoTextOf, type Micros } from '../../../kernel/time.ts';
 import type { PrivateRef } from '../../../kernel/vault.ts';
-import { openInvitation, type Decision, type OpenedInvitation } from '../../protocols/roster/acts.ts';
-import { hasBuild, hasRoster, isRefusal, isRemoval } from '../../protocols/roster/messages.ts';
+import { openInvitation, type RosterDecision, type OpenedInvitation } from '../../protocols/roster/acts.ts';
+import { hasBuild, hasRoster, isStewardRefusal, isRemoval } from '../../protocols/roster/messages.ts';
 import type { RosterData } from '../../protocols/roster/observations.ts';
-import type { Application } from '../../protocols/roster/roster-changes.ts';
-import { entryOf } from '../../protocols/roster/signed-roster.ts';
-import { propose } from './changes.ts';
-import type { Reply, StewardPart, StewardStep } from './step.ts';
+import type { JoinApplication } from '../../protocols/roster/roster-changes.ts';
+import { findRosterEntry } from '../../protocols/roster/signed-roster.ts';
+import { proposeRosterChange } from './changes.ts';
+import type { StewardReply, StewardPart, StewardStep } from './step.ts';
 
 /** What a site says of itself. */
-type Site = Required<Pick<Application, 'addresses' | 'usesRelay' | 'hasScenario'>>;
+type Site = Required<Pick<JoinApplication, 'addresses' | 'usesRelay' | 'hasScenario'>>;
 
 /** A call of `roster.join` under way, or without `site`, one of `roster.standing`. */
 export type Joining = {
@@ -89,7 +89,7 @@ function askWithOwnKey(step: StewardStep): void {
   step.ask(step.state.config.registrar, 'roster', { version: 0, signature: '' }, ['ownKeyAnswered']);
 }
 
-function applicationAnswered(step: StewardStep, reply: Reply): void {
+function applicationAnswered(step: StewardStep, reply: StewardReply): void {
   if (reply.failure === null) return takeAnswer(step, reply);
   if (reply.failure === 'refused') return askWithOwnKey(step);
 
@@ -97,7 +97,7 @@ function applicationAnswered(step: StewardStep, reply: Reply): void {
   retry(step);
 }
 
-function ownKeyAnswered(step: StewardStep, reply: Reply): void {
+function ownKeyAnswered(step: StewardStep, reply: StewardReply): void {
   const { site, refusals, mayHaveArrived, invitation } = step.state.joining!;
   if (reply.failure === null) {
     if (site !== null) return takeAnswer(step, reply);
@@ -135,10 +135,10 @@ function describeExpiry(step: StewardStep): string | undefined {
   return `the invitation of ${node} expired at ${expires}: ask for a new one, from orrery node invite ${node}`;
 }
 
-function takeAnswer(step: StewardStep, { peer, body }: Reply): void {
+function takeAnswer(step: StewardStep, { peer, body }: StewardReply): void {
   const { node } = step.state.joining!.invitation;
   if (isRemoval(body)) return fail(step, 'notJoined', `${node} was removed: ask for a new invitation`);
-  if (isRefusal(body)) {
+  if (isStewardRefusal(body)) {
     return fail(step, body.isFinal === true ? 'invitationSpent' : 'notJoined', printable(body.refused.slice(0, 500)));
   }
   if (!hasRoster(body)) return fail(step, 'notJoined', `the roster from ${peer} is missing`);
@@ -148,14 +148,14 @@ function takeAnswer(step: StewardStep, { peer, body }: Reply): void {
     const builds = `the coordinator runs ${printable(body.build.slice(0, 80))}, and this is ${build}`;
     step.log('warn', `${builds}. Install the coordinator's package before you start, or ${node} may decline its work.`);
   }
-  propose(step, { kind: 'offer', peer, text: body.roster }, ['finishJoining']);
+  proposeRosterChange(step, { kind: 'offer', peer, text: body.roster }, ['finishJoining']);
 }
 
-function finishJoining(step: StewardStep, { declined }: Decision): void {
+function finishJoining(step: StewardStep, { declined }: RosterDecision): void {
   const { roster, key, config } = step.state;
   const { invitation, site } = step.state.joining!;
   const { node } = invitation;
-  const entry = roster === null ? undefined : entryOf(roster, node);
+  const entry = roster === null ? undefined : findRosterEntry(roster, node);
   if (declined?.reason === 'diskFailed') return step.declineWith(endJoining(step), declined);
   if (entry?.publicKey !== key) {
     return fail(

@@ -2,13 +2,13 @@
 import * as Schema from 'effect/Schema';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Decision } from '../../protocols/roster/acts.ts';
+import type { RosterDecision } from '../../protocols/roster/acts.ts';
 import { invitationSecondsDefault } from '../../protocols/roster/invitation.ts';
 import { wholeRosterOf } from '../../protocols/roster/messages.ts';
 import type { rosterOperations } from '../../protocols/roster/operations.ts';
-import { Application, machineOf, standingOf } from '../../protocols/roster/roster-changes.ts';
-import { entryOf, roleOf } from '../../protocols/roster/signed-roster.ts';
-import { propose } from './changes.ts';
+import { JoinApplication, listEntriesOfMachine, membershipStatusOf } from '../../protocols/roster/roster-changes.ts';
+import { findRosterEntry, roleOf } from '../../protocols/roster/signed-roster.ts';
+import { proposeRosterChange } from './changes.ts';
 import type { Asker, StewardPart, StewardStep } from './step.ts';
 
 type Input<Name extends keyof typeof rosterOperations> = (typeof rosterOperations)[Name]['input']['Type'];
@@ -23,7 +23,7 @@ function list(step: StewardStep, _: Input<'roster.list'>, call: string): void {
   const { version, registrar, nodes } = step.state.roster!;
   const rows = nodes.map((entry) => ({
     id: entry.id,
-    standing: standingOf(entry, step.wallMs),
+    standing: membershipStatusOf(entry, step.wallMs),
     publicKey: entry.publicKey ?? null,
     addresses: entry.addresses ?? [],
     expires: entry.publicKey === undefined ? entry.invitation!.expires : null,
@@ -36,35 +36,42 @@ function invite(step: StewardStep, input: Input<'roster.invite'>, call: string):
 
   const { role, direct: isDirect = false, validSeconds = invitationSecondsDefault } = input;
   const { route = null } = step.state.config;
-  propose(step, { kind: 'invite', call, role, isDirect, validMs: validSeconds * 1_000, route }, ['answerInvite', call]);
+  proposeRosterChange(step, { kind: 'invite', call, role, isDirect, validMs: validSeconds * 1_000, route }, [
+    'answerInvite',
+    call,
+  ]);
 }
 
-function answerInvite(step: StewardStep, { declined, invited }: Decision, call: string): void {
+function answerInvite(step: StewardStep, { declined, invited }: RosterDecision, call: string): void {
   if (declined === undefined) step.answer(call, invited!);
   else step.declineWith(call, declined);
 }
 
 function remove(step: StewardStep, { node }: Input<'roster.remove'>, call: string): void {
-  if (step.isRegistrar) propose(step, { kind: 'remove', node }, ['answerRemove', { call, node }]);
+  if (step.isRegistrar) proposeRosterChange(step, { kind: 'remove', node }, ['answerRemove', { call, node }]);
   else referToRegistrar(step, call, 'the roster');
 }
 
-function answerRemove(step: StewardStep, { declined }: Decision, { call, node }: { call: string; node: NodeId }): void {
+function answerRemove(
+  step: StewardStep,
+  { declined }: RosterDecision,
+  { call, node }: { call: string; node: NodeId },
+): void {
   if (declined !== undefined) return step.declineWith(call, declined);
 
   const roster = step.state.roster!;
-  const machine = machineOf(roster, entryOf(roster, node)!);
+  const machine = listEntriesOfMachine(roster, findRosterEntry(roster, node)!);
   const mates = machine.map(({ id }) => id).filter((id) => id !== node);
   const wasInCommittee = machine.some((entry) => roster.roles[roleOf(entry)]!.needsMajority);
   step.answer(call, { version: roster.version, wasInCommittee, ...(mates.length > 0 && { mates }) });
 }
 
-const isApplication = Schema.is(Application);
+const isApplication = Schema.is(JoinApplication);
 
 /** A guest is a removed node, or the holder of an open invitation. It gets no roster unless it redeems that. */
 export function answerGuest(step: StewardStep, body: Value, asker: Asker): void {
   const { peer, key } = asker;
-  const { removed } = entryOf(step.state.roster!, peer)!;
+  const { removed } = findRosterEntry(step.state.roster!, peer)!;
   if (removed !== undefined) {
     step.warnOnce(`refuses ${peer}, which was removed from the roster`);
     return step.reply(asker, { removed });
@@ -75,10 +82,10 @@ export function answerGuest(step: StewardStep, body: Value, asker: Asker): void 
     const advice = 'get its file from the coordinator, and add --scenario FILE';
     return step.reply(asker, { refused: `this network sends ${peer} no scenario: ${advice}` });
   }
-  propose(step, { kind: 'redeem', key, application: body }, ['answerApplication', asker]);
+  proposeRosterChange(step, { kind: 'redeem', key, application: body }, ['answerApplication', asker]);
 }
 
-function answerApplication(step: StewardStep, { declined }: Decision, asker: Asker): void {
+function answerApplication(step: StewardStep, { declined }: RosterDecision, asker: Asker): void {
   const { build } = step.state.config;
   const roster = step.state.roster!;
   if (declined === undefined) return step.reply(asker, { ...wholeRosterOf(roster), ...(build !== null && { build }) });
@@ -87,7 +94,7 @@ function answerApplication(step: StewardStep, { declined }: Decision, asker: Ask
   const isOwnFault = declined.reason === 'diskFailed';
   step.reply(asker, {
     refused: isOwnFault ? 'the registrar cannot write to its disk: try again later' : declined.message,
-    isFinal: standingOf(entryOf(roster, asker.peer)!, step.wallMs) !== 'invited',
+    isFinal: membershipStatusOf(findRosterEntry(roster, asker.peer)!, step.wallMs) !== 'invited',
   });
 }
 

@@ -11,20 +11,20 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { Step } from '../../../kernel/step.ts';
 import { backOff, type Micros } from '../../../kernel/time.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
-import type { Declined } from '../../protocols/roster/acts.ts';
-import { answerKindOf, questionKindOf, stewardOf, type Failure } from '../../protocols/roster/messages.ts';
+import type { DeclinedProposal } from '../../protocols/roster/acts.ts';
+import { answerKindOf, questionKindOf, stewardOf, type QuestionFailure } from '../../protocols/roster/messages.ts';
 import type { RosterData } from '../../protocols/roster/observations.ts';
-import { entryOf, isMember, type SignedRoster } from '../../protocols/roster/signed-roster.ts';
-import type { InputOf, RosterOrders, StewardConfig } from '../../protocols/roster/supervision.ts';
+import { findRosterEntry, isMember, type SignedRoster } from '../../protocols/roster/signed-roster.ts';
+import type { RosterOrderInput, RosterOrders, StewardConfig } from '../../protocols/roster/supervision.ts';
 import { timerId } from '../alarms.ts';
 import type { RosterChange } from './changes.ts';
-import type { Contact } from './gossip.ts';
+import type { GossipContact } from './gossip.ts';
 import type { Joining } from './joining.ts';
 
 /** The name of one of the parts' `callbacks`, and its last argument. */
 export type Callback = readonly [name: string, argument?: Value];
 
-export type Request = {
+export type StewardRequest = {
   readonly serial: number;
   readonly callback: Callback;
   /** Set for a question. */
@@ -41,7 +41,7 @@ export type Asker = {
 };
 
 /** What the callback of a question gets. */
-export type Reply = { readonly peer: NodeId; readonly body: Value; readonly failure: Failure | null };
+export type StewardReply = { readonly peer: NodeId; readonly body: Value; readonly failure: QuestionFailure | null };
 
 export interface Steward {
   readonly config: StewardConfig;
@@ -56,9 +56,9 @@ export interface Steward {
   saveRosterAt: Micros | null;
   /** The first one is under way. */
   rosterChanges: readonly RosterChange[];
-  contacts: readonly Contact[];
+  contacts: readonly GossipContact[];
   joining: Joining | null;
-  requests: readonly Request[];
+  requests: readonly StewardRequest[];
   lastSerial: number;
   alarmAt: Micros | null;
   /** The latest lines of `warnOnce`. */
@@ -103,15 +103,15 @@ export class StewardStep<State extends Steward = Steward, Orders extends RosterO
   /** Whether the roster has this steward's node, with its key. */
   get hasJoined(): boolean {
     const { roster, config, key } = this.state;
-    return this.isMember(config.node) && entryOf(roster!, config.node)!.publicKey === key;
+    return this.isMember(config.node) && findRosterEntry(roster!, config.node)!.publicKey === key;
   }
 
   isMember(node: NodeId): boolean {
-    const entry = this.state.roster === null ? undefined : entryOf(this.state.roster, node);
+    const entry = this.state.roster === null ? undefined : findRosterEntry(this.state.roster, node);
     return entry !== undefined && isMember(entry);
   }
 
-  #request(request: Omit<Request, 'serial'>): number {
+  #request(request: Omit<StewardRequest, 'serial'>): number {
     const { state } = this;
     state.lastSerial += 1;
     state.requests = [...state.requests, { ...request, serial: state.lastSerial }];
@@ -135,7 +135,7 @@ export class StewardStep<State extends Steward = Steward, Orders extends RosterO
     return this.state.requests.some(({ callback }) => callback[0] === name);
   }
 
-  /** Asks the steward of a peer. The callback gets a `Reply`, also if the peer is silent. */
+  /** Asks the steward of a peer. The callback gets a `StewardReply`, also if the peer is silent. */
   ask(peer: NodeId, topic: string, body: Value, callback: Callback, key: string = this.state.key): void {
     const serial = this.#request({ callback, asked: { peer, deadline: this.mono + answerUsMax } });
     this.send(stewardOf(peer, this.state.config.registrar), { kind: questionKindOf(topic), serial, key, body });
@@ -158,7 +158,7 @@ export class StewardStep<State extends Steward = Steward, Orders extends RosterO
   /** Gives the supervisor an order. The callback gets its result. */
   order<Name extends keyof Orders & string>(
     name: Name,
-    input: InputOf<Orders[Name]>,
+    input: RosterOrderInput<Orders[Name]>,
     callback: Callback = ['ignore'],
   ): void {
     this.compute(name, String(this.#request({ callback })), input as Value);
@@ -174,7 +174,7 @@ export class StewardStep<State extends Steward = Steward, Orders extends RosterO
     this.save(record, value, String(this.#request({ callback })));
   }
 
-  declineWith(call: string, { reason, message }: Declined): void {
+  declineWith(call: string, { reason, message }: DeclinedProposal): void {
     this.issue({ type: 'decline', id: call, reason, message });
   }
 

@@ -12,13 +12,13 @@ import {
   nodeOfSteward,
   questionKindOf,
   topicOf,
-  type Answer,
-  type Failure,
-  type Question,
+  type StewardAnswer,
+  type QuestionFailure,
+  type StewardQuestion,
 } from '../../protocols/roster/messages.ts';
 import { joiningOperations, rosterOperations } from '../../protocols/roster/operations.ts';
 import { rosterProtocol } from '../../protocols/roster/protocol.ts';
-import { standingOf } from '../../protocols/roster/roster-changes.ts';
+import { membershipStatusOf } from '../../protocols/roster/roster-changes.ts';
 import { openOperation, type OpenInput, type StewardConfig } from '../../protocols/roster/supervision.ts';
 import { defineRole, roleSetup, type OperationDefinitions, type RoleDefinition } from '../define.ts';
 import { stepActions, type EventOf } from '../step-actions.ts';
@@ -26,7 +26,14 @@ import { adoptRoster, changesPart } from './changes.ts';
 import { gossipPart } from './gossip.ts';
 import { joiningPart } from './joining.ts';
 import { registrarPart } from './registrar.ts';
-import { alarmTimer, StewardStep, type Reply, type Request, type Steward, type StewardPart } from './step.ts';
+import {
+  alarmTimer,
+  StewardStep,
+  type StewardReply,
+  type StewardRequest,
+  type Steward,
+  type StewardPart,
+} from './step.ts';
 
 /** What a system adds to the stewards of its nodes, such as a queue of trainings. */
 export interface StewardExtension {
@@ -101,12 +108,12 @@ function takeOperation(step: StewardStep, { id, name, input }: EventOf<'operatio
 }
 
 /** The key decides who asks, and not the sender's name. */
-function takeQuestion(step: StewardStep, { from, message }: Received<Question>): void {
+function takeQuestion(step: StewardStep, { from, message }: Received<StewardQuestion>): void {
   const { kind, serial, key, body } = message;
   const topic = topicOf(kind);
   const entry = step.state.roster?.nodes.find((one) => {
     if (one.invitation?.key !== key) return one.publicKey === key;
-    return step.isRegistrar && standingOf(one, step.wallMs) === 'invited';
+    return step.isRegistrar && membershipStatusOf(one, step.wallMs) === 'invited';
   });
 
   const asker = { topic, serial, from, key };
@@ -132,21 +139,21 @@ function endRequest(step: StewardStep, serial: number, result: unknown): void {
 
 const nodeOf = ({ state }: StewardStep, steward: NodeId): NodeId => nodeOfSteward(steward, state.config.registrar);
 
-function takeAnswer(step: StewardStep, { from, message }: Received<Answer>): void {
+function takeAnswer(step: StewardStep, { from, message }: Received<StewardAnswer>): void {
   const { serial, body, failure = null } = message;
   const peer = nodeOf(step, from);
   const isAwaited = step.state.requests.some((one) => one.serial === serial && one.asked?.peer === peer);
-  if (isAwaited) endRequest(step, serial, { peer, body, failure } satisfies Reply);
+  if (isAwaited) endRequest(step, serial, { peer, body, failure } satisfies StewardReply);
 }
 
 function failQuestions(
   step: StewardStep,
-  isLost: (asked: NonNullable<Request['asked']>) => boolean,
-  failure: Failure,
+  isLost: (asked: NonNullable<StewardRequest['asked']>) => boolean,
+  failure: QuestionFailure,
 ): void {
   for (const { serial, asked } of step.state.requests) {
     if (asked === undefined || !isLost(asked)) continue;
-    endRequest(step, serial, { peer: asked.peer, body: null, failure } satisfies Reply);
+    endRequest(step, serial, { peer: asked.peer, body: null, failure } satisfies StewardReply);
   }
 }
 

@@ -2,7 +2,7 @@
 import type { ValueMap } from '../../../kernel/codec.ts';
 
 /** What the sites behind an update or a model have paid for it. */
-export type Spending = {
+export type PrivacySpending = {
   /** The most noisy steps of one site. Federated rounds leave it out where the round's number bounds it. */
   readonly stepsCharged?: number;
   /** Set if all steps of all these sites protect whole persons. */
@@ -19,7 +19,7 @@ export interface RunWithModel {
   readonly round: number;
   /** The most observations of the artifact's `kind` that one node made. */
   readonly mostOfOneNode: number;
-  readonly spent?: Spending | undefined;
+  readonly spent?: PrivacySpending | undefined;
   readonly isSimulated: boolean;
   /** Whether a peer has stated other settings than those of the section. */
   readonly hasOtherSettings?: boolean;
@@ -42,11 +42,11 @@ export interface ArtifactDefinition {
   readonly isWanted: (section: ValueMap) => boolean;
   readonly make: (section: ValueMap, run: RunWithModel) => RunArtifact;
   /** Undefined for a stored document that is not an intact artifact of this kind. */
-  readonly describe: (document: unknown) => ArtifactWords | undefined;
+  readonly describe: (document: unknown) => ArtifactSummary | undefined;
 }
 
 /** An artifact as a section of a run's report. */
-export interface ArtifactWords {
+export interface ArtifactSummary {
   readonly title: string;
   readonly lines: readonly string[];
   readonly assumptions: readonly string[];

@@ -23,10 +23,10 @@ export interface CheckpointWatch {
   /** Whether this observation completes a checkpoint that is to be kept beside the newest one. */
   observe(observation: Observation): boolean;
   /** The checkpoint of the last finished round; undefined where there is none, or where some of its blobs are gone. */
-  latest(): StoredCheckpoint | undefined;
+  latest(): CheckpointFile | undefined;
 }
 
-export interface StoredCheckpoint {
+export interface CheckpointFile {
   readonly round: number;
   /** The content of the file, in chunks. */
   readonly pieces: readonly Uint8Array[];

@@ -4,7 +4,7 @@ import type { Observation, Property } from '../../../kernel/properties.ts';
 import type { Table } from '../../../kernel/text/table.ts';
 
 /** A result for a reader. All texts are safe to print. */
-export interface ResultWords {
+export interface ResultSummary {
   readonly sentences: readonly string[];
   readonly tables: readonly Table[];
   readonly warnings: readonly string[];
@@ -34,7 +34,7 @@ export interface DeliveredResult {
 export interface ResultWatch {
   observe(observation: Observation): void;
   /** `model` is the SHA-256 of the run's model, and `latest` has the last value of each measure. */
-  end(model: string | null, latest: Measures, read: ReadBlob): DeliveredResult;
+  end(model: string | null, latest: Measures, read: BlobReader): DeliveredResult;
 }
 
 /** `section` is the protocol's prepared section. */
@@ -42,17 +42,17 @@ export interface ResultDefinition {
   /** Undefined if the section has no such result. */
   readonly watch: (section: ValueMap, draws: number) => ResultWatch | undefined;
   /** Undefined for a document that is damaged, or another protocol's. */
-  readonly describe: (document: unknown) => ResultWords | undefined;
+  readonly describe: (document: unknown) => ResultSummary | undefined;
 }
 
 /** Gives the bytes with this SHA-256, if the run still has them. */
-export type ReadBlob = (name: string) => Uint8Array | undefined;
+export type BlobReader = (name: string) => Uint8Array | undefined;
 
 /** Follows the trainings that users order during a run. */
 export interface OrderedWorkWatch extends Pick<ResultWatch, 'observe'> {
   /** The SHA-256 of the model that was delivered last. */
   readonly model: string | null;
-  end(latest: Measures, read: ReadBlob): DeliveredResult;
+  end(latest: Measures, read: BlobReader): DeliveredResult;
 }
 
 /** The result of a protocol whose nodes train on request, and go on running afterwards. */

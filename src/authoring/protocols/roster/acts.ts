@@ -5,20 +5,27 @@ import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { privateHandle, type PrivateRef } from '../../../kernel/vault.ts';
 import {
-  invitationText,
+  formatRosterInvitation,
   invitedEntries,
   newInvitation,
-  parseInvitation,
-  publicKeyOf,
+  parseRosterInvitation,
+  derivePublicKey,
   secretOfMate,
-  type Invitation,
+  type RosterInvitation,
 } from './invitation.ts';
 import { OperationDeclined } from './operation-declined.ts';
-import { idsToInvite, reconciled, redeemed, withEntries, without, type Application } from './roster-changes.ts';
-import type { Route } from './route.ts';
+import {
+  idsToInvite,
+  reconcileRosters,
+  redeemInvitation,
+  withEntries,
+  removeMember,
+  type JoinApplication,
+} from './roster-changes.ts';
+import type { CarrierRoute } from './route.ts';
 import {
   applicationOf,
-  entryOf,
+  findRosterEntry,
   forgottenBy,
   isSignatureOf,
   networkKeyOf,
@@ -31,7 +38,7 @@ import {
 const keyHandle = 'steward/key';
 
 /** Ed25519 as a vault computes it. */
-export const schemeOf = ({ primitives }: Pick<ActContext, 'primitives'>): SignatureScheme => ({
+export const vaultSignatureScheme = ({ primitives }: Pick<ActContext, 'primitives'>): SignatureScheme => ({
   signerOf: (secret) => ({
     publicKey: primitives.verifyingKey(secret),
     sign: (bytes) => primitives.sign(secret, bytes),
@@ -42,7 +49,7 @@ export const schemeOf = ({ primitives }: Pick<ActContext, 'primitives'>): Signat
 const secretOf = (vault: ActContext): Uint8Array => vault.get(keyHandle) as Uint8Array;
 
 /** Signs with the key of the steward's node. */
-export const signerOf = (vault: ActContext): Signer => schemeOf(vault).signerOf(secretOf(vault));
+export const signerOf = (vault: ActContext): Signer => vaultSignatureScheme(vault).signerOf(secretOf(vault));
 
 /** Keeps the node's secret for this incarnation, and gives its public key. */
 export const takeKey = defineAct('roster/take-key', ({ secret }: { readonly secret: PrivateRef }, vault): string => {
@@ -54,37 +61,37 @@ export const takeKey = defineAct('roster/take-key', ({ secret }: { readonly secr
 export const verifyRemoval = defineAct(
   'roster/verify-removal',
   (input: { readonly networkKey: string; readonly node: NodeId; readonly signature: string }, vault): boolean =>
-    isSignatureOf(input.networkKey, removalOf(input.node), input.signature, schemeOf(vault).verify),
+    isSignatureOf(input.networkKey, removalOf(input.node), input.signature, vaultSignatureScheme(vault).verify),
 );
 
 /** An invitation without its secret, and what the site proves to redeem it. */
-export type OpenedInvitation = Pick<Invitation, 'node' | 'expires' | 'registrar'> & {
+export type OpenedInvitation = Pick<RosterInvitation, 'node' | 'expires' | 'registrar'> & {
   /** The invitation's public key. */
   readonly key: string;
-  readonly keys: Pick<Application, 'publicKey' | 'proof' | 'mates'>;
+  readonly keys: Pick<JoinApplication, 'publicKey' | 'proof' | 'mates'>;
 };
 
 /** Null if the text is no invitation. */
 export const openInvitation = defineAct(
   'roster/open-invitation',
   ({ text }: { readonly text: PrivateRef }, vault): OpenedInvitation | null => {
-    const invitation = parseInvitation(new TextDecoder().decode(vault.get(text.private) as Uint8Array));
+    const invitation = parseRosterInvitation(new TextDecoder().decode(vault.get(text.private) as Uint8Array));
     if (typeof invitation === 'string') return null;
 
     const { node, expires, registrar, mates, secret } = invitation;
-    const scheme = schemeOf(vault);
-    const keyOfMate = (id: NodeId): string => publicKeyOf(secretOfMate(secretOf(vault), id), scheme);
+    const scheme = vaultSignatureScheme(vault);
+    const keyOfMate = (id: NodeId): string => derivePublicKey(secretOfMate(secretOf(vault), id), scheme);
     const keys = {
-      publicKey: publicKeyOf(secretOf(vault), scheme),
+      publicKey: derivePublicKey(secretOf(vault), scheme),
       proof: signDocument(signerOf(vault), applicationOf(registrar.publicKey, node)),
       ...(mates && { mates: Object.fromEntries(mates.map((id) => [id, keyOfMate(id)])) }),
     };
-    return { node, expires, registrar, key: publicKeyOf(fromHex(secret), scheme), keys };
+    return { node, expires, registrar, key: derivePublicKey(fromHex(secret), scheme), keys };
   },
 );
 
 /** A reason to change the roster. Followers get only offers. `call` is the id of an operation. */
-export type Proposal =
+export type RosterProposal =
   | { readonly kind: 'offer'; readonly peer: NodeId; readonly text: string }
   | {
       readonly kind: 'invite';
@@ -92,22 +99,22 @@ export type Proposal =
       readonly role: string;
       readonly validMs: number;
       readonly isDirect: boolean;
-      readonly route: Route | null;
+      readonly route: CarrierRoute | null;
     }
-  | { readonly kind: 'redeem'; readonly key: string; readonly application: Application }
+  | { readonly kind: 'redeem'; readonly key: string; readonly application: JoinApplication }
   | { readonly kind: 'remove'; readonly node: NodeId };
 
-export type Declined = { readonly reason: string; readonly message: string };
+export type DeclinedProposal = { readonly reason: string; readonly message: string };
 
-export type Decision = {
+export type RosterDecision = {
   /** The next roster, if there is one. */
   readonly roster?: SignedRoster;
-  readonly declined?: Declined;
+  readonly declined?: DeclinedProposal;
   readonly invited?: { readonly node: NodeId; readonly expires: string; readonly invitation: PrivateRef };
 };
 
 type Deciding = {
-  readonly proposal: Proposal;
+  readonly proposal: RosterProposal;
   /** Null at a site that has yet to join. */
   readonly roster: SignedRoster | null;
   readonly networkKey: string;
@@ -115,7 +122,7 @@ type Deciding = {
 };
 
 /** Applies a proposal to the roster, and signs the result where that is new. */
-export const decideProposal = defineAct('roster/decide', (input: Deciding, vault): Decision => {
+export const decideProposal = defineAct('roster/decide', (input: Deciding, vault): RosterDecision => {
   try {
     return decide(input, vault);
   } catch (error) {
@@ -124,14 +131,14 @@ export const decideProposal = defineAct('roster/decide', (input: Deciding, vault
   }
 });
 
-function decide(input: Deciding, vault: ActContext): Decision {
+function decide(input: Deciding, vault: ActContext): RosterDecision {
   const { proposal, nowMs } = input;
   if (proposal.kind === 'offer') return decideOffer(proposal.text, input, vault);
 
   const roster = input.roster!;
   const signer = signerOf(vault);
   if (proposal.kind === 'remove') {
-    const next = without(roster, proposal.node, signer);
+    const next = removeMember(roster, proposal.node, signer);
     return next === roster ? {} : { roster: next };
   }
 
@@ -139,27 +146,27 @@ function decide(input: Deciding, vault: ActContext): Decision {
     const entry = roster.nodes.find(({ invitation }) => invitation?.key === proposal.key);
     if (entry === undefined) throw new OperationDeclined('invitation', 'the invitation was replaced: use the new one');
 
-    const entries = redeemed(roster, entry, proposal.application, nowMs, schemeOf(vault).verify);
+    const entries = redeemInvitation(roster, entry, proposal.application, nowMs, vaultSignatureScheme(vault).verify);
     return entries.length === 0 ? {} : { roster: withEntries(roster, entries, signer) };
   }
 
   const [node, ...mates] = idsToInvite(roster, proposal.role, proposal.isDirect);
-  const registrar = entryOf(roster, roster.registrar)!;
+  const registrar = findRosterEntry(roster, roster.registrar)!;
   const terms = { node: node!, mates, route: proposal.route, registrar, expiresMs: nowMs + proposal.validMs };
   const invitation = newInvitation(terms, vault.random(secretBytes));
   // The host erases the entries of an operation when that is answered.
   const handle = privateHandle(`operation/${proposal.call}/invitation`);
-  vault.put(handle, new TextEncoder().encode(invitationText(invitation)), 'memory');
+  vault.put(handle, new TextEncoder().encode(formatRosterInvitation(invitation)), 'memory');
   return {
-    roster: withEntries(roster, invitedEntries(invitation, schemeOf(vault)), signer),
+    roster: withEntries(roster, invitedEntries(invitation, vaultSignatureScheme(vault)), signer),
     invited: { node: invitation.node, expires: invitation.expires, invitation: { private: handle } },
   };
 }
 
 /** A peer's roster is taken if it continues the node's own. A refusal's message follows "the roster …". */
-function decideOffer(text: string, { roster: own, networkKey }: Deciding, vault: ActContext): Decision {
-  const refusal = (message: string): Decision => ({ declined: { reason: 'badRoster', message } });
-  const offered = parseSignedRoster(text, schemeOf(vault).verify);
+function decideOffer(text: string, { roster: own, networkKey }: Deciding, vault: ActContext): RosterDecision {
+  const refusal = (message: string): RosterDecision => ({ declined: { reason: 'badRoster', message } });
+  const offered = parseSignedRoster(text, vaultSignatureScheme(vault).verify);
   if (typeof offered === 'string') return refusal(offered);
   if (networkKeyOf(offered) !== networkKey) return refusal('is that of another network');
   if (own === null) return { roster: offered };
@@ -171,6 +178,6 @@ function decideOffer(text: string, { roster: own, networkKey }: Deciding, vault:
   }
 
   const signer = signerOf(vault);
-  if (toHex(signer.publicKey) === networkKey) return { roster: reconciled(own, offered, signer) };
+  if (toHex(signer.publicKey) === networkKey) return { roster: reconcileRosters(own, offered, signer) };
   return refusal(`contradicts version ${own.version}: the registrar was rolled back, and will join the two`);
 }

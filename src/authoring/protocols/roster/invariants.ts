@@ -13,8 +13,8 @@ import {
   violated,
   type Fact,
   type Observation,
-  type ObservationOf,
-  type Outcome,
+  type ObservationOfKind,
+  type PropertyOutcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import { registrarSteward } from './messages.ts';
@@ -23,14 +23,14 @@ import type { RosterData } from './observations.ts';
 const { property, isKind } = observing<RosterData>();
 
 /** A fact as a plain value, which the state of a property must be. */
-export type KeptFact = Readonly<Pick<Fact, keyof Fact>>;
+export type PlainFact = Readonly<Pick<Fact, keyof Fact>>;
 
 /** Whether the observer starts without some of what it had saved. */
 export const hasLostRecords = (observation: Observation): boolean =>
   isKind(observation, 'world-restored') && (observation.data.backup !== undefined || observation.data.lost.length > 0);
 
 type Adopted = RosterData['roster-adopted'];
-type Adoption = { readonly roster: Adopted; readonly fact: KeptFact };
+type Adoption = { readonly roster: Adopted; readonly fact: PlainFact };
 
 /** What `later` takes back of `earlier`; undefined if nothing. */
 function findLoss(later: Adopted, earlier: Adopted): string | undefined {
@@ -75,7 +75,7 @@ const neverRollsBack: Property<Record<'held' | 'saved', Record<NodeId, Adoption>
   },
 });
 
-type Admissions = { keys: Record<NodeId, { key: string; fact: KeptFact }>; isRestored: boolean };
+type Admissions = { keys: Record<NodeId, { key: string; fact: PlainFact }>; isRestored: boolean };
 
 /**
  * The registrar signs one key for an id, and only that key's site is told that it has joined. A registrar that has lost
@@ -113,7 +113,7 @@ const oneKeyPerInvitation: Property<Admissions & { signed: string[] }> = propert
 
 type Secrecy = {
   /** The removals that the registrar has signed. */
-  removals: Record<NodeId, KeptFact>;
+  removals: Record<NodeId, PlainFact>;
   /** By node, the removals in its steward's roster. */
   known: Record<NodeId, readonly NodeId[]>;
   /** By document, the nodes that were removed before the registrar signed it. */
@@ -124,7 +124,7 @@ type Secrecy = {
 };
 
 /** Notes a document that the registrar signs, and judges one that a follower gets. */
-function judgeDocument(state: Secrecy, observation: Observation, holder: NodeId, document: string): Outcome {
+function judgeDocument(state: Secrecy, observation: Observation, holder: NodeId, document: string): PropertyOutcome {
   if (observation.node === registrarSteward) state.barred[document] ??= Object.keys(state.removals);
 
   const barred = state.barred[document] ?? [];
@@ -135,7 +135,7 @@ function judgeDocument(state: Secrecy, observation: Observation, holder: NodeId,
   return violated(`${holder} got a document that was signed since its removal`, state.removals[holder]!, fact);
 }
 
-function noteRoster(state: Secrecy, observation: ObservationOf<RosterData, 'roster-adopted'>): void {
+function noteRoster(state: Secrecy, observation: ObservationOfKind<RosterData, 'roster-adopted'>): void {
   const { node, version, removed } = observation.data;
   state.known[node] = removed;
   if (observation.node !== registrarSteward) return;

@@ -11,34 +11,34 @@ import { encode } from '../../../kernel/codec.ts';
 import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { isoTextOf } from '../../../kernel/time.ts';
-import { Route } from './route.ts';
-import { Addresses, decodeJson, Id, Key, Moment, type Entry } from './signed-roster.ts';
+import { CarrierRoute } from './route.ts';
+import { Addresses, decodeJsonText, Id, KeyHex, IsoTime, type RosterEntry } from './signed-roster.ts';
 
 export const invitationSecondsDefault = 7 * 24 * 3_600;
 
-const Invitation = Schema.Struct({
+const RosterInvitation = Schema.Struct({
   format: Schema.Literal(1),
   node: Id,
-  expires: Moment,
-  secret: Key,
-  registrar: Schema.Struct({ id: Id, publicKey: Key, addresses: Addresses }),
+  expires: IsoTime,
+  secret: KeyHex,
+  registrar: Schema.Struct({ id: Id, publicKey: KeyHex, addresses: Addresses }),
   /** The other nodes of the site's machine. */
   mates: Schema.optionalKey(Schema.Array(Id)),
   /** What that machine needs to start, and to reach the registrar over a carrier. Only supervisors read it. */
-  route: Schema.optionalKey(Route),
+  route: Schema.optionalKey(CarrierRoute),
 });
-export type Invitation = typeof Invitation.Type;
+export type RosterInvitation = typeof RosterInvitation.Type;
 
 export const invitationFileOf = (node: NodeId): string => `${node}.invitation`;
 
-export interface InvitationTerms extends Pick<Invitation, 'node' | 'mates'> {
-  readonly route?: Route | null;
-  readonly registrar: Entry;
+export interface InvitationTerms extends Pick<RosterInvitation, 'node' | 'mates'> {
+  readonly route?: CarrierRoute | null;
+  readonly registrar: RosterEntry;
   readonly expiresMs: number;
 }
 
 /** `secret` is 32 random bytes. */
-export function newInvitation(terms: InvitationTerms, secret: Uint8Array): Invitation {
+export function newInvitation(terms: InvitationTerms, secret: Uint8Array): RosterInvitation {
   const { node, mates = [], route = null, expiresMs } = terms;
   const { id, publicKey, addresses = [] } = terms.registrar;
   return {
@@ -56,20 +56,25 @@ export function newInvitation(terms: InvitationTerms, secret: Uint8Array): Invit
 export const secretOfMate = (secret: Uint8Array, mate: NodeId): Uint8Array =>
   sha256Pure(encode(['orrery key of a mate v1', mate, secret]));
 
-export const publicKeyOf = (secret: Uint8Array, scheme: SignatureScheme): string =>
+export const derivePublicKey = (secret: Uint8Array, scheme: SignatureScheme): string =>
   toHex(scheme.signerOf(secret).publicKey);
 
 /** The roster's entries for an open invitation, beginning with that of its node. */
-export function invitedEntries({ node, mates = [], secret, expires }: Invitation, scheme: SignatureScheme): Entry[] {
-  const entryOf = (id: NodeId, own: Uint8Array): Entry => ({
+export function invitedEntries(
+  { node, mates = [], secret, expires }: RosterInvitation,
+  scheme: SignatureScheme,
+): RosterEntry[] {
+  const entryOf = (id: NodeId, own: Uint8Array): RosterEntry => ({
     id,
-    invitation: { key: publicKeyOf(own, scheme), expires },
+    invitation: { key: derivePublicKey(own, scheme), expires },
   });
   const ofNode = fromHex(secret);
   return [entryOf(node, ofNode), ...mates.map((id) => ({ ...entryOf(id, secretOfMate(ofNode, id)), beside: node }))];
 }
 
-export const invitationText = (invitation: Invitation): string => `${JSON.stringify(invitation, null, 2)}\n`;
+export const formatRosterInvitation = (invitation: RosterInvitation): string =>
+  `${JSON.stringify(invitation, null, 2)}\n`;
 
 /** The invitation, or what is wrong with the text. */
-export const parseInvitation = (text: string): Invitation | string => decodeJson(Invitation, text);
+export const parseRosterInvitation = (text: string): RosterInvitation | string =>
+  decodeJsonText(RosterInvitation, text);

@@ -9,7 +9,7 @@ import type { Value } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { capitalized } from '../../../kernel/text/plain-words.ts';
 import { AnyValueSchema, CountSchema, defineMessage, type MessageDefinition } from '../define.ts';
-import { Key, signedRosterText, type SignedRoster } from './signed-roster.ts';
+import { KeyHex, signedRosterText, type SignedRoster } from './signed-roster.ts';
 
 /**
  * Why a question got no answer.
@@ -18,18 +18,23 @@ import { Key, signedRosterText, type SignedRoster } from './signed-roster.ts';
  * - `refused`: the peer does not admit the key.
  * - `broken`: the question may have arrived.
  */
-const Failure = Schema.Literals(['unreachable', 'refused', 'broken']);
-export type Failure = typeof Failure.Type;
+const QuestionFailure = Schema.Literals(['unreachable', 'refused', 'broken']);
+export type QuestionFailure = typeof QuestionFailure.Type;
 
 /** `key` is the public key with which the sender asks. A live receiver takes it from the connection's handshake. */
-export type Question = { readonly kind: string; readonly serial: number; readonly key: string; readonly body: Value };
+export type StewardQuestion = {
+  readonly kind: string;
+  readonly serial: number;
+  readonly key: string;
+  readonly body: Value;
+};
 
 /** With a `failure`, the body is null. */
-export type Answer = {
+export type StewardAnswer = {
   readonly kind: string;
   readonly serial: number;
   readonly body: Value;
-  readonly failure?: Failure;
+  readonly failure?: QuestionFailure;
 };
 
 export const questionKindOf = (topic: string): string => `${capitalized(topic)}Asked`;
@@ -40,8 +45,10 @@ export const topicOf = (kind: string): string => kind.replace(/(?:Asked|Answered
 export function defineTopic(topic: string): MessageDefinition[] {
   const fields = { serial: CountSchema, body: AnyValueSchema };
   return [
-    defineMessage(questionKindOf(topic), { ...fields, key: Key }, [], { large: true }),
-    defineMessage(answerKindOf(topic), { ...fields, failure: Schema.optionalKey(Failure) }, [], { large: true }),
+    defineMessage(questionKindOf(topic), { ...fields, key: KeyHex }, [], { large: true }),
+    defineMessage(answerKindOf(topic), { ...fields, failure: Schema.optionalKey(QuestionFailure) }, [], {
+      large: true,
+    }),
   ];
 }
 
@@ -67,7 +74,7 @@ export const hasSignature = Schema.is(Schema.Struct({ signature: Schema.String }
 export const hasRoster = Schema.is(Schema.Struct({ roster: Schema.String }));
 export const hasBuild = Schema.is(Schema.Struct({ build: Schema.String }));
 export const isRemoval = Schema.is(Schema.Struct({ removed: Schema.String }));
-export const isRefusal = Schema.is(
+export const isStewardRefusal = Schema.is(
   Schema.Struct({ refused: Schema.String, isFinal: Schema.optionalKey(Schema.Boolean) }),
 );
 

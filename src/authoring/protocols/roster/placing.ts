@@ -1,9 +1,9 @@
 /** What follows from a scenario's `machines` and `carry` in a network with invitations. All worlds decide it here. */
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
-import type { CarryRule, Machine, Placing, Ways } from '../../../kernel/network/machines.ts';
+import type { CarryRule, MachineNodes, Placing, Ways } from '../../../kernel/network/machines.ts';
 import type { SignedRoster } from './signed-roster.ts';
 
-type FullPlacing = { readonly machines: Machine[]; readonly carry: CarryRule[] };
+type FullPlacing = { readonly machines: MachineNodes[]; readonly carry: CarryRule[] };
 
 /** An invited passenger and its carrier. */
 type Site = { readonly node: NodeId; readonly mate: NodeId };
@@ -17,11 +17,11 @@ export function placingUnder({ nodes }: SignedRoster, placing: Placing): FullPla
   const sites = nodes.flatMap(({ id, beside }) =>
     beside === undefined || founders.has(id) ? [] : [{ node: beside, mate: id }],
   );
-  return withSites(placing, sites, (node) => founders.has(node));
+  return addSitesToPlacing(placing, sites, (node) => founders.has(node));
 }
 
 /** The machines and passengers that are kept, and these sites. All rules of a network with invitations name one carrier. */
-export function withSites(
+export function addSitesToPlacing(
   { machines = [], carry = [] }: Placing,
   sites: readonly Site[],
   isKept: (node: NodeId) => boolean,

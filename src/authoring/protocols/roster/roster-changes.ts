@@ -9,37 +9,37 @@ import {
   Addresses,
   applicationOf,
   entriesMax,
-  entryOf,
+  findRosterEntry,
   forgottenBy,
   isMember,
   isSignatureOf,
-  Key,
+  KeyHex,
   matesOf,
-  membersMax,
+  rosterMembersMax,
   networkKeyOf,
   removalOf,
   roleOf,
-  Signature,
+  SignatureHex,
   signDocument,
   signRoster,
-  type Entry,
+  type RosterEntry,
   type SignedRoster,
 } from './signed-roster.ts';
 
 /** What a site sends to redeem its invitation. */
-export const Application = Schema.Struct({
-  publicKey: Key,
-  proof: Signature,
+export const JoinApplication = Schema.Struct({
+  publicKey: KeyHex,
+  proof: SignatureHex,
   addresses: Addresses,
   usesRelay: Schema.Boolean,
   hasScenario: Schema.optionalKey(Schema.Boolean),
   /** The public key of each mate. */
-  mates: Schema.optionalKey(Schema.Record(Schema.String, Key)),
+  mates: Schema.optionalKey(Schema.Record(Schema.String, KeyHex)),
 });
-export type Application = typeof Application.Type;
+export type JoinApplication = typeof JoinApplication.Type;
 
-export function standingOf(
-  { publicKey, invitation, removed }: Entry,
+export function membershipStatusOf(
+  { publicKey, invitation, removed }: RosterEntry,
   nowMs: number,
 ): 'member' | 'invited' | 'expired' | 'removed' {
   if (removed !== undefined) return 'removed';
@@ -48,7 +48,7 @@ export function standingOf(
 }
 
 /** The next version, in which these entries are added or replaced. */
-export function withEntries(roster: SignedRoster, entries: readonly Entry[], signer: Signer): SignedRoster {
+export function withEntries(roster: SignedRoster, entries: readonly RosterEntry[], signer: Signer): SignedRoster {
   const byId = new Map([...roster.nodes, ...entries].map((entry) => [entry.id, entry]));
   return signRoster(signer, { ...roster, version: roster.version + 1, nodes: [...byId.values()] });
 }
@@ -56,10 +56,10 @@ export function withEntries(roster: SignedRoster, entries: readonly Entry[], sig
 /** The ids for an invitation, its mates last: the next ones of a role, or those of an invitation to be replaced. */
 export function idsToInvite(roster: SignedRoster, roleOrId: string, isDirect: boolean = false): NodeId[] {
   if (isDirect) refuseDirect(roster, roleOrId);
-  const listed = entryOf(roster, roleOrId);
+  const listed = findRosterEntry(roster, roleOrId);
   if (listed !== undefined) {
     const isOpen = listed.publicKey === undefined && listed.removed === undefined;
-    if (isOpen) return machineOf(roster, listed).map(({ id }) => id);
+    if (isOpen) return listEntriesOfMachine(roster, listed).map(({ id }) => id);
 
     const fate = isMember(listed) ? 'has joined already' : 'was removed';
     throw new OperationDeclined(
@@ -85,8 +85,8 @@ export function idsToInvite(roster: SignedRoster, roleOrId: string, isDirect: bo
     throw new OperationDeclined('fixedRole', `no further ${roleOrId} can join: ${reason}`);
   }
   const present = roster.nodes.filter(({ removed }) => removed === undefined);
-  if (present.length + roles.length > membersMax || roster.nodes.length + roles.length > entriesMax) {
-    const limit = `${membersMax} members and invitations, and ${entriesMax} with the removed ones`;
+  if (present.length + roles.length > rosterMembersMax || roster.nodes.length + roles.length > entriesMax) {
+    const limit = `${rosterMembersMax} members and invitations, and ${entriesMax} with the removed ones`;
     throw new OperationDeclined('rosterFull', `the roster is full: it takes ${limit}`);
   }
 
@@ -106,26 +106,26 @@ function refuseDirect(roster: SignedRoster, roleOrId: string): void {
   const terms = roster.roles[roleOrId];
   if (terms?.mates === undefined) return;
   if (terms.needsAddress) throw refusal('it talks to the passengers of its role');
-  if (entryOf(roster, roster.registrar)!.addresses === undefined) throw refusal('the registrar has no address');
+  if (findRosterEntry(roster, roster.registrar)!.addresses === undefined) throw refusal('the registrar has no address');
 }
 
 /** The entries that join and leave together with this one, beginning with that of the invited node. */
-export function machineOf(roster: SignedRoster, { id, beside = id }: Entry): Entry[] {
-  return [entryOf(roster, beside)!, ...matesOf(roster, beside)];
+export function listEntriesOfMachine(roster: SignedRoster, { id, beside = id }: RosterEntry): RosterEntry[] {
+  return [findRosterEntry(roster, beside)!, ...matesOf(roster, beside)];
 }
 
 /** The entries that change when an invitation is redeemed; none for a site that repeats its application. */
-export function redeemed(
+export function redeemInvitation(
   roster: SignedRoster,
-  entry: Entry,
-  application: Application,
+  entry: RosterEntry,
+  application: JoinApplication,
   nowMs: number,
   verify: VerifySignature,
-): Entry[] {
+): RosterEntry[] {
   const { id } = entry;
   const { publicKey, proof, addresses, usesRelay } = application;
   const refusal = (words: string): Error => new OperationDeclined('invitation', `the invitation of ${id} ${words}`);
-  const standing = standingOf(entry, nowMs);
+  const standing = membershipStatusOf(entry, nowMs);
   if (standing === 'removed') throw refusal(`is void, because ${id} was removed: ask for a new one`);
   if (standing === 'expired') {
     throw refusal(`expired at ${entry.invitation!.expires}: ask for a new one, from orrery node invite ${id}`);
@@ -156,14 +156,14 @@ export function redeemed(
   return [{ ...entry, publicKey, ...(addresses.length > 0 && { addresses }) }, ...mates];
 }
 
-const asRemoved = (entry: Entry, signer: Signer): Entry => ({
+const asRemoved = (entry: RosterEntry, signer: Signer): RosterEntry => ({
   ...entry,
   removed: signDocument(signer, removalOf(entry.id)),
 });
 
 /** The roster without a member or an invitation, and without its mates. To repeat a removal changes nothing. */
-export function without(roster: SignedRoster, id: NodeId, signer: Signer): SignedRoster {
-  const entry = entryOf(roster, id);
+export function removeMember(roster: SignedRoster, id: NodeId, signer: Signer): SignedRoster {
+  const entry = findRosterEntry(roster, id);
   if (entry === undefined) {
     throw new OperationDeclined(
       'unknownNode',
@@ -172,7 +172,7 @@ export function without(roster: SignedRoster, id: NodeId, signer: Signer): Signe
   }
   if (entry.removed !== undefined) return roster;
 
-  const leaving = machineOf(roster, entry);
+  const leaving = listEntriesOfMachine(roster, entry);
   for (const member of [entry, ...leaving].filter(isMember)) {
     const need = whyNeeded(roster, member, leaving);
     const subject = member === entry ? id : `${id} shares a machine with ${member.id}, which`;
@@ -185,7 +185,7 @@ export function without(roster: SignedRoster, id: NodeId, signer: Signer): Signe
   );
 }
 
-function whyNeeded(roster: SignedRoster, entry: Entry, leaving: readonly Entry[]): string | undefined {
+function whyNeeded(roster: SignedRoster, entry: RosterEntry, leaving: readonly RosterEntry[]): string | undefined {
   if (entry.id === roster.registrar) return 'it is the registrar, whose key signs the roster';
   const role = roleOf(entry);
   const { needsMajority, unnoticedBy } = roster.roles[role]!;
@@ -202,11 +202,12 @@ function whyNeeded(roster: SignedRoster, entry: Entry, leaving: readonly Entry[]
  * A roster that has all that either of two has. A registrar that was restored from a backup may have signed both. An id
  * that it gave to two keys, or put on two machines, is removed with its mates.
  */
-export function reconciled(own: SignedRoster, other: SignedRoster, signer: Signer): SignedRoster {
-  const idsBeside = (roster: SignedRoster, entry: Entry): NodeId[] => machineOf(roster, entry).map(({ id }) => id);
+export function reconcileRosters(own: SignedRoster, other: SignedRoster, signer: Signer): SignedRoster {
+  const idsBeside = (roster: SignedRoster, entry: RosterEntry): NodeId[] =>
+    listEntriesOfMachine(roster, entry).map(({ id }) => id);
   const contested = new Set(
     other.nodes.flatMap((theirs) => {
-      const ours = entryOf(own, theirs.id);
+      const ours = findRosterEntry(own, theirs.id);
       if (ours === undefined) return [];
 
       const ourIds = idsBeside(own, ours);

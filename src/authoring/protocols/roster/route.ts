@@ -5,14 +5,23 @@
  */
 import * as Schema from 'effect/Schema';
 import { AnyValueSchema } from '../define.ts';
-import { Addresses, decodeJson, entriesMax, Id, isMember, Key, roleOf, type SignedRoster } from './signed-roster.ts';
+import {
+  Addresses,
+  decodeJsonText,
+  entriesMax,
+  Id,
+  isMember,
+  KeyHex,
+  roleOf,
+  type SignedRoster,
+} from './signed-roster.ts';
 
 const Ids = Schema.Array(Id).check(Schema.isMaxLength(entriesMax));
 const FileName = Schema.String.check(
   Schema.isPattern(/^[a-z]{1,40}\.crt$/u, { expected: 'a name such as tunnel.crt' }),
 );
 
-export const Route = Schema.Struct({
+export const CarrierRoute = Schema.Struct({
   format: Schema.Literal(1),
   /** The scenario's words for the other roles of the carrier, and for its section. */
   nodes: Schema.Record(Schema.String, AnyValueSchema),
@@ -23,23 +32,24 @@ export const Route = Schema.Struct({
   carry: Schema.Array(Schema.Struct({ nodes: Ids, over: Schema.String, carriers: Ids.check(Schema.isMinLength(1)) })),
   certificates: Schema.Array(Schema.Struct({ name: FileName, text: Schema.String })).check(Schema.isMaxLength(4)),
   /** In an invitation, the members of those roles. A site has no roster yet. */
-  contacts: Schema.optionalKey(Schema.Array(Schema.Struct({ id: Id, publicKey: Key, addresses: Addresses }))),
+  contacts: Schema.optionalKey(Schema.Array(Schema.Struct({ id: Id, publicKey: KeyHex, addresses: Addresses }))),
 });
-export type Route = typeof Route.Type;
+export type CarrierRoute = typeof CarrierRoute.Type;
 
 /** The file of the route that belongs to the file of a roster. */
 export const routeFileOf = (rosterFile: string): string => `${rosterFile.replace(/\.json$/u, '')}.route.json`;
 
-export const routeText = ({ contacts: _contacts, ...route }: Route): string => `${JSON.stringify(route, null, 2)}\n`;
+export const routeText = ({ contacts: _contacts, ...route }: CarrierRoute): string =>
+  `${JSON.stringify(route, null, 2)}\n`;
 
 /** `problem` follows the name of the text's source. */
-export function parseRoute(text: string): { readonly route: Route } | { readonly problem: string } {
-  const route = decodeJson(Route, text);
+export function parseRoute(text: string): { readonly route: CarrierRoute } | { readonly problem: string } {
+  const route = decodeJsonText(CarrierRoute, text);
   return typeof route === 'string' ? { problem: route } : { route };
 }
 
 /** The `route` of an invitation. */
-export function withContacts(route: Route, { nodes }: Pick<SignedRoster, 'nodes'>): Route {
+export function withContacts(route: CarrierRoute, { nodes }: Pick<SignedRoster, 'nodes'>): CarrierRoute {
   const contacts = nodes
     .filter((entry) => isMember(entry) && Object.hasOwn(route.nodes, roleOf(entry)))
     .map(({ id, publicKey, addresses = [] }) => ({ id, publicKey: publicKey!, addresses }));

@@ -12,13 +12,13 @@ import { statementBytes } from '../../../crypto/statements.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { RosterState } from '../../../kernel/contract.ts';
 import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
-import { compareNodeIds, compareText, parseNodeId, type NodeId, type NodeKey } from '../../../kernel/ids.ts';
+import { compareNodeIds, compareText, parseNodeId, type NodeId, type KeyedNode } from '../../../kernel/ids.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { formatMisfits } from '../schemas/json-form.ts';
 
 export const signedRosterFormat = 2;
 /** The most members and open invitations at one time. */
-export const membersMax = 400;
+export const rosterMembersMax = 400;
 /** The most entries, with the removed ones. */
 export const entriesMax = 800;
 
@@ -28,12 +28,12 @@ const hexOf = (digits: number) =>
       expected: `${digits} hexadecimal digits in lower case`,
     }),
   );
-export const Key = hexOf(64);
-export const Signature = hexOf(128);
+export const KeyHex = hexOf(64);
+export const SignatureHex = hexOf(128);
 export const Id = Schema.String.check(
   Schema.makeFilter((text) => parseNodeId(text) !== undefined, { expected: 'a node such as worker-03' }),
 );
-export const Moment = Schema.String.check(
+export const IsoTime = Schema.String.check(
   Schema.isPattern(/^\d{4}-(?:0[1-9]|1[0-2])-[0-3]\dT[0-2]\d:[0-5]\d:[0-5]\d\.\d{3}Z$/u, {
     expected: 'a time such as 2030-01-31T12:00:00.000Z',
   }),
@@ -44,19 +44,19 @@ export const Addresses = Schema.Array(
   Schema.String.check(Schema.isPattern(addressPattern, { expected: 'an address such as /ip4/192.0.2.1/tcp/4001' })),
 ).check(Schema.isMaxLength(4, { expected: 'at most 4 addresses' }));
 
-const Entry = Schema.Struct({
+const RosterEntry = Schema.Struct({
   id: Id,
   /** Absent until the node has joined. */
-  publicKey: Schema.optionalKey(Key),
+  publicKey: Schema.optionalKey(KeyHex),
   addresses: Schema.optionalKey(Addresses),
   /** The public half of its invitation; absent for a node whose key `orrery deploy` made. */
-  invitation: Schema.optionalKey(Schema.Struct({ key: Key, expires: Moment })),
+  invitation: Schema.optionalKey(Schema.Struct({ key: KeyHex, expires: IsoTime })),
   /** Of a *mate*: the node whose machine it shares. The two join and are removed together. */
   beside: Schema.optionalKey(Id),
   /** The registrar's signature of the removal, which tells the node without showing it the roster. */
-  removed: Schema.optionalKey(Signature),
+  removed: Schema.optionalKey(SignatureHex),
 });
-export type Entry = typeof Entry.Type;
+export type RosterEntry = typeof RosterEntry.Type;
 
 const RoleTerms = Schema.Struct({
   /** The roles that would not learn of a further node of this one. */
@@ -80,8 +80,8 @@ const SignedRoster = Schema.Struct({
   version: Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)),
   registrar: Id,
   roles: Schema.Record(Schema.String, RoleTerms),
-  nodes: Schema.Array(Entry).check(Schema.isMaxLength(entriesMax)),
-  signature: Signature,
+  nodes: Schema.Array(RosterEntry).check(Schema.isMaxLength(entriesMax)),
+  signature: SignatureHex,
 });
 export type SignedRoster = typeof SignedRoster.Type;
 
@@ -98,7 +98,7 @@ const bytesOf = ({ kind, version, body }: Document): Uint8Array =>
 export const signDocument = (signer: Signer, document: Document): string => toHex(signer.sign(bytesOf(document)));
 
 export const isSignatureOf = (key: string, document: Document, signature: unknown, verify: VerifySignature): boolean =>
-  Schema.is(Signature)(signature) && verify(fromHex(signature), bytesOf(document), fromHex(key));
+  Schema.is(SignatureHex)(signature) && verify(fromHex(signature), bytesOf(document), fromHex(key));
 
 export const removalOf = (id: NodeId): Document => ({ kind: 'removal', version: 1, body: id });
 
@@ -123,7 +123,7 @@ export function signRoster(signer: Signer, { version, registrar, roles, nodes }:
 }
 
 /** Decodes a JSON text, or says what is wrong in words that follow the name of its source. */
-export function decodeJson<Type>(schema: Schema.Codec<Type>, text: string): Type | string {
+export function decodeJsonText<Type>(schema: Schema.Codec<Type>, text: string): Type | string {
   let value: unknown;
   try {
     value = JSON.parse(text.trim());
@@ -140,9 +140,9 @@ export function decodeJson<Type>(schema: Schema.Codec<Type>, text: string): Type
 
 /** A roster that its own registrar has signed, or what is wrong. The caller checks which network it belongs to. */
 export function parseSignedRoster(text: string, verify: VerifySignature): SignedRoster | string {
-  const roster = decodeJson(SignedRoster, text);
+  const roster = decodeJsonText(SignedRoster, text);
   if (typeof roster === 'string') return roster;
-  const key = entryOf(roster, roster.registrar)?.publicKey;
+  const key = findRosterEntry(roster, roster.registrar)?.publicKey;
   if (key !== undefined && isSignatureOf(key, documentOf(roster), roster.signature, verify)) return roster;
   return `was edited or forged: its signature is not that of the registrar ${roster.registrar}`;
 }
@@ -171,29 +171,30 @@ export function signedRosterText({ format, version, registrar, roles, signature,
   return `{\n${head.join('')}  "nodes": [\n${lines.join(',\n')}\n  ]\n}\n`;
 }
 
-export const entryOf = ({ nodes }: SignedRoster, id: NodeId): Entry | undefined =>
+export const findRosterEntry = ({ nodes }: SignedRoster, id: NodeId): RosterEntry | undefined =>
   nodes.find((entry) => entry.id === id);
 
-export const networkKeyOf = (roster: SignedRoster): string => entryOf(roster, roster.registrar)!.publicKey!;
+export const networkKeyOf = (roster: SignedRoster): string => findRosterEntry(roster, roster.registrar)!.publicKey!;
 
-export const roleOf = ({ id }: Pick<Entry, 'id'>): string => parseNodeId(id)!.role;
+export const roleOf = ({ id }: Pick<RosterEntry, 'id'>): string => parseNodeId(id)!.role;
 
 /** The role that takes submitted work in a network without the role that asks for it. */
 export const workingRoleOf = ({ roles }: Pick<SignedRoster, 'roles'>): string | undefined =>
   Object.keys(roles).find((role) => roles[role]!.takesWork === true);
 
-export const isMember = ({ publicKey, removed }: Entry): boolean => publicKey !== undefined && removed === undefined;
+export const isMember = ({ publicKey, removed }: RosterEntry): boolean =>
+  publicKey !== undefined && removed === undefined;
 
-type Peer = NodeKey & { readonly addresses: readonly string[] };
+type Peer = KeyedNode & { readonly addresses: readonly string[] };
 
 /** The entry must have a key. */
-export const peerOf = ({ id, publicKey, addresses = [] }: Entry): Peer => ({
+export const peerOfEntry = ({ id, publicKey, addresses = [] }: RosterEntry): Peer => ({
   id,
   publicKey: fromHex(publicKey!),
   addresses,
 });
 
-export const membersOf = ({ nodes }: SignedRoster): Peer[] => nodes.filter(isMember).map(peerOf);
+export const listMemberPeers = ({ nodes }: SignedRoster): Peer[] => nodes.filter(isMember).map(peerOfEntry);
 
 export const memberIdsOf = ({ nodes }: SignedRoster): NodeId[] => nodes.filter(isMember).map(({ id }) => id);
 
@@ -201,7 +202,8 @@ export const memberIdsOf = ({ nodes }: SignedRoster): NodeId[] => nodes.filter(i
 export const listedIdsOf = ({ nodes }: SignedRoster): NodeId[] =>
   nodes.filter(({ removed }) => removed === undefined).map(({ id }) => id);
 
-export const matesOf = ({ nodes }: SignedRoster, id: NodeId): Entry[] => nodes.filter(({ beside }) => beside === id);
+export const matesOf = ({ nodes }: SignedRoster, id: NodeId): RosterEntry[] =>
+  nodes.filter(({ beside }) => beside === id);
 
 /** The roster as the event `rosterChanged` has it. */
 export function rosterStateOf(roster: SignedRoster): RosterState {
@@ -210,11 +212,11 @@ export function rosterStateOf(roster: SignedRoster): RosterState {
 }
 
 /** The members of version 1, which are the same in every version. */
-export const foundersOf = ({ nodes }: SignedRoster): Peer[] =>
-  nodes.filter(({ invitation }) => invitation === undefined).map(peerOf);
+export const listFoundingPeers = ({ nodes }: SignedRoster): Peer[] =>
+  nodes.filter(({ invitation }) => invitation === undefined).map(peerOfEntry);
 
 /** The entries of `earlier` whose invitation, key or removal `later` lacks. */
-export function forgottenBy(later: SignedRoster, earlier: SignedRoster): Entry[] {
+export function forgottenBy(later: SignedRoster, earlier: SignedRoster): RosterEntry[] {
   const entries = new Map(later.nodes.map((entry) => [entry.id, entry]));
   return earlier.nodes.filter(({ id, publicKey, removed }) => {
     const entry = entries.get(id);

@@ -6,7 +6,7 @@
  * by the command `compute`, and gets `computed` when the order is carried out.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Route } from './route.ts';
+import type { CarrierRoute } from './route.ts';
 import type { SignedRoster } from './signed-roster.ts';
 
 /** A steward's configuration, under the key `steward`. */
@@ -19,7 +19,7 @@ export type StewardConfig = {
   /** The build of Orrery, where all nodes need the same. It is null in a network that sends its sites no scenario. */
   readonly build: string | null;
   /** The `route` of the invitations that it writes. */
-  readonly route?: Route;
+  readonly route?: CarrierRoute;
 };
 
 /** The operation that the supervisor calls after each start of a steward, before any other. */
@@ -45,5 +45,5 @@ export interface RosterOrders {
   'roster/leave'(input: null): null;
 }
 
-export type InputOf<Order> = Order extends (input: infer Input) => unknown ? Input : never;
-export type ResultOf<Order> = Order extends (input: never) => infer Result ? Result : never;
+export type RosterOrderInput<Order> = Order extends (input: infer Input) => unknown ? Input : never;
+export type RosterOrderResult<Order> = Order extends (input: never) => infer Result ? Result : never;

@@ -9,8 +9,8 @@
 import * as Schema from 'effect/Schema';
 import * as SchemaAST from 'effect/SchemaAST';
 import { usesBeforeGeneration } from '../../../kernel/compiling/generated-code.ts';
-import { digestPattern, isDigest } from '../../../kernel/storage/blobs.ts';
-import { generatedCheck, type Accepts, type Bounds, type PartRules } from './generated-checks.ts';
+import { digestPattern, isSha256Hex } from '../../../kernel/storage/blobs.ts';
+import { generatedCheck, type Accepts, type CheckedRange, type PartRules } from './generated-checks.ts';
 
 /** What happens to fields that a struct does not declare. */
 type Undeclared = 'refused' | 'ignored';
@@ -19,7 +19,7 @@ type Undeclared = 'refused' | 'ignored';
  * Equivalent to `Schema.is(schema)`, except that it rejects values with a field that the schema does not declare.
  * `nested` decides the same for the structs inside it, as far as the closures cover them.
  */
-export function acceptanceOf(schema: Schema.Struct<Schema.Struct.Fields>, nested: Undeclared = 'ignored'): Accepts {
+export function makeValidator(schema: Schema.Struct<Schema.Struct.Fields>, nested: Undeclared = 'ignored'): Accepts {
   const fields = SchemaAST.toType(schema.ast).propertySignatures;
   const accepts = fieldsAcceptance(fields, 'refused', nested);
   const asked = Schema.is(schema);
@@ -133,7 +133,7 @@ function wholeNumberAcceptance(ast: SchemaAST.Number): Accepts | undefined {
   return (value) => Number.isSafeInteger(value) && (value as number) >= low && (value as number) <= high;
 }
 
-function integerBounds(ast: SchemaAST.Number): Bounds | undefined {
+function integerBounds(ast: SchemaAST.Number): CheckedRange | undefined {
   let isWhole = false;
   let low = -Infinity;
   let high = Infinity;
@@ -167,7 +167,7 @@ function textAcceptance(ast: SchemaAST.String): Accepts {
   ) {
     return accepts;
   }
-  if (filtersOf(checks).every(isDigestFilter)) return (value) => typeof value === 'string' && isDigest(value);
+  if (filtersOf(checks).every(isDigestFilter)) return (value) => typeof value === 'string' && isSha256Hex(value);
   const matching = matchingByChecks.get(checks) ?? new Set<string>();
   matchingByChecks.set(checks, matching);
   return (value) => {
@@ -192,7 +192,7 @@ function unionAcceptance({ types, options, checks }: SchemaAST.Union, nested: Un
 const lengths = new Set(['effect/schema/isMinLength', 'effect/schema/isMaxLength']);
 
 /** Covers variable-length arrays with at most length checks: effect runs other checks on a copy. */
-function lengthBounds({ checks, elements, rest }: SchemaAST.Arrays): Bounds | undefined {
+function lengthBounds({ checks, elements, rest }: SchemaAST.Arrays): CheckedRange | undefined {
   const all = filtersOf(checks).map(representationOf);
   if (elements.length > 0 || rest.length !== 1 || !all.every(({ id = '' }) => lengths.has(id))) return undefined;
   const stated = (name: string): number[] => all.flatMap(({ payload }) => payload?.[name] ?? []);

@@ -5,10 +5,10 @@
  * time.
  */
 import * as SchemaAST from 'effect/SchemaAST';
-import { generated, isFieldName } from '../../../kernel/compiling/generated-code.ts';
+import { compileFunction, isPlainIdentifier } from '../../../kernel/compiling/generated-code.ts';
 
 export type Accepts = (value: unknown) => boolean;
-export type Bounds = readonly [low: number, high: number];
+export type CheckedRange = readonly [low: number, high: number];
 
 /** How the parts of a struct are judged. */
 export interface PartRules {
@@ -17,7 +17,7 @@ export interface PartRules {
   /** The general validator of a part. */
   acceptanceOf(ast: SchemaAST.AST): Accepts;
   /** The bounds of an integer, or of a list's length; undefined if the part has other checks. */
-  boundsOf(ast: SchemaAST.Number | SchemaAST.Arrays): Bounds | undefined;
+  boundsOf(ast: SchemaAST.Number | SchemaAST.Arrays): CheckedRange | undefined;
 }
 
 /** Undefined where no code can be generated for these fields. `isExact` refuses undeclared ones. */
@@ -26,7 +26,7 @@ export function generatedCheck(
   isExact: boolean,
   rules: PartRules,
 ): Accepts | undefined {
-  if (!fields.every(({ name }) => typeof name === 'string' && isFieldName(name))) return undefined;
+  if (!fields.every(({ name }) => typeof name === 'string' && isPlainIdentifier(name))) return undefined;
   const source = new CheckSource(rules);
   // Literals come first, so that the other members of a union meet as few lines as possible.
   const inOrder = fields.toSorted((a, b) => Number(b.type._tag === 'Literal') - Number(a.type._tag === 'Literal'));
@@ -61,7 +61,7 @@ class CheckSource {
   }
 
   compiled(source: string): Accepts | undefined {
-    return generated(Object.fromEntries(this.#bound.map((value, index) => [`bound${index}`, value])), source);
+    return compileFunction(Object.fromEntries(this.#bound.map((value, index) => [`bound${index}`, value])), source);
   }
 
   /** An expression that is true only if the variable `part` is valid. */
@@ -116,4 +116,5 @@ function mayThrow(ast: SchemaAST.AST): boolean {
   return ast._tag === 'Suspend' || ast._tag === 'Declaration';
 }
 
-const within = (name: string, [low, high]: Bounds): string => `${name} >= ${Number(low)} && ${name} <= ${Number(high)}`;
+const within = (name: string, [low, high]: CheckedRange): string =>
+  `${name} >= ${Number(low)} && ${name} <= ${Number(high)}`;

@@ -11,7 +11,7 @@ import * as SchemaIssue from 'effect/SchemaIssue';
 import type { Value } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { bigIntOf, isRecord, isTypedArray, type TypedArrayClass } from '../../../kernel/values/rich-values.ts';
-import { collectionOf, type Collection } from './rich-schemas.ts';
+import { findCollectionSchema, type CollectionSchema } from './rich-schemas.ts';
 
 type AST = SchemaAST.AST;
 type Convert = (ast: AST, part: unknown) => unknown;
@@ -60,7 +60,7 @@ function read(ast: AST, given: unknown, depth: number): unknown {
   if (ast._tag === 'Union') return readUnion(ast, given, depth);
   const readPart: Convert = (partAst, part) => read(partAst, part, depth + 1);
   if (ast._tag === 'Arrays' || ast._tag === 'Objects') return withConvertedParts(ast, given, readPart);
-  const collection = collectionOf(ast);
+  const collection = findCollectionSchema(ast);
   return collection === undefined ? given : readCollection(collection, given, readPart);
 }
 
@@ -83,7 +83,7 @@ const remedies = [
 export const formatMisfits = SchemaIssue.makeFormatterStandardSchemaV1({
   leafHook(issue) {
     const message = SchemaIssue.defaultLeafHook(issue);
-    const collection = issue._tag === 'InvalidType' ? collectionOf(issue.ast) : undefined;
+    const collection = issue._tag === 'InvalidType' ? findCollectionSchema(issue.ast) : undefined;
     return collection?.kind === 'TypedArray' ? message.replace('<Declaration>', collection.Class.name) : message;
   },
 });
@@ -117,7 +117,7 @@ function isOtherVariant(ast: AST, given: unknown): boolean {
   });
 }
 
-function readCollection(collection: Collection, given: unknown, readPart: Convert): unknown {
+function readCollection(collection: CollectionSchema, given: unknown, readPart: Convert): unknown {
   if (collection.kind === 'Map') {
     const pairs = isRecord(given)
       ? Object.entries(given).map(([key, value]) => [keyOfText(collection.key, key), value])
@@ -161,7 +161,7 @@ function written(ast: AST, rich: unknown): unknown {
   if (typeof rich !== 'object' || rich === null || rich instanceof Uint8Array) return rich;
   if (ast._tag === 'Suspend') return written(ast.thunk(), rich);
   if (ast._tag === 'Union') return written(ast.types.find((member) => fits(member, rich)) ?? anything, rich);
-  const collection = collectionOf(ast);
+  const collection = findCollectionSchema(ast);
   if (rich instanceof Map) {
     const { key, value } = collection?.kind === 'Map' ? collection : { key: anything, value: anything };
     const pairs = Array.from(rich, (entry) => [written(key, entry[0]), written(value, entry[1])]);
@@ -181,7 +181,7 @@ export function jsonFormSchemaOf(ast: AST): AST | undefined {
 
 function requiredSchemaOf(ast: AST): Schema.Top | undefined {
   if (isBigInt(ast)) return Schema.String.check(Schema.isPattern(/^(?:0|-?[1-9]\d*)$/u));
-  const collection = collectionOf(ast);
+  const collection = findCollectionSchema(ast);
   if (collection === undefined) return undefined;
   if (collection.kind === 'Set') return Schema.Array(schemaOf(collection.item));
   if (collection.kind === 'Map') {

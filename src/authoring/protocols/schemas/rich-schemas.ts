@@ -5,21 +5,21 @@ import { fromPlain, treeFields, typedArrayClasses, type TypedArrayClass } from '
 import { declarationId } from './acceptance.ts';
 import type { Accepts } from './generated-checks.ts';
 
-export type Collection =
+export type CollectionSchema =
   | { readonly kind: 'Map'; readonly key: SchemaAST.AST; readonly value: SchemaAST.AST }
   | { readonly kind: 'Set'; readonly item: SchemaAST.AST }
   | { readonly kind: 'TypedArray'; readonly Class: TypedArrayClass };
 
-const collections = new WeakMap<SchemaAST.AST, Collection | undefined>();
+const collections = new WeakMap<SchemaAST.AST, CollectionSchema | undefined>();
 
 /** What `Schema.ReadonlyMap`, `Schema.ReadonlySet`, `Schema.Uint8Array` or `Schema.instanceOf(Int32Array)` declares. */
-export function collectionOf(ast: SchemaAST.AST): Collection | undefined {
+export function findCollectionSchema(ast: SchemaAST.AST): CollectionSchema | undefined {
   if (ast._tag !== 'Declaration') return undefined;
   if (!collections.has(ast)) collections.set(ast, declaredBy(ast));
   return collections.get(ast);
 }
 
-function declaredBy(ast: SchemaAST.Declaration): Collection | undefined {
+function declaredBy(ast: SchemaAST.Declaration): CollectionSchema | undefined {
   const { typeParameters, run } = ast;
   const id = declarationId(ast);
   if (id === 'effect/schema/ReadonlyMap') return { kind: 'Map', key: typeParameters[0]!, value: typeParameters[1]! };
@@ -66,6 +66,6 @@ function meetsTags(ast: SchemaAST.AST): boolean {
 const tagFields = new Set<PropertyKey>(['entries', 'items', 'digits', 'bytes', ...treeFields]);
 
 /** Turns the validator of a schema into one of plain forms: it judges what `fromPlain` will give to a handler. */
-export function acceptingPlain(schema: Schema.Top, accepts: Accepts): Accepts {
+export function acceptPlainForm(schema: Schema.Top, accepts: Accepts): Accepts {
   return meetsTags(schema.ast) ? (value) => accepts(fromPlain(value)) : accepts;
 }

@@ -6,7 +6,7 @@
  */
 import type * as Schema from 'effect/Schema';
 import type * as SchemaAST from 'effect/SchemaAST';
-import { rememberedByIdentity } from '../remembered.ts';
+import { memoizeByIdentity } from '../remembered.ts';
 
 /** The combined bounds of all checks of a schema; a key that no check sets is left out. */
 export type ValueConstraints = Schema.Annotations.ToArbitrary.GenerationConstraint;
@@ -14,7 +14,7 @@ export type ValueConstraints = Schema.Annotations.ToArbitrary.GenerationConstrai
 type Bound = number | bigint;
 
 /** The bounds that a schema's own checks set, without those of its parts. */
-export const constraintsOf: (ast: SchemaAST.AST) => ValueConstraints = rememberedByIdentity((ast: SchemaAST.AST) => {
+export const constraintsOf: (ast: SchemaAST.AST) => ValueConstraints = memoizeByIdentity((ast: SchemaAST.AST) => {
   let merged: ValueConstraints = {};
   for (const check of leafChecks(ast.checks ?? [])) {
     const constraint = check.annotations?.['arbitraryConstraint'] as ValueConstraints | undefined;

@@ -7,7 +7,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId } from '../../../kernel/ids.ts';
 
 /** What a rule may look at. */
-export interface Settings {
+export interface SectionSettings {
   /** The decoded value, or the default, at a path with dots. The value of `off` is null. */
   readonly at: (path: string) => unknown;
   /** The indices of each role's nodes. */
@@ -32,27 +32,27 @@ export interface IdleKeys {
   /** What the keys leave unchanged, such as "the model", if they may still change something else. */
   readonly on?: string;
   /** Why the keys have no effect, or undefined if they may have one. `entry` is the name or index under `each`. */
-  readonly why: (settings: Settings, entry: string) => Idleness | undefined;
+  readonly why: (settings: SectionSettings, entry: string) => Idleness | undefined;
 }
 
 type Scalar = string | number | boolean | null;
 
 /** The value at a path with dots, or undefined. */
-export function valueAt(root: unknown, path: string): unknown {
+export function valueAtPath(root: unknown, path: string): unknown {
   let value = root;
-  for (const step of stepsOf(path)) {
+  for (const step of splitPath(path)) {
     if (typeof value !== 'object' || value === null || !Object.hasOwn(value, step)) return undefined;
     value = Reflect.get(value, step);
   }
   return value;
 }
 
-export const stepsOf = (path: string): string[] => (path === '' ? [] : path.split('.'));
+export const splitPath = (path: string): string[] => (path === '' ? [] : path.split('.'));
 
 /** The keys have no effect when `isIdle` holds. */
 export function idleIf(
   keys: readonly string[],
-  isIdle: (settings: Settings) => boolean,
+  isIdle: (settings: SectionSettings) => boolean,
   because: string,
   remedy?: string,
 ): IdleKeys {
@@ -63,7 +63,7 @@ export function idleIf(
 /** The keys have an effect only when `key` is, or lists, one of the `values`. */
 export function onlyWith(key: string, values: readonly Scalar[], keys: readonly string[]): IdleKeys {
   const wanted = values.join(' or ');
-  const isIdle = ({ at }: Settings): boolean => !values.some((value) => [at(key)].flat().includes(value));
+  const isIdle = ({ at }: SectionSettings): boolean => !values.some((value) => [at(key)].flat().includes(value));
   return idleIf(keys, isIdle, `${key} is not ${wanted}`, `set ${key} to ${wanted}`);
 }
 
@@ -77,13 +77,13 @@ export const onlyBeside = (key: string, keys: readonly string[]): IdleKeys =>
 
 /** The keys have an effect only when some node has one of the roles. */
 export function onlyFor(roles: readonly string[], keys: readonly string[]): IdleKeys {
-  const isIdle = ({ nodes }: Settings): boolean => roles.every((role) => (nodes[role] ?? []).length === 0);
+  const isIdle = ({ nodes }: SectionSettings): boolean => roles.every((role) => (nodes[role] ?? []).length === 0);
   return idleIf(keys, isIdle, `the scenario has no ${roles.join(' or ')}`, 'add one under nodes');
 }
 
 /** An entry of the map or list `each` has an effect only if its name, or its number, is that of a node of the role. */
 export function onlyOfNodes(role: string, each: string): IdleKeys {
-  const why = ({ at, nodes }: Settings, entry: string): Idleness | undefined => {
+  const why = ({ at, nodes }: SectionSettings, entry: string): Idleness | undefined => {
     const exists = nodes[role]?.some((index) => index === at('') || makeNodeId(role, index) === entry);
     return exists ? undefined : { because: `the scenario has no such ${role}`, remedy: 'name one that it has' };
   };

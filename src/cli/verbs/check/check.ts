@@ -26,7 +26,7 @@ import { valuesText, type LoadedModel } from '../../../analysis/check/load-model
 import type { OpenScenario } from '../../../analysis/check/scenarios/open-scenario.ts';
 import { wholeExploration } from '../../../checker/exploration.ts';
 import { hasOpportunities } from '../../../checker/walks/opportunities.ts';
-import { grouped, printableJson } from '../../../kernel/text/plain-words.ts';
+import { groupDigits, printableJson } from '../../../kernel/text/plain-words.ts';
 import { jsonKind } from '../../../report/file-kinds.ts';
 import { refuseForeignFolder, writeFolder, type ResultsKind } from '../../../report/study/files.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
@@ -190,12 +190,12 @@ function progressWriter(terminal: Terminal, isQuiet: boolean): (progress: CheckP
     if (isQuiet || terminal.nowMs() - shownMs < intervalMs) return;
     shownMs = terminal.nowMs();
     if (walks !== undefined) {
-      const doing = isShortening === true ? 'shortening a counterexample' : `${grouped(generated)} steps`;
-      return terminal.words(`${grouped(walks)} walks · ${doing} · ${wallSeconds.toFixed(1)} s`);
+      const doing = isShortening === true ? 'shortening a counterexample' : `${groupDigits(generated)} steps`;
+      return terminal.words(`${groupDigits(walks)} walks · ${doing} · ${wallSeconds.toFixed(1)} s`);
     }
-    const searched = pairs === 0 ? [] : [`${grouped(pairs)} pairs checked for liveness`];
-    const rate = `${grouped(Math.round((unique + pairs) / wallSeconds))} a second`;
-    const seen = [`${grouped(unique)} states`, `${grouped(generated)} generated`, `depth ${depth}`];
+    const searched = pairs === 0 ? [] : [`${groupDigits(pairs)} pairs checked for liveness`];
+    const rate = `${groupDigits(Math.round((unique + pairs) / wallSeconds))} a second`;
+    const seen = [`${groupDigits(unique)} states`, `${groupDigits(generated)} generated`, `depth ${depth}`];
     terminal.words([...seen, ...searched, rate, `${wallSeconds.toFixed(1)} s`].join(' · '));
   };
 }

@@ -5,7 +5,7 @@
  * It starts nothing and connects to no cluster. src/deploy has the contents of the files; the keys and the
  * user's edits in DIR are kept.
  */
-import { routeFileOf, routeText, type Route } from '../../../authoring/protocols/roster/route.ts';
+import { routeFileOf, routeText, type CarrierRoute } from '../../../authoring/protocols/roster/route.ts';
 import { componentLettersMore } from '../../../deploy/kubernetes-sets.ts';
 import { objectName } from '../../../deploy/kubernetes-target.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -99,7 +99,7 @@ export async function deployNetwork(
   const record = readRecord(flags.out);
   const keys: ChosenKeys = chooseKeys(flags.out, record, nodeIdsOf(plan.nodes), target.keyCopies);
   const ofSystems = await addedBySystems(loaded, keys, flags.out);
-  const route: Route | undefined = signed && routeOf(loaded, ofSystems.files);
+  const route: CarrierRoute | undefined = signed && routeOf(loaded, ofSystems.files);
   const routeFiles = route === undefined ? [] : [[routeFileOf('roster.json'), routeText(route)] as const];
   const added = { ...ofSystems, files: new Map([...ofSystems.files, ...routeFiles]) };
   const files = withAddedFiles(new Map([...target.otherFiles, ...target.files(keys.publicKeys, added)]), added);

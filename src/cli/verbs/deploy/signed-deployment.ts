@@ -9,24 +9,24 @@ import { join } from 'node:path';
 import {
   invitationFileOf,
   invitationSecondsDefault,
-  invitationText,
+  formatRosterInvitation,
   invitedEntries,
   newInvitation,
-  parseInvitation,
-  type Invitation,
+  parseRosterInvitation,
+  type RosterInvitation,
   type InvitationTerms,
 } from '../../../authoring/protocols/roster/invitation.ts';
-import { withContacts, type Route } from '../../../authoring/protocols/roster/route.ts';
+import { withContacts, type CarrierRoute } from '../../../authoring/protocols/roster/route.ts';
 import {
-  entryOf,
-  foundersOf,
+  findRosterEntry,
+  listFoundingPeers,
   isSignedFormat,
   matesOf,
   signedRosterText,
   signRoster,
   roleOf,
   workingRoleOf,
-  type Entry,
+  type RosterEntry,
   type SignedRoster,
 } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { secretBytes } from '../../../crypto/identity.ts';
@@ -58,7 +58,7 @@ interface Request extends Pick<ChosenKeys, 'pemOf'> {
   readonly registry: Registry;
   readonly flags: DeployFlags;
   /** Known once the keys are. */
-  readonly route: () => Route | undefined;
+  readonly route: () => CarrierRoute | undefined;
 }
 
 export interface SignedDeployment extends NonNullable<NetworkPlan['signed']> {
@@ -123,21 +123,21 @@ function repeated({ scenario, flags }: Request, roster: SignedRoster): SignedDep
   }
 
   const ids = nodeIdsOf(scenario.nodes);
-  const founders = foundersOf(roster).map(({ id }) => id);
-  const added = ids.find((id) => entryOf(roster, id) === undefined && !lateInviteesOf(scenario).includes(id));
+  const founders = listFoundingPeers(roster).map(({ id }) => id);
+  const added = ids.find((id) => findRosterEntry(roster, id) === undefined && !lateInviteesOf(scenario).includes(id));
   if (added !== undefined) refuse(`has no ${added}`, 'keep the nodes of the scenario and use orrery node invite');
   const dropped = founders.find((id) => !ids.includes(id));
   if (dropped !== undefined) refuse(`has ${dropped}`, 'keep the nodes of the scenario and use orrery node remove');
   const ways = new Ways(scenario);
   const isCarried = (id: NodeId): boolean => {
-    const { invitation, addresses } = entryOf(roster, id)!;
+    const { invitation, addresses } = findRosterEntry(roster, id)!;
     return matesOf(roster, id).length > 0 && (invitation !== undefined || addresses === undefined);
   };
   const moved = ids
     .filter(
       (id) =>
-        entryOf(roster, id) !== undefined &&
-        entryOf(roster, id)!.beside === undefined &&
+        findRosterEntry(roster, id) !== undefined &&
+        findRosterEntry(roster, id)!.beside === undefined &&
         !lateInviteesOf(scenario).includes(id),
     )
     .find((id) => isCarried(id) !== (ways.carrierOver(id) !== undefined));
@@ -155,7 +155,7 @@ function repeated({ scenario, flags }: Request, roster: SignedRoster): SignedDep
     saveInvitations: () => {},
     rosterText(publicKeys, placeOf) {
       for (const [id, key] of publicKeys) {
-        const { publicKey, addresses = [] } = entryOf(roster, id)!;
+        const { publicKey, addresses = [] } = findRosterEntry(roster, id)!;
         if (publicKey !== toHex(key)) refuse(`the folder keys lacks its key of ${id}`, 'restore that file');
         const isMoved = addresses.length > 0 && !addresses.includes(addressAt(placeOf(id)));
         if (isMoved) refuse(`has ${id} at ${addresses[0]}`, 'give --host and --port as before');
@@ -166,7 +166,7 @@ function repeated({ scenario, flags }: Request, roster: SignedRoster): SignedDep
 }
 
 /** `listed` are the entries of the folder's unsigned rosters. Those nodes stay members, with their keys. */
-function first(request: Request, listed: readonly Entry[]): SignedDeployment {
+function first(request: Request, listed: readonly RosterEntry[]): SignedDeployment {
   const { scenario, flags, pemOf } = request;
   const keyed = listed.map(({ id }) => id);
   const plan = planFirstRoster(scenario, request.registry, invitedRoles(request), keyed);
@@ -176,7 +176,7 @@ function first(request: Request, listed: readonly Entry[]): SignedDeployment {
   const ownNodes = nodesWhere(scenario, (id) => founders.includes(id));
   const folder = join(flags.out, 'invitations');
   const fileOf = (node: NodeId): string => join(folder, invitationFileOf(node));
-  let invitations: readonly Invitation[] = [];
+  let invitations: readonly RosterInvitation[] = [];
   const nearOnly =
     flags.host.length === 0 && (scenario.carry === undefined || invited.some(({ mates }) => mates.length === 0))
       ? ['Without --host, only sites on this machine can join.']
@@ -191,7 +191,7 @@ function first(request: Request, listed: readonly Entry[]): SignedDeployment {
       ...nearOnly,
     ],
     rosterText(publicKeys, placeOf, innerPlaceOf) {
-      const members = [...publicKeys].map(([id, key]): Entry => {
+      const members = [...publicKeys].map(([id, key]): RosterEntry => {
         const inner = innerPlaceOf && addressAt(innerPlaceOf(id));
         const earlier = listed.filter((entry) => entry.id === id).flatMap(({ addresses = [] }) => addresses);
         const edited = earlier.filter((address) => address !== inner);
@@ -214,7 +214,8 @@ function first(request: Request, listed: readonly Entry[]): SignedDeployment {
       keepFolderOutOfGit(folder);
       for (const invitation of invitations) {
         const file = fileOf(invitation.node);
-        if (contentOf(file) === undefined) createFile(file, invitationText(invitation), { mode: 0o600, flush: true });
+        if (contentOf(file) === undefined)
+          createFile(file, formatRosterInvitation(invitation), { mode: 0o600, flush: true });
       }
     },
   };
@@ -236,13 +237,13 @@ const wordsForFounder = (founder: NodeId): string[] => [
 ];
 
 /** A command that was killed before it wrote the roster may have left the invitation. */
-function invitationAt(file: string, terms: Omit<InvitationTerms, 'expiresMs'>): Invitation {
+function invitationAt(file: string, terms: Omit<InvitationTerms, 'expiresMs'>): RosterInvitation {
   const expiresMs = Date.now() + invitationSecondsDefault * 1_000;
   const fresh = newInvitation({ ...terms, expiresMs }, crypto.getRandomValues(new Uint8Array(secretBytes)));
   const content = contentOf(file);
   if (content === undefined) return fresh;
-  const found = parseInvitation(String(content));
-  const purposeOf = (one: Invitation): string => JSON.stringify([one.node, one.registrar, one.mates, one.route]);
+  const found = parseRosterInvitation(String(content));
+  const purposeOf = (one: RosterInvitation): string => JSON.stringify([one.node, one.registrar, one.mates, one.route]);
   if (typeof found !== 'string' && purposeOf(found) === purposeOf(fresh)) return found;
   throw new CommandRefused(`${file} is no invitation to this network, and stays as it is: move it away`);
 }

@@ -18,7 +18,7 @@ import { MutantHunt, RoleFailsAlready, type MutantProgress } from '../../../anal
 import type { Mutant } from '../../../analysis/mutation/mutants.ts';
 import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import { counted, printableJson } from '../../../kernel/text/plain-words.ts';
-import { titleOf } from '../../../kernel/user-code/modules.ts';
+import { roleTitleOf } from '../../../kernel/user-code/modules.ts';
 import { orRefuse } from '../../../platform/refused.ts';
 import { checkCoveragePaths, writeCoverage } from '../../../report/hunt/coverage-files.ts';
 import {
@@ -106,7 +106,7 @@ async function reportOf(plan: HuntPlan, subject: Subject, flags: HuntFlags, term
     const wallSeconds = (terminal.nowMs() - fromMs) / 1_000;
     return {
       ...results,
-      role: titleOf(subject.role),
+      role: roleTitleOf(subject.role),
       scenarios,
       declared: choice.declared,
       killShareMin: killShare,

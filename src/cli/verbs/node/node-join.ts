@@ -7,7 +7,7 @@
  */
 import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import { parseInvitation, type Invitation } from '../../../authoring/protocols/roster/invitation.ts';
+import { parseRosterInvitation, type RosterInvitation } from '../../../authoring/protocols/roster/invitation.ts';
 import { parseRoute, routeFileOf, routeText } from '../../../authoring/protocols/roster/route.ts';
 import {
   networkKeyOf,
@@ -61,7 +61,7 @@ export interface JoinFlags extends NodeVerbFlags {
 
 /** What one call of the command works with. */
 interface Joining {
-  readonly invitation: Invitation;
+  readonly invitation: RosterInvitation;
   readonly configuration: NodeConfiguration;
   readonly terminal: Terminal;
   readonly mayLeave: boolean;
@@ -114,7 +114,7 @@ async function configurationOf(flags: NodeFlags, file?: string): Promise<NodeCon
 }
 
 /** Decides what node.yaml will say. An existing one changes only if its node joins again. */
-async function planSettings(config: string, given: NodeFlags, invitation: Invitation): Promise<Planned> {
+async function planSettings(config: string, given: NodeFlags, invitation: RosterInvitation): Promise<Planned> {
   const { node: id } = invitation;
   const folder = dirname(config);
   const roster = join(folder, 'roster.json');
@@ -153,7 +153,7 @@ async function planSettings(config: string, given: NodeFlags, invitation: Invita
 }
 
 /** Returns the function that writes the invitation's route beside the roster. */
-function planRoute({ node, route }: Invitation, { roster }: NodeConfiguration, given: NodeFlags): () => void {
+function planRoute({ node, route }: RosterInvitation, { roster }: NodeConfiguration, given: NodeFlags): () => void {
   if (route === undefined) return () => {};
   const idle = (['listen', 'announce', 'bootstrap', 'relay'] as const).find((name) => given[name] !== undefined);
   if (idle !== undefined) throw new CommandRefused(`${node} talks only through its carrier: leave out --${idle}`);
@@ -306,10 +306,10 @@ function removeUnusedKey(folder: string): void {
   if (hasOnlyKey) rmSync(folder, { recursive: true });
 }
 
-async function readInvitation(file: string): Promise<Invitation> {
+async function readInvitation(file: string): Promise<RosterInvitation> {
   const read = await readText(file, 'invitation');
   if (read.kind === 'refused') throw refusalOfProblems(read.problems);
-  const invitation = parseInvitation(read.text);
+  const invitation = parseRosterInvitation(read.text);
   if (typeof invitation !== 'string') return invitation;
   throw new CommandRefused(`${file} ${invitation}: ask the coordinator for the invitation again`);
 }
@@ -373,7 +373,7 @@ function saveRoster(file: string, roster: SignedRoster, earlierVersion: number):
 }
 
 /** 0 where there is no file. Any file but a roster of this network is refused. */
-function versionAt(file: string, { registrar }: Invitation): number {
+function versionAt(file: string, { registrar }: RosterInvitation): number {
   const content = contentOf(file);
   if (content === undefined) return 0;
 

@@ -1,6 +1,6 @@
 /** Schemas for the answers of a live node's control server; the API's description is generated from them. */
 import * as Schema from 'effect/Schema';
-import type { WorkDefinition, WorkState } from '../../../authoring/actors/system.ts';
+import type { WorkDefinition, WorkProgress } from '../../../authoring/actors/system.ts';
 import { capitalized } from '../../../kernel/text/plain-words.ts';
 
 const about = (description: string): { readonly description: string } => ({ description });
@@ -119,7 +119,7 @@ export const workSchema = ({ name, quality }: WorkDefinition) =>
   }).annotate({ identifier: capitalized(name) });
 
 /** Converts the state of the work to its API response. */
-export const workAnswer = ({ quality }: WorkDefinition, state: WorkState) =>
+export const workAnswer = ({ quality }: WorkDefinition, state: WorkProgress) =>
   ({
     phase: state.phase,
     round: state.round,
@@ -136,7 +136,7 @@ export interface ControlledNode {
   status(): NodeStatus;
   peers(): NodePeers;
   /** The state of the network's work. */
-  work(): WorkState;
+  work(): WorkProgress;
   /** Metrics in the text format of Prometheus. */
   metrics(): string;
   /** Starts the work, or joins it if it is already running; returns the reason if the node cannot. */

@@ -13,7 +13,7 @@ import { hearsOfLeaving, reachesLeavingNode, versionField } from '../../../host/
 import { locateThrown, describeThrown } from '../../../host/describe-thrown.ts';
 import type { Frame } from '../../../host/frames.ts';
 import { HostedNode, type NodeSpecification } from '../../../host/node.ts';
-import type { Operation, OperationOutcome } from '../../../host/operations.ts';
+import type { OwnerOperation, OperationOutcome } from '../../../host/operations.ts';
 import type { HostPorts, SignerPort } from '../../../host/ports.ts';
 import { rosterEventFor } from '../../../host/roster-event.ts';
 import type { TaskRunner } from '../../../host/task-runner.ts';
@@ -417,7 +417,7 @@ export class LiveNode {
   }
 
   /** The run waits for the calls of its scenario itself, and bounds their number. */
-  #takeCall(operation: Operation): void {
+  #takeCall(operation: OwnerOperation): void {
     const declined = this.#ended ? 'nodeDown' : this.#operations.deliver(operation);
     if (declined === undefined) return;
     this.#options.report({ kind: 'answered', call: operation.id, outcome: { declined }, awaits: null });

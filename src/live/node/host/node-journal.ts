@@ -4,7 +4,7 @@
  * It also counts inputs and frames, and passes each entry to the node's watcher.
  */
 import type { Frame } from '../../../host/frames.ts';
-import type { StepCommand } from '../../../host/stepper/stepper.ts';
+import type { HostedCommand } from '../../../host/stepper/stepper.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Input } from '../../../kernel/contract.ts';
 import { encodedSize } from '../../../kernel/encoding/encoded-size.ts';
@@ -86,7 +86,7 @@ export class NodeJournal {
     return this.#number;
   }
 
-  command(command: StepCommand, generation: number): void {
+  command(command: HostedCommand, generation: number): void {
     this.#append({ entry: 'command', command: command as unknown as Value, generation });
   }
 

@@ -10,7 +10,7 @@ import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { InputEvent, RecordChange, SaveCommand } from '../../../kernel/contract.ts';
 import { childKey, drawUniform, purposes, type DrawKey } from '../../../kernel/draws.ts';
 import type { BlobStore } from '../../../kernel/storage/blobs.ts';
-import { changesOf } from '../../../kernel/storage/saves.ts';
+import { listRecordChanges } from '../../../kernel/storage/saves.ts';
 import { vaultRecord } from '../../../kernel/vault.ts';
 import { FaultyRecords } from '../storage/faulty-records.ts';
 import { actorKeyOf, isHostRecord, storedKeyOf } from '../storage/host-records.ts';
@@ -106,7 +106,7 @@ export class NodeRecords {
   save(command: SaveCommand, cause: StepName): void {
     const { inform, failed } = this.#parts;
     const { key, ticket, refused } = command;
-    const changes = changesOf(command);
+    const changes = listRecordChanges(command);
     const revision = (this.#revision += 1);
     for (const [changed, value] of changes) {
       if (value === null) this.#removals.set(changed, revision);

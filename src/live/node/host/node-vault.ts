@@ -2,7 +2,7 @@
 import { randomBytes, randomFillSync } from 'node:crypto';
 import { ActRefused, type NodeSignatures } from '../../../crypto/acts.ts';
 import { Vault, type VaultCode } from '../../../crypto/vault.ts';
-import { beginOperation, type Operation, type OperationOutcome } from '../../../host/operations.ts';
+import { beginOperation, type OwnerOperation, type OperationOutcome } from '../../../host/operations.ts';
 import type { SignerPort } from '../../../host/ports.ts';
 import { blobsForActs } from '../../../host/vault-ports.ts';
 import { encode } from '../../../kernel/codec.ts';
@@ -69,7 +69,7 @@ export class NodeOperations {
   }
 
   /** Roles whose operations are not typed may rely on short ids. */
-  async begin(operation: Omit<Operation, 'id'>, signal?: AbortSignal, isTyped = false): Promise<OperationOutcome> {
+  async begin(operation: Omit<OwnerOperation, 'id'>, signal?: AbortSignal, isTyped = false): Promise<OperationOutcome> {
     if (signal?.aborted === true) return { declined: 'aborted' };
     if (!this.#makeRoom()) return { declined: 'tooManyOperations' };
     // The input goes into the journal, where a value that does not fit would end the node.
@@ -87,7 +87,7 @@ export class NodeOperations {
   }
 
   /** Gives an operation to the actor, or returns the reason for which the vault refuses it. */
-  deliver(operation: Operation): string | undefined {
+  deliver(operation: OwnerOperation): string | undefined {
     try {
       this.#inform(beginOperation(this.#vault, operation));
       return undefined;

@@ -6,11 +6,11 @@
 import type { FromBackup } from '../../../faults/backups.ts';
 import type { ComputeFault, DiskFault } from '../../../faults/faults.ts';
 import type { FrameRule, NamedFrame } from '../../../faults/rules.ts';
-import type { Operation, OperationOutcome } from '../../../host/operations.ts';
+import type { OwnerOperation, OperationOutcome } from '../../../host/operations.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { RosterState } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Placement } from '../../../kernel/node/tasks.ts';
+import type { TaskPlacement } from '../../../kernel/node/tasks.ts';
 import type { Micros } from '../../../kernel/time.ts';
 
 /** The current faults on frames, which apply at the sender's port. */
@@ -36,7 +36,7 @@ export type NodeOrder =
   | { readonly kind: 'resume' }
   | { readonly kind: 'leave' }
   | { readonly kind: 'roster'; readonly roster: RosterState }
-  | { readonly kind: 'operate'; readonly operation: Operation }
+  | { readonly kind: 'operate'; readonly operation: OwnerOperation }
   /** The fault injector has handled the observation with this number, and the node stays alive. */
   | { readonly kind: 'carryOn'; readonly number: number };
 
@@ -80,5 +80,5 @@ export type NodeReport =
   /** For whom it has waited for some seconds; null when that wait is over. */
   | { readonly kind: 'waiting'; readonly waiting: string | null }
   /** Only of nodes that use WebGPU. */
-  | { readonly kind: 'trained'; readonly placement: Placement }
+  | { readonly kind: 'trained'; readonly placement: TaskPlacement }
   | { readonly kind: 'ended'; readonly how: 'finished' | 'stopped' | 'crashed'; readonly words: string };

@@ -6,9 +6,9 @@
  */
 import type { HostedNode } from '../../../host/node.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
-import type { Snapshot } from '../../../host/stepper/stepper.ts';
+import type { ChartSnapshot } from '../../../host/stepper/stepper.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { labelsOf } from '../../../kernel/node/labels.ts';
+import { chartLabelsOf } from '../../../kernel/node/labels.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { LastingWait } from './lasting-wait.ts';
 import type { NodeReport, Standing } from './orders.ts';
@@ -82,11 +82,11 @@ export class ShownObservations {
 
 // The keys and tags of the active states of a node's charts, and its labels; faults select nodes by these.
 
-export function statesOf(charts: readonly Snapshot[]): string[] {
+export function statesOf(charts: readonly ChartSnapshot[]): string[] {
   const names = new Set<string>();
   for (const chart of charts) {
     for (const tag of chart.tags) names.add(tag);
-    for (const label of labelsOf(chart)) names.add(label);
+    for (const label of chartLabelsOf(chart)) names.add(label);
     for (const node of chart._nodes) names.add(node.key);
   }
   return [...names].sort();

@@ -4,7 +4,7 @@
  * Each is a parcel of no role's protocol. They need no greeting, so they also pass between nodes whose settings differ.
  */
 import * as Schema from 'effect/Schema';
-import type { Parcel } from '../../../host/carriage/parcels.ts';
+import type { FrameParcel } from '../../../host/carriage/parcels.ts';
 import { decode, encode, type Value } from '../../../kernel/codec.ts';
 import { longQuestions } from '../transport/questions.ts';
 import { parcelOfBytes } from './greeting.ts';
@@ -18,11 +18,11 @@ const answeringMax = 4 * longQuestions.streamsMax;
 const Envelope = Schema.Tuple([Schema.Literals(['question', 'answer', 'failure']), Schema.Int, Schema.Any]);
 const isEnvelope = Schema.is(Envelope);
 
-export const isQuestionParcel = ({ label }: Parcel): boolean => label.protocol.startsWith(prefix);
+export const isQuestionParcel = ({ label }: FrameParcel): boolean => label.protocol.startsWith(prefix);
 
 export interface QuestionPorts {
   /** Returns why the parcel is refused, if it is. */
-  readonly send: (parcel: Parcel) => string | undefined;
+  readonly send: (parcel: FrameParcel) => string | undefined;
   /** Rejects if the node takes no such question. */
   readonly answer: (name: string, question: Value) => Promise<Value>;
 }
@@ -60,7 +60,7 @@ export class CarriedQuestions {
   }
 
   /** Takes a parcel of the peer. False if it is malformed. */
-  receive({ label: { protocol, bytes } }: Parcel): boolean {
+  receive({ label: { protocol, bytes } }: FrameParcel): boolean {
     const envelope = bytes.length > longQuestions.bytesMax ? undefined : decode(bytes);
     if (!isEnvelope(envelope)) return false;
 

@@ -6,7 +6,7 @@ import { randomInt } from 'node:crypto';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { carryReceive, carrySend, type CarrierFigures } from '../../../authoring/actors/carrier.ts';
 import { Carriage, type CarriageEvent } from '../../../host/carriage/carriage.ts';
-import type { Parcel } from '../../../host/carriage/parcels.ts';
+import type { FrameParcel } from '../../../host/carriage/parcels.ts';
 import { afterDeclineUs, piecesInOutcome, hearsOfLinks, privateFieldsOf } from '../../../host/carriage/passengers.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -65,7 +65,7 @@ export class Dock implements Conveyor {
     return (2 * this.figures.patienceUs) / 1_000;
   }
 
-  send(node: NodeId, peer: NodeId, parcel: Parcel): string | undefined {
+  send(node: NodeId, peer: NodeId, parcel: FrameParcel): string | undefined {
     const refusal = this.#carriage.send(node, peer, parcel, nowUs());
     this.#changed();
     return refusal;

@@ -2,7 +2,7 @@
  * The first parcel in each direction of a local or carried link. It holds what peers ask each other on a connection of
  * libp2p: the versions of their protocols, their settings, and their wall clock.
  */
-import type { Parcel } from '../../../host/carriage/parcels.ts';
+import type { FrameParcel } from '../../../host/carriage/parcels.ts';
 import { decode, encode, type Value } from '../../../kernel/codec.ts';
 import type { TransportOptions } from '../transport/options.ts';
 
@@ -19,13 +19,13 @@ export const greetingProtocol = '';
 
 export type Greeter = Pick<TransportOptions, 'protocols' | 'settings' | 'wallClock'>;
 
-export function greetingOf({ protocols, settings, wallClock }: Greeter): Parcel {
+export function greetingOf({ protocols, settings, wallClock }: Greeter): FrameParcel {
   const versions = protocols.map(({ name, version }) => [name, version]);
   return parcelOfBytes(greetingProtocol, encode([versions, settings?.own() ?? null, wallClock?.now() ?? null]));
 }
 
 /** A parcel that holds no frame. */
-export function parcelOfBytes(protocol: string, bytes: Uint8Array): Parcel {
+export function parcelOfBytes(protocol: string, bytes: Uint8Array): FrameParcel {
   const unnamed = { incarnation: 0, key: '', occurrence: 0, cause: 0, serial: 0, signature: null };
   return { label: { ...unnamed, protocol, bytes, isData: true }, isUrgent: false, blobs: [] };
 }

@@ -2,7 +2,7 @@
  * A node's end of its local or carried links to one peer. It greets the peer, and hands to the node what arrives, one
  * at a time and in order: `linkUp`, frames, `linkDown`. A guest's link carries only questions.
  */
-import { sizeOfParcel, type Parcel } from '../../../host/carriage/parcels.ts';
+import { sizeOfParcel, type FrameParcel } from '../../../host/carriage/parcels.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef, BlobStore } from '../../../kernel/storage/blobs.ts';
@@ -20,7 +20,7 @@ export interface Conveyor {
   /** The longest time that a parcel may be under way, in ms. */
   readonly travelMsMax: number;
   /** Returns why the parcel is refused, if it is. */
-  send(node: NodeId, peer: NodeId, parcel: Parcel): string | undefined;
+  send(node: NodeId, peer: NodeId, parcel: FrameParcel): string | undefined;
   disconnect(node: NodeId, peer: NodeId): void;
   /** A link that was full has room again. */
   roomMade(): void;
@@ -51,7 +51,7 @@ interface Session {
   /** What a guest has sent. */
   guestBytes: number;
   /** Frames that came before the greeting; undefined once that has come. */
-  early: Parcel[] | undefined;
+  early: FrameParcel[] | undefined;
   isAccepted: boolean;
   /** The protocols of which the peer speaks another version. */
   readonly foreign: Set<string>;
@@ -81,7 +81,7 @@ export class InnerLink {
   #waiting = 0;
   #waitingBytes = 0;
   /** The parcel that the node is taking. */
-  #current: Parcel | undefined;
+  #current: FrameParcel | undefined;
   readonly #behind = new Set<string>();
 
   constructor(peer: NodeId, parts: InnerLinkParts, conveyor: Conveyor) {
@@ -108,7 +108,7 @@ export class InnerLink {
   }
 
   /** Returns why the parcel is refused, if it is. */
-  send(parcel: Parcel): string | undefined {
+  send(parcel: FrameParcel): string | undefined {
     this.#endVisit();
     if (this.#session?.foreign.has(parcel.label.protocol) === true) return void this.disconnect('version');
     return this.#greet() ?? this.#conveyor.send(this.#parts.id, this.#peer, parcel);
@@ -177,7 +177,7 @@ export class InnerLink {
     if (hearsOfLinks && !wasOfGuest) this.#next(() => events.linkDown(this.#peer, told));
   }
 
-  arrived(parcel: Parcel): void {
+  arrived(parcel: FrameParcel): void {
     const session = this.#session;
     if (session === undefined) return;
     if (isQuestionParcel(parcel)) return this.#questions.receive(parcel) ? undefined : this.#refusePeer();
@@ -229,14 +229,14 @@ export class InnerLink {
     wallClock.compared(this.#peer, aheadMs > 0 ? aheadMs : Math.min(0, aheadMs + this.#conveyor.travelMsMax));
   }
 
-  #count(parcel: Parcel, sign: 1 | -1): void {
+  #count(parcel: FrameParcel, sign: 1 | -1): void {
     const wasFull = this.isFull;
     this.#waiting += sign;
     this.#waitingBytes += sign * sizeOfParcel(parcel);
     if (wasFull && !this.isFull) this.#conveyor.roomMade();
   }
 
-  #queue(session: Session, parcel: Parcel): void {
+  #queue(session: Session, parcel: FrameParcel): void {
     this.#next(() => this.#deliver(session, parcel).finally(() => this.#count(parcel, -1)));
   }
 
@@ -245,7 +245,7 @@ export class InnerLink {
     this.#taken = this.#taken.then(resumed).then(() => (over.aborted ? undefined : turn()));
   }
 
-  async #deliver(session: Session, parcel: Parcel): Promise<void> {
+  async #deliver(session: Session, parcel: FrameParcel): Promise<void> {
     const { events, over, isGreylisted } = this.#parts;
     const { serial: _serial, signature, isData, ...label } = parcel.label;
     if (!session.isAccepted || isGreylisted(this.#peer)) return this.#ignore(session, 'reset');

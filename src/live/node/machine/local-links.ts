@@ -1,12 +1,12 @@
 /** The links between the members of one machine. A parcel passes at once, and its blobs are not copied. */
-import type { Parcel } from '../../../host/carriage/parcels.ts';
+import type { FrameParcel } from '../../../host/carriage/parcels.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { Conveyor } from './inner-link.ts';
 import type { Members } from './member.ts';
 
 /** Parcels for a member that is not up. */
-type Dial = { readonly node: NodeId; readonly peer: NodeId; readonly parcels: Parcel[]; timer: NodeJS.Timeout };
+type Dial = { readonly node: NodeId; readonly peer: NodeId; readonly parcels: FrameParcel[]; timer: NodeJS.Timeout };
 
 const pairOf = (a: NodeId, b: NodeId): string => (a < b ? `${a} ${b}` : `${b} ${a}`);
 
@@ -17,13 +17,13 @@ export class LocalLinks implements Conveyor {
   /** By pair, of which only one end is up. */
   readonly #dials = new Map<string, Dial>();
   /** By pair. While a link opens, its parcels wait until both ends know of it. */
-  readonly #open = new Map<string, { opening: [from: NodeId, to: NodeId, Parcel][] | undefined }>();
+  readonly #open = new Map<string, { opening: [from: NodeId, to: NodeId, FrameParcel][] | undefined }>();
 
   constructor(members: Members) {
     this.#members = members;
   }
 
-  send(node: NodeId, peer: NodeId, parcel: Parcel): string | undefined {
+  send(node: NodeId, peer: NodeId, parcel: FrameParcel): string | undefined {
     const receiver = this.#members.get(peer)?.linkTo(node);
     if (receiver === undefined) return this.#dial(node, peer, parcel);
     if (receiver.isFull) return 'queueFull';
@@ -34,7 +34,7 @@ export class LocalLinks implements Conveyor {
     return undefined;
   }
 
-  #dial(node: NodeId, peer: NodeId, parcel: Parcel): string | undefined {
+  #dial(node: NodeId, peer: NodeId, parcel: FrameParcel): string | undefined {
     const pair = pairOf(node, peer);
     const sender = this.#members.get(node)!;
     const giveUp = (): void => {
@@ -48,8 +48,8 @@ export class LocalLinks implements Conveyor {
     return undefined;
   }
 
-  #connect(node: NodeId, peer: NodeId, parcels: readonly Parcel[]): void {
-    const opening = parcels.map((parcel): [NodeId, NodeId, Parcel] => [node, peer, parcel]);
+  #connect(node: NodeId, peer: NodeId, parcels: readonly FrameParcel[]): void {
+    const opening = parcels.map((parcel): [NodeId, NodeId, FrameParcel] => [node, peer, parcel]);
     this.#open.set(pairOf(node, peer), { opening });
     this.#members.get(node)!.linkTo(peer).opened();
     this.#members.get(peer)!.linkTo(node).opened();

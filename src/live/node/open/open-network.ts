@@ -6,7 +6,7 @@ import type { Frame } from '../../../host/frames.ts';
 import { isStrangerId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { MemoryBudget, type Holder } from '../transport/memory-budget.ts';
 import { bytesOfFrames } from '../transport/outgoing-frames.ts';
-import { answer, streamNameOfQuestion, type Reply } from '../transport/questions.ts';
+import { answerQuestions, streamNameOfQuestion, type Reply } from '../transport/questions.ts';
 import { mayDialAnnounced, socketOf } from './announced.ts';
 import { Discovery, OtherNetwork, type DiscoveryParts } from './discovery.ts';
 import { streamNameIn } from './kademlia.ts';
@@ -75,7 +75,7 @@ export class OpenNetwork {
         streamName,
         async (stream, { remotePeer }) => {
           await this.pace(remotePeer);
-          await answer(stream, callTimeoutMs, reply, callBytesMax);
+          await answerQuestions(stream, callTimeoutMs, reply, callBytesMax);
         },
         { maxInboundStreams: requestStreamsMax, runOnLimitedConnection: true },
       );

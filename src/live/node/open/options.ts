@@ -5,7 +5,7 @@ import type { OperationOutcome } from '../../../host/operations.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { AddressRange } from '../../../kernel/network/address-ranges.ts';
-import type { Rate } from '../../../kernel/network/token-bucket.ts';
+import type { TokenRate } from '../../../kernel/network/token-bucket.ts';
 
 export interface PublicOperations {
   readonly definitions: OperationDefinitions;
@@ -26,7 +26,7 @@ export interface OpenLimits {
   /** A further stranger takes the place of another. */
   readonly strangersMax: number;
   /** What all strangers together may cause, in units of `workOf`. Beyond it they wait in turn. */
-  readonly workOfStrangers: Rate;
+  readonly workOfStrangers: TokenRate;
   /** Maximum number of frames that wait for one stranger. */
   readonly strangerQueueFramesMax: number;
   /** What all strangers together may hold in streams and queues. Beyond it, those that hold most lose their places. */

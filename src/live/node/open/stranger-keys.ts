@@ -8,7 +8,7 @@ import { randomBytes } from 'node:crypto';
 import { secretBytes } from '../../../crypto/identity.ts';
 import { encode } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
-import type { NodeId, NodeKey } from '../../../kernel/ids.ts';
+import type { NodeId, KeyedNode } from '../../../kernel/ids.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
 
@@ -32,7 +32,7 @@ export function strangerWithKey(roles: readonly string[], publicKey: Uint8Array)
   return role === undefined ? undefined : strangerIdOf(role, publicKey);
 }
 
-export interface StrangerKey extends NodeKey {
+export interface StrangerKey extends KeyedNode {
   readonly secret: Uint8Array;
 }
 

@@ -8,7 +8,7 @@ import { assert } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { AddressRange } from '../../../kernel/network/address-ranges.ts';
 import { addressPrefixOf } from '../../../kernel/network/admission.ts';
-import { mostCrowded, networkOf } from '../../../kernel/network/crowding.ts';
+import { mostCrowded, subnetOf } from '../../../kernel/network/crowding.ts';
 import { TokenBucket } from '../../../kernel/network/token-bucket.ts';
 import { hostOf } from '../transport/connection-gater.ts';
 import type { OwnServices } from '../transport/libp2p-node.ts';
@@ -82,7 +82,7 @@ export class Strangers {
   admits(peerId: PeerId, remote: string): boolean {
     const link = this.linkFor(peerId);
     if (link === undefined) return false;
-    link.network = networkOf(addressPrefixOf(hostOf(remote) ?? ''));
+    link.network = subnetOf(addressPrefixOf(hostOf(remote) ?? ''));
     for (const range of rangesOfPeerAt(remote)) link.metIn.add(range);
     return link.guard.prove(link.peer.id, undefined) === undefined;
   }

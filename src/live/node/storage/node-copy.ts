@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
-import type { Stored } from '../../../kernel/storage/recovery.ts';
+import type { NodeStorage } from '../../../kernel/storage/recovery.ts';
 import { gitIgnoreName } from '../../../platform/git-ignore.ts';
 import { isFilePresent, readOptionalFile } from '../../../platform/optional-file.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
@@ -35,7 +35,7 @@ export interface NodeCopy {
   /** The seed of its key. */
   readonly secret: Uint8Array;
   readonly lives: number;
-  readonly stored: Stored;
+  readonly stored: NodeStorage;
   /** By SHA-256, at least the blobs that the records name. */
   readonly blobs: ReadonlyMap<string, Uint8Array>;
   /** Further files of its folder, by name. */

@@ -6,10 +6,10 @@
  */
 import type { Connection, Libp2p, PeerId } from '@libp2p/interface';
 import type { Value } from '../../../kernel/codec.ts';
-import type { NodeId, NodeKey } from '../../../kernel/ids.ts';
+import type { NodeId, KeyedNode } from '../../../kernel/ids.ts';
 import type { Link } from './link.ts';
 import type { TransportLimits } from './options.ts';
-import { answer, longQuestions, streamNameOfQuestion } from './questions.ts';
+import { answerQuestions, longQuestions, streamNameOfQuestion } from './questions.ts';
 import type { Guest, Roster } from './roster.ts';
 import type { Peer } from './transport.ts';
 
@@ -24,7 +24,7 @@ export interface ChangingRoster {
   /** There is a new connection to a member. */
   linked(peer: NodeId): void;
   /** Answers `rosterQuestion` for a member or a guest. */
-  answer(asker: NodeKey, question: Value): Promise<Value>;
+  answer(asker: KeyedNode, question: Value): Promise<Value>;
 }
 
 export const rosterQuestion = 'roster';
@@ -64,7 +64,7 @@ export class RosterLinks {
         const link = links.get(roster.nodeOf(remotePeer) ?? '');
         await link?.pace();
         const bytesMax = link === undefined ? guestBytesMax : longQuestions.bytesMax;
-        await answer(
+        await answerQuestions(
           stream,
           longQuestions.timeoutMs,
           (question) => this.#reply(remotePeer, question ?? null),

@@ -9,7 +9,7 @@ import type { HolePunching } from './hole-punching.ts';
 import type { Link } from './link.ts';
 import type { SpokenProtocol, TransportLimits, TransportOptions } from './options.ts';
 import { answerPulse, pulseStreamName } from './pulse.ts';
-import { answer, longQuestions, streamNameOfQuestion, type Reply } from './questions.ts';
+import { answerQuestions, longQuestions, streamNameOfQuestion, type Reply } from './questions.ts';
 import { reachStreamName, type Reach } from './reach.ts';
 import { settingsGate, settingsStreamName, type SettingsExchange } from './settings.ts';
 import { streamNameOf, versionAskedFor, versionsStreamName } from './versions.ts';
@@ -58,7 +58,7 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
     replyTo: (question: Value | undefined, link: Link, connection: Connection) => ReturnType<Reply>,
   ) =>
     handle(streamName, questionStreamsMax, (stream, link, connection) =>
-      answer(stream, limits.questionTimeoutMs, (question) => replyTo(question, link, connection)),
+      answerQuestions(stream, limits.questionTimeoutMs, (question) => replyTo(question, link, connection)),
     );
 
   const admits = settings && settingsGate(settings, limits.questionTimeoutMs);
@@ -120,5 +120,5 @@ function answerLong(
   // These answers may hold files that are for members only.
   const reply: Reply = (question) => (isStrangerId(link.nodeId) ? null : replyTo(link.nodeId, question ?? null));
   const { timeoutMs, bytesMax } = longQuestions;
-  return answer(stream, timeoutMs, reply, bytesMax);
+  return answerQuestions(stream, timeoutMs, reply, bytesMax);
 }

@@ -12,7 +12,7 @@ import type { AbuseGuard } from '../../../host/guard.ts';
 import { bulkBytesOf } from '../../../host/large-messages.ts';
 import type { PeerAllowance } from '../../../host/peer-allowance.ts';
 import { limits as hardLimits } from '../../../kernel/limits.ts';
-import type { Clock } from '../../../kernel/network/token-bucket.ts';
+import type { MonotonicClock } from '../../../kernel/network/token-bucket.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { dialBack } from './dial-back.ts';
 import { dial, DialFailed, type DialParts } from './dial.ts';
@@ -28,7 +28,7 @@ import { behindOf, otherVersionWords, type Versions } from './versions.ts';
 export interface LinkParts extends DialParts {
   readonly events: TransportEvents;
   readonly protocols: ReadonlyMap<string, SpokenProtocol>;
-  readonly now: Clock;
+  readonly now: MonotonicClock;
   readonly guard: AbuseGuard;
   /** Receives log lines for people. */
   readonly log: (line: string) => void;

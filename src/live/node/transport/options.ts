@@ -3,7 +3,7 @@ import { guardLimits, type GuardLimits } from '../../../host/guard.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
-import type { Clock } from '../../../kernel/network/token-bucket.ts';
+import type { MonotonicClock } from '../../../kernel/network/token-bucket.ts';
 import type { BlobStore } from '../../../kernel/storage/blobs.ts';
 import { openLimits, type OpenLimits, type OpenOptions } from '../open/options.ts';
 import type { Proxy } from '../proxy/proxy.ts';
@@ -68,7 +68,7 @@ export interface TransportOptions {
   readonly proxy?: Proxy;
   readonly limits?: Partial<TransportLimits>;
   /** A monotonic clock in milliseconds, for rates and time limits. */
-  readonly now?: Clock;
+  readonly now?: MonotonicClock;
   /** This node's wall clock, which is compared with that of each peer. */
   readonly wallClock?: WallClock;
   /** Receives whether peers can dial this node; without it no peer is asked. */

@@ -68,7 +68,7 @@ export async function askLong(
 export type Reply = (question: Value | undefined) => Promise<Value> | Value;
 
 /** Answers the only request of a stream. */
-export async function answer(
+export async function answerQuestions(
   stream: Stream,
   timeoutMs: number,
   reply: Reply,

@@ -15,7 +15,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Libp2p, PeerId } from '@libp2p/interface';
 import { multiaddr, type Multiaddr } from '@multiformats/multiaddr';
 import type { Value } from '../../../kernel/codec.ts';
-import { TokenBuckets, type Clock } from '../../../kernel/network/token-bucket.ts';
+import { TokenBuckets, type MonotonicClock } from '../../../kernel/network/token-bucket.ts';
 import { backOff } from '../../../kernel/time.ts';
 import { isTcpAddress } from '../address-form.ts';
 import { hostOf } from './connection-gater.ts';
@@ -50,7 +50,7 @@ export interface ReachParts {
   readonly limits: TransportLimits;
   /** Aborts when this node has ended. */
   readonly over: AbortSignal;
-  readonly now: Clock;
+  readonly now: MonotonicClock;
   readonly ports: SharedPorts | undefined;
   /** A node behind a proxy neither asks for such dials nor makes them. */
   readonly hasProxy: boolean;

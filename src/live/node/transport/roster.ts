@@ -8,7 +8,7 @@ import { publicKeyFromRaw } from '@libp2p/crypto/keys';
 import type { PeerId } from '@libp2p/interface';
 import { peerIdFromPublicKey } from '@libp2p/peer-id';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
-import type { NodeId, NodeKey } from '../../../kernel/ids.ts';
+import type { NodeId, KeyedNode } from '../../../kernel/ids.ts';
 import type { Peer } from './transport.ts';
 
 export interface KnownPeer extends Peer {
@@ -18,12 +18,12 @@ export interface KnownPeer extends Peer {
 }
 
 /** A key outside the roster that may connect for a moment. */
-export interface Guest extends NodeKey {
+export interface Guest extends KeyedNode {
   /** When it expires, in ms since 1970. */
   readonly untilMs?: number;
 }
 
-const peerIdOfKey = ({ publicKey }: NodeKey): PeerId => peerIdFromPublicKey(publicKeyFromRaw(publicKey));
+const peerIdOfKey = ({ publicKey }: KeyedNode): PeerId => peerIdFromPublicKey(publicKeyFromRaw(publicKey));
 
 export class Roster {
   readonly #byPeerId = new Map<string, KnownPeer>();
@@ -58,7 +58,7 @@ export class Roster {
   }
 
   /** A key that may connect only to ask about its place in the roster (changing-roster.ts). */
-  guestOf(peerId: PeerId): NodeKey | undefined {
+  guestOf(peerId: PeerId): KeyedNode | undefined {
     const guest = this.#guests.get(peerId.toString());
     return Date.now() < (guest?.untilMs ?? Infinity) ? guest : undefined;
   }

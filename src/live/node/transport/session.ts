@@ -10,7 +10,7 @@ import type { Connection, Stream } from '@libp2p/interface';
 import type { Frame } from '../../../host/frames.ts';
 import { bulkBytesOf } from '../../../host/large-messages.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Clock, TokenBucket } from '../../../kernel/network/token-bucket.ts';
+import type { MonotonicClock, TokenBucket } from '../../../kernel/network/token-bucket.ts';
 import { blobsTimeoutMs, stallTimeoutMs } from './blob-exchange.ts';
 import { decodeEnvelope, envelopeBytesMax } from './envelope.ts';
 import { piecesOf, PieceTooLong } from './framing.ts';
@@ -30,7 +30,7 @@ export interface SessionParts {
   readonly protocols: ReadonlyMap<string, SpokenProtocol>;
   /** Limits the frames of the peer, which has to wait when it sends more. */
   readonly frames: TokenBucket;
-  readonly now: Clock;
+  readonly now: MonotonicClock;
   /** The peer has sent what no honest one sends. */
   offended(): void;
   isGreylisted(): boolean;

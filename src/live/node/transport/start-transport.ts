@@ -6,7 +6,7 @@ import type { Frame } from '../../../host/frames.ts';
 import { AbuseGuard } from '../../../host/guard.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { inIdOrder, isStrangerId, type NodeId } from '../../../kernel/ids.ts';
-import type { Clock } from '../../../kernel/network/token-bucket.ts';
+import type { MonotonicClock } from '../../../kernel/network/token-bucket.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { OpenNetwork } from '../open/open-network.ts';
 import { ProxyDialer } from '../proxy/proxy-dialer.ts';
@@ -292,7 +292,7 @@ class Libp2pTransport implements Transport {
   }
 }
 
-function guardOf(options: TransportOptions, limits: TransportLimits, now: Clock): AbuseGuard {
+function guardOf(options: TransportOptions, limits: TransportLimits, now: MonotonicClock): AbuseGuard {
   const peersMax = peersMaxOf(options);
   // Through a relay, a node may open a circuit to every peer at once, and each circuit is a stream.
   const burst = limits.streamsOfPeer.burst + (options.relaying === undefined ? 0 : 2 * peersMax);

@@ -11,11 +11,11 @@ import type { NodeSpecification } from '../../../host/node.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Message } from '../../../kernel/contract.ts';
-import type { NodeId, NodeKey } from '../../../kernel/ids.ts';
+import type { NodeId, KeyedNode } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 
 /** A node as others know it. */
-export interface Peer extends NodeKey {
+export interface Peer extends KeyedNode {
   /** Multiaddrs that are known in advance; often none, and then they are looked up. */
   readonly addresses: readonly string[];
 }

@@ -1,5 +1,5 @@
 /** Limits and timed bans for the network addresses that call a node, in bounded memory. */
-import { TokenBucket, type Clock } from '../../../kernel/network/token-bucket.ts';
+import { TokenBucket, type MonotonicClock } from '../../../kernel/network/token-bucket.ts';
 import { isLoopback } from '../control/loopback.ts';
 import type { WebSocketLimits } from './options.ts';
 
@@ -13,11 +13,11 @@ export class Caller {
   readonly #connections: TokenBucket;
   readonly #offences: TokenBucket;
   readonly #limits: WebSocketLimits;
-  readonly #now: Clock;
+  readonly #now: MonotonicClock;
   #open = 0;
   #bannedUntil = -Infinity;
 
-  constructor(address: string, limits: WebSocketLimits, now: Clock) {
+  constructor(address: string, limits: WebSocketLimits, now: MonotonicClock) {
     this.address = address;
     this.messages = new TokenBucket(limits.messagesOfAddress, now);
     this.#connections = new TokenBucket(limits.connectionsOfAddress, now);
@@ -57,9 +57,9 @@ export class Callers {
   /** The least recent caller comes first. */
   readonly #known = new Map<string, Caller>();
   readonly #limits: WebSocketLimits;
-  readonly #now: Clock;
+  readonly #now: MonotonicClock;
 
-  constructor(limits: WebSocketLimits, now: Clock) {
+  constructor(limits: WebSocketLimits, now: MonotonicClock) {
     this.#limits = limits;
     this.#now = now;
   }

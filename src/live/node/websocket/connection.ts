@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientOptions, WebSocket } from 'ws';
 import type { Frame } from '../../../host/frames.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { TokenBucket, type Clock } from '../../../kernel/network/token-bucket.ts';
+import { TokenBucket, type MonotonicClock } from '../../../kernel/network/token-bucket.ts';
 import type { TransportEvents } from '../transport/transport.ts';
 import type { Caller } from './callers.ts';
 import type { WebSocketLimits } from './options.ts';
@@ -22,7 +22,7 @@ export interface ConnectionParts {
   readonly format: WireFormat;
   readonly limits: WebSocketLimits;
   readonly events: Pick<TransportEvents, 'arrived' | 'turnedAway'>;
-  readonly now: Clock;
+  readonly now: MonotonicClock;
   readonly ended: (reason: string) => void;
 }
 

@@ -4,8 +4,8 @@ import { STATUS_CODES, createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { WebSocketServer, type WebSocket } from 'ws';
 import { addressPrefixOf } from '../../../kernel/network/admission.ts';
-import { mostCrowded, networkOf } from '../../../kernel/network/crowding.ts';
-import type { Clock } from '../../../kernel/network/token-bucket.ts';
+import { mostCrowded, subnetOf } from '../../../kernel/network/crowding.ts';
+import type { MonotonicClock } from '../../../kernel/network/token-bucket.ts';
 import { isLoopback } from '../control/loopback.ts';
 import { endpointText, type Endpoint } from '../proxy/proxy.ts';
 import { Callers, type Caller } from './callers.ts';
@@ -14,7 +14,7 @@ import { webSocketPath, type WebSocketLimits } from './options.ts';
 
 export interface ListenerParts {
   readonly limits: WebSocketLimits;
-  readonly now: Clock;
+  readonly now: MonotonicClock;
   /** Whether there is a place for one more connection, if necessary that of another caller. */
   readonly makesRoom: (caller: Caller) => boolean;
   readonly hasProxy: () => boolean;
@@ -80,7 +80,7 @@ export class Listener {
   #evict(): void {
     const [socket] = mostCrowded(
       [...this.#pending],
-      ([, { address }]) => networkOf(address),
+      ([, { address }]) => subnetOf(address),
       ([, { wasAnswered }]) => wasAnswered,
     )!;
     this.#pending.delete(socket);

@@ -1,7 +1,7 @@
 /** The options of the WebSocket transport, and its limits. */
 import type { Frame } from '../../../host/frames.ts';
 import { limits } from '../../../kernel/limits.ts';
-import type { Clock, Rate } from '../../../kernel/network/token-bucket.ts';
+import type { MonotonicClock, TokenRate } from '../../../kernel/network/token-bucket.ts';
 import type { BlobStore } from '../../../kernel/storage/blobs.ts';
 import type { Endpoint, Proxy } from '../proxy/proxy.ts';
 import type { SpokenProtocol } from '../transport/options.ts';
@@ -23,7 +23,7 @@ export interface WebSocketOptions {
   readonly isLast?: (frame: Frame) => boolean;
   readonly limits?: Partial<WebSocketLimits>;
   /** The clock of rates and bans. */
-  readonly now?: Clock;
+  readonly now?: MonotonicClock;
   readonly log?: (line: string) => void;
 }
 
@@ -31,15 +31,15 @@ export interface WebSocketLimits {
   /** With this many connections, pending ones included, callers get HTTP 503. The node may itself dial as many. */
   readonly connectionsMax: number;
   readonly connectionsOfAddressMax: number;
-  readonly connectionsOfAddress: Rate;
+  readonly connectionsOfAddress: TokenRate;
   /** One WebSocket message; and all blobs of one frame. */
   readonly messageBytesMax: number;
   readonly blobBytesMax: number;
   /** A faster peer is read more slowly. Dropping its frames would break the order that a session relies on. */
-  readonly framesOfConnection: Rate;
-  readonly messagesOfAddress: Rate;
+  readonly framesOfConnection: TokenRate;
+  readonly messagesOfAddress: TokenRate;
   /** An address that breaks the rules more often is banned for `banMs`. */
-  readonly offencesOfAddress: Rate;
+  readonly offencesOfAddress: TokenRate;
   readonly banMs: number;
   readonly dialTimeoutMs: number;
   /** Time for a proxy to connect, before `dialTimeoutMs` begins. Tor may have to build circuits first. */

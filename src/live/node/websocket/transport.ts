@@ -24,8 +24,8 @@ import type { Frame } from '../../../host/frames.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { readLink } from '../../../kernel/network/address-ranges.ts';
-import { mostCrowded, networkOf } from '../../../kernel/network/crowding.ts';
-import type { Clock } from '../../../kernel/network/token-bucket.ts';
+import { mostCrowded, subnetOf } from '../../../kernel/network/crowding.ts';
+import type { MonotonicClock } from '../../../kernel/network/token-bucket.ts';
 import { forEachBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
 import { ProxyDialer, noProxy, type ProxyStatus } from '../proxy/proxy-dialer.ts';
@@ -45,7 +45,7 @@ export class WebSocketTransport implements Transport {
   readonly #options: WebSocketOptions;
   readonly #limits: WebSocketLimits;
   readonly #events: HushedEvents;
-  readonly #now: Clock;
+  readonly #now: MonotonicClock;
   readonly #listener: Listener;
   readonly #links = new Map<NodeId, Connection>();
   /** Those of `#links`, and those that the role has ended and that are still closing. */
@@ -81,7 +81,7 @@ export class WebSocketTransport implements Transport {
     const unanswered = [...this.#connections].filter((one) => one.unanswered !== undefined);
     const evicted = mostCrowded(
       unanswered,
-      (one) => networkOf(one.unanswered!.address),
+      (one) => subnetOf(one.unanswered!.address),
       (one) => one.unanswered!.wasAnswered,
     );
     if (evicted === undefined || evicted.unanswered === caller) return false;

@@ -1,6 +1,6 @@
 /** Computes the answers of a live node's control server. */
 import { leafStatesOf } from '../../../authoring/actors/chart/leaf-states.ts';
-import type { WorkState } from '../../../authoring/actors/system.ts';
+import type { WorkProgress } from '../../../authoring/actors/system.ts';
 import { isStrangerId } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { version } from '../../../platform/version.ts';
@@ -104,7 +104,7 @@ export class WatchedNode implements ControlledNode {
     return { peers: ids.map((id) => ({ id, connected: connected.has(id), relayed: relayed.has(id) })) };
   }
 
-  work(): WorkState {
+  work(): WorkProgress {
     return this.#play.progress.state;
   }
 

@@ -1,7 +1,7 @@
 /** The work that a node's network does on request: that of the first system that defines any. */
 import type { SystemDefinition, WorkDefinition } from '../../../authoring/actors/system.ts';
 import { workingRoleOf, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
-import { parseNodeId, type NodeKey } from '../../../kernel/ids.ts';
+import { parseNodeId, type KeyedNode } from '../../../kernel/ids.ts';
 import { networkId } from '../../../scenario/identity.ts';
 import type { Registry } from '../../../scenario/registry.ts';
 
@@ -34,4 +34,4 @@ export function systemAskedBy(
 }
 
 /** The id of such a network is the same in every scenario. */
-export const lastingNetworkId = (founders: readonly NodeKey[]): string => networkId({}, 0, founders);
+export const lastingNetworkId = (founders: readonly KeyedNode[]): string => networkId({}, 0, founders);

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import type { Machine } from '../../../kernel/network/machines.ts';
+import type { MachineNodes } from '../../../kernel/network/machines.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
 import { isTcpAddress } from '../../node/address-form.ts';
 import { readKey } from '../../node/storage/identity.ts';
@@ -20,7 +20,7 @@ const journalBytesMin = 65_536;
 export async function loadMachine(
   scenario: LoadedScenario,
   given: NodeConfiguration,
-  machine: Machine,
+  machine: MachineNodes,
   loadMember: LoadMember,
 ): Promise<MachineLoaded> {
   const folder = machineFolderOf(given, machine);
@@ -62,7 +62,7 @@ const readsSite = ({ scenario, registry }: LoadedScenario, id: NodeId): boolean 
     ([key, words]) => registry.sections.get(key)?.siteOf?.(words, id) !== undefined,
   );
 
-function settingProblems(scenario: LoadedScenario, given: NodeConfiguration, machine: Machine): Problem[] {
+function settingProblems(scenario: LoadedScenario, given: NodeConfiguration, machine: MachineNodes): Problem[] {
   const problems: Problem[] = [];
   const report = (file: string, message: string): void => void problems.push({ at: { file }, path: '', message });
   const nodes = machine.join(', ');
@@ -89,7 +89,7 @@ function configurationOf(
   id: NodeId,
   scenario: LoadedScenario,
   given: NodeConfiguration,
-  machine: Machine,
+  machine: MachineNodes,
 ): NodeConfiguration {
   const { site, policy, epsilonMax, masks, start, ...common } = given;
   const gets = (fits: (node: NodeId) => boolean): boolean => (machine.some(fits) ? fits(id) : id === given.id);

@@ -2,15 +2,15 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import type { Machine } from '../../../kernel/network/machines.ts';
+import type { MachineNodes } from '../../../kernel/network/machines.ts';
 import type { NodeConfiguration } from '../configuration/node-configuration.ts';
 
 /** The machine of a node; undefined if it has none with others. */
-export const sharedMachineOf = (machines: readonly Machine[] | undefined, id: NodeId): Machine | undefined =>
+export const sharedMachineOf = (machines: readonly MachineNodes[] | undefined, id: NodeId): MachineNodes | undefined =>
   machines?.find((machine) => machine.includes(id));
 
 /** Without the key `data`, each id of a machine leads to the same folder. */
-export const machineFolderOf = ({ id, data }: Pick<NodeConfiguration, 'id' | 'data'>, machine: Machine): string =>
+export const machineFolderOf = ({ id, data }: Pick<NodeConfiguration, 'id' | 'data'>, machine: MachineNodes): string =>
   data === join('nodes', id) ? join('nodes', machine[0]!) : data;
 
 /** The key of the node at a position, as a container gets it in the machine's folder. The node's own folder is made later. */

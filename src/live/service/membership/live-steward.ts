@@ -12,8 +12,8 @@ import {
   questionKindOf,
   stewardOf,
   topicOf,
-  type Answer,
-  type Question,
+  type StewardAnswer,
+  type StewardQuestion,
 } from '../../../authoring/protocols/roster/messages.ts';
 import type { RosterData } from '../../../authoring/protocols/roster/observations.ts';
 import { roleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
@@ -21,13 +21,13 @@ import { openOperation, type OpenInput, type StewardConfig } from '../../../auth
 import { Vault } from '../../../crypto/vault.ts';
 import { actorOf, type Actor, type ActorState } from '../../../host/actor.ts';
 import { endOperation, type OperationOutcome } from '../../../host/operations.ts';
-import type { StepCommand } from '../../../host/stepper/stepper.ts';
+import type { HostedCommand } from '../../../host/stepper/stepper.ts';
 import { blobsForActs } from '../../../host/vault-ports.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand, InputEvent, SaveCommand, SendCommand, Stamp } from '../../../kernel/contract.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
-import type { NodeId, NodeKey } from '../../../kernel/ids.ts';
+import type { NodeId, KeyedNode } from '../../../kernel/ids.ts';
 import { primitivesNode } from '../../../platform/primitives.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { Mailbox } from '../../node/host/mailbox.ts';
@@ -35,7 +35,7 @@ import { NodeOperations } from '../../node/host/node-vault.ts';
 import { newLiveBlobStore } from '../incarnation.ts';
 import { runClock } from '../network/live-network.ts';
 
-export type AnswerOfPeer = Pick<Answer, 'body' | 'failure'>;
+export type AnswerOfPeer = Pick<StewardAnswer, 'body' | 'failure'>;
 
 export interface StewardParts {
   readonly config: StewardConfig;
@@ -45,7 +45,7 @@ export interface StewardParts {
   readonly records: Readonly<Record<string, { readonly value: Value; save(value: never): void }>>;
   /** Gives the result of an order, or undefined to call `answerOrder` later. */
   readonly carryOut: (order: ComputeCommand) => Promise<Value | undefined>;
-  readonly ask: (peer: NodeId, topic: string, question: Question) => Promise<AnswerOfPeer>;
+  readonly ask: (peer: NodeId, topic: string, question: StewardQuestion) => Promise<AnswerOfPeer>;
   readonly log: (level: RosterData['steward-logged']['level'], line: string) => void;
   /** Gets the error of a step or of an order, after which the steward does nothing more. */
   readonly failed: (error: unknown) => void;
@@ -103,7 +103,7 @@ export class LiveSteward {
   }
 
   /** Answers the question of a peer that has proved its key. Rejects if the steward refuses that key. */
-  async answer({ id, publicKey }: NodeKey, topic: string, body: Value): Promise<Value> {
+  async answer({ id, publicKey }: KeyedNode, topic: string, body: Value): Promise<Value> {
     if (this.#isClosed) throw new Error('the node is stopping');
 
     const serial = (this.#lastSerial += 1);
@@ -134,7 +134,7 @@ export class LiveSteward {
     this.#parts.failed(error);
   };
 
-  #receive(peer: NodeId, message: Question | Answer): void {
+  #receive(peer: NodeId, message: StewardQuestion | StewardAnswer): void {
     this.#inform({ type: message.kind, from: stewardOf(peer, this.#parts.config.registrar), message });
   }
 
@@ -149,14 +149,14 @@ export class LiveSteward {
     for (const event of events) {
       const { state, commands } = this.#actor.step(this.#id, this.#state, { ...this.#stamp(), event });
       this.#state = state;
-      for (const command of commands as readonly StepCommand[]) {
+      for (const command of commands as readonly HostedCommand[]) {
         if (command.type === 'vault') events.push(this.#vault.run(command));
         else this.#carryOut(command);
       }
     }
   }
 
-  #carryOut(command: StepCommand): void {
+  #carryOut(command: HostedCommand): void {
     switch (command.type) {
       case 'send':
         return void this.#send(command).catch(this.#fail);
@@ -182,7 +182,7 @@ export class LiveSteward {
   }
 
   async #send(command: SendCommand): Promise<void> {
-    const message = command.message as Question | Answer;
+    const message = command.message as StewardQuestion | StewardAnswer;
     if (!('key' in message)) return this.#asked.get(message.serial)?.(message);
 
     const peer = nodeOfSteward(command.to, this.#parts.config.registrar);

@@ -2,12 +2,12 @@
 import { placingUnder } from '../../../authoring/protocols/roster/placing.ts';
 import {
   entriesMax,
-  entryOf,
-  foundersOf,
+  findRosterEntry,
+  listFoundingPeers,
   matesOf,
-  membersOf,
+  listMemberPeers,
   networkKeyOf,
-  type Entry,
+  type RosterEntry,
   type SignedRoster,
 } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { present, assert } from '../../../kernel/assert.ts';
@@ -36,7 +36,7 @@ export async function openMembership(
   if (read.kind === 'refused') return read;
   if (read.stored === undefined) return { kind: 'read', membership: undefined };
   const { newest } = read.stored;
-  const entry = entryOf(newest, place.id);
+  const entry = findRosterEntry(newest, place.id);
   if (entry?.removed !== undefined) return refusalAt(place.roster, removalWords(entry.beside ?? place.id));
   if (entry?.publicKey === undefined) {
     const causes = 'the roster is rolled back, or the node has yet to join. Run orrery node join with its invitation';
@@ -64,7 +64,7 @@ export class Membership {
     this.#place = place;
     this.#configuredVersion = configuredVersion;
     this.#roster = newest;
-    this.#peers = membersOf(newest);
+    this.#peers = listMemberPeers(newest);
   }
 
   get roster(): SignedRoster {
@@ -91,7 +91,7 @@ export class Membership {
 
   /** The members of version 1. Only their keys are in the configuration of actors, which must never change. */
   get founders(): readonly Peer[] {
-    return foundersOf(this.roster);
+    return listFoundingPeers(this.roster);
   }
 
   /** The carrier that came with the node's invitation. */
@@ -139,14 +139,14 @@ export class Membership {
     assert(roster.version > this.#roster.version, 'a roster never rolls back');
 
     this.#roster = roster;
-    this.#peers = membersOf(roster);
+    this.#peers = listMemberPeers(roster);
     this.ways?.extend(placingUnder(roster, this.layout!.scenario));
     for (const listener of this.#listeners) listener();
   }
 }
 
 /** A removed node may come to hear of its removal. An invitation admits its holder only while it can be redeemed. */
-function guestsOf({ id, publicKey, invitation, removed }: Entry, admitsInvited: boolean): Guest[] {
+function guestsOf({ id, publicKey, invitation, removed }: RosterEntry, admitsInvited: boolean): Guest[] {
   if (publicKey !== undefined) return removed === undefined ? [] : [{ id, publicKey: fromHex(publicKey) }];
   if (!admitsInvited || invitation === undefined || removed !== undefined) return [];
   return [{ id, publicKey: fromHex(invitation.key), untilMs: Date.parse(invitation.expires) }];

@@ -1,9 +1,13 @@
 /** Runs the follower of a site that has yet to join (authoring/actors/roster/joining.ts), with a connection for each question. */
-import { invitationText, publicKeyOf, type Invitation } from '../../../authoring/protocols/roster/invitation.ts';
-import type { Failure, Question } from '../../../authoring/protocols/roster/messages.ts';
+import {
+  formatRosterInvitation,
+  derivePublicKey,
+  type RosterInvitation,
+} from '../../../authoring/protocols/roster/invitation.ts';
+import type { QuestionFailure, StewardQuestion } from '../../../authoring/protocols/roster/messages.ts';
 import { joiningOperations } from '../../../authoring/protocols/roster/operations.ts';
-import type { Application } from '../../../authoring/protocols/roster/roster-changes.ts';
-import { peerOf, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
+import type { JoinApplication } from '../../../authoring/protocols/roster/roster-changes.ts';
+import { peerOfEntry, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { rosterRecord } from '../../../authoring/protocols/roster/supervision.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { fromHex } from '../../../kernel/encoding/bytes.ts';
@@ -17,7 +21,7 @@ import { liveServices, type FirstContact } from '../live-services.ts';
 import { NodeRefused } from '../node-refused.ts';
 import { LiveSteward, type AnswerOfPeer } from './live-steward.ts';
 
-export interface Applicant extends Pick<Application, 'addresses' | 'usesRelay'> {
+export interface Applicant extends Pick<JoinApplication, 'addresses' | 'usesRelay'> {
   /** The secret seed of the site's own key. */
   readonly secret: Uint8Array;
   readonly route: Pick<TransportOptions, 'proxy' | 'networkKey'>;
@@ -30,7 +34,7 @@ export interface Applicant extends Pick<Application, 'addresses' | 'usesRelay'> 
 export class InvitationSpent extends NodeRefused {}
 
 /** Gives a roster that has the site. It can be repeated with the same key. Throws `NodeRefused`. */
-export async function redeem(invitation: Invitation, applicant: Applicant): Promise<SignedRoster> {
+export async function redeem(invitation: RosterInvitation, applicant: Applicant): Promise<SignedRoster> {
   const { addresses, usesRelay, hasScenario } = applicant;
   const { roster } = await callFollower('roster.join', { addresses, usesRelay, hasScenario }, invitation, applicant);
   return roster!;
@@ -39,7 +43,7 @@ export async function redeem(invitation: Invitation, applicant: Applicant): Prom
 type Standing = (typeof joiningOperations)['roster.standing']['result']['Type'];
 
 /** What the registrar says of the applicant's key. Throws `NodeRefused`. */
-export async function askStanding(invitation: Invitation, applicant: Applicant): Promise<Standing> {
+export async function askStanding(invitation: RosterInvitation, applicant: Applicant): Promise<Standing> {
   const { result } = await callFollower('roster.standing', {}, invitation, applicant);
   return result as Standing;
 }
@@ -49,7 +53,7 @@ const ignore = (): void => {};
 async function callFollower(
   name: keyof typeof joiningOperations,
   input: ValueMap,
-  invitation: Invitation,
+  invitation: RosterInvitation,
   applicant: Applicant,
 ): Promise<{ readonly result: Value; readonly roster: SignedRoster | undefined }> {
   const { node, registrar } = invitation;
@@ -70,7 +74,7 @@ async function callFollower(
   const { privateFields } = joiningOperations[name];
   const outcome = await follower.operate(
     name,
-    { ...input, invitation: invitationText(invitation) },
+    { ...input, invitation: formatRosterInvitation(invitation) },
     privateFields,
     applicant.signal,
   );
@@ -84,18 +88,18 @@ async function callFollower(
 
 /** The registrar closes a connection after the handshake if it does not admit the key. */
 async function askRegistrar(
-  { key, body }: Question,
-  invitation: Invitation,
+  { key, body }: StewardQuestion,
+  invitation: RosterInvitation,
   { secret, route, signal, warn }: Applicant,
 ): Promise<AnswerOfPeer> {
   const { node, registrar } = invitation;
-  let failure: Failure = 'unreachable';
+  let failure: QuestionFailure = 'unreachable';
   const linkUp = (): void => void (failure = 'broken');
   const options: TransportOptions = {
     ...route,
     id: node,
-    secret: key === publicKeyOf(secret, ed25519Node) ? secret : fromHex(invitation.secret),
-    peers: [peerOf(registrar)],
+    secret: key === derivePublicKey(secret, ed25519Node) ? secret : fromHex(invitation.secret),
+    peers: [peerOfEntry(registrar)],
     medium: 'tcp',
     listen: [],
     protocols: [],
@@ -117,7 +121,7 @@ async function askRegistrar(
 }
 
 function askOverCarrier(
-  { mates, route }: Invitation,
+  { mates, route }: RosterInvitation,
   contact: Omit<FirstContact, 'mate' | 'route'>,
 ): Promise<AnswerOfPeer> {
   for (const service of liveServices) {

@@ -6,7 +6,7 @@
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { publicKeyOf, type Invitation } from '../../../authoring/protocols/roster/invitation.ts';
+import { derivePublicKey, type RosterInvitation } from '../../../authoring/protocols/roster/invitation.ts';
 import { matesOf, networkKeyOf, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { fromHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -105,12 +105,16 @@ function signedRostersAt({ data, roster: configured }: Places): SignedRoster[] {
 }
 
 function idOfKey(secret: Uint8Array, roster: SignedRoster): NodeId | undefined {
-  const publicKey = publicKeyOf(secret, ed25519Node);
+  const publicKey = derivePublicKey(secret, ed25519Node);
   return roster.nodes.find((entry) => entry.publicKey === publicKey)?.id;
 }
 
 /** A stored roster which shows that this key has redeemed the invitation. Throws `FolderRefused`. */
-export function findRosterWith(secret: Uint8Array, places: Places, invitation: Invitation): SignedRoster | undefined {
+export function findRosterWith(
+  secret: Uint8Array,
+  places: Places,
+  invitation: RosterInvitation,
+): SignedRoster | undefined {
   return signedRostersAt(places).find(
     (roster) => networkKeyOf(roster) === invitation.registrar.publicKey && idOfKey(secret, roster) === invitation.node,
   );
@@ -123,7 +127,7 @@ export function findRosterWith(secret: Uint8Array, places: Places, invitation: I
 export function findEarlierMembership(
   places: Places,
   configuredId: NodeId | undefined,
-  invitation: Invitation,
+  invitation: RosterInvitation,
 ): EarlierMembership | undefined {
   const { data } = places;
   const rosters = signedRostersAt(places);
@@ -156,9 +160,9 @@ export class Rejoining {
   readonly keyFolder: string;
   readonly #data: string;
 
-  constructor(data: string, invitation: Invitation) {
+  constructor(data: string, invitation: RosterInvitation) {
     // Two networks may invite the same id.
-    const name = `before-${invitation.node}-${publicKeyOf(fromHex(invitation.secret), ed25519Node).slice(0, 8)}`;
+    const name = `before-${invitation.node}-${derivePublicKey(fromHex(invitation.secret), ed25519Node).slice(0, 8)}`;
     this.#data = data;
     this.archive = join(data, earlierMembershipsName, name);
     this.keyFolder = join(this.archive, 'next-key');

@@ -8,7 +8,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import {
-  decodeJson,
+  decodeJsonText,
   isSignedFormat,
   networkKeyOf,
   parseSignedRoster,
@@ -85,7 +85,7 @@ export async function readStoredRoster({
   if (networkKeyOf(own) !== networkKeyOf(configured)) {
     return refusalAt(file, `is the roster of another network than ${keptFile}: give each network its own folders`);
   }
-  const versions = await readIfThere(join(data, versionsName), (text) => decodeJson(Versions, text), 'delete it');
+  const versions = await readIfThere(join(data, versionsName), (text) => decodeJsonText(Versions, text), 'delete it');
   if (versions.kind === 'refused') return versions;
   const highest = versions.content ?? { configured: 0, newest: 0 };
   const newest = configured.version > own.version ? configured : own;

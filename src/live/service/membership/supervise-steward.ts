@@ -3,7 +3,7 @@ import * as Schema from 'effect/Schema';
 import { rosterOperations } from '../../../authoring/protocols/roster/operations.ts';
 import { upstreamOf } from '../../../authoring/protocols/roster/placing.ts';
 import { withContacts } from '../../../authoring/protocols/roster/route.ts';
-import { entryOf, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
+import { findRosterEntry, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { rosterRecord } from '../../../authoring/protocols/roster/supervision.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
@@ -98,7 +98,7 @@ function startSteward(
 ): LiveSteward {
   const { id: node } = member.configuration;
   const membership = membershipOf(member);
-  const site = entryOf(membership.roster, node)!.beside ?? node;
+  const site = findRosterEntry(membership.roster, node)!.beside ?? node;
   const steward = new LiveSteward({
     config,
     extension: service?.extension,

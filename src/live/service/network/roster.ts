@@ -8,8 +8,8 @@
  */
 import * as Schema from 'effect/Schema';
 import {
-  foundersOf,
-  membersOf,
+  listFoundingPeers,
+  listMemberPeers,
   signedRosterFormat,
   type SignedRoster,
 } from '../../../authoring/protocols/roster/signed-roster.ts';
@@ -78,7 +78,7 @@ export async function readRoster(file: string, nodes: ResolvedScenario['nodes'])
   if (format === signedRosterFormat) {
     const roster = parseRosterText(text.text);
     if (typeof roster !== 'string') {
-      return { kind: 'read', peers: membersOf(roster), founders: foundersOf(roster), signed: roster };
+      return { kind: 'read', peers: listMemberPeers(roster), founders: listFoundingPeers(roster), signed: roster };
     }
     report('', roster);
     return { kind: 'refused', problems };

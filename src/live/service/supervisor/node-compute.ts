@@ -3,7 +3,7 @@ import { createAccelerator } from '../../../compute/backends.ts';
 import { ProgramRunner } from '../../../compute/program-runner.ts';
 import { computeThreads, inlineRunnerOfOneNode, runnersOfOneNode } from '../../../compute/task-runners.ts';
 import type { TaskRunner } from '../../../host/task-runner.ts';
-import type { Placement } from '../../../kernel/node/tasks.ts';
+import type { TaskPlacement } from '../../../kernel/node/tasks.ts';
 import type { BlobStore } from '../../../kernel/storage/blobs.ts';
 import type { Accelerator } from '../../../scenario/services.ts';
 import type { NodeStatus } from '../../node/control/answers.ts';
@@ -53,7 +53,7 @@ export class NodeCompute {
 const isWithoutFile = ({ specification: { role, isOwn }, ownRoles }: LoadedNode): boolean =>
   isOwn === true && !ownRoles.some(({ name }) => name === role.name);
 
-const placementWords = (placement: Placement): string =>
+const placementWords = (placement: TaskPlacement): string =>
   'device' in placement
     ? `WebGPU (${placement.device})`
     : `WebAssembly until a device is there, because ${placement.failure}`;

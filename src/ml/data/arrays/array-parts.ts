@@ -45,7 +45,8 @@ function nameIn(arrays: StoredArrays, name: string, use: Use): string | undefine
   );
 }
 
-export const described = ({ place, type, shape }: StoredArray): string => `${place} (${type} [${shape.join(', ')}])`;
+export const describeArray = ({ place, type, shape }: StoredArray): string =>
+  `${place} (${type} [${shape.join(', ')}])`;
 
 /** A file's main part, followed by its test part if it has one, as Keras files do. Throws `DatasetRefused`. */
 export function partsOf(
@@ -130,7 +131,7 @@ function checkedInputs(inputs: StoredArray): StoredArray {
 function withRowsOf(inputs: StoredArray, array: StoredArray): StoredArray {
   const { place, shape } = array;
   if (shape[0] === inputs.shape[0] && shape.length <= 2 && shape[1] !== 0) return array;
-  const expected = `a value or a row was expected for each of the ${inputs.shape[0]} samples of ${described(inputs)}`;
+  const expected = `a value or a row was expected for each of the ${inputs.shape[0]} samples of ${describeArray(inputs)}`;
   throw new DatasetRefused(place, `the shape is [${shape.join(', ')}], and ${expected}`);
 }
 

@@ -10,7 +10,7 @@ import { notesOnNegativeLabels } from '../negative-labels.ts';
 import type { OwnOptions } from '../own-options.ts';
 import { fewOf, type DataFile, type OwnSamples } from '../own-samples.ts';
 import { arraysOf } from './array-files.ts';
-import { columnOf, described, partsOf, type ArrayPart } from './array-parts.ts';
+import { columnOf, describeArray, partsOf, type ArrayPart } from './array-parts.ts';
 import { valuesIn, type StoredArray, type StoredArrays } from './stored-array.ts';
 
 /** A part with the layout of its features and labels resolved. */
@@ -94,8 +94,8 @@ export function arraySamples(
       ? trained.map(({ part, index }) => (byColumn ? textIn(part.clients!, index) : part.file))
       : undefined,
     notes: [
-      `The samples are ${described(first.inputs)}, and ${first.labels.map(described).join(' and ')} is learned.`,
-      ...(tested === undefined ? [] : [`The test data are ${described(tested.inputs)}.`]),
+      `The samples are ${describeArray(first.inputs)}, and ${first.labels.map(describeArray).join(' and ')} is learned.`,
+      ...(tested === undefined ? [] : [`The test data are ${describeArray(tested.inputs)}.`]),
       ...(rows.length === samples
         ? []
         : [`${samples - rows.length} of ${samples} samples are left out, because values are not finite.`]),
@@ -190,7 +190,10 @@ function placed(part: ArrayPart, options: OwnOptions): Part {
 
 function requireAlike(first: Part, part: Part, options: OwnOptions): void {
   const unlike = (one: StoredArray, other: StoredArray): DatasetRefused =>
-    new DatasetRefused(part.file, `${described(one)} does not fit ${described(other)}: save both in the same form`);
+    new DatasetRefused(
+      part.file,
+      `${describeArray(one)} does not fit ${describeArray(other)}: save both in the same form`,
+    );
   const formOf = (one: Part): string => JSON.stringify([one.shape, kindOf(one, options)]);
   if (formOf(part) !== formOf(first)) throw unlike(part.inputs, first.inputs);
   if (part.outputs.length !== first.outputs.length) throw unlike(part.labels[0]!, first.labels[0]!);

@@ -4,7 +4,7 @@
  * Spreadsheets write UTF-8 with and without a byte order mark, UTF-16, and Windows-1252. Anything but UTF-8 and UTF-16
  * is read as Windows-1252, which `encoding` reports. Chunks keep memory use low for large files.
  */
-import { encodingOf } from '../../../kernel/text/text-encoding.ts';
+import { detectTextEncoding } from '../../../kernel/text/text-encoding.ts';
 import { DatasetRefused, type NamedFile } from '../dataset.ts';
 
 export type Encoding = 'UTF-8' | 'UTF-16' | 'Windows-1252';
@@ -39,7 +39,7 @@ export function openText(file: NamedFile, gunzip: (bytes: Uint8Array) => Uint8Ar
   const bytes = packed ? unpacked(file, gunzip) : file.bytes;
   const known = foreign.find(([head]) => beginsWith(bytes, head));
   if (known !== undefined) throw new DatasetRefused(file.name, known[1]);
-  const label = encodingOf(bytes);
+  const label = detectTextEncoding(bytes);
   if (label === 'windows-1252' && controlShare(bytes) > 0.01) throw new DatasetRefused(file.name, 'is not text');
   const encoding = label === 'utf-8' ? 'UTF-8' : label === 'windows-1252' ? 'Windows-1252' : 'UTF-16';
   return { encoding, packed, pieces: () => decoded(bytes, label) };

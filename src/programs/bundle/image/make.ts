@@ -1,7 +1,7 @@
 /** Makes the image of a program: its project's modules, and what they may load of its packages. */
 import { readFileSync, realpathSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
-import { grouped } from '../../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../../kernel/text/plain-words.ts';
 import { programLimits } from '../../limits.ts';
 import type { Image, Start } from '../../program.ts';
 import { listDataFiles, namesPackage } from '../data-files.ts';
@@ -23,7 +23,7 @@ import {
 } from './project-files.ts';
 
 const tooLargeNote =
-  `the project has over ${grouped(programLimits.ownModulesMax)} modules, or too many folders: ` +
+  `the project has over ${groupDigits(programLimits.ownModulesMax)} modules, or too many folders: ` +
   'name the folders that the program lists, or loads by computed paths, under `files`';
 
 /** Large tools that projects list under `dependencies`. They are taken only if a module names them. */

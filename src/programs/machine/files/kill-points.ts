@@ -3,7 +3,7 @@
  * and within a write. Linux looks for a fatal signal before each page that it copies, so a killed write ends at a
  * multiple of 4,096 bytes in its file, and one within a page is never torn.
  */
-import { grouped } from '../../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../../kernel/text/plain-words.ts';
 import type { Machine } from '../machine.ts';
 
 const kernelPageBytes = 4_096;
@@ -37,7 +37,7 @@ export class KillPoints {
 
   /** Makes a write of `sizeBytes` at `offset`. `writePart` takes the bounds of a part of those bytes. */
   passWrite(path: string, offset: number, sizeBytes: number, writePart: (start: number, end: number) => void): void {
-    const description = `a write of ${grouped(sizeBytes)} ${sizeBytes === 1 ? 'byte' : 'bytes'} to ${path}`;
+    const description = `a write of ${groupDigits(sizeBytes)} ${sizeBytes === 1 ? 'byte' : 'bytes'} to ${path}`;
     const firstPage = Math.floor(offset / kernelPageBytes);
     const borders = Math.floor((offset + sizeBytes - 1) / kernelPageBytes) - firstPage;
 
@@ -46,7 +46,7 @@ export class KillPoints {
       const border = firstPage + 1 + Math.floor(this.#machine.random('kill points').uniform() * borders);
       const writtenBytes = border * kernelPageBytes - offset;
       writePart(0, writtenBytes);
-      this.#pass(`after the first ${grouped(writtenBytes)} of ${description}`);
+      this.#pass(`after the first ${groupDigits(writtenBytes)} of ${description}`);
       writePart(writtenBytes, sizeBytes);
     });
   }

@@ -1,5 +1,5 @@
 /** One transaction: its nonce, its fee and its action. */
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ModuleAction } from '../../ledger-modules/declarations.ts';
 import { ledgerModules } from '../../ledger-modules/modules.ts';
@@ -21,7 +21,7 @@ import {
 } from './transactions.ts';
 
 // A message's schema ignores undeclared fields inside it. Here they would be bytes that the sender has not signed.
-const isTransaction = acceptanceOf(TransactionSchema, 'refused');
+const isTransaction = makeValidator(TransactionSchema, 'refused');
 
 /** Why a transaction cannot be executed at any nonce from the account's next one. */
 export function envelopeRefusal(draft: Draft, transaction: Transaction): Refusal {

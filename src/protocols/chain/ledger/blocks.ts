@@ -1,7 +1,7 @@
 /** Blocks: their form, their digests, and what an executed one is. */
 import * as Schema from 'effect/Schema';
 import { CountSchema, DigestSchema, listOf } from '../../../authoring/protocols/define.ts';
-import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
+import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { merkleTree } from '../../../crypto/merkle.ts';
 import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
@@ -33,7 +33,7 @@ export const digestOf = (domain: string, value: Value): Digest =>
 
 export const headerDigest = (header: Header): Digest => digestOf('header', header);
 /** `headerDigest` of a header that never changes, as in a message. */
-export const sharedHeaderDigest: (header: Header) => Digest = rememberedByIdentity(headerDigest);
+export const sharedHeaderDigest: (header: Header) => Digest = memoizeByIdentity(headerDigest);
 export const setDigest = (set: ValidatorSet): Digest => digestOf('validators', set);
 
 const bodyLeaves = ({ transactions, evidence }: Omit<Block, 'header'>): Uint8Array[] => [

@@ -1,7 +1,7 @@
 /**
  * The keys of the ledger's state and the types of their values. Accounts and keys are hexadecimal, and time is height.
  */
-import { prefixing } from '../../../authoring/protocols/remembered.ts';
+import { makePrefixer } from '../../../authoring/protocols/remembered.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Unsigned } from '../../../kernel/numbers/integers.ts';
@@ -150,15 +150,15 @@ export type TabEntry = {
   readonly raises: number;
 };
 
-export const accountKey: (account: string) => Key<AccountEntry> = prefixing('account/');
-export const stakeKey: (account: string) => Key<StakeEntry> = prefixing('stake/');
-export const validatorKey: (account: string) => Key<ValidatorEntry> = prefixing('validator/');
-export const reputationKey: (account: string) => Key<ReputationEntry> = prefixing('reputation/');
+export const accountKey: (account: string) => Key<AccountEntry> = makePrefixer('account/');
+export const stakeKey: (account: string) => Key<StakeEntry> = makePrefixer('stake/');
+export const validatorKey: (account: string) => Key<ValidatorEntry> = makePrefixer('validator/');
+export const reputationKey: (account: string) => Key<ReputationEntry> = makePrefixer('reputation/');
 /** An account's contributions that no round has paid. */
 export const contributionsKey = (account: string): Key<readonly Contribution[]> => `contributions/${account}`;
 /** The account that registered a vote key. */
 export const ownerKey = (voteKey: string): Key<string> => `owner/${voteKey}`;
-export const jobKey: (job: Digest) => Key<JobEntry> = prefixing('job/');
+export const jobKey: (job: Digest) => Key<JobEntry> = makePrefixer('job/');
 export const roundKey = (job: Digest, round: number): Key<RoundEntry> => `round/${job}/${round}`;
 export const tabKey = (payer: string, payee: string): Key<TabEntry> => `tab/${payer}/${payee}`;
 export const proposalKey = (proposal: Digest): Key<ProposalEntry> => `proposal/${proposal}`;

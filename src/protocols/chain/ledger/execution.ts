@@ -3,7 +3,7 @@
  * end hands out fees, ends the locks that are due, advances the market, elects validators, and advances proposals. The
  * caller verifies signatures.
  */
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { assert, present } from '../../../kernel/assert.ts';
 import { checkedAdd, compareUnsigned, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import type { ReplacedRules } from '../../ledger-modules/declarations.ts';
@@ -48,8 +48,8 @@ export type Built = {
   readonly refused: { id: Digest; reason: string }[];
 };
 
-const isBlock = acceptanceOf(BlockSchema, 'refused');
-const isEvidence = acceptanceOf(EvidenceSchema, 'refused');
+const isBlock = makeValidator(BlockSchema, 'refused');
+const isEvidence = makeValidator(EvidenceSchema, 'refused');
 
 const punish = (draft: Draft, evidence: Evidence): string | undefined =>
   isEvidence(evidence) ? punishDoubleVote(draft, evidence) : 'malformed';

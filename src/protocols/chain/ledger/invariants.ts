@@ -15,7 +15,7 @@ import {
   satisfied,
   violated,
   type Observation,
-  type Outcome,
+  type PropertyOutcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import type { InBlock } from '../observations.ts';
@@ -65,7 +65,7 @@ function always(name: string, judges: Judges): Property<Reports> {
     kind: 'always',
     watches: Object.keys(judges),
     start: () => ({}),
-    observe(reports, observation): Outcome {
+    observe(reports, observation): PropertyOutcome {
       const { kind, data, node } = observation;
       const judge = handlerOf(judges, kind);
       if (judge === undefined) return irrelevant;

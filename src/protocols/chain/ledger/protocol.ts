@@ -1,6 +1,6 @@
 /** The ledger as a protocol. It has no messages: validators apply it to the blocks on which they agree. */
 import { defineProtocol } from '../../../authoring/protocols/define.ts';
-import { sometimes as sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
 import { toBigInt } from '../../../kernel/numbers/integers.ts';
 import type { Property } from '../../../kernel/properties.ts';
 import { ledgerModules } from '../../ledger-modules/modules.ts';

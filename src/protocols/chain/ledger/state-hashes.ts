@@ -2,7 +2,7 @@
  * Hashes and sizes of the parts of the state tree. They are cached: the proposer of a block, each validator and each
  * reader of a proof need the same ones, and a block leaves most of them as they were.
  */
-import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
+import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
 
@@ -40,7 +40,7 @@ export function hashOfPair(prefix: number, first: Uint8Array, second: Uint8Array
 type Measures = { readonly bytes: number; hash: Uint8Array | undefined };
 
 const measure = (value: Value): Measures => ({ bytes: encode(value).length, hash: undefined });
-const measureObject = rememberedByIdentity<Value & object, Measures>(measure);
+const measureObject = memoizeByIdentity<Value & object, Measures>(measure);
 const measuresOf = (value: Value): Measures =>
   typeof value === 'object' && value !== null ? measureObject(value) : measure(value);
 

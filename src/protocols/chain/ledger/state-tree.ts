@@ -12,8 +12,8 @@
  */
 import * as Schema from 'effect/Schema';
 import { AnyValueSchema } from '../../../authoring/protocols/define.ts';
-import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
+import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
+import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { assert } from '../../../kernel/assert.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
@@ -243,7 +243,7 @@ function halvesOfTrees(trees: readonly (StateTree | null)[], depth: number): (re
 }
 
 /** Proofs share the hashes inside a subtree for as long as no block changes it. */
-const proofNodeOfTree = rememberedByIdentity((tree: StateTree) => new ProofNode([tree]));
+const proofNodeOfTree = memoizeByIdentity((tree: StateTree) => new ProofNode([tree]));
 
 const proofNodeOf = (trees: readonly (StateTree | null)[]): ProofNode =>
   trees.length === 1 ? proofNodeOfTree(trees[0] ?? emptyTree) : new ProofNode(trees);
@@ -267,7 +267,7 @@ export function prove(tree: StateTree, key: string): StateProof {
   };
 }
 
-const isProof = acceptanceOf(StateProofSchema);
+const isProof = makeValidator(StateProofSchema);
 
 /** The hash at which the path ends, if the claim is true; undefined if the proof cannot be one of this claim. */
 function endOf(
@@ -308,7 +308,7 @@ export function verifyProof(
 }
 
 /** All entries of one subtree. `siblings` lead from the root down to it. */
-export type StatePart = Schema.Struct<typeof statePartFields>['Type'];
+export type StateTreePart = Schema.Struct<typeof statePartFields>['Type'];
 
 export const statePartFields = {
   entries: Schema.Array(Schema.Struct({ key: Schema.String, value: AnyValueSchema })),
@@ -327,7 +327,7 @@ function fitsOnePart({ trees, count }: ProofNode): boolean {
 }
 
 /** The largest subtree that begins at `start` and fits into a frame. */
-export function partAt(tree: StateTree, start: string): StatePart {
+export function partAt(tree: StateTree, start: string): StateTreePart {
   const siblings: (Uint8Array | null)[] = [];
   let node = proofNodeOfTree(tree);
   for (let depth = 0; node.count > 1 && (depth < start.length || !fitsOnePart(node)); depth += 1) {
@@ -340,11 +340,11 @@ export function partAt(tree: StateTree, start: string): StatePart {
   return { entries: node.trees.flatMap(leavesOf).map(({ key, value }) => ({ key, value })), siblings };
 }
 
-const bitsOfPart = (start: string, { siblings }: StatePart): number[] =>
+const bitsOfPart = (start: string, { siblings }: StateTreePart): number[] =>
   siblings.map((_, depth) => Number(start[depth] ?? 0));
 
 /** Whether the subtree at `start` has exactly these entries under `root`. */
-export function verifyPart(root: Digest, start: string, part: StatePart): boolean {
+export function verifyPart(root: Digest, start: string, part: StateTreePart): boolean {
   const { entries, siblings } = part;
   const bits = bitsOfPart(start, part);
   try {
@@ -363,7 +363,7 @@ export function verifyPart(root: Digest, start: string, part: StatePart): boolea
 }
 
 /** Where the next part begins; undefined after the last. */
-export function startAfter(start: string, part: StatePart): string | undefined {
+export function startAfter(start: string, part: StateTreePart): string | undefined {
   const bits = bitsOfPart(start, part);
   const turn = bits.lastIndexOf(0);
   return turn < 0 ? undefined : `${bits.slice(0, turn).join('')}1`;

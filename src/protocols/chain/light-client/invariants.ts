@@ -3,7 +3,7 @@
  *
  * A Byzantine validator can prove a block before an honest one has stored it, so either side may come first.
  */
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import {
   factOf,
@@ -14,7 +14,7 @@ import {
   violated,
   type Fact,
   type Observation,
-  type Outcome,
+  type PropertyOutcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import { vaultRecord } from '../../../kernel/vault.ts';
@@ -39,7 +39,7 @@ function agree(
   observation: Observation<string, { height: number }>,
   what: string,
   value: string,
-): Outcome {
+): PropertyOutcome {
   const height = observation.data.height;
   const isClient = observation.kind !== 'block-finalized';
   const [own, other] = isClient ? [`client ${height}`, `final ${height}`] : [`final ${height}`, `client ${height}`];
@@ -247,8 +247,8 @@ export const lightClientPhrases: readonly Property[] = [
   allTransfersConfirmed,
   followedATurnOver,
   scriptEnds,
-  sometimes('a light client verified a proof', 'proof-verified'),
-  sometimes('a light client followed a handover', 'head-verified', ({ epoch }) => epoch !== 0),
-  sometimes('a light client left a validator', 'source-left'),
-  sometimes('a wallet believed a refusal', 'order-refused'),
+  sometimesObserved('a light client verified a proof', 'proof-verified'),
+  sometimesObserved('a light client followed a handover', 'head-verified', ({ epoch }) => epoch !== 0),
+  sometimesObserved('a light client left a validator', 'source-left'),
+  sometimesObserved('a wallet believed a refusal', 'order-refused'),
 ];

@@ -12,8 +12,8 @@ import {
   satisfied,
   violated,
   type Observation,
-  type ObservationOf,
-  type Outcome,
+  type ObservationOfKind,
+  type PropertyOutcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import type { ChainData } from '../observations.ts';
@@ -42,7 +42,7 @@ type Kind = SeenBallot['vote'];
 type Held = { choice: string; fact: Said };
 type HeldInView = { [kind in Kind]?: Held };
 
-const accepted = (observation: ObservationOf<ChainData, 'certificate-accepted'>): Said =>
+const accepted = (observation: ObservationOfKind<ChainData, 'certificate-accepted'>): Said =>
   factOf(observation, `accepted a certificate to ${ballotWords(observation.data)}`);
 
 /** A property of two certificates of one view, whichever validators hold them. */
@@ -242,7 +242,10 @@ function unseen(state: Signing, ballot: SeenBallot, signers: readonly NodeId[]):
   return signers.filter((node) => voters[node] !== true && state.liars[node] !== true && cast.excused[node] !== true);
 }
 
-function judgeCertificate(state: Signing, observation: ObservationOf<ChainData, 'certificate-accepted'>): Outcome {
+function judgeCertificate(
+  state: Signing,
+  observation: ObservationOfKind<ChainData, 'certificate-accepted'>,
+): PropertyOutcome {
   const ballot = observation.data;
   const bitmap = observation.data.signers;
   const members = recentAt(state.epochs, ballot.epoch);

@@ -4,7 +4,7 @@
  * The first eight are those of Commonware's fuzzer (consensus/fuzz/src/invariants.rs). They import nothing of the rules
  * or of the quorum arithmetic, so that a bug there cannot hide itself.
  */
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import type { ChainData } from '../observations.ts';
@@ -172,11 +172,11 @@ export const simplexInvariants: readonly Property[] = [
 export const simplexPhrases: readonly Property[] = [
   finalizesAfterHealing,
   allReachOneHeight,
-  sometimes('a view was nullified', 'certificate-accepted', ({ vote }) => vote === 'nullify'),
+  sometimesObserved('a view was nullified', 'certificate-accepted', ({ vote }) => vote === 'nullify'),
   abandoned('a notarized block was abandoned', 1),
   abandoned('a fork of five notarized blocks was abandoned', 5),
   finalThroughDescendant,
-  sometimes('a double vote was found', 'double-vote-found'),
-  sometimes('a proposal was refused', 'proposal-refused'),
-  sometimes('an epoch ended', 'epoch-entered', ({ epoch }) => Number(epoch) > 0),
+  sometimesObserved('a double vote was found', 'double-vote-found'),
+  sometimesObserved('a proposal was refused', 'proposal-refused'),
+  sometimesObserved('an epoch ended', 'epoch-entered', ({ epoch }) => Number(epoch) > 0),
 ];

@@ -16,8 +16,8 @@ import {
   observing,
   satisfied,
   type Observation,
-  type ObservationOf,
-  type Outcome,
+  type ObservationOfKind,
+  type PropertyOutcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import type { Micros } from '../../../kernel/time.ts';
@@ -33,12 +33,12 @@ const heightKinds = ['block-finalized', 'state-synced', 'chain-restored'] as con
 const endKinds = ['world-killed', 'world-left'] as const;
 const isEnd = (kind: string): boolean => kind === 'world-killed' || kind === 'world-left';
 
-function takeHeight(heights: Heights, { kind, node, data }: ObservationOf<ChainData>): void {
+function takeHeight(heights: Heights, { kind, node, data }: ObservationOfKind<ChainData>): void {
   if (kind === 'block-finalized' || kind === 'state-synced' || kind === 'chain-restored') heights[node] = data.height;
   else if (isEnd(kind)) delete heights[node];
 }
 
-const failed = (because: string, ...facts: readonly Said[]): Outcome => ({
+const failed = (because: string, ...facts: readonly Said[]): PropertyOutcome => ({
   applies: true,
   holds: false,
   expired: true,
@@ -112,7 +112,7 @@ function takeFinalization(state: Recovery, observation: Observation, slot: Slot)
   state.since = slot;
 }
 
-function concludeRecovery(state: Recovery): Outcome {
+function concludeRecovery(state: Recovery): PropertyOutcome {
   const { late, front, heightThen } = state;
   const facts = state.fault === null ? [] : [state.fault];
   if (late !== null) return failed(late.words, ...facts, late);

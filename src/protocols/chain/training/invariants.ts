@@ -1,5 +1,5 @@
 /** Ties what light clients verify to what contributors trained, the sponsor merged, and the ledger paid. */
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import {
@@ -9,8 +9,8 @@ import {
   satisfied,
   unmet,
   violated,
-  type ObservationOf,
-  type Outcome,
+  type ObservationOfKind,
+  type PropertyOutcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import type { Earner } from '../ledger/entries.ts';
@@ -64,7 +64,7 @@ function faultOf(
   return idle && `${idle.account.slice(0, 8)} did not train its update on the model before`;
 }
 
-function judge(rounds: Rounds, job: string, place: string): Outcome {
+function judge(rounds: Rounds, job: string, place: string): PropertyOutcome {
   const closed = rounds.closed[place];
   const waiting = rounds.waiting[place];
   if (closed === undefined || waiting === undefined || Object.keys(closed.paid).length < closed.count) {
@@ -88,7 +88,7 @@ const roundKinds = [
 
 function note(
   rounds: Rounds,
-  observation: ObservationOf<ChainData & InBlock<Events>, (typeof roundKinds)[number]>,
+  observation: ObservationOfKind<ChainData & InBlock<Events>, (typeof roundKinds)[number]>,
   job: string,
   place: string,
 ): void {
@@ -154,5 +154,5 @@ export const chainTrainingPhrases: readonly Property[] = [
     start: () => null,
     observe: (_, { data }) => (data.isLast === true ? satisfied : unmet),
   },
-  sometimes('a sponsor merged a round without a contributor', 'model-merged', ({ missing }) => missing !== 0),
+  sometimesObserved('a sponsor merged a round without a contributor', 'model-merged', ({ missing }) => missing !== 0),
 ];

@@ -1,5 +1,5 @@
 /** Properties of placement. */
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import {
   factOf,
@@ -97,7 +97,7 @@ export const placementInvariants: readonly Property[] = [plansRise];
 export const placementPhrases: readonly Property[] = [
   serversRest,
   coveredAtEnd,
-  sometimes(
+  sometimesObserved(
     'a server fetched weights from a peer that had fetched them',
     'weights-fetched',
     ({ isSource }) => isSource === false,

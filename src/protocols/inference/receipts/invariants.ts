@@ -1,7 +1,7 @@
 /**
  * Properties of receipts. They add up what clients, servers and validators observe, and share no code with any of them.
  */
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
 import {
   factOf,
   handlerOf,
@@ -10,7 +10,7 @@ import {
   satisfied,
   unmet,
   violated,
-  type Outcome,
+  type PropertyOutcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import type { Events } from '../../chain/ledger/events.ts';
@@ -32,7 +32,7 @@ function always(name: string, judges: Judges): Property<Sums> {
     kind: 'always',
     watches: Object.keys(judges),
     start: () => ({}),
-    observe(sums, observation): Outcome {
+    observe(sums, observation): PropertyOutcome {
       const { kind, data, node } = observation;
       const verdict = handlerOf(judges, kind)?.(data, node, sums);
       if (typeof verdict === 'string') return violated(verdict, factOf(observation, `${node} observed ${kind}`));
@@ -127,7 +127,7 @@ export const allSettled: Property<Sums> = property({
     'world-left',
   ],
   start: () => ({}),
-  observe(sums, { kind, data, node }): Outcome {
+  observe(sums, { kind, data, node }): PropertyOutcome {
     if (kind === 'inference-begun') {
       sums[`open ${node} ${data.request}`] = 1;
     } else if (kind === 'request-receipted') {
@@ -159,7 +159,7 @@ export const settledInTheEnd: Property<Sums> = {
   ...allSettled,
   name: 'no countersigned receipt stays unpaid',
   watches: [...allSettled.watches, 'world-settled', 'world-run-ended'],
-  observe(sums, observation): Outcome {
+  observe(sums, observation): PropertyOutcome {
     if (observation.kind !== 'world-settled' && observation.kind !== 'world-run-ended') {
       allSettled.observe(sums, observation);
       return unmet;
@@ -178,9 +178,9 @@ export const settledInTheEnd: Property<Sums> = {
 export const receiptInvariants: readonly Property[] = [acceptedWorkIsReceipted, convictedIsNotPaid];
 
 export const receiptPhrases: readonly Property[] = [
-  sometimes('a receipt was countersigned', 'receipt-countersigned'),
-  sometimes('an inflated receipt was refused', 'receipt-refused', ({ reason }) => reason === 'inflatedReceipt'),
-  sometimes('a convicted server forfeited its pay', 'work-forfeited', ({ units }) => units !== 0),
-  sometimes('a client ran out of credit', 'credit-refused'),
-  sometimes('a receipt bounced', 'receipt-bounced'),
+  sometimesObserved('a receipt was countersigned', 'receipt-countersigned'),
+  sometimesObserved('an inflated receipt was refused', 'receipt-refused', ({ reason }) => reason === 'inflatedReceipt'),
+  sometimesObserved('a convicted server forfeited its pay', 'work-forfeited', ({ units }) => units !== 0),
+  sometimesObserved('a client ran out of credit', 'credit-refused'),
+  sometimesObserved('a receipt bounced', 'receipt-bounced'),
 ];

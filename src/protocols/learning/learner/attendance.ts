@@ -48,7 +48,7 @@ export function sitesAbsent(options: LearnerOptions, absent: readonly NodeId[]):
 }
 
 /** Why a site trains no more. One that has trained before still evaluates, and gets the model. */
-export type LeftOut = typeof LeftOutSchema.Type;
+export type LeftOutReason = typeof LeftOutSchema.Type;
 export const LeftOutSchema = Schema.Struct({
   reason: ShortTextSchema,
   wantsModel: Schema.Boolean,
@@ -65,7 +65,7 @@ export const failedTrainingsReason = `its training failed ${failedTrainingsMax} 
 type Leaving = Parameters<typeof releaseRefusal>[1] & { readonly hasTrained: boolean };
 
 /** Enters the reason into the owner's log, and gives what the site tells the others. */
-export function leaveTraining(step: LocalStep, { hasTrained, ...refusal }: Leaving): LeftOut {
+export function leaveTraining(step: LocalStep, { hasTrained, ...refusal }: Leaving): LeftOutReason {
   const { options, local } = step.state;
   releaseRefusal(step, refusal);
   const hasTakenPart = hasTrained || (local?.stepsCharged ?? 0) > 0;
@@ -75,7 +75,7 @@ export function leaveTraining(step: LocalStep, { hasTrained, ...refusal }: Leavi
 }
 
 /** A site that does not train: it is left out, or else silent. */
-type Missing = { readonly site: NodeId; readonly leftOut: Pick<LeftOut, 'reason'> | null };
+type Missing = { readonly site: NodeId; readonly leftOut: Pick<LeftOutReason, 'reason'> | null };
 
 /** Names the sites, those with the same reason together. */
 export function describeMissingSites(missing: readonly Missing[]): string {

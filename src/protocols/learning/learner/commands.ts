@@ -30,7 +30,7 @@ export function shardCommand(options: LearnerOptions, key: string, worker: NodeI
   return command('cut-shard', key, { model, train, seed, partition, workers: learnersOf(options), worker });
 }
 
-export type OptimizerState = NonNullable<TrainResult['optimizerState']>;
+export type StoredOptimizerState = NonNullable<TrainResult['optimizerState']>;
 
 export interface LocalSteps {
   readonly worker: NodeId;
@@ -41,13 +41,13 @@ export interface LocalSteps {
   /** Which of its trainings this is, from 1, for a worker that does not train once in every round. */
   readonly turn?: number;
   /** That of the previous result, or null at first. Where it is left out, the optimiser starts from 0 each time. */
-  readonly optimizerState?: OptimizerState | null;
+  readonly optimizerState?: StoredOptimizerState | null;
 }
 
 /** `update` is the weights after the steps minus those before; `samples` is the size of the shard. */
-export type Trained = Pick<TrainResult, 'update' | 'samples' | 'loss' | 'optimizerState'>;
+export type TrainedUpdate = Pick<TrainResult, 'update' | 'samples' | 'loss' | 'optimizerState'>;
 
-/** Takes `localSteps` steps, and gives a `Trained`. */
+/** Takes `localSteps` steps, and gives a `TrainedUpdate`. */
 export function trainCommand(options: LearnerOptions, key: string, steps: LocalSteps): ComputeCommand {
   const { model, seed, localSteps, optimizer = 'sgd', momentum } = options;
   const { worker, weights, shard, round, turn = round, optimizerState } = steps;

@@ -33,10 +33,10 @@ export const OrderedModel = Schema.Union([
 ]);
 
 /** TypeScript files by their names. A prepared section has the ids of modules in place of the paths. */
-export const ModelFiles = Schema.Record(Schema.String, Schema.String).check(Schema.isMaxProperties(8));
+export const ModelSourceFiles = Schema.Record(Schema.String, Schema.String).check(Schema.isMaxProperties(8));
 
 /** The code that a node's owner has installed. */
-export type Installed = { readonly models?: typeof ModelFiles.Type; readonly trainer?: string };
+export type Installed = { readonly models?: typeof ModelSourceFiles.Type; readonly trainer?: string };
 
 /** Why no model can be installed under this name; undefined if one can. */
 export function faultOfModelName(name: string): string | undefined {
@@ -72,14 +72,14 @@ export const installedModels = ({ models = {}, trainer }: Installed): string[] =
 ];
 
 /** The trainer's command, or the id of the module. Null for a built-in or unknown model. */
-export function findCode({ models = {}, trainer }: Installed, model: OrderedModel): string | null {
+export function findModelCode({ models = {}, trainer }: Installed, model: OrderedModel): string | null {
   if (model === trainerModel) return trainer ?? null;
   return typeof model === 'string' && Object.hasOwn(models, model) ? models[model]! : null;
 }
 
 /** Whether a model is built in or installed. */
 export const hasModel = (installed: Installed, model: OrderedModel): boolean =>
-  typeof model !== 'string' || builtInModels.includes(model) || findCode(installed, model) !== null;
+  typeof model !== 'string' || builtInModels.includes(model) || findModelCode(installed, model) !== null;
 
 /** A trainer cannot add the noise that an order needs. */
 export class NoiseUnconfirmed extends ModelRefused {}
@@ -102,7 +102,7 @@ export function buildModel(
   data: Dataset,
 ): { readonly model: DataModel; readonly weights?: Float32Array } {
   if (order.model !== trainerModel) {
-    const id = findCode(installed, order.model);
+    const id = findModelCode(installed, order.model);
     const words = { ...order, model: id === null ? order.model : pathOfModule(id) };
     return { model: modelFor(words, data, { counts: {}, module: () => ({ id: id!, exports: moduleOf(id!) }) }) };
   }

@@ -22,7 +22,7 @@ import { countSteps, type OwnSpending } from '../private-training/step-count.ts'
 import { describeActRefusal, type Paid } from '../private-training/worker-acts.ts';
 import type { SiteReport } from '../training/site-figures.ts';
 import { batchOfSteps, siteDataOf } from '../training/site-options.ts';
-import { evaluateCommand, trainCommand, type LocalSteps, type OwnShard, type Trained } from './commands.ts';
+import { evaluateCommand, trainCommand, type LocalSteps, type OwnShard, type TrainedUpdate } from './commands.ts';
 import { observation, roundEvaluated } from './observations.ts';
 import type { LearnerOptions } from './options.ts';
 import { logRelease, releasableReport, reportEntry, updateEntry, warnOfSmallCount, whyNoUpdate } from './releases.ts';
@@ -34,14 +34,14 @@ import {
   finishRevocation,
   sealingCall,
   type Access,
-  type Stage,
+  type RowAccessStage,
 } from './row-access.ts';
 import { judgeEvaluation, observeEvaluation, siteEvaluationCommand } from './site-evaluation.ts';
 import { countingTicket, countsSpending, spendingCalls } from './site-limit.ts';
-import { costsBudget, guardsRows, hostSettingsOf, type LocalOptions, type Site } from './site.ts';
+import { costsBudget, guardsRows, hostSettingsOf, type CommonTrainingOptions, type TrainingNode } from './site.ts';
 
 /** What a learner with sites, consents or noise adds to its role's state. */
-export type LocalState = Pick<Site, 'host' | 'sealedRows'> & {
+export type LocalState = Pick<TrainingNode, 'host' | 'sealedRows'> & {
   /** The round of the latest order. */
   readonly round: number;
   /** The noisy steps that this site has paid for in this training, also before a restart. */
@@ -53,14 +53,18 @@ export type LocalState = Pick<Site, 'host' | 'sealedRows'> & {
 
 /** The part of a role's step that the learner uses. It replaces `state.local`, and appends to `commands`. */
 export interface LocalStep {
-  readonly state: { readonly self: NodeId; readonly options: LearnerOptions & LocalOptions; local?: LocalState };
+  readonly state: {
+    readonly self: NodeId;
+    readonly options: LearnerOptions & CommonTrainingOptions;
+    local?: LocalState;
+  };
   readonly commands: { push(...commands: Exclude<Command, ArmCommand | CancelCommand>[]): unknown };
   /** The wall clock, by which consents expire. It is read only under `consent`. */
   readonly at: Micros;
 }
 
 /** One training that a protocol asks for. */
-export interface Order extends Omit<LocalSteps, 'worker'> {
+export interface LocalTrainingOrder extends Omit<LocalSteps, 'worker'> {
   /** Options that differ in this training. */
   readonly overrides?: Partial<
     Pick<LearnerOptions, 'localSteps' | 'optimizer' | 'rate' | 'rateSchedule' | 'momentum' | 'weightDecay'>
@@ -72,7 +76,7 @@ export interface Order extends Omit<LocalSteps, 'worker'> {
 }
 
 /** Why a learner gives no update. */
-export interface Refusal {
+export interface LearnerRefusal {
   /** That of the training which the vault refused. */
   readonly key?: string;
   /** It quotes nothing of the rows, so other nodes may hear it. */
@@ -82,13 +86,14 @@ export interface Refusal {
 }
 
 /** A training that waits for the vault. `input` is that of `learning/train`. */
-type Pending = Pick<Order, 'round' | 'furthestRound'> & Readonly<{ key: string; steps: number; input: ValueMap }>;
+type Pending = Pick<LocalTrainingOrder, 'round' | 'furthestRound'> &
+  Readonly<{ key: string; steps: number; input: ValueMap }>;
 
 /** The vault answers before any other input, so its ticket can carry the training in place of the role's state. */
-type Ticket = Pending & { readonly awaits: 'sealing' | Stage };
+type Ticket = Pending & { readonly awaits: 'sealing' | RowAccessStage };
 
 /** The learner's fields of a role's first state. */
-export function startLearner(config: ValueMap, options: LocalOptions): { local?: LocalState } {
+export function startLearner(config: ValueMap, options: CommonTrainingOptions): { local?: LocalState } {
   if (!guardsRows(options)) return {};
   return { local: { host: hostSettingsOf(config, options), sealedRows: null, round: 0, stepsCharged: 0 } };
 }
@@ -97,7 +102,7 @@ export function startLearner(config: ValueMap, options: LocalOptions): { local?:
  * A site's own data; null where `shardCommand` must cut a share. If only the trainer or the vault knows the rows,
  * `samples` is 1, and each training's result has the count.
  */
-export function ownShardOf(options: LocalOptions): OwnShard | null {
+export function ownShardOf(options: CommonTrainingOptions): OwnShard | null {
   if (options.consent?.rows === 'enrolled') return { shard: null, samples: 1 };
   if (options.sites === undefined) return null;
   const { train, samples } = siteDataOf(options);
@@ -105,22 +110,22 @@ export function ownShardOf(options: LocalOptions): OwnShard | null {
 }
 
 /** Observes that the site trains no more. Every final refusal comes from here. */
-export function leaveFor({ commands }: LocalStep, reason: string): Refusal {
+export function leaveFor({ commands }: LocalStep, reason: string): LearnerRefusal {
   commands.push(observation('site-left', { reason, warning: `this site trains no more, because ${reason}` }));
   return { reason, isFinal: true };
 }
 
 /** Checks the site's data and policy against the scenario. Call it once at each start: it observes a refusal. */
-export function checkSiteFits(step: LocalStep): Refusal | undefined {
+export function checkSiteFits(step: LocalStep): LearnerRefusal | undefined {
   const reason = whyNoUpdate(step.state.options);
   return reason === undefined ? undefined : leaveFor(step, reason);
 }
 
 /**
- * Begins a training. It ends with `computed` (a `Trained`) or `computeFailed` under this key, unless
+ * Begins a training. It ends with `computed` (a `TrainedUpdate`) or `computeFailed` under this key, unless
  * `handleLearnerEvent` gives a refusal. After a failure, call this again instead of repeating the task.
  */
-export function requestTraining(step: LocalStep, key: string, order: Order): void {
+export function requestTraining(step: LocalStep, key: string, order: LocalTrainingOrder): void {
   const { self, local } = step.state;
   const options = { ...step.state.options, ...order.overrides };
   const command = trainCommand({ ...options, batch: batchOfSteps(options, options.localSteps) }, key, {
@@ -148,7 +153,7 @@ function changeState(step: LocalStep, changes: Partial<LocalState>): void {
 }
 
 /** The site with the steps of this training in its options, from which both the charge and the task take them. */
-function siteOf(step: LocalStep, { steps }: Pending): Site {
+function siteOf(step: LocalStep, { steps }: Pending): TrainingNode {
   const { self, options } = step.state;
   const { host, sealedRows } = localOf(step);
   const privacy = options.privacy && { privacy: { ...options.privacy, steps } };
@@ -175,7 +180,7 @@ function accessOf(step: LocalStep, pending: Pending): Access {
   const { unfinished } = localOf(step);
   const paid = unfinished?.isInterrupted && unfinished.steps === pending.steps ? unfinished.paid : undefined;
   const callsWithCharge = [countingCall(step, paid ? 0 : pending.steps, pending.furthestRound)];
-  const ticketOf = (awaits: Stage): Ticket => ({ ...pending, awaits });
+  const ticketOf = (awaits: RowAccessStage): Ticket => ({ ...pending, awaits });
   return { ...pending, site: siteOf(step, pending), clock: step, paid, callsWithCharge, ticketOf };
 }
 
@@ -183,7 +188,7 @@ function accessOf(step: LocalStep, pending: Pending): Access {
 export type LearnerEvent = Extract<HostEvent, { type: 'restored' | 'operation' }> | VaultEvent;
 
 /** Takes the learner's next step. It gives a refusal if a requested training will not take place. */
-export function handleLearnerEvent(step: LocalStep, event: LearnerEvent): Refusal | undefined {
+export function handleLearnerEvent(step: LocalStep, event: LearnerEvent): LearnerRefusal | undefined {
   if (event.type === 'restored') restore(step, event.records);
   else if (event.type === 'operation') step.commands.push(beginRevocation(localOf(step).sealedRows, event, step.at));
   else if (endsRevocation(event)) takeRevocation(step, event);
@@ -222,7 +227,7 @@ function takeVaultResults(step: LocalStep, ticket: Value, results: readonly Valu
   step.commands.push(...continueAccess(accessOf(step, pending), awaits, results.at(-1)!).commands);
 }
 
-function takeVaultRefusal(step: LocalStep, event: Extract<VaultEvent, { type: 'vaultRefused' }>): Refusal {
+function takeVaultRefusal(step: LocalStep, event: Extract<VaultEvent, { type: 'vaultRefused' }>): LearnerRefusal {
   const { key, round } = event.ticket as Ticket;
   const reason = describeActRefusal(event.reason);
   const hasDiskFailed = event.call < 0;
@@ -231,7 +236,7 @@ function takeVaultRefusal(step: LocalStep, event: Extract<VaultEvent, { type: 'v
 }
 
 /** Checks a training's count of rows against the site's policy. With a refusal, the update must be dropped. */
-export function checkUpdate(step: LocalStep, { samples }: Pick<Trained, 'samples'>): Refusal | undefined {
+export function checkUpdate(step: LocalStep, { samples }: Pick<TrainedUpdate, 'samples'>): LearnerRefusal | undefined {
   if (step.state.local?.unfinished) changeState(step, { unfinished: null });
   step.commands.push(...warnOfSmallCount(step.state, samples));
   const reason = whyNoUpdate(step.state.options, samples);
@@ -242,7 +247,7 @@ export function checkUpdate(step: LocalStep, { samples }: Pick<Trained, 'samples
 type Destination = { readonly round: number; readonly to: NodeId | readonly NodeId[] };
 
 /** Observes that an update, or what is computed from it, leaves the site. One training has one `update`. */
-export function releaseUpdate(step: LocalStep, release: Destination & Pick<Trained, 'update' | 'samples'>): void {
+export function releaseUpdate(step: LocalStep, release: Destination & Pick<TrainedUpdate, 'update' | 'samples'>): void {
   const { options, local } = step.state;
   if (local === undefined) return;
   const { round, update, to } = release;
@@ -251,7 +256,10 @@ export function releaseUpdate(step: LocalStep, release: Destination & Pick<Train
 }
 
 /** Observes that other nodes are told the reason of a refusal. */
-export function releaseRefusal(step: LocalStep, { round, to, reason }: Destination & Pick<Refusal, 'reason'>): void {
+export function releaseRefusal(
+  step: LocalStep,
+  { round, to, reason }: Destination & Pick<LearnerRefusal, 'reason'>,
+): void {
   step.commands.push(...logRelease(step.state.options, to, { what: 'refusal', round, reason }));
 }
 

@@ -11,7 +11,7 @@ import { allows, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { addDiscreteGaussian, poissonSample, type Entropy } from '../../../ml/privacy/samplers.ts';
 import { addUp, summedOutputsMax } from '../../../ml/training/held-out-sums.ts';
 import type { Charge } from '../../personal-data/budget.ts';
-import type { Scores } from '../result/file-result.ts';
+import type { ModelFigures } from '../result/file-result.ts';
 import type { joinPersons } from './persons.ts';
 
 /** Noisy sums over persons, of each one's mean over their rows. A count of rows would show a person's. */
@@ -100,7 +100,7 @@ export function scorePrivately(
 }
 
 /** `margin` is twice the deviation that noise and sampling give the accuracy, or about that for R². */
-export type EstimatedScores = { readonly scores: Scores; readonly margin: number };
+export type EstimatedScores = { readonly scores: ModelFigures; readonly margin: number };
 
 /** With a larger deviation, the class that seems most common is often one that has drawn much noise. */
 const trivialDeviationMax = 0.05;

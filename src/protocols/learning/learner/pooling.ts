@@ -29,7 +29,7 @@ export const ModelReportSchema = Schema.Struct({
 type ModelName = Omit<ModelReport, 'report'>;
 
 /** The latest reports of each site, the oldest first. */
-export type Reports = Readonly<Record<NodeId, readonly ModelReport[]>>;
+export type ReportsBySite = Readonly<Record<NodeId, readonly ModelReport[]>>;
 
 /** How many reports of one site are kept. */
 export const reportsKept = 8;
@@ -37,7 +37,7 @@ export const reportsKept = 8;
 const isSameModel = (a: ModelName, b: ModelName): boolean => a.round === b.round && a.weights === b.weights;
 
 /** Adds a site's report, in place of an earlier one of that model. Absurd figures count as a failed evaluation. */
-export function addReport(reports: Reports, site: NodeId, given: ModelReport, sites: Sites): Reports {
+export function addSiteReport(reports: ReportsBySite, site: NodeId, given: ModelReport, sites: Sites): ReportsBySite {
   const { test, training } = given.report;
   const isAbsurd = [test, training].some((figures) => figures && faultOfFigures(figures, sites) !== undefined);
   const checked: ModelReport = isAbsurd ? { ...given, report: { hasFailed: true } } : given;
@@ -47,11 +47,11 @@ export function addReport(reports: Reports, site: NodeId, given: ModelReport, si
 }
 
 /** Whether a site has reported on this round or a later one, so that a pool need not wait for it. */
-export const hasReported = (reports: Reports, site: NodeId, round: number): boolean =>
+export const hasReported = (reports: ReportsBySite, site: NodeId, round: number): boolean =>
   (reports[site] ?? []).some((report) => report.round >= round);
 
 /** The pooled figures of a model; undefined if no site has given any. */
-export function poolReports(reports: Reports, model: ModelName): PooledEvaluation | undefined {
+export function poolReports(reports: ReportsBySite, model: ModelName): PooledEvaluation | undefined {
   const pools = Object.keys(reports)
     .sort(compareNodeIds)
     .flatMap((site) =>

@@ -10,20 +10,23 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { allows, defaultPolicy } from '../../../ml/data/sites/site-policy.ts';
 import type { HeldOutSums } from '../../../ml/training/held-out-sums.ts';
-import { figuresByName, type Figures, type SiteReport } from '../training/site-figures.ts';
+import { figuresByName, type MeasuredFigures, type SiteReport } from '../training/site-figures.ts';
 import { sharesMetrics } from '../training/site-metrics.ts';
 import { faultOfCount, policyOf, siteDataOf } from '../training/site-options.ts';
 import { observation } from './observations.ts';
-import type { LocalOptions, Site } from './site.ts';
+import type { CommonTrainingOptions, TrainingNode } from './site.ts';
 
 /** The trainers of tests often return a token count. A simulated site without a policy.yaml only warns of it. */
-function samplesMinOf(options: LocalOptions): number {
+function samplesMinOf(options: CommonTrainingOptions): number {
   const isRehearsed = options.policy === undefined && options.sites?.format === null;
   return isRehearsed ? 1 : policyOf(options).personsMin;
 }
 
 /** A warning for the owner if a trainer that reads the data itself has counted too few samples. */
-export function warnOfSmallCount({ options, self }: Pick<Site, 'self' | 'options'>, samples: number): RecordCommand[] {
+export function warnOfSmallCount(
+  { options, self }: Pick<TrainingNode, 'self' | 'options'>,
+  samples: number,
+): RecordCommand[] {
   // The stored runs of Orrery 0.1 lack this observation.
   if (options.policy === undefined && options.siteRules === 'strict') return [];
   const { personsMin } = options.policy ?? defaultPolicy;
@@ -35,7 +38,7 @@ export function warnOfSmallCount({ options, self }: Pick<Site, 'self' | 'options
 }
 
 /** Why a site sends no update; undefined if it may. `samples` is the count of a training that it has made. */
-export function whyNoUpdate(options: LocalOptions, samples?: number): string | undefined {
+export function whyNoUpdate(options: CommonTrainingOptions, samples?: number): string | undefined {
   const { site, sites } = options;
   if (site !== undefined && 'refused' in site) return site.refused;
   if (sites === undefined || samples === undefined) return undefined;
@@ -44,7 +47,7 @@ export function whyNoUpdate(options: LocalOptions, samples?: number): string | u
 }
 
 /** The figures that the scenario and the policy let out. */
-export function releasableReport(options: LocalOptions, report: SiteReport): SiteReport {
+export function releasableReport(options: CommonTrainingOptions, report: SiteReport): SiteReport {
   if (!sharesMetrics(options) || whyNoUpdate(options) !== undefined) return {};
   const mayTest = siteDataOf(options).keepsTestFigures !== true;
   const test = mayTest ? releasableFigures(options, report.test, '') : undefined;
@@ -55,7 +58,11 @@ export function releasableReport(options: LocalOptions, report: SiteReport): Sit
 }
 
 /** The policy names the figures of a training with `prefix`. A count leaves only beside a figure. */
-function releasableFigures(options: LocalOptions, figures: Figures | undefined, prefix: string): Figures | undefined {
+function releasableFigures(
+  options: CommonTrainingOptions,
+  figures: MeasuredFigures | undefined,
+  prefix: string,
+): MeasuredFigures | undefined {
   const { metrics: allowed } = policyOf(options);
   if (figures === undefined || figures.samples < samplesMinOf(options)) return undefined;
   const { samples, metrics = {}, sums, isNamed, ...common } = figures;
@@ -73,7 +80,10 @@ function releasableFigures(options: LocalOptions, figures: Figures | undefined, 
  * The metric `trivial` allows the sums that describe the labels. If one class is small, all class counts are withheld,
  * since subtraction would reveal the small one.
  */
-function releasableSums(options: LocalOptions, { isRegression, classRows, recall, targets }: HeldOutSums): HeldOutSums {
+function releasableSums(
+  options: CommonTrainingOptions,
+  { isRegression, classRows, recall, targets }: HeldOutSums,
+): HeldOutSums {
   const isAllowed = (name: string): boolean => allows(policyOf(options).metrics, name);
   const { releasesClasses = false } = siteDataOf(options);
   return {
@@ -86,7 +96,7 @@ function releasableSums(options: LocalOptions, { isRegression, classRows, recall
 
 /** Observes an entry of the log, if there is one. A simulated site without a policy.yaml has no owner to tell. */
 export function logRelease(
-  { policy }: Pick<LocalOptions, 'policy'>,
+  { policy }: Pick<CommonTrainingOptions, 'policy'>,
   to: NodeId | readonly NodeId[],
   entry: ValueMap | undefined,
 ): RecordCommand[] {
@@ -96,7 +106,7 @@ export function logRelease(
 
 /** The log's entry for an update. */
 export function updateEntry(
-  options: LocalOptions,
+  options: CommonTrainingOptions,
   { round, update, samples }: { readonly round: number; readonly update: BlobRef; readonly samples: number },
 ): ValueMap {
   assert(whyNoUpdate(options) === undefined, 'a site that has refused a training sends no update');

@@ -27,13 +27,13 @@ import {
 } from '../private-training/worker-acts.ts';
 import { observation } from './observations.ts';
 import { siteUseOf } from './site-limit.ts';
-import { costsBudget, type LocalOptions, type Site } from './site.ts';
+import { costsBudget, type CommonTrainingOptions, type TrainingNode } from './site.ts';
 
 /** The result of the last of `openingCalls`. It is null without consents and noise. */
 export type OpenedRows = OpenedShard | ChargedSite | null;
 
 /** What all acts on persons take. */
-const consentTermsOf = ({ self, options }: Site, atUs: Micros): ConsentContext => ({
+const consentTermsOf = ({ self, options }: TrainingNode, atUs: Micros): ConsentContext => ({
   node: self,
   consent: present(options.consent, 'the options of consent'),
   privacy: options.privacy ?? null,
@@ -41,17 +41,17 @@ const consentTermsOf = ({ self, options }: Site, atUs: Micros): ConsentContext =
 });
 
 /** The input of the acts that use sealed rows. */
-const holdingAt = (site: Site, atUs: Micros): Holding => ({
+const holdingAt = (site: TrainingNode, atUs: Micros): Holding => ({
   ...consentTermsOf(site, atUs),
   rows: site.sealedRows,
 });
 
 /** The act that divides dealt rows among made-up persons or takes those of a table, and seals them. */
-export const sealingCall = (site: Site, atUs: Micros, shard: BlobRef | null): VaultCall =>
+export const sealingCall = (site: TrainingNode, atUs: Micros, shard: BlobRef | null): VaultCall =>
   sealShard.call({ ...consentTermsOf(site, atUs), shard: site.options.ownPersons ?? shard });
 
 /** The acts that refuse if `openingCalls` would, and charge nothing. */
-export const checkingCalls = (site: Site, clock: Access['clock']): VaultCall[] => [
+export const checkingCalls = (site: TrainingNode, clock: Access['clock']): VaultCall[] => [
   ...(isAtSites(site.options) ? [checkSite.call(siteUseOf(site))] : []),
   ...(site.options.consent?.rows === 'enrolled' || site.sealedRows ? [checkRows.call(holdingAt(site, clock.at))] : []),
 ];
@@ -71,7 +71,7 @@ function openingCalls({ site, clock, paid }: Access): VaultCall[] {
 }
 
 /** Observes whose rows a round uses, and what has been spent with it. */
-function observeOpening(options: LocalOptions, round: number, opened: OpenedRows): RecordCommand[] {
+function observeOpening(options: CommonTrainingOptions, round: number, opened: OpenedRows): RecordCommand[] {
   if (opened === null) return [];
   const persons = 'persons' in opened ? opened.persons : [];
   const isCharged = costsBudget(options) && !('isRepeated' in opened);
@@ -84,7 +84,7 @@ function observeOpening(options: LocalOptions, round: number, opened: OpenedRows
 
 /** The task that trains on opened rows, by DP-SGD if the options ask for it. `plain` is an input of `learning/train`. */
 function trainingOn(
-  { privacy, consent }: LocalOptions,
+  { privacy, consent }: CommonTrainingOptions,
   opened: OpenedRows,
   key: string,
   plain: ValueMap,
@@ -107,11 +107,11 @@ function trainingOn(
 }
 
 /** What a training waits for. */
-export type Stage = 'withdrawals' | 'opening';
+export type RowAccessStage = 'withdrawals' | 'opening';
 
 /** One training of a site, in any way of training. */
 export interface Access {
-  readonly site: Site;
+  readonly site: TrainingNode;
   readonly round: number;
   /** The key and the input of `learning/train`. */
   readonly key: string;
@@ -122,11 +122,11 @@ export interface Access {
   readonly callsWithCharge: readonly VaultCall[];
   /** Who has paid for this training already, in an attempt that gave no result. */
   readonly paid: Paid | undefined;
-  readonly ticketOf: (stage: Stage) => Value;
+  readonly ticketOf: (stage: RowAccessStage) => Value;
 }
 
 /** What the vault has opened for a round. A revocation leaves only who has `paid`. */
-export type Opened = { readonly round: number; readonly rows: OpenedRows; readonly paid?: Paid };
+export type OpenedForRound = { readonly round: number; readonly rows: OpenedRows; readonly paid?: Paid };
 
 function chargeAndOpen(access: Access): VaultCommand {
   const calls = [...access.callsWithCharge, ...openingCalls(access)];
@@ -134,7 +134,7 @@ function chargeAndOpen(access: Access): VaultCommand {
 }
 
 /** Begins a training. With what an `earlier` attempt at the round has opened, it is not charged again. */
-export function beginAccess(access: Access, earlier?: Opened | null): VaultCommand | ComputeCommand {
+export function beginAccess(access: Access, earlier?: OpenedForRound | null): VaultCommand | ComputeCommand {
   const { site, round, key, input, clock } = access;
   if (earlier?.round === round && !access.paid) return trainingOn(site.options, earlier.rows, key, input);
   if (site.options.consent === undefined) return chargeAndOpen(access);
@@ -147,9 +147,9 @@ export function beginAccess(access: Access, earlier?: Opened | null): VaultComma
 /** Takes the result of a stage's last act, and begins the next stage or the task. */
 export function continueAccess(
   access: Access,
-  stage: Stage,
+  stage: RowAccessStage,
   result: Value,
-): { readonly commands: (RecordCommand | VaultCommand | ComputeCommand)[]; readonly opened?: Opened } {
+): { readonly commands: (RecordCommand | VaultCommand | ComputeCommand)[]; readonly opened?: OpenedForRound } {
   const { site, round, key, input } = access;
   if (stage === 'withdrawals') {
     return { commands: [...observeWithdrawals(round, result as Withdrawn), chargeAndOpen(access)] };
@@ -169,7 +169,7 @@ export const endsRevocation = ({ ticket }: VaultEvent): boolean =>
 
 /** Hands the operation `privacy.revoke` to the vault. */
 export function beginRevocation(
-  rows: Site['sealedRows'],
+  rows: TrainingNode['sealedRows'],
   operation: { readonly id: string; readonly input: ValueMap },
   atUs: Micros,
 ): VaultCommand {

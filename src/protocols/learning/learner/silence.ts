@@ -3,7 +3,7 @@
  * can. Once it is *absent*, they stop if they cannot.
  */
 import type { Micros } from '../../../kernel/time.ts';
-import { isSuspect, type Pulse, type SuspicionOptions } from '../membership/suspicion.ts';
+import { isSuspect, type HeartbeatStatistics, type SuspicionOptions } from '../membership/suspicion.ts';
 
 /** After how long a site is silent, and absent, in the watcher's unit: microseconds, or the periods of its timer. */
 export interface SilenceRule {
@@ -25,7 +25,11 @@ export const ruleInPeriods = (periodsMax: number, periodUs: Micros, awaitUs: Mic
 });
 
 /** Judges a site that was last heard `length` ago. */
-export function judgeSilence(rule: SilenceRule, length: number, pulse?: Pulse): 'heard' | 'silent' | 'absent' {
+export function judgeSilence(
+  rule: SilenceRule,
+  length: number,
+  pulse?: HeartbeatStatistics,
+): 'heard' | 'silent' | 'absent' {
   const { silentFrom = Infinity, absentFrom = Infinity, suspicion } = rule;
   if (length >= absentFrom) return 'absent';
   const isUnlikely = suspicion && pulse && isSuspect(pulse, pulse.heardUs + length, suspicion);

@@ -11,11 +11,11 @@ import { hasFullResult, sharesMetrics } from '../training/site-metrics.ts';
 import { siteDataOf } from '../training/site-options.ts';
 import { observation } from './observations.ts';
 import { warnOfSmallCount } from './releases.ts';
-import type { Site } from './site.ts';
+import type { TrainingNode } from './site.ts';
 
 /** The task; undefined if the site has no test data. `kept` is the state of the site's trainer. */
 export function siteEvaluationCommand(
-  { self, options }: Pick<Site, 'self' | 'options'>,
+  { self, options }: Pick<TrainingNode, 'self' | 'options'>,
   key: string,
   { round, weights, kept }: { readonly round: number; readonly weights: BlobRef; readonly kept?: BlobRef | undefined },
 ): ComputeCommand | undefined {
@@ -30,7 +30,7 @@ export function siteEvaluationCommand(
 
 /** Takes the figures from the task's result, unless they are absurd. */
 export function judgeEvaluation(
-  site: Pick<Site, 'self' | 'options'>,
+  site: Pick<TrainingNode, 'self' | 'options'>,
   round: number,
   result: Value,
 ): { readonly report: SiteReport; readonly warnings: readonly RecordCommand[] } {

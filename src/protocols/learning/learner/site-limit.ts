@@ -7,12 +7,12 @@ import { chargedSiteAccount, siteAccountIn, type SiteUse } from '../private-trai
 import { countSpending, type StepCount } from '../private-training/step-count.ts';
 import { describeActRefusal } from '../private-training/worker-acts.ts';
 import { hasFullResult, sharesMetrics } from '../training/site-metrics.ts';
-import { costsBudget, hostSettingsOf, type LocalOptions, type Site } from './site.ts';
+import { costsBudget, hostSettingsOf, type CommonTrainingOptions, type TrainingNode } from './site.ts';
 
-type Options = LocalOptions & { readonly selection?: { readonly by: string } };
+type Options = CommonTrainingOptions & { readonly selection?: { readonly by: string } };
 
 /** The input of the acts that check and charge a site's account. */
-export const siteUseOf = ({ options, host }: Pick<Site, 'options' | 'host'>): SiteUse => ({
+export const siteUseOf = ({ options, host }: Pick<TrainingNode, 'options' | 'host'>): SiteUse => ({
   privacy: options.privacy ?? null,
   training: host.trainingNumber ?? 1,
   epsilonMax: host.epsilonMax ?? null,
@@ -20,14 +20,14 @@ export const siteUseOf = ({ options, host }: Pick<Site, 'options' | 'host'>): Si
 });
 
 /** Whether a site calls `countSpending`. A simulated one does only under `result: full`: earlier traces lack it. */
-export function countsSpending(options: LocalOptions): boolean {
+export function countsSpending(options: CommonTrainingOptions): boolean {
   const isDeployed = options.namesPersons !== undefined || options.consent?.rows === 'enrolled';
   return costsBudget(options) && (isDeployed || hasFullResult(options));
 }
 
 /** The call that adds to the site's spending, if it counts that. */
 export function spendingCalls(
-  { options, host }: Pick<Site, 'options' | 'host'>,
+  { options, host }: Pick<TrainingNode, 'options' | 'host'>,
   count: Pick<StepCount, 'steps' | 'round' | 'isFinished'>,
 ): VaultCall[] {
   if (!countsSpending(options)) return [];
@@ -41,7 +41,7 @@ export function spendingCalls(
 export const countingTicket = 'steps charged';
 
 /** Reads the site's spending from its vault, where it also notes whether the training is finished. */
-export function requestSpending(site: Pick<Site, 'options' | 'host'>, isFinished: boolean): VaultCommand[] {
+export function requestSpending(site: Pick<TrainingNode, 'options' | 'host'>, isFinished: boolean): VaultCommand[] {
   const calls = spendingCalls(site, { steps: 0, isFinished });
   return calls.length === 0 ? [] : [{ type: 'vault', ticket: countingTicket, calls }];
 }

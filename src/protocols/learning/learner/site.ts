@@ -7,7 +7,7 @@ import type { PrivateOptions } from '../private-training/options.ts';
 import type { SiteOptions } from '../training/site-options.ts';
 
 /** The options that the sections of all ways of training have in common. */
-export type LocalOptions = SiteOptions &
+export type CommonTrainingOptions = SiteOptions &
   PrivateOptions & {
     readonly dataset: string;
     readonly model: Model;
@@ -27,16 +27,16 @@ export type HostSettings = {
 };
 
 /** A node that trains. */
-export interface Site {
+export interface TrainingNode {
   readonly self: NodeId;
-  readonly options: LocalOptions;
+  readonly options: CommonTrainingOptions;
   readonly host: HostSettings;
   /** Under `consent`: its rows, encrypted for each person. */
   readonly sealedRows: BlobRef | null;
 }
 
 /** Whether a training has sites, consents or noise. Its learners then ask their vaults before they use a row. */
-export const guardsRows = ({ dataset, consent, privacy }: Partial<LocalOptions>): boolean =>
+export const guardsRows = ({ dataset, consent, privacy }: Partial<CommonTrainingOptions>): boolean =>
   dataset === 'sites' || (consent ?? privacy) !== undefined;
 
 /** Whether a training adds real noise, and so costs budget. */

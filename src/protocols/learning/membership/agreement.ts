@@ -14,8 +14,8 @@ import {
   satisfied,
   unmet,
   type Fact,
-  type ObservationOf,
-  type Outcome,
+  type ObservationOfKind,
+  type PropertyOutcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import type { Micros } from '../../../kernel/time.ts';
@@ -49,14 +49,14 @@ function compare(state: Agreement, nowUs: Micros): void {
   if (agree && views.length > 1 && views[0]!.present > 0) state.everAgreed = true;
 }
 
-function take(state: Agreement, observation: ObservationOf<MembershipData, 'view-held'>): void {
+function take(state: Agreement, observation: ObservationOfKind<MembershipData, 'view-held'>): void {
   const { node, sequence, at, data } = observation;
   const { present, digest, everyUs } = data;
   state.held[node] = { present, digest, graceUs: exchangesOfGrace * everyUs, sequence, at };
 }
 
 /** The outcome at the end of the run. */
-function conclude(state: Agreement, nowUs: Micros): Outcome {
+function conclude(state: Agreement, nowUs: Micros): PropertyOutcome {
   const nodes = counted(state, nowUs);
   const facts: readonly Fact[] = nodes.map((node) => {
     const { sequence, at, present, digest } = state.held[node]!;

@@ -15,7 +15,7 @@ import type { MembershipOptions } from './options.ts';
  * another bootstrap keeps its age, so it expires everywhere alike. The time is negative if the announcement predates
  * this bootstrap's start.
  */
-export type KnownPeer = PeerEntry & { readonly heardUs: Micros };
+export type AnnouncedPeer = PeerEntry & { readonly heardUs: Micros };
 
 /** Order of two versions: by life, by announcement, and a departure after the announcement that it repeats. */
 export function compareVersions(a: Omit<PeerEntry, 'node' | 'role'>, b: Omit<PeerEntry, 'node' | 'role'>): number {
@@ -28,7 +28,7 @@ export function isNewer(said: PeerEntry, known: PeerEntry | undefined): boolean 
 }
 
 /** Whether a peer has announced itself within the time-out; `null` never expires. */
-export function isPresent(peer: KnownPeer, nowUs: Micros, presenceTimeoutUs: Micros | null): boolean {
+export function isPresent(peer: AnnouncedPeer, nowUs: Micros, presenceTimeoutUs: Micros | null): boolean {
   return !peer.departed && (presenceTimeoutUs === null || nowUs - peer.heardUs <= presenceTimeoutUs);
 }
 
@@ -44,7 +44,7 @@ export function overdueAfterUs({ announceEvery, presenceTimeout }: MembershipOpt
 }
 
 /** Whether a peer has been silent for longer than `overdueAfterUs`. */
-export function isOverdue(peer: KnownPeer, nowUs: Micros, options: MembershipOptions): boolean {
+export function isPeerOverdue(peer: AnnouncedPeer, nowUs: Micros, options: MembershipOptions): boolean {
   const afterUs = overdueAfterUs(options);
   return afterUs !== null && nowUs - peer.heardUs > afterUs;
 }
@@ -55,15 +55,15 @@ export function isOverdue(peer: KnownPeer, nowUs: Micros, options: MembershipOpt
  * them and wrap around.
  */
 export function peersOfRole(
-  peers: readonly KnownPeer[],
+  peers: readonly AnnouncedPeer[],
   role: string,
   attempt: number,
   nowUs: Micros,
   options: MembershipOptions,
 ): readonly NodeId[] {
   const present = peers.filter((peer) => peer.role === role && isPresent(peer, nowUs, options.presenceTimeout));
-  const timely = present.filter((peer) => !isOverdue(peer, nowUs, options));
-  const overdue = present.filter((peer) => isOverdue(peer, nowUs, options));
+  const timely = present.filter((peer) => !isPeerOverdue(peer, nowUs, options));
+  const overdue = present.filter((peer) => isPeerOverdue(peer, nowUs, options));
   const named = [...timely, ...overdue].map(({ node }) => node);
   const windows = Math.max(1, Math.ceil(named.length / peersPerAnswerMax));
   const start = (Math.max(0, attempt - 1) % windows) * peersPerAnswerMax;
@@ -76,7 +76,7 @@ export function peersOfRole(
  * again.
  */
 export function exchangeParts(
-  peers: readonly KnownPeer[],
+  peers: readonly AnnouncedPeer[],
   nowUs: Micros,
   presenceTimeoutUs: Micros | null,
 ): readonly (readonly PassedEntry[])[] {

@@ -15,7 +15,7 @@ import { log10OfUpperTail } from './normal-tail.ts';
  * nearly equivalent, have a small constant size (which matters in snapshots where many nodes monitor many others), and
  * follow a change of rate without jumping when a sample leaves the window.
  */
-export type Pulse = {
+export type HeartbeatStatistics = {
   /** When the latest beat came. */
   readonly heardUs: Micros;
   /** Intervals that were counted. */
@@ -46,7 +46,7 @@ const intervalFactorMax = 4;
 const phiMax = 1_000;
 
 /** The initial statistics of a node first heard at `nowUs` and expected to send a heartbeat every `expectedEveryUs`. */
-export function firstPulse(nowUs: Micros, expectedEveryUs: Micros): Pulse {
+export function firstPulse(nowUs: Micros, expectedEveryUs: Micros): HeartbeatStatistics {
   assert(expectedEveryUs > 0, () => `beats are expected at an interval above 0, got ${expectedEveryUs} µs`);
   const deviationUs = expectedEveryUs * assumedDeviation;
   return { heardUs: nowUs, beats: 0, meanUs: expectedEveryUs, varianceUs2: deviationUs * deviationUs };
@@ -59,7 +59,7 @@ export function firstPulse(nowUs: Micros, expectedEveryUs: Micros): Pulse {
  * and variance", University of Cambridge 2009. The first weights are 1/5, 1/6, … as for a plain
  * mean over the assumed beats and the real ones.
  */
-export function recordHeartbeat(pulse: Pulse, nowUs: Micros): Pulse {
+export function recordHeartbeat(pulse: HeartbeatStatistics, nowUs: Micros): HeartbeatStatistics {
   assert(nowUs >= pulse.heardUs, () => `a beat at ${nowUs} µs came before the latest one at ${pulse.heardUs} µs`);
   const intervalUs = Math.min(nowUs - pulse.heardUs, intervalFactorMax * pulse.meanUs);
   const beats = pulse.beats + 1;
@@ -72,7 +72,7 @@ export function recordHeartbeat(pulse: Pulse, nowUs: Micros): Pulse {
 
 /** φ at `nowUs`, from 0 to 1,000; without a further beat it never falls, up to a rounding of 1e-12. */
 export function phiOf(
-  pulse: Pulse,
+  pulse: HeartbeatStatistics,
   nowUs: Micros,
   { deviationMinUs }: Pick<SuspicionOptions, 'deviationMinUs'>,
 ): number {
@@ -83,7 +83,7 @@ export function phiOf(
 }
 
 /** Whether the node's φ has reached `suspectAt`. */
-export function isSuspect(pulse: Pulse, nowUs: Micros, options: SuspicionOptions): boolean {
+export function isSuspect(pulse: HeartbeatStatistics, nowUs: Micros, options: SuspicionOptions): boolean {
   // Until the mean interval has passed, φ is at most log10(2), and most nodes that are asked about are in time.
   if (options.suspectAt >= 1 && nowUs - pulse.heardUs <= pulse.meanUs) return false;
   return phiOf(pulse, nowUs, options) >= options.suspectAt;
@@ -102,7 +102,7 @@ export function watcherPauseUs(checkedUs: Micros, nowUs: Micros, checkEveryUs: M
  * this to all pulses before computing φ; otherwise it would suspect all nodes at once. A heartbeat received before the
  * pause was noticed is not moved past `nowUs`.
  */
-export function resumeAfterPause(pulse: Pulse, pausedUs: Micros, nowUs: Micros): Pulse {
+export function resumeAfterPause(pulse: HeartbeatStatistics, pausedUs: Micros, nowUs: Micros): HeartbeatStatistics {
   return pausedUs <= 0
     ? pulse
     : { ...pulse, heardUs: Math.max(pulse.heardUs, Math.min(nowUs, pulse.heardUs + pausedUs)) };

@@ -4,7 +4,7 @@
  * It covers ids alone: versions change with every announcement, while the set of present nodes does not. Two views with
  * equal digests are taken to be the same.
  */
-import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
+import { memoizeByText } from '../../../authoring/protocols/remembered.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -18,7 +18,7 @@ const utf8 = new TextEncoder();
 
 /** Views seldom change, and all bootstraps hash theirs at every exchange: that was 1.4 % of a run of fifty nodes. */
 const viewsRememberedMax = 16;
-const digestOfLines = rememberedByText(viewsRememberedMax, (lines) =>
+const digestOfLines = memoizeByText(viewsRememberedMax, (lines) =>
   toHex(sha256Pure(utf8.encode(lines)).subarray(0, digestBytes)),
 );
 let latest: { readonly nodes: readonly NodeId[]; readonly digest: string } | undefined;

@@ -1,11 +1,11 @@
 /** Finds the result of a training by a user's own roles in the observations of a run. */
 import type { RunOutcome } from '../../../authoring/protocols/define.ts';
-import type { DeliveredResult, ReadBlob, ResultWatch } from '../../../authoring/protocols/results/result.ts';
+import type { DeliveredResult, BlobReader, ResultWatch } from '../../../authoring/protocols/results/result.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { compareText, type NodeId } from '../../../kernel/ids.ts';
 import { observing, type Observation } from '../../../kernel/properties.ts';
 import { learnerOutcome } from '../learner/observations.ts';
-import { scoreModel, type DealtOptions, type Scores } from '../result/dealt-data.ts';
+import { scoreDeliveredModel, type DealtOptions, type TestScores } from '../result/dealt-data.ts';
 import { replaceScores } from '../result/dealt-watch.ts';
 import { describeResult, isTrainingResult, listBriefLines } from '../result/description.ts';
 import { makeResult, type TrainingResult } from '../result/training-result.ts';
@@ -16,7 +16,7 @@ import type { LearningData, ModelEvaluated } from './observations.ts';
 import type { PreparedTraining } from './section.ts';
 
 type Section = ValueMap & PreparedTraining & { readonly ofNodes: Readonly<Record<NodeId, { samples: number }>> };
-type Delivery = Scores & { readonly round: number };
+type Delivery = TestScores & { readonly round: number };
 
 const { isKind } = observing<LearningData>();
 
@@ -53,7 +53,7 @@ class OwnRolesWatch implements ResultWatch {
     if (model.round >= (this.#named.get(model.name)?.round ?? 0)) this.#named.set(model.name, model);
   }
 
-  end(model: string | null, latest: DeliveredResult['measures'], read: ReadBlob): DeliveredResult {
+  end(model: string | null, latest: DeliveredResult['measures'], read: BlobReader): DeliveredResult {
     const delivery = model === null ? undefined : this.#deliveries.get(model);
     const measured = delivery === undefined ? { measures: latest } : replaceScores(latest, delivery);
     const ofModel = delivery && this.#describe(model!, delivery, read);
@@ -69,13 +69,13 @@ class OwnRolesWatch implements ResultWatch {
   }
 
   /** Undefined for the quadratic model, which has no rows, and for a model that no node has kept. */
-  #describe(model: string, delivery: Delivery, read: ReadBlob): TrainingResult | undefined {
+  #describe(model: string, delivery: Delivery, read: BlobReader): TrainingResult | undefined {
     const section = this.#section;
     const weights = read(model);
     if (weights === undefined || section.test === null) return undefined;
 
     const { round } = delivery;
-    const scored = scoreModel(section as ValueMap & DealtOptions, { round, weights, scores: delivery }, read);
+    const scored = scoreDeliveredModel(section as ValueMap & DealtOptions, { round, weights, scores: delivery }, read);
     const lineage = { sites: this.#countLearners(model), hasMoved: model !== section.firstWeights.blob };
     return makeResult({ round, ...scored, lineage }, section, { key: 'training' });
   }

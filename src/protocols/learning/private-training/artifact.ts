@@ -6,7 +6,7 @@ import {
   type ArtifactDefinition,
   type RunWithModel,
 } from '../../../authoring/protocols/define.ts';
-import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
+import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
 import { described } from '../../../authoring/protocols/schemas/quantities.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -366,7 +366,7 @@ export const hasPrivacy = (section: ValueMap): section is ValueMap & PrivateTrai
   section['privacy'] !== undefined;
 
 /** A simulated run sees the policies of all sites. Refused ones release nothing. */
-function findSimulatedUnit({ ofNodes = {} }: ValueMap): Spending {
+function findSimulatedUnit({ ofNodes = {} }: ValueMap): PrivacySpending {
   const sites = Object.values(ofNodes as Readonly<Record<string, SiteOptions>>);
   const training = sites.filter(({ site }) => site === undefined || !('refused' in site));
   return joinSpending(training.map(({ policy }) => (policy?.person === undefined ? {} : { isByPerson: true })));

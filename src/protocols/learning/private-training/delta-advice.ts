@@ -3,10 +3,10 @@ import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
-import { loadParts } from '../training/data.ts';
+import { loadTrainAndTest } from '../training/data.ts';
 import { isAtSites, type ConsentOptions, type PrivacyOptions } from './options.ts';
 
-type RawOptions = Parameters<typeof loadParts>[0] & {
+type RawOptions = Parameters<typeof loadTrainAndTest>[0] & {
   readonly privacy?: Pick<PrivacyOptions, 'mechanism' | 'delta'>;
   readonly consent?: ConsentOptions;
 };
@@ -62,7 +62,7 @@ export function notesOnDelta(raw: RawOptions, input: Pick<PrepareInput, 'files' 
   }
   if (ownName(dataset) === undefined && privacy.delta < 1 / builtInRowsMax) return [];
   try {
-    const persons = Math.ceil(loadParts(raw, input).train.labels.length / rowsPerPerson);
+    const persons = Math.ceil(loadTrainAndTest(raw, input).train.labels.length / rowsPerPerson);
     return largeDelta(privacy.delta, persons, 'person').map((sentence) => `warning: ${sentence}`);
   } catch (error) {
     if (error instanceof SectionRefused) return []; // Preparing the section reports it.

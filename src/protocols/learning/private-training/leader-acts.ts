@@ -14,15 +14,15 @@ import {
   type Bodies,
   type MaskedSum,
   type Serving,
-  type StepResult,
+  type SumStepResult,
 } from '../secure-sum/server.ts';
 import { integersOfWords } from '../secure-sum/words.ts';
 
 /** `total` holds binary64 integers. */
 export type UnmaskedTotal = { readonly survivors: readonly NodeId[]; readonly total: BlobRef };
 
-export type Progress =
-  | Exclude<StepResult, { kind: 'prepared' | 'unmasked' }>
+export type SumProgress =
+  | Exclude<SumStepResult, { kind: 'prepared' | 'unmasked' }>
   /** `list` names the workers that can mask, as that of a selection does. */
   | { readonly kind: 'prepared'; readonly transcript: BlobRef; readonly list: BlobRef; readonly count: number }
   /** `spoilt` counts the groups whose total no honest workers can have made. */
@@ -38,12 +38,12 @@ type Options = { readonly options: SecureSumOptions };
 type Inviting = Options & { readonly sum: Sum; readonly rate: number };
 
 /** Invites each of the sum's clients independently, by the vault's entropy. */
-export const inviteWorkers = defineAct('privacy/invite', ({ options, sum, rate }: Inviting, vault): Progress => {
+export const inviteWorkers = defineAct('privacy/invite', ({ options, sum, rate }: Inviting, vault): SumProgress => {
   const clients =
     rate === 1
       ? sum.clients
       : poissonSample(sum.clients.length, rate, vault.random).map((index) => sum.clients[index]!);
-  return openSum(options, { ...sum, clients }, vault) as Progress;
+  return openSum(options, { ...sum, clients }, vault) as SumProgress;
 });
 
 export const beginUnmasking = defineAct(
@@ -51,7 +51,7 @@ export const beginUnmasking = defineAct(
   (
     { options, transcript, masked }: Options & { readonly transcript: BlobRef; readonly masked: MaskedSum },
     vault,
-  ): Progress => openUnmasking(options, transcript, masked, vault) as Progress,
+  ): SumProgress => openUnmasking(options, transcript, masked, vault) as SumProgress,
 );
 
 type Closing = Options & {
@@ -63,7 +63,7 @@ type Closing = Options & {
 
 export const finishStep = defineAct(
   'privacy/finish-step',
-  ({ options, serving, answers, isWeighted, samplesUnit }: Closing, vault): Progress => {
+  ({ options, serving, answers, isWeighted, samplesUnit }: Closing, vault): SumProgress => {
     const result = closeStep(options, serving, answers, vault);
     if (result.kind === 'prepared') {
       const rows = inIdOrder(result.clients).map((worker) => ({ worker }));

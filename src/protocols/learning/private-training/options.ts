@@ -3,7 +3,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { SectionRefused, type SectionDefinition } from '../../../authoring/protocols/define.ts';
-import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
+import { memoizeByText } from '../../../authoring/protocols/remembered.ts';
 import {
   described,
   DurationUs,
@@ -309,7 +309,7 @@ function prepareConsent(
 }
 
 /** Every run of a hunt asks for the same one. 0 if there is none. */
-export const leastNoise = rememberedByText(
+export const leastNoise = memoizeByText(
   64,
   (text) => noiseFor(...(JSON.parse(text) as Parameters<typeof noiseFor>)) ?? 0,
 );

@@ -34,7 +34,7 @@ import {
   writtenNumber,
   type Decimal,
 } from '../../../ml/data/table/values.ts';
-import { loadParts, readingOptionsOf } from '../training/data.ts';
+import { loadTrainAndTest, readingOptionsOf } from '../training/data.ts';
 
 /** How a scenario's data set encodes a row. */
 export interface RowForm extends Pick<TableOptions, 'decimal' | 'missing'> {
@@ -57,10 +57,10 @@ const ofScenario = { name: "the scenario's data set", missingKey: 'training.miss
 
 /** Throws `SectionRefused`. */
 export function rowFormOf(
-  words: Parameters<typeof loadParts>[0],
+  words: Parameters<typeof loadTrainAndTest>[0],
   input: Pick<PrepareInput, 'files' | 'gunzip'>,
 ): RowForm {
-  const { train, scales, encoding } = loadParts(words, input);
+  const { train, scales, encoding } = loadTrainAndTest(words, input);
   const definition = present(
     findDataset(words.dataset, readingOptionsOf(words, input.files)),
     `dataset ${words.dataset}`,

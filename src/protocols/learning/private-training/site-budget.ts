@@ -6,7 +6,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { CountSchema } from '../../../authoring/protocols/define.ts';
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { ActRefused, type ActContext } from '../../../crypto/acts.ts';
 import { Charge, isWithin, Limit, withCharge } from '../../personal-data/budget.ts';
 import { personalHandles } from '../../personal-data/store.ts';
@@ -66,7 +66,7 @@ export type SiteUse = {
 
 type Entries = Pick<ActContext, 'get'>;
 
-const accepts = acceptanceOf(SiteAccount, 'refused');
+const accepts = makeValidator(SiteAccount, 'refused');
 
 /** Throws `ActRefused`. */
 export function siteAccountIn(vault: Entries): SiteAccount {

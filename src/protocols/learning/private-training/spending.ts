@@ -6,28 +6,28 @@
  */
 import * as Schema from 'effect/Schema';
 import { CountSchema } from '../../../authoring/protocols/define.ts';
-import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
+import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
 
-/** The fields of a `Spending`, for messages and records. */
+/** The fields of a `PrivacySpending`, for messages and records. */
 export const spendingFields = {
   stepsCharged: Schema.optionalKey(CountSchema),
   isByPerson: Schema.optionalKey(Schema.Literal(true)),
 } as const;
 
-/** The `Spending` of a message or record, without its other fields. */
-export const spendingOf = ({ stepsCharged, isByPerson }: Spending): Spending => ({
+/** The `PrivacySpending` of a message or record, without its other fields. */
+export const spendingOf = ({ stepsCharged, isByPerson }: PrivacySpending): PrivacySpending => ({
   ...(stepsCharged !== undefined && { stepsCharged }),
   ...(isByPerson && { isByPerson }),
 });
 
 /** Replaces the spending of a message or record. Spreading the new one over it would keep a former `isByPerson`. */
-export function replaceSpending<Holder extends Spending>(holder: Holder, spending: Spending): Holder {
+export function replaceSpending<Holder extends PrivacySpending>(holder: Holder, spending: PrivacySpending): Holder {
   const { stepsCharged: _steps, isByPerson: _unit, ...others } = holder;
   return { ...others, ...spending } as Holder;
 }
 
 /** Gives the highest count, and the weakest unit of those who have paid. A part without a count is one of them. */
-export function joinSpending(parts: readonly (Spending | undefined)[]): Spending {
+export function joinSpending(parts: readonly (PrivacySpending | undefined)[]): PrivacySpending {
   const paying = parts.filter((part) => part !== undefined).filter(({ stepsCharged }) => stepsCharged !== 0);
   const counts = parts.flatMap((part) => part?.stepsCharged ?? []);
   const isByPerson = paying.length > 0 && paying.every((part) => part.isByPerson === true);
@@ -35,5 +35,7 @@ export function joinSpending(parts: readonly (Spending | undefined)[]): Spending
 }
 
 /** `joinSpending` for swarms, FedBuff and gossip. They state every count, so a part without one has paid nothing. */
-export const joinCounts = (parts: readonly (Spending | null | undefined)[]) =>
-  joinSpending(parts.map((part) => ({ stepsCharged: 0, ...part }))) as Spending & { readonly stepsCharged: number };
+export const joinCounts = (parts: readonly (PrivacySpending | null | undefined)[]) =>
+  joinSpending(parts.map((part) => ({ stepsCharged: 0, ...part }))) as PrivacySpending & {
+    readonly stepsCharged: number;
+  };

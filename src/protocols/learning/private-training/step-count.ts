@@ -1,5 +1,5 @@
 /** How a site's vault counts the noisy steps of one training, across kills, resets and restores. */
-import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
+import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
 import { defineAct, type ActContext } from '../../../crypto/acts.ts';
 import type { PrivacyOptions } from './options.ts';
 import { payableRounds } from './round-costs.ts';
@@ -29,7 +29,7 @@ type StoredCount = StepCount & {
 type Charging = StepCount & { readonly privacy?: PrivacyOptions };
 
 /** A site's own spending. With `spansReset` it may exceed the training's budget. */
-export type OwnSpending = Spending & { readonly stepsCharged: number; readonly spansReset: boolean };
+export type OwnSpending = PrivacySpending & { readonly stepsCharged: number; readonly spansReset: boolean };
 
 /**
  * Finds the count to which a charge adds. After a reset a site cannot tell which training it has joined. So it counts

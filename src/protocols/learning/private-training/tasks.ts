@@ -22,7 +22,7 @@ import { Blob, integer, MergeInput, TrainInput } from '../../../ml/tasks/task-in
 import { samplesOf } from '../../../ml/tasks/training-tasks.ts';
 import { addUp } from '../../../ml/training/held-out-sums.ts';
 import { trainOnOrder } from '../learner/training.ts';
-import { clientsMax, type SecureSumOptions } from '../secure-sum/options.ts';
+import { sumClientsMax, type SecureSumOptions } from '../secure-sum/options.ts';
 import { addMasked } from '../secure-sum/server.ts';
 import { wordBytes } from '../secure-sum/words.ts';
 
@@ -109,10 +109,10 @@ const { updates: _, ...mergeFields } = MergeInput.fields;
 
 const MergeTotalsInput = Schema.Struct({
   ...mergeFields,
-  totals: Schema.Array(Blob).check(Schema.isMinLength(1), Schema.isMaxLength(clientsMax)),
+  totals: Schema.Array(Blob).check(Schema.isMinLength(1), Schema.isMaxLength(sumClientsMax)),
   /** Under DP-FedAvg. */
   clipping: Schema.optionalKey(
-    Schema.Struct({ clip: Clip, expected: number(1, clientsMax), countShare: Schema.optionalKey(number(0, 0.5)) }),
+    Schema.Struct({ clip: Clip, expected: number(1, sumClientsMax), countShare: Schema.optionalKey(number(0, 0.5)) }),
   ),
 });
 

@@ -12,7 +12,7 @@ import { isAtSites, maySharePersons } from './options.ts';
 const within = ([minimum, maximum]: readonly [number, number]): Schema.Finite =>
   Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 
-const Noise = Schema.Struct({
+const NoiseTerms = Schema.Struct({
   mechanism: Schema.Literals(['dp-sgd', 'dp-fedavg']),
   epsilon: Epsilon,
   delta: Delta,
@@ -32,8 +32,8 @@ const Origin = Schema.Struct({
   isPersonal: Schema.Boolean,
 });
 
-const Terms = Schema.Struct({
-  privacy: Schema.NullOr(Noise),
+const TrainingTerms = Schema.Struct({
+  privacy: Schema.NullOr(NoiseTerms),
   isEnrolled: Schema.Boolean,
   sharesPersons: Schema.Boolean,
   hasDataset: Schema.Boolean,
@@ -48,14 +48,14 @@ const Terms = Schema.Struct({
 });
 
 /** Null stands for a time in which an earlier Orrery trained, which recorded no terms. */
-export const RecordedTerms = Schema.NullOr(Terms);
+export const RecordedTerms = Schema.NullOr(TrainingTerms);
 
-export type Noise = typeof Noise.Type;
-export type Terms = typeof Terms.Type;
+export type NoiseTerms = typeof NoiseTerms.Type;
+export type TrainingTerms = typeof TrainingTerms.Type;
 export type RecordedTerms = typeof RecordedTerms.Type;
-export type PrivateTerms = Terms & { readonly privacy: Noise };
+export type PrivateTerms = TrainingTerms & { readonly privacy: NoiseTerms };
 
-function noiseOf({ privacy, secureAggregation }: TrainingOptions): Noise | null {
+function noiseOf({ privacy, secureAggregation }: TrainingOptions): NoiseTerms | null {
   if (privacy === undefined) return null;
   const { mechanism, epsilon, delta, clip, noiseMultiplier, samplingRate, steps, mock = false } = privacy;
   const colluders = mechanism === 'dp-fedavg' ? secureAggregation!.colluders : 0;
@@ -69,7 +69,7 @@ function noiseOf({ privacy, secureAggregation }: TrainingOptions): Noise | null 
 const hasNoCommittee = (options: object): boolean =>
   'learners' in options && 'localSteps' in options && !('followEvery' in options);
 
-export function trainingTermsOf(options: TrainingOptions): Terms {
+export function trainingTermsOf(options: TrainingOptions): TrainingTerms {
   const { consent, train, start, resumed, seed, modelProvenance } = options;
   const fresh = start === null ? 'drawn' : 'given';
   return {
@@ -100,12 +100,13 @@ export const termsText = (all: readonly RecordedTerms[]): string =>
 export const federatedModelFile = (options: TrainingOptions, weights: Uint8Array): Uint8Array =>
   trainedModelFile(options, weights, { [provenanceMetadataKeys.privacy]: termsText([trainingTermsOf(options)]) });
 
-export const isNoised = (terms: Terms): terms is PrivateTerms => terms.privacy !== null;
+export const isNoised = (terms: TrainingTerms): terms is PrivateTerms => terms.privacy !== null;
 
 /** Terms under which a round costs at least as much as under any of these, which have one mechanism. */
 export function weakestOf(all: readonly PrivateTerms[]): PrivateTerms {
   const first = all[0]!;
-  const each = (key: Exclude<keyof Noise, 'mechanism' | 'mock'>): number[] => all.map(({ privacy }) => privacy[key]);
+  const each = (key: Exclude<keyof NoiseTerms, 'mechanism' | 'mock'>): number[] =>
+    all.map(({ privacy }) => privacy[key]);
   return {
     ...first,
     privacy: {
@@ -127,7 +128,7 @@ export function weakestOf(all: readonly PrivateTerms[]): PrivateTerms {
 }
 
 /** How one noise differs from another, as in "clip 2 instead of 1"; undefined if it does not. */
-export function noiseDifference(noise: Noise | null, other: Noise | null): string | undefined {
+export function noiseDifference(noise: NoiseTerms | null, other: NoiseTerms | null): string | undefined {
   if (noise?.mechanism !== other?.mechanism) {
     return `${noise?.mechanism ?? 'no noise'} instead of ${other?.mechanism ?? 'no noise'}`;
   }

@@ -31,10 +31,10 @@ import {
   type SealedRows,
 } from '../../personal-data/store.ts';
 import { joinPersons, mostSpent, openPersons, storeCharges, type OpenedPerson } from '../learner/persons.ts';
-import { answerRequest, requireMaskableSum, maskVector, sumRefusals } from '../secure-sum/client.ts';
+import { answerSumRequest, requireMaskableSum, maskVector, sumRefusals } from '../secure-sum/client.ts';
 import type { Sum } from '../secure-sum/rules.ts';
 import { wordsOfIntegers } from '../secure-sum/words.ts';
-import { quorumOf } from '../training/rules.ts';
+import { countQuorum } from '../training/rules.ts';
 import { expandSeed } from './entropy.ts';
 import { chargeOf, hasRealPersons, type ConsentOptions, type PrivacyOptions } from './options.ts';
 import { chargedSiteAccount, siteAccountHandle, siteAccountIn, siteRefusals, type SiteUse } from './site-budget.ts';
@@ -132,7 +132,7 @@ const withdrawing = defineAct('privacy/withdraw', (input: Holding & { readonly r
   const revoked: number[] = [];
   const deleted: number[] = [];
   for (const [place, person] of sealed.entries()) {
-    const own = due.filter(({ persons }) => place < quorumOf(persons, sealed.length));
+    const own = due.filter(({ persons }) => place < countQuorum(persons, sealed.length));
     if (own.length > 0 && revokePerson(vault, person, at)) revoked.push(place);
     if (expired.has(person.subject) || (own.some((one) => one.delete) && deletePerson(vault, person.subject, at))) {
       deleted.push(place);
@@ -240,10 +240,10 @@ export const chargeSite = defineAct('privacy/charge-site', (use: SiteUse, vault)
 // Masking.
 
 /** A round, and the digests of what the worker was sent to train on. */
-export type Basis = { readonly round: number; readonly model: string; readonly broadcast: string };
+export type TrainingBasis = { readonly round: number; readonly model: string; readonly broadcast: string };
 
 /** A server that gave each worker another model could make all updates but one zero (Pasquini et al., CCS 2022). */
-function sumOf({ round, model, broadcast }: Basis, vault: ActContext): ReturnType<typeof requireMaskableSum> {
+function sumOf({ round, model, broadcast }: TrainingBasis, vault: ActContext): ReturnType<typeof requireMaskableSum> {
   const awaiting = requireMaskableSum(vault, round);
   if (awaiting.sum.about['model'] !== model || awaiting.sum.about['broadcast'] !== broadcast) {
     throw new ActRefused('otherModel');
@@ -252,7 +252,7 @@ function sumOf({ round, model, broadcast }: Basis, vault: ActContext): ReturnTyp
 }
 
 /** Refuses if an update could not be masked, so that no budget is charged for it. */
-export const checkSum = defineAct('privacy/check-sum', (basis: Basis, vault): null => {
+export const checkSum = defineAct('privacy/check-sum', (basis: TrainingBasis, vault): null => {
   sumOf(basis, vault);
   return null;
 });
@@ -278,7 +278,7 @@ function noisyContribution(
   return contribution;
 }
 
-type Masking = Basis & {
+type Masking = TrainingBasis & {
   readonly update: BlobRef;
   readonly samples: number;
   readonly samplesUnit?: number;
@@ -310,7 +310,7 @@ export const maskUpdate = defineAct('privacy/mask-update', (input: Masking, vaul
 });
 
 export const workerActs: readonly AnyAct[] = [
-  answerRequest,
+  answerSumRequest,
   sealShard,
   applyWithdrawals,
   checkRows,

@@ -1,5 +1,5 @@
 /** The acts by which the vault of a steward signs and verifies the list of trainings. */
-import { schemeOf, signerOf } from '../../../authoring/protocols/roster/acts.ts';
+import { vaultSignatureScheme, signerOf } from '../../../authoring/protocols/roster/acts.ts';
 import { signDocument } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { defineAct } from '../../../crypto/acts.ts';
 import type { Value } from '../../../kernel/codec.ts';
@@ -17,7 +17,7 @@ export const signList = defineAct(
 export const verifyList = defineAct(
   'queue/verify',
   ({ offered, networkKey }: { readonly offered: Value; readonly networkKey: string }, vault): CheckedList =>
-    checkList(offered, networkKey, schemeOf(vault).verify),
+    checkList(offered, networkKey, vaultSignatureScheme(vault).verify),
 );
 
 /** The id of a submitted training. */

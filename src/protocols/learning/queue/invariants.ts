@@ -1,18 +1,18 @@
 /** What a network promises across its trainings. roster/invariants.ts says when a steward has lost its records. */
-import { hasLostRecords, type KeptFact } from '../../../authoring/protocols/roster/invariants.ts';
+import { hasLostRecords, type PlainFact } from '../../../authoring/protocols/roster/invariants.ts';
 import { registrarSteward } from '../../../authoring/protocols/roster/messages.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
-import { hasEnded } from '../training-operations.ts';
+import { hasTrainingEnded } from '../training-operations.ts';
 import type { QueueData } from './observations.ts';
 
 const { property } = observing<QueueData>();
 
 type Plays = {
   /** By steward and number: the training that it has played or seen end, as far as its records tell. */
-  remembered: Record<NodeId, Record<number, { id: string; hasEnded: boolean; fact: KeptFact }>>;
+  remembered: Record<NodeId, Record<number, { id: string; hasEnded: boolean; fact: PlainFact }>>;
   /** By steward and id: the first play, also if the steward has lost its records since. */
-  played: Record<string, KeptFact>;
+  played: Record<string, PlainFact>;
   hasRegistrarLost: boolean;
 };
 
@@ -38,7 +38,7 @@ const runsOnce: Property<Plays> = property({
     const remembered = (state.remembered[steward] ??= {});
     if (observation.kind === 'queue-changed') {
       const fact = factOf(observation, `${node} saw training ${number} end`);
-      if (hasEnded(observation.data)) remembered[number] = { id, hasEnded: true, fact };
+      if (hasTrainingEnded(observation.data)) remembered[number] = { id, hasEnded: true, fact };
       return irrelevant;
     }
 
@@ -59,7 +59,7 @@ const runsOnce: Property<Plays> = property({
 });
 
 /** Each charge adds to all earlier ones of a site, in whichever training. No fault excuses anything. */
-const spentOnce: Property<Record<NodeId, { steps: number; fact: KeptFact }>> = property({
+const spentOnce: Property<Record<NodeId, { steps: number; fact: PlainFact }>> = property({
   name: 'no budget is spent twice',
   kind: 'always',
   watches: ['queue-account-read'],
@@ -75,7 +75,7 @@ const spentOnce: Property<Record<NodeId, { steps: number; fact: KeptFact }>> = p
 });
 
 /** A site that needs its owner's approval starts its actor only in a training of an approved id. No fault excuses it. */
-const trainsOnlyIfApproved: Property<Record<string, { isApproved: boolean; fact: KeptFact }>> = property({
+const trainsOnlyIfApproved: Property<Record<string, { isApproved: boolean; fact: PlainFact }>> = property({
   name: 'no site trains without approval',
   kind: 'always',
   watches: ['queue-owner-answered', 'world-assigned'],

@@ -2,7 +2,7 @@
 import * as Schema from 'effect/Schema';
 import { isSignatureOf, type Document } from '../../../authoring/protocols/roster/signed-roster.ts';
 import type { VerifySignature } from '../../../crypto/identity.ts';
-import { hasEnded, TrainingFile, trainingFields, trainingStates } from '../training-operations.ts';
+import { hasTrainingEnded, TrainingFile, trainingFields, trainingStates } from '../training-operations.ts';
 
 /** So many fit into one answer between nodes. */
 export const trainingsMax = 1_000;
@@ -35,7 +35,7 @@ export const emptyList: SignedList = { format: listFormat, version: 0, trainings
 export const documentOfList = (version: number, body: Trainings): Document => ({ kind: 'trainings', version, body });
 
 /** Whether nodes may have played it. That holds for every ended training, although some never ran. */
-export const hasBegun = ({ state }: TrainingEntry): boolean => state !== 'queued' && state !== 'preparing';
+export const mayHaveRun = ({ state }: TrainingEntry): boolean => state !== 'queued' && state !== 'preparing';
 
 /** The files from which a node loads a training. */
 export const trainingFilesOf = ({ scenario, summary }: TrainingEntry): TrainingFile[] =>
@@ -43,7 +43,7 @@ export const trainingFilesOf = ({ scenario, summary }: TrainingEntry): TrainingF
 
 /** The first training that has not ended. */
 export const currentTrainingOf = ({ trainings }: SignedList): TrainingEntry | undefined =>
-  trainings.find((training) => !hasEnded(training));
+  trainings.find((training) => !hasTrainingEnded(training));
 
 /** The number of the current training, or else of the next one to be submitted. */
 export const currentTrainingNumberOf = (list: SignedList): number =>
@@ -74,7 +74,7 @@ export function checkList(value: unknown, networkKey: string, verify: VerifySign
 
 /** How far a training has come. Of two ends, one with results counts for more. */
 function progressOf(training: TrainingEntry): number {
-  if (!hasEnded(training)) return trainingStates.indexOf(training.state);
+  if (!hasTrainingEnded(training)) return trainingStates.indexOf(training.state);
   return trainingStates.length + Math.sign(training.files.length);
 }
 
@@ -89,8 +89,8 @@ export function findRolledBack(later: Trainings, earlier: Trainings): TrainingEn
     if (isSameTraining(next, training)) return progressOf(next) < progressOf(training);
 
     // Only `mergeTrainings` gives a number to another training.
-    const hasMoved = later.some((other) => isSameTraining(other, training) && hasEnded(other));
-    return !hasMoved || (hasBegun(training) && !hasEnded(next));
+    const hasMoved = later.some((other) => isSameTraining(other, training) && hasTrainingEnded(other));
+    return !hasMoved || (mayHaveRun(training) && !hasTrainingEnded(next));
   });
 }
 
@@ -122,7 +122,7 @@ export function mergeTrainings(own: Trainings, other: Trainings): TrainingEntry[
     const [furthest] = rivals.filter((rival) => !hasMoved(rival)).sort((a, b) => progressOf(b) - progressOf(a));
     // If both rivals have moved, an entry with an unused id fills their number.
     const kept = furthest ?? asEnded({ ...rivals[0]!, id: `${rivals[0]!.id}-${index + 1}` });
-    append(rivals.some((rival) => rival.id !== kept.id && hasBegun(rival)) ? asEnded(kept) : kept);
+    append(rivals.some((rival) => rival.id !== kept.id && mayHaveRun(rival)) ? asEnded(kept) : kept);
   }
 
   for (const training of all) {
@@ -133,5 +133,5 @@ export function mergeTrainings(own: Trainings, other: Trainings): TrainingEntry[
 
 function asEnded(training: TrainingEntry): TrainingEntry {
   const reason = 'a restored registrar gave its number to another training too: submit it again';
-  return hasEnded(training) ? training : { ...training, state: 'failed', reason, decliners: [] };
+  return hasTrainingEnded(training) ? training : { ...training, state: 'failed', reason, decliners: [] };
 }

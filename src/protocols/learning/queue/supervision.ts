@@ -1,9 +1,13 @@
 /** What the queue of trainings adds to the contract between a steward and its supervisor (roster/supervision.ts). */
 import * as Schema from 'effect/Schema';
-import type { Declined } from '../../../authoring/protocols/roster/acts.ts';
-import type { InputOf, ResultOf, RosterOrders } from '../../../authoring/protocols/roster/supervision.ts';
+import type { DeclinedProposal } from '../../../authoring/protocols/roster/acts.ts';
+import type {
+  RosterOrderInput,
+  RosterOrderResult,
+  RosterOrders,
+} from '../../../authoring/protocols/roster/supervision.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { TrainingFile, trainingFields, type trainingOperations } from '../training-operations.ts';
+import { TrainingFile, trainingFields, type trainingQueueOperations } from '../training-operations.ts';
 import type { TrainingEntry } from './list.ts';
 import type { CommitteeView } from './rules.ts';
 
@@ -17,7 +21,7 @@ export type Decline = { readonly number: number; readonly node: NodeId; readonly
 export const leftOperation = 'training.left';
 
 /** A scenario whose files the registrar has stored. */
-export type Submission = Pick<TrainingEntry, 'name' | 'scenario' | 'summary'>;
+export type SubmittedTraining = Pick<TrainingEntry, 'name' | 'scenario' | 'summary'>;
 
 /** Why a node cannot load a training, in words for the registrar. */
 export type LoadRefusal = { readonly refusal: string };
@@ -56,11 +60,13 @@ export interface QueueOrders extends RosterOrders {
    * At the registrar: stores the deployed scenario for training 1. It always gets the same id, so a registrar that has
    * lost its list makes one that its peers' lists continue.
    */
-  'queue/store-deployed'(input: null): Submission & { readonly id: string };
+  'queue/store-deployed'(input: null): SubmittedTraining & { readonly id: string };
   /** At the registrar: checks and stores a scenario, for these `nodes`. The owner's folders have the `takenNames`. */
   'queue/store'(
-    input: (typeof trainingOperations)['training.submit']['input']['Type'] & { readonly nodes: readonly NodeId[] },
-  ): { readonly submission: Submission; readonly takenNames: readonly string[] } | { readonly declined: Declined };
+    input: (typeof trainingQueueOperations)['training.submit']['input']['Type'] & { readonly nodes: readonly NodeId[] },
+  ):
+    | { readonly submission: SubmittedTraining; readonly takenNames: readonly string[] }
+    | { readonly declined: DeclinedProposal };
   /** At the registrar: checks that the inputs are still there, and makes the summary if there is none. */
   'queue/summarize'(input: OfTraining): Pick<TrainingEntry, 'summary'> | LoadRefusal;
   /**
@@ -102,9 +108,9 @@ export interface QueueOrders extends RosterOrders {
 type QueueTask = Exclude<keyof QueueOrders, keyof RosterOrders>;
 
 /** The input of an order about trainings. */
-export type OrderInput<Task extends QueueTask> = InputOf<QueueOrders[Task]>;
+export type OrderInput<Task extends QueueTask> = RosterOrderInput<QueueOrders[Task]>;
 /** The result of an order about trainings. */
-export type OrderResult<Task extends QueueTask> = ResultOf<QueueOrders[Task]>;
+export type OrderResult<Task extends QueueTask> = RosterOrderResult<QueueOrders[Task]>;
 
 /** An order about trainings, as the command `compute` brings it. */
 export type QueueOrder = {

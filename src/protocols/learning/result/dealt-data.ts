@@ -1,5 +1,5 @@
 /** What a run computes at its end from a data set that was dealt to the workers. No node takes part in that. */
-import type { ReadBlob } from '../../../authoring/protocols/results/result.ts';
+import type { BlobReader } from '../../../authoring/protocols/results/result.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -18,10 +18,10 @@ import type { Received } from './training-result.ts';
 export type DealtOptions = Omit<LearningOptions, 'model'> & { readonly model: DataModel; readonly seed: number };
 
 /** What an evaluation has measured. */
-export type Scores = { readonly accuracy?: number; readonly loss?: number };
+export type TestScores = { readonly accuracy?: number; readonly loss?: number };
 
 /** The data set in a blob of the run; undefined if there is none. */
-export function readData(ref: BlobRef | null, read: ReadBlob): Dataset | undefined {
+export function readData(ref: BlobRef | null, read: BlobReader): Dataset | undefined {
   const bytes = ref === null ? undefined : read(ref.blob);
   return bytes && decodeDataset(bytes, 'data set');
 }
@@ -40,8 +40,8 @@ export function measureModel(
   model: DataModel,
   weights: Float32Array,
   data: Dataset,
-  { seed = 0, observed }: { readonly seed?: number; readonly observed?: Scores | undefined },
-): { readonly sums: HeldOutSums; readonly figures: Scores & { readonly samples: number } } | undefined {
+  { seed = 0, observed }: { readonly seed?: number; readonly observed?: TestScores | undefined },
+): { readonly sums: HeldOutSums; readonly figures: TestScores & { readonly samples: number } } | undefined {
   const scores = observed ?? tryModel(model, () => evaluateLocally(model, weights, data, seed));
   if (scores === undefined) return undefined;
 
@@ -54,10 +54,10 @@ export function measureModel(
 }
 
 /** Scores a delivered model on the test set. */
-export function scoreModel(
+export function scoreDeliveredModel(
   { model, test, seed }: DealtOptions,
-  delivered: { readonly round: number; readonly weights: Uint8Array; readonly scores: Scores | undefined },
-  read: ReadBlob,
+  delivered: { readonly round: number; readonly weights: Uint8Array; readonly scores: TestScores | undefined },
+  read: BlobReader,
 ): Pick<Received, 'evaluation' | 'sums'> {
   const { round, weights, scores: observed } = delivered;
   const data = readData(test, read);
@@ -66,14 +66,14 @@ export function scoreModel(
 }
 
 /** Whether `weights` differ from the first ones; undefined if those cannot be had. */
-export function differsFromFirst(options: DealtOptions, weights: Uint8Array, read: ReadBlob): boolean | undefined {
+export function differsFromFirst(options: DealtOptions, weights: Uint8Array, read: BlobReader): boolean | undefined {
   const { model, start, seed } = options;
   const first = start === null ? tryModel(model, () => bytesOfFloats(firstWeights(model, seed))) : read(start.blob);
   return first && !equalBytes(first, weights);
 }
 
 /** The rows of each worker, where these cut their own shards. */
-export function countRows(options: DealtOptions, workers: readonly NodeId[], read: ReadBlob): [NodeId, number][] {
+export function countRows(options: DealtOptions, workers: readonly NodeId[], read: BlobReader): [NodeId, number][] {
   const { train, partition, seed } = options;
   const data = workers.length === 0 ? undefined : readData(train, read);
   if (data === undefined) return [];

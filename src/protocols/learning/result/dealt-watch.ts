@@ -1,5 +1,5 @@
 /** Finds the result of a training on one data set that is dealt to the workers. It changes nothing of the trace. */
-import type { DeliveredResult, ReadBlob, ResultWatch } from '../../../authoring/protocols/results/result.ts';
+import type { DeliveredResult, BlobReader, ResultWatch } from '../../../authoring/protocols/results/result.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
@@ -8,7 +8,7 @@ import { addUp } from '../../../ml/training/held-out-sums.ts';
 import { isEnabled } from '../editions.ts';
 import { defined } from '../round-commit/carried.ts';
 import { listedSitesMax, type Contributions } from '../training/contributions.ts';
-import { countRows, differsFromFirst, scoreModel, type DealtOptions, type Scores } from './dealt-data.ts';
+import { countRows, differsFromFirst, scoreDeliveredModel, type DealtOptions, type TestScores } from './dealt-data.ts';
 import { listBriefLines } from './description.ts';
 import { ObservedRounds, type WeighUpdates } from './observed-rounds.ts';
 import { listExpectedSites, makeResult, type ResultWay } from './training-result.ts';
@@ -23,7 +23,7 @@ export class DealtWatch implements ResultWatch {
   readonly #rounds = new ObservedRounds();
   readonly #storedRows = new Map<NodeId, number>();
   /** The models of the highest round, by their SHA-256. Gossip, and a swarm that has split, have several. */
-  readonly #models = new Map<unknown, { readonly holder: NodeId; readonly scores?: Scores }>();
+  readonly #models = new Map<unknown, { readonly holder: NodeId; readonly scores?: TestScores }>();
   #round = 0;
   /** Gossiping nodes go on when their training fails. These are the ones whose open round has failed. */
   readonly #failing = new Set<NodeId>();
@@ -80,7 +80,7 @@ export class DealtWatch implements ResultWatch {
     else if (!this.#models.has(weights)) this.#models.set(weights, { holder: node });
   }
 
-  end(model: string | null, latest: Measures, read: ReadBlob): DeliveredResult {
+  end(model: string | null, latest: Measures, read: BlobReader): DeliveredResult {
     const described = model === null ? { measures: latest } : this.#describe(model, latest, read);
     // An earlier scenario may rehearse a training that visibly ends without a model.
     const isJudged = model !== null || isEnabled('failedTrainingsDoNotPass', this.#edition);
@@ -88,7 +88,7 @@ export class DealtWatch implements ResultWatch {
     return { ...described, whyFruitless: `no worker contributed to the training (${this.#firstFailure})` };
   }
 
-  #describe(model: string, latest: Measures, read: ReadBlob): DeliveredResult {
+  #describe(model: string, latest: Measures, read: BlobReader): DeliveredResult {
     const section = this.#section;
     const round = this.#round;
     const weights = read(model);
@@ -97,7 +97,7 @@ export class DealtWatch implements ResultWatch {
       return scores === undefined ? { measures: latest } : replaceScores(latest, scores);
     }
 
-    const scored = scoreModel(section, { round, weights, scores }, read);
+    const scored = scoreDeliveredModel(section, { round, weights, scores }, read);
     const hasMoved = differsFromFirst(section, weights, read);
     const lineage = { sites: this.#countWorkers(holder, read), ...defined({ hasMoved }) };
     const result = makeResult({ round, ...scored, lineage }, section, this.#way);
@@ -105,7 +105,7 @@ export class DealtWatch implements ResultWatch {
     return { stated, ...replaceScores(latest, scores ?? scored.evaluation) };
   }
 
-  #countWorkers(holder: NodeId, read: ReadBlob): Contributions | null {
+  #countWorkers(holder: NodeId, read: BlobReader): Contributions | null {
     if (!this.#listsWorkers) return null;
     const section = this.#section;
     const { hasOwnModels, weighUpdates } = this.#way;
@@ -133,7 +133,7 @@ function weighByRows(rows: ReadonlyMap<NodeId, number>, { batch, privacy }: Valu
 }
 
 /** Replaces the figures of whichever model was evaluated last. */
-export function replaceScores(latest: Measures, scores: Scores | undefined): DeliveredResult {
+export function replaceScores(latest: Measures, scores: TestScores | undefined): DeliveredResult {
   const { accuracy: observed, loss: _, ...others } = latest;
   if (observed === undefined) return { measures: latest };
   if (scores === undefined) {

@@ -1,6 +1,6 @@
 /** Describes the result of a training for a terminal or a report. Texts in the result come from other nodes. */
 import * as Schema from 'effect/Schema';
-import type { ResultWords } from '../../../authoring/protocols/results/result.ts';
+import type { ResultSummary } from '../../../authoring/protocols/results/result.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { alignedLines, tableOf, type Table } from '../../../kernel/text/table.ts';
 import { BackdoorResult, TrainingResult, type ResultFigures, type SiteResult } from './training-result.ts';
@@ -75,7 +75,7 @@ function tabulateModels(models: NonNullable<TrainingResult['models']>): Table {
 }
 
 /** All that the result states. */
-export function describeResult(result: TrainingResult): ResultWords {
+export function describeResult(result: TrainingResult): ResultSummary {
   const { evaluation, note, privacy, sites = [], models = [], warnings = [] } = result;
   const classes = (evaluation?.classes ?? []).map((one) => ({
     class: printable(one.class),

@@ -1,5 +1,5 @@
 /** The result of a job, a data lease or peers' work. One node has both the model and the held-out rows, and scores it. */
-import type { DeliveredResult, ResultWords } from '../../../authoring/protocols/results/result.ts';
+import type { DeliveredResult, ResultSummary } from '../../../authoring/protocols/results/result.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import { readForm } from '../../../kernel/text/stored-forms.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
@@ -31,7 +31,7 @@ export function parseModelDescription(description: string, data: Dataset): Built
 }
 
 /** The figures of a model; by default of the last round, and on rows that no site holds. */
-export type Scores = Omit<ResultFigures, 'round' | 'sites'> & Partial<ResultFigures>;
+export type ModelFigures = Omit<ResultFigures, 'round' | 'sites'> & Partial<ResultFigures>;
 
 /** Scores weights on `test`, whose classes have these `names`. Undefined without rows, or if the loss is not finite. */
 export function scoreWeights(
@@ -39,8 +39,8 @@ export function scoreWeights(
   weights: Float32Array,
   test: Dataset,
   names: readonly string[] = [],
-  observed?: Pick<Scores, 'accuracy' | 'loss'>,
-): Scores | undefined {
+  observed?: Pick<ModelFigures, 'accuracy' | 'loss'>,
+): ModelFigures | undefined {
   const measured = test.labels.length === 0 ? undefined : measureModel(model, weights, test, { observed });
   if (measured === undefined || (observed ?? measured.figures.loss) === undefined) return undefined;
   return { ...measured.figures, ...readSums(measured.sums, names) };
@@ -55,7 +55,7 @@ export interface FileFacts {
   /** Whether sites take turns on the same rows, so that none is needed in every round. */
   readonly takesTurns?: boolean;
   readonly hasMoved?: boolean | undefined;
-  readonly scores?: Scores | undefined;
+  readonly scores?: ModelFigures | undefined;
   readonly stopped?: string | undefined;
   readonly note?: string | undefined;
   readonly advice?: string | undefined;
@@ -90,5 +90,5 @@ export const stateResult = (result: TrainingResult): NonNullable<DeliveredResult
 });
 
 /** Describes a metrics.json for the terminal; undefined if it is damaged. */
-export const describeDocument = (document: unknown): ResultWords | undefined =>
+export const describeDocument = (document: unknown): ResultSummary | undefined =>
   isTrainingResult(document) ? describeResult(document) : undefined;

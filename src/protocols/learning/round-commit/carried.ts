@@ -17,10 +17,10 @@ export type ServerState = { readonly state?: BlobRef; readonly broadcast?: BlobR
  * All that a round hands to the next. `history` is what selection by utility knows of the workers, `clip` the adaptive
  * norm.
  */
-export type Carried = ServerState & { readonly history?: BlobRef; readonly best?: Best; readonly clip?: number };
+export type CarriedState = ServerState & { readonly history?: BlobRef; readonly best?: Best; readonly clip?: number };
 
 /** The workers of a round. Draw 1 selects them; each later draw adds workers in place of missing ones. */
-export type Selection = {
+export type RoundSelection = {
   readonly round: number;
   readonly draw: number;
   /** Workers of the first draw, of which the quorum is a share. */

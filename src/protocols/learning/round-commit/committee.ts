@@ -15,7 +15,7 @@ import { firstUnverified } from '../../raft/rules.ts';
 import { change, note } from '../../raft/step.ts';
 import { spendingOf } from '../private-training/spending.ts';
 import { defined, serverStateOf, type ServerState } from './carried.ts';
-import { firstLedger, rowsOf, workersIn } from './ledger.ts';
+import { firstLedger, splitWorkersIntoRecords, workersIn } from './ledger.ts';
 import {
   namesModel,
   roundCommitMessages,
@@ -23,37 +23,37 @@ import {
   type CheckpointState,
   type LogCommand,
   type EntriesAppended,
-  type Entry,
-  type Evidence,
+  type SentEntry,
+  type MergeEvidence,
 } from './messages.ts';
 
 /** An entry of the log as one member holds it; the strategy's state comes with the model. */
-export type HeldEntry = RaftEntry &
-  Entry &
+export type CommitteeEntry = RaftEntry &
+  SentEntry &
   ServerState & {
     /** The inputs for recomputing the entry's model; null if none are needed or none were received. */
-    readonly evidence: Evidence | null;
+    readonly evidence: MergeEvidence | null;
     /** The model that the entry names, once this member holds it; null for entries that name none. */
     readonly model: BlobRef | null;
     /** Whether this member recomputed it and found something else; it is never verified then. */
     readonly disputed: boolean;
   };
 
-export type RoundCommitState = RaftState<HeldEntry, CheckpointState> & { readonly bulletin: Bulletin };
-export type Outcome = RaftOutcome<RoundCommitState>;
+export type RoundCommitState = RaftState<CommitteeEntry, CheckpointState> & { readonly bulletin: Bulletin };
+export type CommitteeOutcome = RaftOutcome<RoundCommitState>;
 
 const fieldsOf = (
   decree: LogCommand,
-  evidence: Evidence | null,
+  evidence: MergeEvidence | null,
   model: BlobRef | null,
   server: ServerState = {},
-): FieldsOf<HeldEntry> => ({ decree, evidence, model, disputed: false, ...serverStateOf(server) });
+): FieldsOf<CommitteeEntry> => ({ decree, evidence, model, disputed: false, ...serverStateOf(server) });
 
 /**
  * The evidence sent with an entry, or the model itself if the evidence is gone or the entry is committed. Committed
  * entries need no recomputation, and sending only models keeps frames small for a member that lags far behind.
  */
-function evidenceOf(entry: HeldEntry, commitIndex: number): EntriesAppended['evidence'] {
+function evidenceOf(entry: CommitteeEntry, commitIndex: number): EntriesAppended['evidence'] {
   const { index, decree, evidence, model } = entry;
   if (evidence !== null && (index > commitIndex || model === null)) return [{ index, evidence: asSent(evidence) }];
   return namesModel(decree) && model !== null
@@ -62,7 +62,7 @@ function evidenceOf(entry: HeldEntry, commitIndex: number): EntriesAppended['evi
 }
 
 /** Evidence without the rows that its lists hold. */
-function asSent(evidence: Evidence): Evidence {
+function asSent(evidence: MergeEvidence): MergeEvidence {
   if (evidence.kind === 'model' || evidence.kind === 'totals' || evidence.lists === undefined) return evidence;
   const { lists } = evidence;
   if (evidence.kind === 'updates') return { kind: 'updates', updates: [], lists };
@@ -78,12 +78,12 @@ export const committeeLog: LogContents<RoundCommitState> = {
   sent: ({ decree }) => ({ decree }),
   saved: (entry) => ({ decree: entry.decree, model: entry.model, ...serverStateOf(entry) }),
   received(entry, frame, held) {
-    const { index, decree } = entry as Entry;
+    const { index, decree } = entry as SentEntry;
     const brought = (frame as EntriesAppended).evidence.find((one) => one.index === index)?.evidence ?? null;
     return held === undefined ? fieldsOf(decree, brought, null) : { evidence: held.evidence ?? brought };
   },
   restored(record) {
-    const entry = record as unknown as HeldEntry;
+    const entry = record as unknown as CommitteeEntry;
     return fieldsOf(entry.decree, null, entry.model, entry);
   },
   mustVerify: ({ decree }) => namesModel(decree),
@@ -129,7 +129,7 @@ export const committeeLog: LogContents<RoundCommitState> = {
         ...defined({ list, carried, selection, earlyEnd, evaluation, bestModel, lineage }),
         ...spendingOf(rest),
       },
-      rows: rowsOf(workers),
+      rows: splitWorkersIntoRecords(workers),
     };
   },
   joined(place, { header, rows }) {
@@ -184,23 +184,23 @@ export function isRoundCommitKind(kind: string): boolean {
 }
 
 /** Proposes a command, while this member leads. `model` is the blob of the model that it names. */
-export function propose(
+export function proposeLogCommand(
   state: RoundCommitState,
   decree: LogCommand,
-  evidence: Evidence | null,
+  evidence: MergeEvidence | null,
   model: BlobRef | null,
   server: ServerState = {},
-): Outcome {
+): CommitteeOutcome {
   return proposeFields(state, fieldsOf(decree, evidence, model, server));
 }
 
 /** Gives an entry the evidence that it is sent with; a new leader holds models that others proposed. */
-export function offerEvidence(state: RoundCommitState, index: number, evidence: Evidence): RoundCommitState {
+export function offerEvidence(state: RoundCommitState, index: number, evidence: MergeEvidence): RoundCommitState {
   return { ...state, log: state.log.map((entry) => (entry.index === index ? { ...entry, evidence } : entry)) };
 }
 
 /** Sends the list of serving members to all members immediately. */
-export function publish(state: RoundCommitState, bulletin: Bulletin): Outcome {
+export function publishBulletin(state: RoundCommitState, bulletin: Bulletin): CommitteeOutcome {
   return turnOf(state, (step) => {
     if (state.standing !== 'leader') return;
     change(step, { bulletin });
@@ -209,7 +209,7 @@ export function publish(state: RoundCommitState, bulletin: Bulletin): Outcome {
 }
 
 /** The entry that the application should recompute next; undefined when there is none. */
-export function nextEntryToVerify(state: RoundCommitState): HeldEntry | undefined {
+export function nextEntryToVerify(state: RoundCommitState): CommitteeEntry | undefined {
   const entry = firstUnverified(state);
   return entry === undefined || entry.disputed ? undefined : entry;
 }
@@ -218,28 +218,28 @@ export function nextEntryToVerify(state: RoundCommitState): HeldEntry | undefine
  * The application recomputed an entry and holds `model`, which is what the entry names. An entry that
  * was replaced in the meantime is left as it is.
  */
-export function verify(
+export function confirmEntry(
   state: RoundCommitState,
   index: number,
   term: number,
   model: BlobRef | null,
   server: ServerState = {},
-): Outcome {
+): CommitteeOutcome {
   return turnOf(state, (step) => {
     const entry = nextEntryToVerify(state);
     if (entry === undefined || entry.index !== index || entry.term !== term) return;
-    accept(step, { ...entry, model, ...serverStateOf(server) } as HeldEntry);
+    accept(step, { ...entry, model, ...serverStateOf(server) } as CommitteeEntry);
     acceptPlain(step);
     advanceCommit(step);
   });
 }
 
 /** The application computed a model that differs from the entry's, or none: the entry is never kept here. */
-export function dispute(state: RoundCommitState, index: number, term: number, reason: string): Outcome {
+export function disputeEntry(state: RoundCommitState, index: number, term: number, reason: string): CommitteeOutcome {
   return turnOf(state, (step) => {
     const entry = state.log.find((held) => held.index === index && held.term === term);
     if (entry === undefined || entry.verified || entry.disputed) return;
-    replaceEntry(step, { ...entry, disputed: true } as HeldEntry);
+    replaceEntry(step, { ...entry, disputed: true } as CommitteeEntry);
     const round = 'round' in entry.decree ? entry.decree.round : 0;
     note(step, 'result-disputed', { index, term, round, leader: state.leader ?? '', reason });
   });
@@ -253,7 +253,7 @@ export function dispute(state: RoundCommitState, index: number, term: number, re
  * With `leaderLacksInputs`, an uncommitted entry of an earlier term is dropped too. A leader that has restarted holds
  * only its model, and may need this member to commit it.
  */
-export function forgetUnverified(state: RoundCommitState, leaderLacksInputs: boolean = false): Outcome {
+export function forgetUnverified(state: RoundCommitState, leaderLacksInputs: boolean = false): CommitteeOutcome {
   return turnOf(state, (step) => {
     const entry = firstUnverified(state);
     if (entry === undefined || entry.disputed || state.standing === 'leader') return;

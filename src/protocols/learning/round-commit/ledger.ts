@@ -5,13 +5,13 @@
  * It is a fold over committed entries with the same result on every member. A late or duplicate command (a round closed
  * by two leaders, a worker admitted again) has no effect.
  */
-import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
+import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { joinSpending, replaceSpending } from '../private-training/spending.ts';
-import { addReasons, countRound, failingReason, firstLineage, type Lineage } from '../training/contributions.ts';
-import { defined, type Selection } from './carried.ts';
-import type { HeldEntry } from './committee.ts';
+import { addReasons, countRound, failingReason, firstLineage, type ModelLineage } from '../training/contributions.ts';
+import { defined, type RoundSelection } from './carried.ts';
+import type { CommitteeEntry } from './committee.ts';
 import type { AdmittedWorker, CheckpointState, RoundSites } from './messages.ts';
 import { workersMax } from './sizes.ts';
 
@@ -22,7 +22,7 @@ export function firstLedger(): CheckpointState {
 /** Applies the committed entry that directly follows those already in `ledger`. */
 export function applyEntry(
   ledger: CheckpointState,
-  { index, term, decree, model, state, broadcast }: HeldEntry,
+  { index, term, decree, model, state, broadcast }: CommitteeEntry,
 ): CheckpointState {
   const next = { ...ledger, index, term };
   // Sites still come and go after a stop, since each of them gets the model.
@@ -67,12 +67,12 @@ export function applyEntry(
 }
 
 /** Adds a command's spending, which covers all rounds so far, also those that stated none. */
-function withSpending(ledger: CheckpointState, stated: Spending): CheckpointState {
+function withSpending(ledger: CheckpointState, stated: PrivacySpending): CheckpointState {
   if (stated.stepsCharged === undefined) return ledger;
   return replaceSpending(ledger, joinSpending(ledger.stepsCharged === undefined ? [stated] : [ledger, stated]));
 }
 
-function extendLineage(ledger: CheckpointState, round: RoundSites, digest: string): Lineage {
+function extendLineage(ledger: CheckpointState, round: RoundSites, digest: string): ModelLineage {
   const { lineage = firstLineage, model, workers } = ledger;
   const hasMoved = lineage.hasMoved || digest !== model?.blob;
   if (round === null) return { hasMoved, sites: null };
@@ -85,7 +85,7 @@ function extendLineage(ledger: CheckpointState, round: RoundSites, digest: strin
 }
 
 /** The selection of the open round; undefined until one is decided, and where all workers train in every round. */
-export const openSelection = ({ selection, round }: CheckpointState): Selection | undefined =>
+export const openSelection = ({ selection, round }: CheckpointState): RoundSelection | undefined =>
   selection?.round === round + 1 ? selection : undefined;
 
 /** The number of workers of which the open round's quorum is a share. */
@@ -183,7 +183,7 @@ const bytesPerRow = 9;
 
 type Row = readonly [worker: string, among: number, removed: string];
 /** The workers of a ledger for the disk: as many in each record as fit. */
-export function rowsOf(workers: readonly AdmittedWorker[]): readonly (readonly Row[])[] {
+export function splitWorkersIntoRecords(workers: readonly AdmittedWorker[]): readonly (readonly Row[])[] {
   const chunks: Row[][] = [];
   let room = 0;
   for (const { worker, among, removed } of workers) {

@@ -19,7 +19,7 @@ import {
   type RaftMessage,
 } from '../../raft/messages.ts';
 import { spendingFields } from '../private-training/spending.ts';
-import { clientsMax } from '../secure-sum/options.ts';
+import { sumClientsMax } from '../secure-sum/options.ts';
 import { largestModel, largestState, largestSum } from '../training/blob-sizes.ts';
 import { listedSitesMax, WeighedSiteSchema } from '../training/contributions.ts';
 import { BestSchema, EarlyEndSchema, EvaluationSchema } from '../training/early-stopping.ts';
@@ -39,7 +39,7 @@ const ModelNameSchema = Schema.Struct({
 });
 
 /** Where a training continues an earlier one. */
-export type Continuation = typeof ContinuationSchema.Type;
+export type TrainingContinuation = typeof ContinuationSchema.Type;
 const ContinuationSchema = Schema.Struct({
   round: CountSchema,
   modelBefore: Schema.NullOr(BlobRefSchema),
@@ -126,7 +126,7 @@ export function namesModel(decree: LogCommand): boolean {
   return decree.kind === 'trainingBegun' || decree.kind === 'roundClosed';
 }
 
-export type WeightedUpdate = { readonly worker: NodeId; readonly update: BlobRef; readonly samples: number };
+export type WeighedUpdateRef = { readonly worker: NodeId; readonly update: BlobRef; readonly samples: number };
 
 /** An update that a model was learned from: who sent it, its digest, and the samples that it was given. */
 export type CountedUpdate = typeof CountedUpdateSchema.Type;
@@ -162,8 +162,8 @@ type WithReadMark<Sent> = Sent extends { kind: 'sums' | 'updates' } ? Sent & { r
  * - `totals`: the unmasked total of each group of a secure sum, but for `exposed` ones with a wrong vector or share;
  * - `model`: the model itself with the strategy's state, for a lagging member: others have recomputed it.
  */
-export type Evidence = WithReadMark<typeof EvidenceSchema.Type>;
-export const EvidenceSchema = Schema.Union([
+export type MergeEvidence = WithReadMark<typeof MergeEvidenceSchema.Type>;
+export const MergeEvidenceSchema = Schema.Union([
   Schema.Struct({
     kind: Schema.Literal('sums'),
     total: BlobRefSchema,
@@ -183,7 +183,7 @@ export const EvidenceSchema = Schema.Union([
     exposed: CountSchema,
     clip: optionalClip,
     /** Under DP-FedAvg at sites: by how many updates each total is divided, in place of the planned number. */
-    expected: Schema.optionalKey(Schema.Finite.check(Schema.isBetween({ minimum: 1, maximum: clientsMax }))),
+    expected: Schema.optionalKey(Schema.Finite.check(Schema.isBetween({ minimum: 1, maximum: sumClientsMax }))),
   }),
   Schema.Struct({ kind: Schema.Literal('model'), model: BlobRefSchema, ...serverStateFields }),
 ]);
@@ -216,10 +216,10 @@ const checkpointFields = {
 };
 
 /** A log entry as it is sent. */
-export type Entry = RaftEntry & { readonly decree: LogCommand };
-export type EntriesAppended = RaftEntriesAppended<Entry> & {
+export type SentEntry = RaftEntry & { readonly decree: LogCommand };
+export type EntriesAppended = RaftEntriesAppended<SentEntry> & {
   /** Evidence of entries of this frame, by their index. */
-  readonly evidence: readonly { readonly index: number; readonly evidence: Evidence }[];
+  readonly evidence: readonly { readonly index: number; readonly evidence: MergeEvidence }[];
   readonly bulletin: Bulletin;
 };
 export type CheckpointSent = RaftCheckpointSent<CheckpointState> & { readonly bulletin: Bulletin };
@@ -229,6 +229,8 @@ export const roundCommitMessages = raftMessages({
   entry: { decree: LogCommandSchema },
   checkpoint: checkpointFields,
   announced: { bulletin: BulletinSchema },
-  sentWith: { evidence: listOf(Schema.Struct({ index: CountSchema, evidence: EvidenceSchema }), entriesPerFrameMax) },
+  sentWith: {
+    evidence: listOf(Schema.Struct({ index: CountSchema, evidence: MergeEvidenceSchema }), entriesPerFrameMax),
+  },
   largestBlob: { ofEntries: orList(largestSum, largestState), ofCheckpoint: orList(largestModel, largestState) },
 });

@@ -1,7 +1,7 @@
 /** The leader's selection tasks: drawing the workers of a round, and recording their utilities and durations. */
 import * as Schema from 'effect/Schema';
 import { CountSchema, NodeIdSchema } from '../../../authoring/protocols/define.ts';
-import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
+import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
 import { decode, encode } from '../../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/node/tasks.ts';
@@ -34,7 +34,12 @@ export type SelectInput = {
   readonly devices?: readonly { readonly node: NodeId; readonly device: DeviceReport }[];
 };
 /** `away` counts the workers that could be added at another time. */
-export type Drawn = { readonly list: BlobRef; readonly count: number; readonly added: number; readonly away: number };
+export type DrawnWorkers = {
+  readonly list: BlobRef;
+  readonly count: number;
+  readonly added: number;
+  readonly away: number;
+};
 
 export type NoteTrialsInput = {
   readonly history: BlobRef | null;
@@ -69,7 +74,7 @@ function readSelected(list: BlobRef, context: TaskContext): NodeId[] {
 }
 
 /** Each node has written these bytes itself, from the scenario's file. */
-const availabilityOf = rememberedByIdentity((bytes: Uint8Array) => decode(bytes) as unknown as Availability);
+const availabilityOf = memoizeByIdentity((bytes: Uint8Array) => decode(bytes) as unknown as Availability);
 
 /** The cost of one random draw and of sorting, per worker. */
 const operationsPerWorker = 500;
@@ -83,7 +88,7 @@ export const selectTask: TaskDefinition = {
   run(
     { options, seed, round, atUs, admitted, earlier, wanted, history, devices = [] }: SelectInput,
     context: TaskContext,
-  ): Drawn {
+  ): DrawnWorkers {
     const { by, availability, stragglerPenalty = stragglerPenaltyByDefault } = options;
     const traces = availability === undefined ? undefined : availabilityOf(context.read(availability));
     const taken = new Set(earlier === null ? [] : readSelected(earlier, context));

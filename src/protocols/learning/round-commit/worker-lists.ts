@@ -7,8 +7,8 @@
  */
 import * as Schema from 'effect/Schema';
 import { NodeIdSchema } from '../../../authoring/protocols/define.ts';
-import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
+import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
+import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { decode, encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/node/tasks.ts';
@@ -37,7 +37,7 @@ function listTasks(
   columns: readonly string[],
   mayBeEmpty: boolean,
 ): ListTasks {
-  const accepts = acceptanceOf(schema);
+  const accepts = makeValidator(schema);
   const refusal = (words: string): TaskRefused => new TaskRefused(`a list of ${name} workers ${words}`);
   const rowOf = (cells: Value, place: number): Row => {
     const isWhole = Array.isArray(cells) && cells.length === columns.length;
@@ -46,7 +46,7 @@ function listTasks(
     return row as Row;
   };
   // All members of a simulated committee read the very same bytes.
-  const rowsOf = rememberedByIdentity((bytes: Uint8Array): readonly Row[] => {
+  const rowsOf = memoizeByIdentity((bytes: Uint8Array): readonly Row[] => {
     const table = bytes.length <= listBytesMax ? decode(bytes) : undefined;
     if (!Array.isArray(table) || table.length > workersMax) throw refusal(`is no array of at most ${workersMax} rows`);
     if (table.length === 0 && !mayBeEmpty) throw refusal('is empty');

@@ -8,30 +8,30 @@ import { decode, encode, type Value } from '../../../kernel/codec.ts';
 import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { codedMasks } from './coded-masks.ts';
-import { clientsMax, type SecureSumOptions } from './options.ts';
+import { sumClientsMax, type SecureSumOptions } from './options.ts';
 import { pairwiseMasks } from './pairwise-masks.ts';
-import type { Group, Sum } from './rules.ts';
+import type { SumGroup, Sum } from './rules.ts';
 import type { BySeat, Commitment, Scheme } from './scheme.ts';
 
-export const schemeOf = ({ protocol }: SecureSumOptions): Scheme =>
+export const maskingSchemeOf = ({ protocol }: SecureSumOptions): Scheme =>
   protocol === 'lightsecagg' ? codedMasks : pairwiseMasks;
 
-export const sealedShareBytes = (options: SecureSumOptions, group: Group): number =>
-  schemeOf(options).shareBytes(group) + tagBytes;
+export const sealedShareBytes = (options: SecureSumOptions, group: SumGroup): number =>
+  maskingSchemeOf(options).shareBytes(group) + tagBytes;
 
 const isSum = Schema.is(
   Schema.Struct({
     round: CountSchema,
     attempt: CountSchema,
     length: CountSchema,
-    clients: Schema.Array(NodeIdSchema).check(Schema.isMaxLength(clientsMax)),
+    clients: Schema.Array(NodeIdSchema).check(Schema.isMaxLength(sumClientsMax)),
     about: Schema.Record(Schema.String, Schema.Union([Schema.Finite, Schema.String])),
   }),
 );
 
 const sumBytesMax = 65_536;
 
-export function readSum(bytes: Uint8Array): Sum | undefined {
+export function readSumBody(bytes: Uint8Array): Sum | undefined {
   const sum = bytes.length <= sumBytesMax ? decode(bytes) : undefined;
   return isSum(sum) ? sum : undefined;
 }
@@ -39,7 +39,11 @@ export function readSum(bytes: Uint8Array): Sum | undefined {
 /** A table has at most one row of bytes for each seat, in their order. */
 export const writeTable = (rows: BySeat<Uint8Array>): Uint8Array => encode([...rows].sort(([a], [b]) => a - b));
 
-export function readTable(bytes: Uint8Array, { members }: Group, rowBytes: number): BySeat<Uint8Array> | undefined {
+export function readSeatTable(
+  bytes: Uint8Array,
+  { members }: SumGroup,
+  rowBytes: number,
+): BySeat<Uint8Array> | undefined {
   const rows = decode(bytes);
   if (!Array.isArray(rows)) return undefined;
   const table = new Map<number, Uint8Array>();

@@ -23,16 +23,16 @@ import {
   digestOfSum,
   isSignedAdvert,
   readAdvert,
-  readSum,
-  readTable,
-  schemeOf,
+  readSumBody,
+  readSeatTable,
+  maskingSchemeOf,
   sealedShareBytes,
   survivorsStatement,
   writeAdvert,
 } from './bodies.ts';
 import type { SumAsked, SumStep } from './messages.ts';
 import type { SecureSumOptions } from './options.ts';
-import { groupsOf, holdersOf, isQuorum, type Group, type Sum } from './rules.ts';
+import { formSumGroups, shareHoldersOf, isSumQuorum, type SumGroup, type Sum } from './rules.ts';
 import type { BySeat, Commitment, Secrets } from './scheme.ts';
 import { bytesOfWords } from './words.ts';
 
@@ -72,7 +72,7 @@ type Neighbour = Commitment & { readonly seat: number; readonly receivingKey: Ui
 type Session = {
   readonly options: SecureSumOptions;
   readonly sum: Sum;
-  readonly group: Group;
+  readonly group: SumGroup;
   readonly seat: number;
   /** Null once the vector is masked. */
   readonly secrets: (Secrets & { readonly cipherSecret: Uint8Array }) | null;
@@ -86,7 +86,7 @@ type Session = {
 
 type Step = { readonly session: Session; readonly answer: Uint8Array };
 
-export type ClientInput = {
+export type SumClientInput = {
   readonly options: SecureSumOptions;
   readonly self: NodeId;
   /** The words of this client's vector. */
@@ -110,17 +110,17 @@ function enterTraining(training: number, vault: ActContext): void {
   vault.forget(handles.lastMasked);
 }
 
-function advertise({ options, self, length, request, training }: ClientInput, vault: ActContext): Step {
+function advertise({ options, self, length, request, training }: SumClientInput, vault: ActContext): Step {
   if (training !== undefined) enterTraining(training, vault);
-  const sum = readSum(vault.blobs.read(request.body));
+  const sum = readSumBody(vault.blobs.read(request.body));
   if (sum?.round !== request.round || sum.attempt !== request.attempt) refuse('malformedRequest');
   const role = parseNodeId(self)?.role;
-  const group = groupsOf(options, sum).find(({ members }) => members.includes(self));
+  const group = formSumGroups(options, sum).find(({ members }) => members.includes(self));
   if (group === undefined || sum.length !== length || sum.clients.some((one) => parseNodeId(one)?.role !== role)) {
     refuse('foreignSum');
   }
   if (sum.round <= ((vault.get(handles.lastMasked) ?? -1) as number)) refuse('alreadyMasked');
-  if (!isQuorum(group, [...group.members.keys()])) refuse('belowThreshold');
+  if (!isSumQuorum(group, [...group.members.keys()])) refuse('belowThreshold');
   const { primitives } = vault;
   const seed = vault.random(keyBytes);
   const maskSecret = vault.random(keyBytes);
@@ -138,14 +138,14 @@ function deal(session: Session, request: Uint8Array, vault: ActContext): Step {
   const { options, sum, group, seat, answered } = session;
   const { primitives } = vault;
   const secrets = session.secrets ?? refuse('outOfOrder');
-  const adverts = readTable(request, group, advertBytes) ?? refuse('malformedRequest');
+  const adverts = readSeatTable(request, group, advertBytes) ?? refuse('malformedRequest');
   if (!equalBytes(adverts.get(seat) ?? none, vault.blobs.read(answered.keys!.answer))) refuse('badKeys');
-  if (!isQuorum(group, [...adverts.keys()])) refuse('belowThreshold');
+  if (!isSumQuorum(group, [...adverts.keys()])) refuse('belowThreshold');
   const sumDigest = digestOfSum(vault, options, sum);
   const context = contextOf(vault, sumDigest, request);
-  const shares = schemeOf(options).deal(vault, group, seat, secrets);
+  const shares = maskingSchemeOf(options).deal(vault, group, seat, secrets);
   const neighbours: Neighbour[] = [];
-  const sealed = holdersOf(group, seat).flatMap((holder, index) => {
+  const sealed = shareHoldersOf(group, seat).flatMap((holder, index) => {
     const advert = adverts.get(holder);
     if (advert === undefined) return [];
     const { cipherKey, ...commitment } = readAdvert(advert);
@@ -172,7 +172,7 @@ function openShares(
   { primitives }: ActContext,
 ): BySeat<Uint8Array> {
   if (neighbours === undefined) refuse('outOfOrder');
-  const sealed = readTable(request, group, sealedShareBytes(options, group)) ?? refuse('malformedRequest');
+  const sealed = readSeatTable(request, group, sealedShareBytes(options, group)) ?? refuse('malformedRequest');
   return new Map(
     Array.from(sealed, ([dealer, bytes]) => {
       const key = neighbours.find(({ seat }) => seat === dealer)?.receivingKey;
@@ -196,11 +196,11 @@ function receive(session: Session, request: Uint8Array, vault: ActContext): Step
 function confirm(session: Session, request: Uint8Array, vault: ActContext): Step {
   const { group, seat, secrets, context, neighbours } = session;
   if (secrets !== null) refuse('outOfOrder');
-  const survivors = [...(readTable(request, group, 0) ?? refuse('malformedRequest')).keys()];
-  if (!isQuorum(group, survivors)) refuse('belowThreshold');
+  const survivors = [...(readSeatTable(request, group, 0) ?? refuse('malformedRequest')).keys()];
+  if (!isSumQuorum(group, survivors)) refuse('belowThreshold');
   const isKnown = (holder: number): boolean =>
     !survivors.includes(holder) || neighbours!.some((one) => one.seat === holder);
-  if (!survivors.includes(seat) || !holdersOf(group, seat).every(isKnown)) refuse('unknownSurvivor');
+  if (!survivors.includes(seat) || !shareHoldersOf(group, seat).every(isKnown)) refuse('unknownSurvivor');
   return { session: { ...session, survivors }, answer: vault.signatures.sign(survivorsStatement(context!, survivors)) };
 }
 
@@ -209,12 +209,12 @@ function reveal(session: Session, request: Uint8Array, vault: ActContext): Step 
   const survivors = session.survivors ?? refuse('outOfOrder');
   const statement = survivorsStatement(context!, survivors);
   const signers: number[] = [];
-  for (const [seat, signature] of readTable(request, group, signatureBytes) ?? refuse('malformedRequest')) {
+  for (const [seat, signature] of readSeatTable(request, group, signatureBytes) ?? refuse('malformedRequest')) {
     if (!survivors.includes(seat) || !vault.signatures.verify(group.members[seat]!, statement, signature)) continue;
     signers.push(seat);
-    if (!isQuorum(group, signers)) continue;
+    if (!isSumQuorum(group, signers)) continue;
     const held = openShares(session, vault.blobs.read(answered.deliver!.request), vault);
-    return { session, answer: schemeOf(options).reveal(group, held, survivors) };
+    return { session, answer: maskingSchemeOf(options).reveal(group, held, survivors) };
   }
   return refuse('inconsistentSurvivors');
 }
@@ -240,7 +240,7 @@ function revealedBy({ group: { members, threshold, sharesNeeded }, neighbours, s
   };
 }
 
-export const answerRequest = defineAct('secure-sum/answer', (input: ClientInput, vault): ClientAnswer => {
+export const answerSumRequest = defineAct('secure-sum/answer', (input: SumClientInput, vault): ClientAnswer => {
   const { round, attempt, step, body } = input.request;
   const known = vault.get(handles.session) as Session | undefined;
   const order = known === undefined ? 1 : round - known.sum.round || attempt - known.sum.attempt;
@@ -282,7 +282,7 @@ export function maskVector(vault: ActContext, round: number, vector: BigUint64Ar
   const { options, group, seat, secrets, neighbours } = session;
   assert(vector.length === group.length, 'a vector has the length of its sum');
   const others = new Map(neighbours!.filter((one) => one.seat !== seat).map((one) => [one.seat, one]));
-  if (!schemeOf(options).mask(vault.primitives, group, seat, secrets!, others, vector)) refuse('badKeys');
+  if (!maskingSchemeOf(options).mask(vault.primitives, group, seat, secrets!, others, vector)) refuse('badKeys');
   vault.put(handles.session, { ...session, secrets: null }, 'memory');
   vault.put(handles.lastMasked, round, 'disk');
   return vault.blobs.write(bytesOfWords(vector));

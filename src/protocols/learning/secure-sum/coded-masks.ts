@@ -10,7 +10,7 @@
  */
 import type { Primitives } from '../../../crypto/primitives.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
-import type { Group } from './rules.ts';
+import type { SumGroup } from './rules.ts';
 import type { Scheme } from './scheme.ts';
 import { addWords, applyMask, bytesOfWords, subtractWords, wordBytes, viewAsWords } from './words.ts';
 
@@ -33,7 +33,7 @@ class ArrayCode {
   /** The words of a piece or share: all rows but the last, which is zero. */
   readonly shareWords: number;
 
-  constructor({ members, threshold, colluders, length }: Group) {
+  constructor({ members, threshold, colluders, length }: SumGroup) {
     let prime = Math.max(3, members.length);
     while (!isPrime(prime)) prime += 1;
     let inverse = 1n;

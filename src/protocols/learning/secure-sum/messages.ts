@@ -24,7 +24,7 @@ import {
 export const sumSteps = ['keys', 'shares', 'deliver', 'confirm', 'unmask'] as const;
 export type SumStep = (typeof sumSteps)[number];
 
-export type Place = Schema.Struct.Type<typeof place>;
+export type SumPlace = Schema.Struct.Type<typeof place>;
 const place = { round: CountSchema, attempt: CountSchema, step: Schema.Literals(sumSteps) };
 
 const key = Object.keys(place);

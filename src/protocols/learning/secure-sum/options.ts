@@ -7,10 +7,10 @@ import { limits } from '../../../kernel/limits.ts';
 import { wordBytes } from './words.ts';
 
 /** Their names must fit into one frame. */
-export const clientsMax = 1024;
-export const holdersMax = sharesMax;
+export const sumClientsMax = 1024;
+export const shareHoldersMax = sharesMax;
 
-const count = (minimum: number): Schema.Int => Schema.Int.check(Schema.isBetween({ minimum, maximum: clientsMax }));
+const count = (minimum: number): Schema.Int => Schema.Int.check(Schema.isBetween({ minimum, maximum: sumClientsMax }));
 const about = (description: string): { description: string } => ({ description });
 
 export const RawSecureSumOptions = Schema.Struct({
@@ -57,14 +57,14 @@ function neighboursFor({ neighbours, colluders }: typeof RawSecureSumOptions.Typ
       `${colluders} colluders could fill one side of ${chosen} neighbours: use at least 2 × (${colluders} + 1) = ${least}`,
     );
   }
-  if (chosen >= holdersMax) {
-    refuse('neighbours', `${chosen} neighbours are too many: use at most ${holdersMax - 1}, or more groups`);
+  if (chosen >= shareHoldersMax) {
+    refuse('neighbours', `${chosen} neighbours are too many: use at most ${shareHoldersMax - 1}, or more groups`);
   }
   return chosen;
 }
 
 /** The keys or small shares of all clients, with the padding of LightSecAgg's. */
-export const tablesBytesMax = 1_024 * clientsMax;
+export const tablesBytesMax = 1_024 * sumClientsMax;
 
 /**
  * The most bytes of a request or answer, for vectors of `length` words. LightSecAgg gives each of fewer than 2U holders
@@ -116,8 +116,8 @@ export function prepareSecureSum(
   const { protocol, colluders, groups } = raw;
   const size = Math.floor(clients / groups);
   const largest = Math.ceil(most / groups);
-  if (most > clientsMax) {
-    refuse('protocol', `a secure sum takes at most ${clientsMax} workers, not ${most}: select fewer for a round`);
+  if (most > sumClientsMax) {
+    refuse('protocol', `a secure sum takes at most ${sumClientsMax} workers, not ${most}: select fewer for a round`);
   }
   if (size < colluders + 2) {
     const key = groups > 1 ? 'groups' : 'colluders';
@@ -144,10 +144,10 @@ export function prepareSecureSum(
   if (raw.neighbours !== undefined) {
     refuse('neighbours', `in ${protocol} all workers are neighbours: remove it, or use protocol: secagg+`);
   }
-  if (largest > holdersMax) {
+  if (largest > shareHoldersMax) {
     refuse(
       'protocol',
-      `${protocol} takes ${holdersMax} workers in a group, not ${largest}: use secagg+ or more groups`,
+      `${protocol} takes ${shareHoldersMax} workers in a group, not ${largest}: use secagg+ or more groups`,
     );
   }
   return { ...raw, threshold };

@@ -10,7 +10,7 @@ import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
 import { joinShares, splitSecret } from '../../../crypto/shamir.ts';
 import { encode } from '../../../kernel/codec.ts';
 import { concatBytes, equalBytes } from '../../../kernel/encoding/bytes.ts';
-import { holdersOf, type Group } from './rules.ts';
+import { shareHoldersOf, type SumGroup } from './rules.ts';
 import type { Scheme, Unmasking } from './scheme.ts';
 import { applyMask } from './words.ts';
 
@@ -38,17 +38,20 @@ function addPairMask(primitives: Primitives, { seat, secret, other, otherKey }: 
 }
 
 /** The revealed shares of each dealer, by their index. An answer of the wrong length counts as none. */
-function sharesByDealer(group: Group, { dealers, revealed }: Unmasking): ReadonlyMap<number, Map<number, Uint8Array>> {
+function sharesByDealer(
+  group: SumGroup,
+  { dealers, revealed }: Unmasking,
+): ReadonlyMap<number, Map<number, Uint8Array>> {
   const shares = new Map([...dealers.keys()].map((dealer) => [dealer, new Map<number, Uint8Array>()]));
   for (const [holder, bytes] of revealed) {
-    const held = holdersOf(group, holder)
+    const held = shareHoldersOf(group, holder)
       .filter((dealer) => dealers.has(dealer))
       .sort((a, b) => a - b);
     if (bytes.length !== held.length * keyBytes) continue;
     for (const [place, dealer] of held.entries()) {
       const known = shares.get(dealer)!;
       const share = bytes.subarray(place * keyBytes, (place + 1) * keyBytes);
-      if (known.size < group.sharesNeeded) known.set(holdersOf(group, dealer).indexOf(holder), share);
+      if (known.size < group.sharesNeeded) known.set(shareHoldersOf(group, dealer).indexOf(holder), share);
     }
   }
   return shares;
@@ -58,7 +61,7 @@ export const pairwiseMasks: Scheme = {
   shareBytes: () => 2 * keyBytes,
 
   deal: ({ random }, group, seat, { seed, maskSecret }) =>
-    splitSecret(concatBytes(seed, maskSecret), holdersOf(group, seat).length, group.sharesNeeded, random),
+    splitSecret(concatBytes(seed, maskSecret), shareHoldersOf(group, seat).length, group.sharesNeeded, random),
 
   mask(primitives, _group, seat, { seed, maskSecret }, neighbours, vector) {
     applyMask(primitives, seed, 'add', vector);
@@ -87,7 +90,7 @@ export const pairwiseMasks: Scheme = {
       }
       if (!equalBytes(primitives.publicKey(secret), maskKey)) return false;
       // The masks that this client would have added cancel those of its neighbours.
-      for (const other of holdersOf(group, dealer).filter((seat) => survivors.includes(seat))) {
+      for (const other of shareHoldersOf(group, dealer).filter((seat) => survivors.includes(seat))) {
         if (!addPairMask(primitives, { seat: dealer, secret, other, otherKey: dealers.get(other)!.maskKey }, total)) {
           return false;
         }

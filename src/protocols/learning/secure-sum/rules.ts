@@ -4,7 +4,7 @@
  */
 import { childKey, drawUniform, numberedKey, seedKey } from '../../../kernel/draws.ts';
 import { compareText, type NodeId } from '../../../kernel/ids.ts';
-import { holdersMax, safeThreshold, type SecureSumOptions } from './options.ts';
+import { shareHoldersMax, safeThreshold, type SecureSumOptions } from './options.ts';
 
 /**
  * A client masks one vector in a round, in one of its attempts. A vector has `length` little-endian words of 64 bits.
@@ -18,7 +18,7 @@ export type Sum = {
   readonly about: { readonly [name: string]: string | number };
 };
 
-export type Group = {
+export type SumGroup = {
   /** In the order of the ring. A member's index is its *seat*. */
   readonly members: readonly NodeId[];
   readonly length: number;
@@ -32,10 +32,10 @@ export type Group = {
 };
 
 /** Neither the attempt nor the order of `clients` has a part in the result. */
-export function groupsOf(
+export function formSumGroups(
   options: SecureSumOptions,
   { round, clients, length }: Pick<Sum, 'round' | 'clients' | 'length'>,
-): Group[] {
+): SumGroup[] {
   const { groups, colluders, neighbours = Infinity } = options;
   const key = numberedKey(seedKey(0, 0), round >>> 0);
   const ring = [...new Set(clients)]
@@ -62,12 +62,12 @@ export function groupsOf(
 /**
  * The seats that hold shares of a seat's secrets: itself and its neighbours in a Harary graph (Bell et al., CCS 2020).
  */
-export function holdersOf({ members, reach }: Group, seat: number): number[] {
+export function shareHoldersOf({ members, reach }: SumGroup, seat: number): number[] {
   if (reach === null) return [...members.keys()];
   return Array.from({ length: 2 * reach + 1 }, (_, index) => (seat - reach + index + members.length) % members.length);
 }
 
-export function seatsOf({ members }: Group, clients: readonly NodeId[]): number[] {
+export function seatsOf({ members }: SumGroup, clients: readonly NodeId[]): number[] {
   const chosen = new Set(clients);
   return [...members.keys()].filter((seat) => chosen.has(members[seat]!));
 }
@@ -77,7 +77,7 @@ export function seatsOf({ members }: Group, clients: readonly NodeId[]): number[
  * them. The honest ones are then connected wherever the colluders sit, so that no part of the sum can be unmasked
  * alone.
  */
-export function isQuorum(group: Group, seats: readonly number[]): boolean {
+export function isSumQuorum(group: SumGroup, seats: readonly number[]): boolean {
   const { members, threshold, reach, colluders, sharesNeeded } = group;
   if (seats.length < threshold) return false;
   const isPresent = new Uint8Array(members.length);
@@ -89,7 +89,7 @@ export function isQuorum(group: Group, seats: readonly number[]): boolean {
   }
   const countFrom = (first: number, length: number): number => before[first + length]! - before[first]!;
   if (countFrom(0, members.length) < threshold) return false;
-  if (reach === null) return members.length <= holdersMax;
+  if (reach === null) return members.length <= shareHoldersMax;
   return members.every(
     (_, first) => countFrom(first, 2 * reach + 1) >= sharesNeeded && countFrom(first, reach) > colluders,
   );

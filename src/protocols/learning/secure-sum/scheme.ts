@@ -4,7 +4,7 @@
  */
 import type { ActContext } from '../../../crypto/acts.ts';
 import type { Primitives } from '../../../crypto/primitives.ts';
-import type { Group } from './rules.ts';
+import type { SumGroup } from './rules.ts';
 
 /**
  * A client's fresh secrets for one sum, of 32 bytes each: the seed of its own mask, and the X25519 key of its pairwise
@@ -26,25 +26,25 @@ export interface Unmasking {
 }
 
 export interface Scheme {
-  shareBytes(group: Group): number;
+  shareBytes(group: SumGroup): number;
   /** One share for each of `holdersOf(group, seat)`. */
   deal(
     vault: Pick<ActContext, 'primitives' | 'random'>,
-    group: Group,
+    group: SumGroup,
     seat: number,
     secrets: Secrets,
   ): readonly Uint8Array[];
   /** Masks `vector` in place. `neighbours` are the other holders that dealt. False if the key of one is invalid. */
   mask(
     primitives: Primitives,
-    group: Group,
+    group: SumGroup,
     seat: number,
     secrets: Secrets,
     neighbours: BySeat<Commitment>,
     vector: BigUint64Array,
   ): boolean;
   /** `held` has the client's shares by dealer, in the order of seats, its own too. */
-  reveal(group: Group, held: BySeat<Uint8Array>, survivors: readonly number[]): Uint8Array;
+  reveal(group: SumGroup, held: BySeat<Uint8Array>, survivors: readonly number[]): Uint8Array;
   /** Unmasks `total` in place. False if the shares are too few or do not fit. */
-  unmask(primitives: Primitives, group: Group, unmasking: Unmasking, total: BigUint64Array): boolean;
+  unmask(primitives: Primitives, group: SumGroup, unmasking: Unmasking, total: BigUint64Array): boolean;
 }

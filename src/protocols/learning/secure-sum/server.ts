@@ -15,15 +15,15 @@ import {
   digestOfSum,
   isSignedAdvert,
   readAdvert,
-  schemeOf,
+  maskingSchemeOf,
   sealedShareBytes,
   survivorsStatement,
   writeSurvivors,
   writeTable,
 } from './bodies.ts';
-import type { Place, SumStep } from './messages.ts';
+import type { SumPlace, SumStep } from './messages.ts';
 import type { SecureSumOptions } from './options.ts';
-import { groupsOf, holdersOf, isQuorum, seatsOf, type Group, type Sum } from './rules.ts';
+import { formSumGroups, shareHoldersOf, isSumQuorum, seatsOf, type SumGroup, type Sum } from './rules.ts';
 import type { BySeat } from './scheme.ts';
 import { addWords, bytesOfWords, wordBytes, viewAsWords } from './words.ts';
 
@@ -33,7 +33,7 @@ export type Bodies = { readonly [client: NodeId]: BlobRef };
 export type MaskedSum = { readonly survivors: readonly NodeId[]; readonly parts: readonly BlobRef[] };
 
 /** A step under way: the body of the request to each client. */
-export type Serving = Place & { readonly transcript: BlobRef; readonly asked: Bodies; readonly masked?: MaskedSum };
+export type Serving = SumPlace & { readonly transcript: BlobRef; readonly asked: Bodies; readonly masked?: MaskedSum };
 
 export type GroupTotal = {
   readonly group: number;
@@ -41,7 +41,7 @@ export type GroupTotal = {
   readonly total: BigUint64Array;
 };
 
-export type StepResult =
+export type SumStepResult =
   | { readonly kind: 'serving'; readonly serving: Serving }
   /** These clients can mask a vector. */
   | { readonly kind: 'prepared'; readonly transcript: BlobRef; readonly clients: readonly NodeId[] }
@@ -62,22 +62,22 @@ type Transcript = {
 /** Only servers write transcripts. */
 const readTranscript = (blobs: TaskContext, ref: BlobRef): Transcript => decode(blobs.read(ref)) as Transcript;
 
-const toAll = ({ members }: Group, seats: Iterable<number>, body: BlobRef): [NodeId, BlobRef][] =>
+const toAll = ({ members }: SumGroup, seats: Iterable<number>, body: BlobRef): [NodeId, BlobRef][] =>
   Array.from(seats, (seat) => [members[seat]!, body]);
 
 function serve(
   { round, attempt }: Sum,
   step: SumStep,
   asked: [NodeId, BlobRef][],
-  rest: Omit<Serving, keyof Place | 'asked'>,
-): StepResult {
+  rest: Omit<Serving, keyof SumPlace | 'asked'>,
+): SumStepResult {
   if (asked.length === 0) return { kind: 'belowThreshold' };
   return { kind: 'serving', serving: { round, attempt, step, asked: Object.fromEntries(asked), ...rest } };
 }
 
-export function openSum(options: SecureSumOptions, sum: Sum, { blobs }: ActContext): StepResult {
+export function openSum(options: SecureSumOptions, sum: Sum, { blobs }: ActContext): SumStepResult {
   const body = blobs.write(encode(sum));
-  const viable = groupsOf(options, sum).filter((group) => isQuorum(group, [...group.members.keys()]));
+  const viable = formSumGroups(options, sum).filter((group) => isSumQuorum(group, [...group.members.keys()]));
   const asked = viable.flatMap((group) => toAll(group, group.members.keys(), body));
   return serve(sum, 'keys', asked, { transcript: blobs.write(encode({ sum, groups: [] })) });
 }
@@ -91,7 +91,7 @@ export function addMasked(
 ): BlobRef {
   const { sum } = readTranscript(blobs, transcript);
   const sums = new BigUint64Array(options.groups * sum.length);
-  for (const [index, { members }] of groupsOf(options, sum).entries()) {
+  for (const [index, { members }] of formSumGroups(options, sum).entries()) {
     for (const member of members) {
       if (member in vectors) addWords(sums.subarray(index * sum.length), viewAsWords(blobs.read(vectors[member]!)));
     }
@@ -104,24 +104,24 @@ export function openUnmasking(
   transcript: BlobRef,
   masked: MaskedSum,
   { blobs }: ActContext,
-): StepResult {
+): SumStepResult {
   const { sum, groups } = readTranscript(blobs, transcript);
   if (masked.parts.some(({ bytes }) => bytes !== options.groups * sum.length * wordBytes)) {
     return { kind: 'belowThreshold' };
   }
-  const asked = groupsOf(options, sum).flatMap((group, index) => {
+  const asked = formSumGroups(options, sum).flatMap((group, index) => {
     const seats = seatsOf(group, masked.survivors);
     const dealers = new Map(groups[index]?.adverts);
     // Nothing can unmask the vector of a client that dealt no shares.
     if (!seats.every((seat) => dealers.has(seat))) return [];
-    return isQuorum(group, seats) ? toAll(group, seats, blobs.write(writeSurvivors(seats))) : [];
+    return isSumQuorum(group, seats) ? toAll(group, seats, blobs.write(writeSurvivors(seats))) : [];
   });
   return serve(sum, 'confirm', asked, { transcript, masked });
 }
 
 /** One group at the end of a step. */
 interface Closing {
-  readonly group: Group;
+  readonly group: SumGroup;
   readonly context: Uint8Array;
   readonly adverts: BySeat<Uint8Array>;
   readonly survivors: readonly number[];
@@ -152,7 +152,7 @@ function routeShares(
   { blobs }: ActContext,
 ): Published {
   const size = sealedShareBytes(options, group);
-  const holders = (dealer: number): number[] => holdersOf(group, dealer).filter((seat) => adverts.has(seat));
+  const holders = (dealer: number): number[] => shareHoldersOf(group, dealer).filter((seat) => adverts.has(seat));
   const dealt = answers((bytes, seat) => bytes.length === size * holders(seat).length);
   const inboxes = new Map([...dealt.keys()].map((seat) => [seat, new Map<number, Uint8Array>()]));
   for (const [dealer, bytes] of dealt) {
@@ -181,7 +181,7 @@ function unmask(
   options: SecureSumOptions,
   { parts }: MaskedSum,
   vault: ActContext,
-): StepResult {
+): SumStepResult {
   const totals: GroupTotal[] = [];
   let misfits = 0;
   for (const [index, { group, adverts, survivors, answers }] of closings.entries()) {
@@ -193,7 +193,7 @@ function unmask(
       addWords(total, viewAsWords(vault.blobs.read(part).subarray(index * bytes, (index + 1) * bytes)));
     }
     const dealers = new Map(Array.from(adverts, ([seat, advert]) => [seat, readAdvert(advert)]));
-    if (schemeOf(options).unmask(vault.primitives, group, { dealers, survivors, revealed }, total)) {
+    if (maskingSchemeOf(options).unmask(vault.primitives, group, { dealers, survivors, revealed }, total)) {
       totals.push({ group: index, survivors: survivors.map((seat) => group.members[seat]!), total });
     } else misfits += 1;
   }
@@ -201,10 +201,15 @@ function unmask(
 }
 
 /** Goes on with the clients that have answered. A group in which those are no quorum ends here. */
-export function closeStep(options: SecureSumOptions, serving: Serving, bodies: Bodies, vault: ActContext): StepResult {
+export function closeStep(
+  options: SecureSumOptions,
+  serving: Serving,
+  bodies: Bodies,
+  vault: ActContext,
+): SumStepResult {
   const { step, transcript, asked, masked = { survivors: [], parts: [] } } = serving;
   const { sum, groups } = readTranscript(vault.blobs, transcript);
-  const closings = groupsOf(options, sum).map((group, index): Closing => ({
+  const closings = formSumGroups(options, sum).map((group, index): Closing => ({
     group,
     context: groups[index]?.context ?? new Uint8Array(0),
     adverts: new Map(groups[index]?.adverts),
@@ -218,7 +223,7 @@ export function closeStep(options: SecureSumOptions, serving: Serving, bodies: B
         .map((seat) => [seat, vault.blobs.read(bodies[group.members[seat]!]!)] as const)
         .filter(([seat, bytes]) => isValid(bytes, seat));
       return new Map(
-        isQuorum(
+        isSumQuorum(
           group,
           valid.map(([seat]) => seat),
         )

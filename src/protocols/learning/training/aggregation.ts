@@ -34,7 +34,7 @@ import type { RootTraining } from '../../../ml/rules/root-training.ts';
 import { excessOf } from '../../../ml/rules/rule-work.ts';
 import type { LocalOptions } from '../../../ml/strategies/schedules.ts';
 import { permutation, streamOf } from '../../../ml/streams.ts';
-import { quorumOf } from './rules.ts';
+import { countQuorum } from './rules.ts';
 
 const about = (text: string) => ({ description: text });
 const optional = <Word extends Schema.Top>(word: Word, text: string): Schema.optionalKey<Word> =>
@@ -250,7 +250,7 @@ export function aggregationAdvice(raw: RawAggregationOptions & { readonly quorum
     );
   }
   const least = leastUpdates(rule);
-  const quorum = quorumOf(raw.quorum, workers);
+  const quorum = countQuorum(raw.quorum, workers);
   if (least > quorum && least <= workers) {
     const told = `training.aggregate ${raw.aggregate} with byzantine ${rule.byzantine}`;
     advice.push(`${told} closes no round of fewer than ${least} updates, although the quorum is ${quorum}.`);

@@ -8,7 +8,7 @@
 import * as Schema from 'effect/Schema';
 import { BlobRefSchema } from '../../../authoring/protocols/define.ts';
 import type { BlobsByName } from '../../../authoring/protocols/results/checkpoints.ts';
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { decode, encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
@@ -23,7 +23,7 @@ const magicLine = new TextEncoder().encode(`orrery checkpoint ${format}\n`);
 const digestStart = magicLine.length + 4;
 const headerStart = digestStart + 32;
 
-export type Checkpoint = Resumed & {
+export type TrainingCheckpoint = Resumed & {
   /** The name of the model's blob. */
   readonly weights: string;
   readonly workers: Readonly<Record<NodeId, ValueMap>>;
@@ -34,7 +34,7 @@ export type Checkpoint = Resumed & {
 };
 
 export interface ReadCheckpoint {
-  readonly checkpoint: Checkpoint;
+  readonly checkpoint: TrainingCheckpoint;
   readonly modelFile: Uint8Array;
   /** Not yet verified against their names (hashes), which a blob store computes anyway. */
   readonly blobs: readonly { readonly name: string; readonly bytes: Uint8Array }[];
@@ -64,7 +64,7 @@ export function blobsIn(value: Value): BlobRef[] {
 
 /** The file in chunks; undefined where a blob is gone. */
 export function encodeCheckpointFile(
-  checkpoint: Checkpoint,
+  checkpoint: TrainingCheckpoint,
   modelFile: Uint8Array,
   named: BlobsByName,
 ): Uint8Array[] | undefined {
@@ -88,10 +88,10 @@ export function parseCheckpointFile(file: Uint8Array): ReadCheckpoint | string {
   const header: unknown = equalBytes(sha256Pure(bytes), file.subarray(digestStart, headerStart))
     ? decode(bytes)
     : undefined;
-  if (!Schema.is(Header)(header) || !acceptanceOf(CarriedSchema)(header.checkpoint.carried)) {
+  if (!Schema.is(Header)(header) || !makeValidator(CarriedSchema)(header.checkpoint.carried)) {
     return 'is damaged: its header cannot be read';
   }
-  const checkpoint = header.checkpoint as Checkpoint;
+  const checkpoint = header.checkpoint as TrainingCheckpoint;
   const refs = blobsIn(checkpoint);
   if (refs.some((ref) => !Number.isInteger(ref.bytes) || ref.bytes < 0 || ref.bytes > limits.modelBlobBytesMax)) {
     return 'is damaged: its header gives a state an impossible size';

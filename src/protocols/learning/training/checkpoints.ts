@@ -5,7 +5,7 @@ import type {
   BlobsByName,
   CheckpointDefinition,
   CheckpointWatch,
-  StoredCheckpoint,
+  CheckpointFile,
 } from '../../../authoring/protocols/results/checkpoints.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
@@ -15,7 +15,7 @@ import type { Observation } from '../../../kernel/properties.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { firstWeights } from '../../../ml/models/first-weights.ts';
 import { federatedModelFile } from '../private-training/terms.ts';
-import type { Carried } from '../round-commit/carried.ts';
+import type { CarriedState } from '../round-commit/carried.ts';
 import { blobsIn, encodeCheckpointFile } from './checkpoint-file.ts';
 import type { TrainingOptions } from './options.ts';
 import { describeStrategy } from './resume.ts';
@@ -41,7 +41,7 @@ function withoutLostResidual(state: ValueMap, named: BlobsByName): ValueMap {
 
 /** Whether the data of `round-closed` are those of the best round so far, as early stopping judges it. */
 export const isBestRound = ({ round, carried }: ValueMap): boolean =>
-  carried !== undefined && (carried as Carried).best?.round === round;
+  carried !== undefined && (carried as CarriedState).best?.round === round;
 
 class TrainingCheckpoints implements CheckpointWatch {
   readonly #options: TrainingOptions;
@@ -133,7 +133,7 @@ class TrainingCheckpoints implements CheckpointWatch {
     return saveEvery !== undefined && round % saveEvery === 0;
   }
 
-  latest(): StoredCheckpoint | undefined {
+  latest(): CheckpointFile | undefined {
     if (this.#closed === undefined) return undefined;
     const { round, weights, value: carried } = this.#closed;
     const { aggregate, resumed } = this.#options;

@@ -8,7 +8,7 @@ export const listedSitesMax = 100;
 const reasonsMax = 10;
 
 /** `weight` is the sum of the site's shares in the rounds in which it counted. `reason` says why it missed others. */
-export type Contribution = typeof ContributionSchema.Type;
+export type SiteContribution = typeof ContributionSchema.Type;
 const ContributionSchema = Schema.Struct({
   site: NodeIdSchema,
   rounds: CountSchema,
@@ -21,18 +21,18 @@ export type Contributions = typeof ContributionsSchema.Type;
 export const ContributionsSchema = listOf(ContributionSchema, listedSitesMax);
 
 /** What has made a model. `sites` is null once there are more than `listedSitesMax`. */
-export type Lineage = typeof LineageSchema.Type;
+export type ModelLineage = typeof LineageSchema.Type;
 export const LineageSchema = Schema.Struct({ hasMoved: Schema.Boolean, sites: Schema.NullOr(ContributionsSchema) });
 
 /** That of the first weights. */
-export const firstLineage: Lineage = { hasMoved: false, sites: [] };
+export const firstLineage: ModelLineage = { hasMoved: false, sites: [] };
 
 /** An update of one round, and what it weighs beside the others. */
 export type WeighedSite = typeof WeighedSiteSchema.Type;
 export const WeighedSiteSchema = Schema.Struct({ site: NodeIdSchema, weight: ContributionSchema.fields.weight });
 
 /** A site's entry, which is empty if it is not listed. */
-export const findContribution = (all: Contributions, site: NodeId): Contribution =>
+export const findContribution = (all: Contributions, site: NodeId): SiteContribution =>
   all.find((one) => one.site === site) ?? { site, rounds: 0, weight: 0 };
 
 function replaceEntries(before: Contributions, changed: Contributions): Contributions | null {
@@ -61,7 +61,10 @@ export const sumWeights = (all: readonly WeighedSite[]): number => all.reduce((s
 export const failingReason = 'its training failed (its own log says why)';
 
 /** Notes why sites do not train. Only the reasons of those that counted least are kept. */
-export function addReasons(lineage: Lineage, reasons: readonly (readonly [NodeId, string | undefined])[]): Lineage {
+export function addReasons(
+  lineage: ModelLineage,
+  reasons: readonly (readonly [NodeId, string | undefined])[],
+): ModelLineage {
   const { sites } = lineage;
   if (sites === null) return lineage;
   const changed = reasons.flatMap(([site, reason]) =>

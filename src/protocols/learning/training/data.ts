@@ -22,7 +22,7 @@ import {
 } from './provenance.ts';
 import type { WithWay } from './site-options.ts';
 import { hasSites } from './site-shape.ts';
-import { dealSites, fittedShape, notesOnSites, sitesOf } from './sites.ts';
+import { dealSites, fittedShape, notesOnSites, makeSiteSettings } from './sites.ts';
 
 type RawDataOptions = WrittenData & RawStartOptions & { readonly seed: number; readonly model: unknown };
 
@@ -55,7 +55,7 @@ export function prepareData(
   const partition = partitionOf(raw, workers);
   if (raw.model === 'bowl') return { options: { partition, train: null, test: null } };
   if (hasSites(raw)) return prepareSites(raw, input, workers);
-  const { train, test, ...fitted } = loadParts(raw, input);
+  const { train, test, ...fitted } = loadTrainAndTest(raw, input);
   const parts = { train: input.write(encodeDataset(train)), test: input.write(encodeDataset(test)) };
   return { options: { partition, ...parts, ...provenanceOf(fitted, raw, input) }, train };
 }
@@ -71,7 +71,7 @@ function prepareSites(
     partition: { name: 'iid' },
     train: null,
     test: null,
-    sites: sitesOf(raw, workers, input.way),
+    sites: makeSiteSettings(raw, workers, input.way),
     ...dealSites(raw, shape?.encoding, input),
     ...provenanceOf(shape ?? {}, raw, input),
   } as const;
@@ -117,7 +117,7 @@ function notesOnEarlierModel(raw: RawDataOptions, input: Pick<PrepareInput, 'fil
   const format = ownName(raw.dataset)?.format;
   const hasEncoding = encodingIn(metadata) !== undefined;
   if (hasEncoding && format !== undefined) {
-    const { differences = [] } = loadParts(raw, input);
+    const { differences = [] } = loadTrainAndTest(raw, input);
     return differences.length === 0 ? [] : [`The earlier model was trained on other data. ${differences.join(' ')}`];
   }
   const earlier = hasEncoding ? 'data of your own' : metadata[provenanceMetadataKeys.dataset];
@@ -149,7 +149,10 @@ function fittedParts(parts: DatasetSplit, own: Encoding, earlier: Encoding | und
 }
 
 /** The training and the test set, encoded as the model of `start` or `resume` needs them. Throws `SectionRefused`. */
-export function loadParts(raw: RawDataOptions, { files, gunzip }: Pick<PrepareInput, 'files' | 'gunzip'>): LoadedParts {
+export function loadTrainAndTest(
+  raw: RawDataOptions,
+  { files, gunzip }: Pick<PrepareInput, 'files' | 'gunzip'>,
+): LoadedParts {
   if (hasSites(raw)) throw new SectionRefused('this needs a data set, and sites keep their data', ['dataset']);
   requireFittingWords(raw);
   const definition = present(findDataset(raw.dataset, readingOptionsOf(raw, files)), `dataset ${raw.dataset}`);

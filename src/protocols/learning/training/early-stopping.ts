@@ -36,7 +36,7 @@ export const earlyStoppingOptionFields = {
 } as const;
 
 export const EvaluationSchema = Schema.Struct({ accuracy: Schema.Finite, loss: Schema.Finite });
-export type Evaluation = typeof EvaluationSchema.Type;
+export type RoundEvaluation = typeof EvaluationSchema.Type;
 /** The last evaluation that was an improvement. */
 export const BestSchema = Schema.Struct({ metric: MetricSchema, round: CountSchema, score: Schema.Finite });
 export type Best = typeof BestSchema.Type;
@@ -83,7 +83,7 @@ export function progressAfter(
   options: EarlyStopping,
   before: Best | undefined,
   round: number,
-  { accuracy, loss }: Evaluation,
+  { accuracy, loss }: RoundEvaluation,
 ): ReturnType<typeof progressOf> {
   return progressOf(options, before, round, options.metric === 'accuracy' ? accuracy : loss);
 }

@@ -4,9 +4,9 @@ import {
   notWith,
   onlyBeside,
   onlyWith,
-  valueAt,
+  valueAtPath,
   type IdleKeys,
-  type Settings,
+  type SectionSettings,
 } from '../../../authoring/protocols/sections/idle-keys.ts';
 import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
@@ -15,15 +15,15 @@ import { isFlower } from './flower.ts';
 import { formatOf as formatOfSites, type SiteDataShape } from './site-shape.ts';
 import { idleStatisticsKeys } from './statistics.ts';
 
-const formatOf = ({ at }: Settings): string | null | undefined =>
+const formatOf = ({ at }: SectionSettings): string | null | undefined =>
   at('dataset') === 'sites'
     ? formatOfSites(at('sites') as SiteDataShape | undefined)
     : ownName(String(at('dataset')))?.format;
 
-const strategyOf = ({ at }: Settings): string => String(at('strategy.name') ?? at('strategy') ?? 'fedavg');
+const strategyOf = ({ at }: SectionSettings): string => String(at('strategy.name') ?? at('strategy') ?? 'fedavg');
 
 /** A user's trainer or strategy may read any option that it is given. */
-const hasOwnCode = ({ at }: Settings): boolean => (at('trainer') ?? at('strategies')) !== undefined;
+const hasOwnCode = ({ at }: SectionSettings): boolean => (at('trainer') ?? at('strategies')) !== undefined;
 
 /** Rules for how data are read. */
 export const idleReadingKeys: readonly IdleKeys[] = [
@@ -105,7 +105,7 @@ export const idleRuleKeys: readonly IdleKeys[] = [
   },
 ];
 
-const isAtSites = ({ at }: Settings): boolean => at('dataset') === 'sites';
+const isAtSites = ({ at }: SectionSettings): boolean => at('dataset') === 'sites';
 
 /** Rules for data that stay at their sites. */
 export const idleSiteKeys: readonly IdleKeys[] = [
@@ -184,7 +184,7 @@ export const idleTrainingKeys: readonly IdleKeys[] = [
 export const onlyWithinRounds = (key: string): IdleKeys =>
   idleIf(
     [key],
-    ({ at, sections }) => Number(at(key)) > Number(valueAt(sections, 'training.rounds')),
+    ({ at, sections }) => Number(at(key)) > Number(valueAtPath(sections, 'training.rounds')),
     'the training ends before that round',
     'raise training.rounds',
   );

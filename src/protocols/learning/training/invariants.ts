@@ -67,8 +67,8 @@ export const committedRoundsOnlyGrow: Property<Latest> = {
   },
 };
 
-/** A `sometimes` that is fulfilled by any observation of one kind. */
-export function sometimes(name: string, kind: string): Property<null> {
+/** A `sometimesOfKind` that is fulfilled by any observation of one kind. */
+export function sometimesOfKind(name: string, kind: string): Property<null> {
   return { name, kind: 'sometimes', watches: [kind], start: () => null, observe: () => satisfied };
 }
 
@@ -119,8 +119,8 @@ export const finishedEarly: Property<null> = {
   observe: (_, { data }) => (data['reason'] === undefined ? unmet : satisfied),
 };
 
-export const workerSuspected = sometimes('a worker was suspected', 'worker-suspected');
-export const workerReturned = sometimes('a worker returned', 'worker-returned');
-export const workerResumed = sometimes('a worker resumed from disk', 'worker-resumed');
-export const updateMissedRound = sometimes('an update with error feedback missed its round', 'residual-restored');
-export const trainingStopped = sometimes('training was stopped', 'training-stopped');
+export const workerSuspected = sometimesOfKind('a worker was suspected', 'worker-suspected');
+export const workerReturned = sometimesOfKind('a worker returned', 'worker-returned');
+export const workerResumed = sometimesOfKind('a worker resumed from disk', 'worker-resumed');
+export const updateMissedRound = sometimesOfKind('an update with error feedback missed its round', 'residual-restored');
+export const trainingStopped = sometimesOfKind('training was stopped', 'training-stopped');

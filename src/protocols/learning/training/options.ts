@@ -74,7 +74,7 @@ import {
 } from './participation.ts';
 import { notesOnResume, resumeFiles, resumeOptionFields, withResumed } from './resume.ts';
 import { withoutResumedWorkers, type ResumeOptions } from './resumed.ts';
-import { quorumOf } from './rules.ts';
+import { countQuorum } from './rules.ts';
 import {
   hasFullResult,
   refuseUnmeasurable,
@@ -204,7 +204,7 @@ function refuseWhatCannotWork(raw: RawOptions, counts: PrepareInput['counts']): 
     ]);
   }
   if (raw.quorum > 1) {
-    const needed = quorumOf(raw.quorum, workers);
+    const needed = countQuorum(raw.quorum, workers);
     throw new SectionRefused(`a quorum of ${needed} of ${workers} workers can never be met`, ['quorum']);
   }
   if (workers > workersMax) {

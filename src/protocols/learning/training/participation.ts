@@ -8,7 +8,7 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { DatasetRefused } from '../../../ml/data/dataset.ts';
 import { parseAvailability } from '../../../ml/selection/availability.ts';
 import { DevicePolicyWords } from '../../device-policy/options.ts';
-import { quorumOf } from './rules.ts';
+import { countQuorum } from './rules.ts';
 
 const about = (text: string): { description: string } => ({ description: text });
 
@@ -48,7 +48,7 @@ export function workersPerRound({ selection }: RawOptions | ParticipationOptions
   const { fraction, workers } = selection ?? {};
   return Math.min(
     admitted,
-    fraction === undefined ? (workers ?? admitted) : Math.max(workers ?? 1, quorumOf(fraction, admitted)),
+    fraction === undefined ? (workers ?? admitted) : Math.max(workers ?? 1, countQuorum(fraction, admitted)),
   );
 }
 

@@ -11,7 +11,7 @@ import { recoded } from '../../../ml/data/recoding.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { personalRowsKey, readRowEncodings } from '../../personal-data/store.ts';
 import { guardsRows } from '../learner/site.ts';
-import { noiseDifference, trainingTermsOf, type Terms } from '../private-training/terms.ts';
+import { noiseDifference, trainingTermsOf, type TrainingTerms } from '../private-training/terms.ts';
 import { blobsIn } from './checkpoint-file.ts';
 import { TrainingProvenance } from './node-provenance.ts';
 import type { TrainingOptions } from './options.ts';
@@ -134,7 +134,7 @@ function periodsOf(
   earlier: StoredProvenance | undefined,
   progress: Progress,
   warnings: string[],
-): { readonly terms: Terms; readonly periods: readonly TermsPeriod[] } {
+): { readonly terms: TrainingTerms; readonly periods: readonly TermsPeriod[] } {
   const own = trainingTermsOf(section as ValueMap & TrainingOptions);
   // The first weights are in the records by now.
   const terms = { ...own, origin: earlier?.periods[0]?.terms?.origin ?? own.origin };
@@ -159,7 +159,10 @@ function periodsOf(
 }
 
 /** Outside of federated rounds no node hears of all others' terms, so a training keeps its first ones. */
-function lastingTermsOf({ section }: NodeAtStart): { readonly terms: Terms | null; readonly periods: TermsPeriod[] } {
+function lastingTermsOf({ section }: NodeAtStart): {
+  readonly terms: TrainingTerms | null;
+  readonly periods: TermsPeriod[];
+} {
   if (section['privacy'] === undefined) return { terms: null, periods: [] };
   const terms = trainingTermsOf(section as ValueMap & TrainingOptions);
   return { terms, periods: [{ terms, since: '' }] };
@@ -169,7 +172,7 @@ function lastingTermsOf({ section }: NodeAtStart): { readonly terms: Terms | nul
 function whyOtherTerms(
   node: NodeAtStart,
   stored: StoredProvenance | undefined,
-  terms: Terms | null,
+  terms: TrainingTerms | null,
 ): string | undefined {
   const first = stored?.periods[0]?.terms ?? null;
   if (areEqual(first, terms) || Object.keys(recordsOfTraining(node.records)).length === 0) return undefined;

@@ -11,8 +11,8 @@ import { printable } from '../../../kernel/text/plain-words.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
-import type { Carried } from '../round-commit/carried.ts';
-import { parseCheckpointFile, type Checkpoint } from './checkpoint-file.ts';
+import type { CarriedState } from '../round-commit/carried.ts';
+import { parseCheckpointFile, type TrainingCheckpoint } from './checkpoint-file.ts';
 import type { TrainingOptions } from './options.ts';
 import { resumePathsIn, withMisfit } from './provenance.ts';
 import type { Resumed } from './resumed.ts';
@@ -36,7 +36,7 @@ type RawOptions = { readonly resume?: string };
 type Continuation = {
   readonly start: BlobRef;
   readonly resumed: Resumed;
-  readonly resumedWorkers?: Checkpoint['workers'];
+  readonly resumedWorkers?: TrainingCheckpoint['workers'];
 };
 
 /** The files to resume from; each may be missing. */
@@ -100,7 +100,7 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
   const { history: _, ...withoutHistory } = carried;
   const resumed = { round, modelBefore, carried: options.selection?.by === 'oort' ? carried : withoutHistory };
   const best = bestModel?.bytes === start.bytes && { modelProvenance: { ...options.modelProvenance, bestModel } };
-  const bestRound = options.sites && options.earlyStopping && (carried as Carried).best?.round;
+  const bestRound = options.sites && options.earlyStopping && (carried as CarriedState).best?.round;
   const forSites = best && bestRound !== undefined && { best: { round: bestRound, weights: bestModel } };
   return { start, resumed: { ...resumed, ...forSites }, ...best, ...(hasWorkers ? { resumedWorkers: workers } : {}) };
 }
@@ -109,7 +109,10 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
  * Drops the residuals of error feedback and the momenta, if the training has no use for them. A private training must
  * not send them either: they may have no noise.
  */
-function keepUsableState(workers: Checkpoint['workers'], options: TrainingOptions): Checkpoint['workers'] {
+function keepUsableState(
+  workers: TrainingCheckpoint['workers'],
+  options: TrainingOptions,
+): TrainingCheckpoint['workers'] {
   const isPlain = options.privacy === undefined;
   const takesResidual = isPlain && options.compression?.errorFeedback === true;
   const takesMomentum = isPlain && Boolean(options.workerMomentum);

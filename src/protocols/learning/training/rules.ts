@@ -12,7 +12,7 @@ import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 const roundingSlack = 1e-9;
 
 /** How many of `count` nodes a share of them is: ceil(share × count), and at least one. */
-export function quorumOf(share: number, count: number): number {
+export function countQuorum(share: number, count: number): number {
   assertInteger(count, 'nodes of a quorum', 0, Number.MAX_SAFE_INTEGER);
   return Math.max(1, Math.ceil(share * count - roundingSlack));
 }

@@ -20,7 +20,7 @@ const optionalFigure = Schema.optionalKey(Schema.Finite);
 const Name = Schema.String.check(Schema.isPattern(/^[\w@./+ -]{1,70}$/u));
 
 /** What a site measured on so many samples. */
-export type Figures = typeof FiguresSchema.Type;
+export type MeasuredFigures = typeof FiguresSchema.Type;
 const FiguresSchema = Schema.Struct({
   samples: CountSchema,
   loss: optionalFigure,
@@ -68,7 +68,7 @@ export const PooledEvaluationSchema = Schema.Struct({
 export function measuredFiguresOf(
   { loss, accuracy, metrics, sums, unmeasured = [] }: TrainerReport,
   samples: number,
-): Figures {
+): MeasuredFigures {
   return {
     samples,
     ...(Number.isFinite(loss) && !unmeasured.includes('loss') && { loss }),
@@ -78,7 +78,7 @@ export function measuredFiguresOf(
   };
 }
 
-const entriesOf = ({ loss, accuracy, metrics }: Figures): [string, number][] =>
+const entriesOf = ({ loss, accuracy, metrics }: MeasuredFigures): [string, number][] =>
   Object.entries({ ...metrics, ...defined({ loss, accuracy }) });
 
 /** All figures of a report by name. Those of the training begin with `train.`. */
@@ -88,7 +88,7 @@ export function figuresByName({ test, training }: SiteReport): Record<string, nu
 }
 
 /** Why figures do not count; undefined if they do. An accuracy below 0 is the R² of a bad regression. */
-export function faultOfFigures(figures: Figures, sites: Sites): string | undefined {
+export function faultOfFigures(figures: MeasuredFigures, sites: Sites): string | undefined {
   if (figures.sums && !areSumsPossible(figures.sums, figures.samples)) return 'its sums do not fit its count';
   const absurd = entriesOf(figures).find(
     ([name, figure]) => Math.abs(figure) > magnitudeMax || (name === 'accuracy' && figure > 1),
@@ -167,7 +167,7 @@ export function evaluationOf(round: number, { totals, ...counted }: Pool): Poole
 }
 
 /** An evaluation as observations and metrics.json have it. */
-export type ShownEvaluation = Figures & { readonly round: number; readonly sites: number };
+export type ShownEvaluation = MeasuredFigures & { readonly round: number; readonly sites: number };
 
 export function shownEvaluation({ round, sites, samples, means }: PooledEvaluation): ShownEvaluation {
   const { loss, accuracy, ...metrics } = Object.fromEntries(means.map(({ name, mean }) => [name, mean]));

@@ -70,7 +70,7 @@ type Files = WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRu
 /** A round can weigh at least this many sites of the largest count, or four times those of the scenario. */
 const fullSitesMin = 64;
 
-export function sitesOf(raw: RawSiteOptions, workers: number, { key }: TrainingWay = federatedRounds): Sites {
+export function makeSiteSettings(raw: RawSiteOptions, workers: number, { key }: TrainingWay = federatedRounds): Sites {
   const { heldOut = 0.2, samplesMax = 10_000_000 } = raw.sites ?? {};
   const samplesUnit = samplesUnitFor(samplesMax * Math.max(fullSitesMin, 4 * workers));
   return {
@@ -213,12 +213,12 @@ function readOneSite(
     gunzip,
     sha256: sha256Pure,
   };
-  const chosen = policy === 'none' ? { heldOut: sitesOf(raw, 1).heldOut, seed: raw.seed } : undefined;
+  const chosen = policy === 'none' ? { heldOut: makeSiteSettings(raw, 1).heldOut, seed: raw.seed } : undefined;
   try {
     if (wanted !== undefined) return readForStatistics(site, reading, wanted, chosen);
     const parts = chosen === undefined ? readSite(site, reading) : readUnprotected(site, reading, chosen);
     const tested = parts.train.owners === undefined ? parts.test.labels.length : 0;
-    const fault = faultOfCount(Math.max(countUnits(parts.train), tested), sitesOf(raw, 1, way));
+    const fault = faultOfCount(Math.max(countUnits(parts.train), tested), makeSiteSettings(raw, 1, way));
     return fault === undefined ? parts : new SiteRefused(fault);
   } catch (error) {
     if (error instanceof SiteRefused) return error;

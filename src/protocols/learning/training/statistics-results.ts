@@ -3,7 +3,7 @@ import * as Schema from 'effect/Schema';
 import { CountSchema as Count } from '../../../authoring/protocols/define.ts';
 import type { StatisticsDefinition, StatisticsSection } from '../../../authoring/protocols/results/statistics.ts';
 import { counted, printable, printableJson } from '../../../kernel/text/plain-words.ts';
-import { alignedLines, type Cell, type Table } from '../../../kernel/text/table.ts';
+import { alignedLines, type TableCell, type Table } from '../../../kernel/text/table.ts';
 import { floatsOfBytes } from '../../../ml/floats.ts';
 import type { Model, StatisticsColumn, StatisticsModel } from '../../../ml/models/models.ts';
 import { aucOf, errorOfTies, noiseOnAuc, rocCurveOf, rowsIn } from '../../../ml/statistics/auc.ts';
@@ -233,7 +233,7 @@ function categoryCounts({ categories, other }: Categories): [string, number][] {
   return other === 0 ? declared : [...declared, ['(other or rare)', other]];
 }
 
-function rowOf(column: Numbers | Categories): Cell[] {
+function rowOf(column: Numbers | Categories): TableCell[] {
   const { name, count, gaps } = column;
   if ('categories' in column) {
     const counts = categoryCounts(column).map((pair) => pair.join(' '));
@@ -297,7 +297,7 @@ function chartOf(column: Numbers | Categories): Chart {
   };
 }
 
-const areaOf = ({ auc, deviation }: ScoredClass): Cell =>
+const areaOf = ({ auc, deviation }: ScoredClass): TableCell =>
   deviation === undefined ? shown(auc, 4) : `${shown(auc, 3)} ± ${shown(deviation, 2)}`;
 
 function curveOf(scored: ScoredClass): Chart {

@@ -5,7 +5,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
-import { idleIf, type IdleKeys, type Settings } from '../../../authoring/protocols/sections/idle-keys.ts';
+import { idleIf, type IdleKeys, type SectionSettings } from '../../../authoring/protocols/sections/idle-keys.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -105,7 +105,7 @@ export function asStatistics(section: ValueMap): ValueMap {
   };
 }
 
-const isSet = ({ at }: Settings): boolean => at('statistics') !== undefined;
+const isSet = ({ at }: SectionSettings): boolean => at('statistics') !== undefined;
 
 export const idleStatisticsKeys: readonly IdleKeys[] = [
   idleIf(

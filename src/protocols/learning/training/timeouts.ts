@@ -15,13 +15,13 @@ import type {
 } from '../../../authoring/protocols/sections/carried-timeouts.ts';
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { counted, grouped } from '../../../kernel/text/plain-words.ts';
+import { counted, groupDigits } from '../../../kernel/text/plain-words.ts';
 import { microsPerSecond, type Micros } from '../../../kernel/time.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { largestModel, largestSum, updateBytesOf } from './blob-sizes.ts';
 import type { TrainingOptions } from './options.ts';
 import { workersPerRound } from './participation.ts';
-import type { Pace } from './transfers.ts';
+import type { TransferPace } from './transfers.ts';
 
 /** The keys above each time-out. */
 const places = {
@@ -52,7 +52,7 @@ export type TimeoutOptions = {
   /** How long one round may wait for workers that say that they compute. */
   readonly computingMaxUs?: Micros;
   /** What is expected of a transfer before one was measured. */
-  readonly firstPace?: Pace;
+  readonly firstPace?: TransferPace;
   readonly electionAllowanceUs?: Micros;
   /** How long a round waits on a slow line for workers that are alive, and what the first one adds for shards. */
   readonly roundGraceUs?: Micros;
@@ -127,9 +127,9 @@ const optionsOf = ({ sections }: TransferInput): TrainingOptions => sections['tr
 
 /** One node sends a model to each of its peers, and the last of them answers with an update. */
 export function modelsAndUpdate(modelBytes: number, updateBytes: number, peers: number, noun: string): TimedTransfer {
-  const sent = `a model of ${grouped(modelBytes)} bytes for ${counted(peers, noun)}`;
+  const sent = `a model of ${groupDigits(modelBytes)} bytes for ${counted(peers, noun)}`;
   return {
-    what: `${sent} and an update of ${grouped(updateBytes)} bytes`,
+    what: `${sent} and an update of ${groupDigits(updateBytes)} bytes`,
     bytes: peers * modelBytes + updateBytes,
     largestBytes: Math.max(modelBytes, updateBytes),
   };
@@ -137,7 +137,7 @@ export function modelsAndUpdate(modelBytes: number, updateBytes: number, peers: 
 
 /** One node sends a message of this size to each of its peers. `what` is a plural. */
 export const toEachPeer = (what: string, bytes: number, peers: number): TimedTransfer => ({
-  what: `${what} of ${grouped(bytes)} bytes for ${counted(peers, 'peer')}`,
+  what: `${what} of ${groupDigits(bytes)} bytes for ${counted(peers, 'peer')}`,
   bytes: peers * bytes,
   largestBytes: bytes,
 });
@@ -156,7 +156,7 @@ function transferOfShards(input: TransferInput): TimedTransfer {
   const shardBytes = Math.floor((optionsOf(input).train?.bytes ?? 0) / all);
   const served = Math.ceil(input.peers / aggregator);
   return {
-    what: `the data, about ${grouped(shardBytes)} bytes each for ${counted(served, 'worker')},`,
+    what: `the data, about ${groupDigits(shardBytes)} bytes each for ${counted(served, 'worker')},`,
     bytes: served * shardBytes,
     largestBytes: shardBytes,
   };

@@ -9,7 +9,7 @@ import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
 import { TaskRefused } from '../../../kernel/node/tasks.ts';
-import { grouped } from '../../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../../kernel/text/plain-words.ts';
 import {
   parseReply,
   programFileName,
@@ -29,7 +29,7 @@ import {
 } from '../../../ml/training/trainer-calls.ts';
 import { unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
 import { parseCheckpointFile } from './checkpoint-file.ts';
-import { loadParts } from './data.ts';
+import { loadTrainAndTest } from './data.ts';
 import { commandOfTrainer, flowerOpening, flowerStrategyName, isFlower, type RawFlowerOptions } from './flower.ts';
 import { resumeFiles } from './resume.ts';
 import { formatOf, hasSites, type RawSiteOptions } from './site-shape.ts';
@@ -73,7 +73,7 @@ type RawTrainerOptions = Schema.Struct<typeof trainerOptionFields>['Type'] &
   RawSiteOptions &
   RawFlowerOptions &
   Origin &
-  Parameters<typeof loadParts>[0] & {
+  Parameters<typeof loadTrainAndTest>[0] & {
     readonly privacy?: { readonly mechanism: string };
   };
 
@@ -96,7 +96,7 @@ function adviceOnBase(tensors: unknown): readonly string[] {
   const weights = untrained.reduce((sum, { shape }) => sum + sizeOf(shape), 0);
   if (weights < travellingWeightsMax) return [];
   const remedy = 'serve_torch(…, base="NAME") keeps frozen ones in the trainer (docs/learning/trainers.md).';
-  return [`${grouped(weights)} weights are not trained, and travel in every round. ${remedy}`];
+  return [`${groupDigits(weights)} weights are not trained, and travel in every round. ${remedy}`];
 }
 
 const ownAdvice = (advice: unknown): readonly string[] =>
@@ -128,7 +128,7 @@ function adviceOnTimeouts(raw: RawTrainerOptions, tensors: unknown): readonly st
   const remedy = 'With training.bandwidth, such as 100 Mbit/s, they follow from its size.';
   return weights < unstretchedWeightsMax
     ? []
-    : [`Default time-outs are short for a model of ${grouped(weights)} weights. ${remedy}`];
+    : [`Default time-outs are short for a model of ${groupDigits(weights)} weights. ${remedy}`];
 }
 
 const dpSgd = { mechanism: 'dp-sgd' } as const;
@@ -178,7 +178,7 @@ export function trainerProgram(raw: RawTrainerOptions, role: string = 'worker'):
         throw new SectionRefused('expected 1ms to 24h', ['trainerTimeout']);
       }
       if (isFlower(command)) return flowerRequest(raw, input, prepared);
-      const data = hasSites(raw) ? dataForTrainer(raw, input.files, prepared) : loadParts(raw, input).train;
+      const data = hasSites(raw) ? dataForTrainer(raw, input.files, prepared) : loadTrainAndTest(raw, input).train;
       const request = initializeRequest(data, seed, raw.trainerConfig);
       return 'statistics' in raw ? request : withNoiseRequest(request, raw);
     },

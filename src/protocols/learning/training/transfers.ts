@@ -10,7 +10,7 @@
 import { backOff, type Micros } from '../../../kernel/time.ts';
 
 /** How long transfers to one peer take, from sending until the reply. */
-export type Pace = {
+export type TransferPace = {
   /** Length of the last one that was measured; a longer one takes longer in proportion. */
   readonly bytes: number;
   readonly smoothedUs: Micros;
@@ -50,7 +50,7 @@ export function sentNow(before: Transfer | null, bytes: number, nowUs: Micros): 
 const comparedMax = 2;
 
 /** The pace once a transfer was answered. */
-export function paceAfter(pace: Pace | null, { firstUs, bytes }: Transfer, nowUs: Micros): Pace {
+export function paceAfter(pace: TransferPace | null, { firstUs, bytes }: Transfer, nowUs: Micros): TransferPace {
   const tookUs = nowUs - firstUs;
   if (pace === null || pace.bytes > comparedMax * bytes) return { bytes, smoothedUs: tookUs, deviationUs: tookUs / 2 };
   const { smoothedUs, deviationUs } = paceFor(pace, bytes);
@@ -61,13 +61,13 @@ export function paceAfter(pace: Pace | null, { firstUs, bytes }: Transfer, nowUs
   };
 }
 
-function paceFor({ smoothedUs, deviationUs, bytes: measured }: Pace, bytes: number): Pace {
+function paceFor({ smoothedUs, deviationUs, bytes: measured }: TransferPace, bytes: number): TransferPace {
   const factor = Math.max(1, bytes / Math.max(1, measured));
   return { bytes, smoothedUs: smoothedUs * factor, deviationUs: deviationUs * factor };
 }
 
 /** How long the answer to a transfer usually takes at most. */
-function expectedUs(bytes: number, pace: Pace | null): Micros {
+function expectedUs(bytes: number, pace: TransferPace | null): Micros {
   if (bytes === 0) return 0;
   if (pace === null) return Math.min(assumedMaxUs, (bytes / assumedBytesPerSecond) * 1_000_000);
   const { smoothedUs, deviationUs } = paceFor(pace, bytes);
@@ -77,14 +77,19 @@ function expectedUs(bytes: number, pace: Pace | null): Micros {
 /** The retransmission time-out, counted from the latest attempt; at least `leastUs`. */
 export function retransmissionTimeoutUs(
   { bytes, tries }: Pick<Transfer, 'bytes' | 'tries'>,
-  pace: Pace | null,
+  pace: TransferPace | null,
   leastUs: Micros,
 ): Micros {
   return Math.max(leastUs, backOff(expectedUs(bytes, pace), tries - 1, doublingsMax));
 }
 
 /** Whether a transfer may still be in flight; false for null. */
-export function isUnderWay(transfer: Transfer | null, pace: Pace | null, leastUs: Micros, nowUs: Micros): boolean {
+export function isUnderWay(
+  transfer: Transfer | null,
+  pace: TransferPace | null,
+  leastUs: Micros,
+  nowUs: Micros,
+): boolean {
   return transfer !== null && nowUs - transfer.latestUs < retransmissionTimeoutUs(transfer, pace, leastUs);
 }
 

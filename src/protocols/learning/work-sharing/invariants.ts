@@ -12,10 +12,10 @@ import {
   unmet,
   violated,
   type Observation,
-  type ObservationOf,
+  type ObservationOfKind,
   type Property,
 } from '../../../kernel/properties.ts';
-import { sometimes } from '../training/invariants.ts';
+import { sometimesOfKind } from '../training/invariants.ts';
 import type { WorkSharingData } from './observations.ts';
 
 const { isKind, property } = observing<WorkSharingData>();
@@ -33,7 +33,7 @@ const cohortOf = ({ cohorts }: Cohorts, { data }: Observation): readonly string[
 
 function noteCohort(
   state: Cohorts,
-  observation: ObservationOf<WorkSharingData, 'workers-selected'>,
+  observation: ObservationOfKind<WorkSharingData, 'workers-selected'>,
 ): typeof irrelevant {
   if (cohortOf(state, observation) !== undefined) return irrelevant;
   state.cohorts = [...(state.cohorts ?? []), observation.data].slice(-cohortsKept);
@@ -55,7 +55,7 @@ type Counted = Cohorts & {
 /** A worker that is told of a round again may send again; more than these few are never asked for. */
 const sentKept = 4;
 
-function checkCounted(state: Counted, observation: ObservationOf<WorkSharingData, 'round-proposed'>) {
+function checkCounted(state: Counted, observation: ObservationOfKind<WorkSharingData, 'round-proposed'>) {
   const { round, updates } = observation.data;
   const { node } = observation;
   const seen = new Set<string>();
@@ -212,13 +212,13 @@ export const completeRoundsCountAll: Property<Awaited> = {
   },
 };
 
-export const workersTakenOver = sometimes('an aggregator took workers over', 'workers-taken-over');
-export const equivocationProved = sometimes('an equivocation was proved', 'equivocation-proved');
-export const aggregatorSuspected = sometimes('an aggregator was suspected', 'aggregator-suspected');
-export const aggregatorReturned = sometimes('an aggregator returned', 'aggregator-returned');
-export const roundOverdue = sometimes('a round was overdue', 'round-overdue');
+export const workersTakenOver = sometimesOfKind('an aggregator took workers over', 'workers-taken-over');
+export const equivocationProved = sometimesOfKind('an equivocation was proved', 'equivocation-proved');
+export const aggregatorSuspected = sometimesOfKind('an aggregator was suspected', 'aggregator-suspected');
+export const aggregatorReturned = sometimesOfKind('an aggregator returned', 'aggregator-returned');
+export const roundOverdue = sometimesOfKind('a round was overdue', 'round-overdue');
 
-export const workersSelected = sometimes('workers were selected', 'workers-selected');
+export const workersSelected = sometimesOfKind('workers were selected', 'workers-selected');
 
 export const replacementsSelected: Property<null> = property({
   name: 'missing workers were replaced',

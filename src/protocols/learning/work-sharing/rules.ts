@@ -4,16 +4,16 @@
  * Pure functions over plain values in id order. The aggregator's chart decides what to do with the answers;
  * src/ml adds updates up.
  */
-import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
+import { memoizeByText } from '../../../authoring/protocols/remembered.ts';
 import type { SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
 import { childKey, drawWord, purposes, seedKey } from '../../../kernel/draws.ts';
 import { compareNodeIds, inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import type { Pulse } from '../membership/suspicion.ts';
+import type { HeartbeatStatistics } from '../membership/suspicion.ts';
 import { trainingMessages, toShortText, type UpdateClaimed, type UpdateSubmitted } from '../training/messages.ts';
-import { quorumOf } from '../training/rules.ts';
-import type { Pace, Transfer } from '../training/transfers.ts';
+import { countQuorum } from '../training/rules.ts';
+import type { TransferPace, Transfer } from '../training/transfers.ts';
 import type { FailedWorkers, PartOffered } from './messages.ts';
 
 /** An update of the open round, with the weight that it was given and the frame that proves it. */
@@ -27,7 +27,7 @@ export type TakenUpdate = {
 };
 
 /** A round with its model, on the way to a worker. */
-export type OpenedRound = Transfer & { readonly round: number };
+export type RoundInTransfer = Transfer & { readonly round: number };
 
 /** A worker as the aggregator that serves it sees it. */
 export type ServedWorker = {
@@ -43,15 +43,15 @@ export type ServedWorker = {
   readonly asked: { readonly attempt: number; readonly holding: string | null } | null;
   /** Whether it is known to have its share on disk; assumed for a worker taken over from another member. */
   readonly holds: boolean;
-  readonly pulse: Pulse;
+  readonly pulse: HeartbeatStatistics;
   readonly suspected: boolean;
   /** Its share on the way to it; null when it was not sent, or may be sent again. */
   readonly given: Transfer | null;
   /** The round that it was sent last; null when there was none, or it has forgotten. */
-  readonly opened: OpenedRound | null;
+  readonly opened: RoundInTransfer | null;
   /** The newest round that it reports knowing, and how long models take to reach it. */
   readonly knownRound: number;
-  readonly pace: Pace | null;
+  readonly pace: TransferPace | null;
   /** Its update of the open round; `refused` when it sent one that cannot be counted. */
   readonly update: TakenUpdate | 'refused' | null;
   /** Why no update of it counts in the open round, in words; null while one may. */
@@ -91,9 +91,9 @@ function ranked(worker: NodeId, serving: readonly NodeId[]): readonly NodeId[] {
 
 /** Rankings are cached per member list: every member looks up every worker, and its own workers in each round. */
 const listsRememberedMax = 32;
-const orderAmongNamed = rememberedByText(listsRememberedMax, (names) => {
+const orderAmongNamed = memoizeByText(listsRememberedMax, (names) => {
   const serving = JSON.parse(names) as readonly NodeId[];
-  return rememberedByText(limits.nodesMax, (worker) => ranked(worker, serving));
+  return memoizeByText(limits.nodesMax, (worker) => ranked(worker, serving));
 });
 
 let latest = { serving: [] as readonly NodeId[], orderOf: orderAmongNamed('[]') };
@@ -115,7 +115,7 @@ export function workersOf(member: NodeId, workers: readonly NodeId[], serving: r
 }
 
 /** Whether the open round waits for this worker. */
-export function isAwaited({ suspected, update, leaving, resting }: ServedWorker): boolean {
+export function isAwaitedInRound({ suspected, update, leaving, resting }: ServedWorker): boolean {
   return !suspected && update === null && leaving === null && resting !== true;
 }
 
@@ -267,5 +267,5 @@ export function whyNoQuorum(
 
 /** Whether updates of this many workers close a round among those admitted. */
 export function hasQuorum(counted: number, admitted: number, share: number): boolean {
-  return counted >= quorumOf(share, admitted);
+  return counted >= countQuorum(share, admitted);
 }

@@ -131,7 +131,7 @@ export const split: Handler<'split'> = (books, from, call) => {
   return undefined;
 };
 
-export const choose: Handler<'choose'> = (books, from, call) => {
+export const chooseInDispute: Handler<'choose'> = (books, from, call) => {
   const job = onTurn(books, from, call, 'choose');
   if (typeof job === 'string') return job;
   const {

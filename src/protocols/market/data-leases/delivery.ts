@@ -1,5 +1,5 @@
 /** Whether the files of a round are those that a lease names, and whether they follow its terms. */
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
@@ -57,7 +57,7 @@ type Check = RoundFiles & { readonly lease: DataLease; readonly training: LeaseT
 export type Checked = { readonly fault: DeliveryFault } | { readonly hash: Digest };
 
 const artifactBytesMax = 64 * 1024;
-const acceptsArtifact = acceptanceOf(Artifact, 'refused');
+const acceptsArtifact = makeValidator(Artifact, 'refused');
 const isArtifact = (value: unknown): value is Artifact => acceptsArtifact(value);
 
 function isSafetensors(bytes: Uint8Array): boolean {

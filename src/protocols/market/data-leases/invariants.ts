@@ -1,14 +1,14 @@
 /** Properties of data leases, judged from what validators observe. They share no code with the transitions. */
 import { toBigInt as big, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
-import { always, short, take, type ById, type Judgement } from '../invariants/history.ts';
+import { alwaysOfHistory, short, take, type ById, type Judgement } from '../invariants/history.ts';
 import type { DataEvents } from './events.ts';
 
 const named = (lease: string): string => `data lease ${short(lease)}`;
 
 type Offered = { owner: string; price: Unsigned; manifests: string };
 
-export const leasesMatchOffers = always(
+export const leasesMatchOffers = alwaysOfHistory(
   'a data lease has the price and the manifests of a standing offer',
   (): ById<Offered> => ({}),
   {
@@ -38,7 +38,7 @@ const judgeMove =
     return by === turn[party] || `${named(lease)} was ${move} by ${short(by)}, which is not its ${party}`;
   };
 
-export const partiesTakeTurns = always('only its parties move a data lease, in turn', (): ById<Turn> => ({}), {
+export const partiesTakeTurns = alwaysOfHistory('only its parties move a data lease, in turn', (): ById<Turn> => ({}), {
   'data-lease-requested'({ lease, owner, requester }, turns) {
     turns[lease] = { owner, requester, next: 'accepted' };
   },
@@ -56,18 +56,22 @@ export const partiesTakeTurns = always('only its parties move a data lease, in t
   },
 });
 
-export const ownArtifactsSettle = always('only its own artifact pays for a data lease', (): ById<string> => ({}), {
-  'data-round-delivered'({ lease, artifact, artifactOf }, delivered) {
-    delivered[lease] = artifact;
-    return artifactOf === lease || `${named(lease)} took an artifact of another lease`;
+export const ownArtifactsSettle = alwaysOfHistory(
+  'only its own artifact pays for a data lease',
+  (): ById<string> => ({}),
+  {
+    'data-round-delivered'({ lease, artifact, artifactOf }, delivered) {
+      delivered[lease] = artifact;
+      return artifactOf === lease || `${named(lease)} took an artifact of another lease`;
+    },
+    'data-round-paid'({ lease, round, artifact }, delivered, { isWhole }) {
+      const due = take(delivered, lease);
+      if (due === undefined && !isWhole) return undefined;
+      return artifact === due || `round ${round} of ${named(lease)} was paid for an artifact that was not delivered`;
+    },
+    'data-lease-ended': ({ lease }, delivered) => void take(delivered, lease),
   },
-  'data-round-paid'({ lease, round, artifact }, delivered, { isWhole }) {
-    const due = take(delivered, lease);
-    if (due === undefined && !isWhole) return undefined;
-    return artifact === due || `round ${round} of ${named(lease)} was paid for an artifact that was not delivered`;
-  },
-  'data-lease-ended': ({ lease }, delivered) => void take(delivered, lease),
-});
+);
 
 /** `halves` has, by the status of an end, the halves of a round that it would now cost. */
 type Bill = { price: Unsigned; rounds: number; confirmed: number; halves: Readonly<Record<string, number>> };
@@ -80,7 +84,7 @@ function changeBill(bills: ById<Bill>, lease: string, halves: Bill['halves'], co
   if (bill !== undefined) bills[lease] = { ...bill, halves, confirmed: bill.confirmed + confirmed };
 }
 
-export const ownersArePaidByRounds = always(
+export const ownersArePaidByRounds = alwaysOfHistory(
   'a data lease pays for delivered rounds and half of one that was cancelled in training, and refunds the rest',
   (): ById<Bill> => ({}),
   {
@@ -120,36 +124,41 @@ function setClock({ lease, deadline }: { lease: string; deadline: number }, cloc
   if (clock !== undefined) clock.deadline = deadline;
 }
 
-export const silenceEndsLeases = always('a data lease expires exactly at its deadline', (): ById<Clock> => ({}), {
-  'data-lease-requested'({ lease, turnBlocks, height }, clocks) {
-    clocks[lease] = { turnBlocks, deadline: height + turnBlocks };
+export const silenceEndsLeases = alwaysOfHistory(
+  'a data lease expires exactly at its deadline',
+  (): ById<Clock> => ({}),
+  {
+    'data-lease-requested'({ lease, turnBlocks, height }, clocks) {
+      clocks[lease] = { turnBlocks, deadline: height + turnBlocks };
+    },
+    'data-lease-accepted': restartClock,
+    'data-lease-bonded': ({ lease, confirmBlocks }, clocks) =>
+      void Object.assign(clocks[lease] ?? {}, { confirmBlocks }),
+    'data-round-delivered'({ lease, height }, clocks) {
+      const clock = clocks[lease];
+      if (clock !== undefined) clock.deadline = height + (clock.confirmBlocks ?? clock.turnBlocks);
+    },
+    'data-round-disputed': setClock,
+    'data-panel-seated': setClock,
+    'data-dispute-resolved': setClock,
+    'data-round-paid': restartClock,
+    'data-lease-ended'({ lease, status, height }, clocks) {
+      const clock = take(clocks, lease);
+      if (clock === undefined) return undefined;
+      const isEarly = status === 'expired' && height < clock.deadline;
+      return !isEarly || `${named(lease)} expired at height ${height}, before its deadline ${clock.deadline}`;
+    },
+    atNewBlock(clocks, { height }) {
+      const overdue = Object.keys(clocks).filter((lease) => clocks[lease]!.deadline < height);
+      return overdue.length === 0 ? undefined : `${named(overdue.sort()[0]!)} locks its escrow after its deadline`;
+    },
   },
-  'data-lease-accepted': restartClock,
-  'data-lease-bonded': ({ lease, confirmBlocks }, clocks) => void Object.assign(clocks[lease] ?? {}, { confirmBlocks }),
-  'data-round-delivered'({ lease, height }, clocks) {
-    const clock = clocks[lease];
-    if (clock !== undefined) clock.deadline = height + (clock.confirmBlocks ?? clock.turnBlocks);
-  },
-  'data-round-disputed': setClock,
-  'data-panel-seated': setClock,
-  'data-dispute-resolved': setClock,
-  'data-round-paid': restartClock,
-  'data-lease-ended'({ lease, status, height }, clocks) {
-    const clock = take(clocks, lease);
-    if (clock === undefined) return undefined;
-    const isEarly = status === 'expired' && height < clock.deadline;
-    return !isEarly || `${named(lease)} expired at height ${height}, before its deadline ${clock.deadline}`;
-  },
-  atNewBlock(clocks, { height }) {
-    const overdue = Object.keys(clocks).filter((lease) => clocks[lease]!.deadline < height);
-    return overdue.length === 0 ? undefined : `${named(overdue.sort()[0]!)} locks its escrow after its deadline`;
-  },
-});
+);
 
 /** `open` are the seated auditors without a finding, and `lead` is the findings for the owner less those against it. */
 type Tally = { price: Unsigned; open: string[]; lead: number };
 
-export const panelsDecide = always(
+export const panelsDecide = alwaysOfHistory(
   "an owner loses stake only by its auditors' findings, and at most a round's price",
   (): ById<Tally> => ({}),
   {
@@ -184,14 +193,18 @@ export const panelsDecide = always(
 );
 
 /** The memory has the owner of each open lease. */
-export const ownersStayBonded = always('no owner withdraws its stake during a lease', (): ById<string> => ({}), {
-  'data-lease-bonded'({ lease, owner }, owners) {
-    owners[lease] = owner;
+export const ownersStayBonded = alwaysOfHistory(
+  'no owner withdraws its stake during a lease',
+  (): ById<string> => ({}),
+  {
+    'data-lease-bonded'({ lease, owner }, owners) {
+      owners[lease] = owner;
+    },
+    'data-lease-ended': ({ lease }, owners) => void take(owners, lease),
+    'member-withdrew': ({ account }, owners) =>
+      !Object.values(owners).includes(account) || `owner ${short(account)} withdrew while it had a lease`,
   },
-  'data-lease-ended': ({ lease }, owners) => void take(owners, lease),
-  'member-withdrew': ({ account }, owners) =>
-    !Object.values(owners).includes(account) || `owner ${short(account)} withdrew while it had a lease`,
-});
+);
 
 type OfRound = { readonly lease: string; readonly round: number };
 

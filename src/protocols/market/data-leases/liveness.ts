@@ -1,5 +1,12 @@
 /** What data leases must have reached when a run ends. */
-import { irrelevant, observing, satisfied, unmet, type Outcome, type Property } from '../../../kernel/properties.ts';
+import {
+  irrelevant,
+  observing,
+  satisfied,
+  unmet,
+  type PropertyOutcome,
+  type Property,
+} from '../../../kernel/properties.ts';
 import type { Events } from '../../chain/ledger/events.ts';
 import type { ChainData, InBlock } from '../../chain/observations.ts';
 import { noneReported, noteBlock, type ReportedBlocks } from '../../chain/unreported-blocks.ts';
@@ -22,13 +29,13 @@ function noteHeight({ states, reported }: Progress, height: number): void {
   for (const id of Object.keys(states)) if (states[id] === 'open') states[id] = 'unknown';
 }
 
-const inconclusive = (id: string): Outcome => ({
+const inconclusive = (id: string): PropertyOutcome => ({
   ...irrelevant,
   isInconclusive: true,
   because: `${short(id)} may have ended in a block that no validator reported`,
 });
 
-function allEnded({ states }: Progress, wordsOf: (id: string) => string): Outcome {
+function allEnded({ states }: Progress, wordsOf: (id: string) => string): PropertyOutcome {
   const ids = Object.keys(states).sort();
   if (ids.length === 0) return { ...unmet, because: 'none has begun' };
   const open = ids.find((id) => states[id] === 'open');

@@ -2,7 +2,7 @@
 import * as Schema from 'effect/Schema';
 import { CountSchema, DigestSchema, listOf } from '../../../authoring/protocols/define.ts';
 import { described } from '../../../authoring/protocols/schemas/quantities.ts';
-import { isDigest } from '../../../kernel/storage/blobs.ts';
+import { isSha256Hex } from '../../../kernel/storage/blobs.ts';
 import { AmountSchema } from '../../chain/ledger/amounts.ts';
 import { chainOperations } from '../../chain/operations.ts';
 import { Name } from '../../personal-data/documents.ts';
@@ -22,7 +22,7 @@ export const TrainingChanges = Schema.Struct(
 /** Any owner may choose any name, also one that looks like an id. So a caller must check that only one product matches. */
 export function isProductNamed({ id, name, node }: Product, written: string): boolean {
   if (written.length >= 4 && id.startsWith(written.toLowerCase())) return true;
-  return !isDigest(written) && (written === name || written === `${name}@${node}`);
+  return !isSha256Hex(written) && (written === name || written === `${name}@${node}`);
 }
 
 const SingleReport = Schema.Struct({

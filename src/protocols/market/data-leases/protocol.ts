@@ -1,6 +1,6 @@
 /** Data leases as a protocol. Their rules are a part of the ledger, so validators observe their events. */
 import { defineProtocol } from '../../../authoring/protocols/define.ts';
-import { sometimes as sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
 import type { Property } from '../../../kernel/properties.ts';
 import type { DataEvents } from './events.ts';
 import { dataLeaseInvariants, honestOwnersKeepStake } from './invariants.ts';

@@ -3,7 +3,7 @@
  * expect of profits.
  */
 import { defineProtocol } from '../../../authoring/protocols/define.ts';
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import {
   factOf,
@@ -12,8 +12,8 @@ import {
   satisfied,
   violated,
   type Observation,
-  type ObservationOf,
-  type Outcome,
+  type ObservationOfKind,
+  type PropertyOutcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import type { InBlock } from '../../chain/observations.ts';
@@ -54,7 +54,10 @@ type Pay = {
   };
 };
 
-function judgePay({ names, backAt, leases }: Pay, observation: ObservationOf<EconomyData, 'lease-ended'>): Outcome {
+function judgePay(
+  { names, backAt, leases }: Pay,
+  observation: ObservationOfKind<EconomyData, 'lease-ended'>,
+): PropertyOutcome {
   const { job, outcome, lease: number } = observation.data;
   const lease = leases[job];
   delete leases[job];
@@ -152,7 +155,7 @@ function afreshAfterGaps<State extends Value>(
  */
 const atTheEnd = (
   name: string,
-  judge: (profits: Profits, end: Observation) => Outcome,
+  judge: (profits: Profits, end: Observation) => PropertyOutcome,
 ): Property<{ profits: Profits; reported: ReportedBlocks }> => ({
   name,
   kind: 'always',
@@ -231,8 +234,8 @@ export const economyProtocol = defineProtocol({
     noCheaterProfits,
     accountsReconcile,
     afreshAfterGaps(allJobsEnd, (jobs) => ({ ...jobs, open: {} })),
-    sometimes('a participant cheated', 'work-falsified'),
-    sometimes('a participant paid for a ticket', 'effort-spent', (data: ValueMap) => data.on === 'ticket'),
+    sometimesObserved('a participant cheated', 'work-falsified'),
+    sometimesObserved('a participant paid for a ticket', 'effort-spent', (data: ValueMap) => data.on === 'ticket'),
   ],
   measures: [],
 });

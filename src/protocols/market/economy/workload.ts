@@ -12,7 +12,7 @@ import {
   type SectionDefinition,
 } from '../../../authoring/protocols/define.ts';
 import { described, Share, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
-import { idleIf, notWith, onlyBeside, valueAt } from '../../../authoring/protocols/sections/idle-keys.ts';
+import { idleIf, notWith, onlyBeside, valueAtPath } from '../../../authoring/protocols/sections/idle-keys.ts';
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -156,7 +156,7 @@ const WorkloadSchema = Schema.Struct({
 
 const shareIn = (heads: Heads): number => (typeof heads === 'number' ? 0 : (readPercentage(heads) ?? Infinity));
 
-const isOfRules2 = (sections: ValueMap): boolean => Number(valueAt(sections, 'ledger.market.rules')) >= 2;
+const isOfRules2 = (sections: ValueMap): boolean => Number(valueAtPath(sections, 'ledger.market.rules')) >= 2;
 
 function withDefaults(section: ValueMap, { isWritten, beside }: DefaultsInput): ValueMap {
   return isOfRules2(beside) && !isWritten(['market', 'recheck']) ? { ...section, recheck: recheckOfRules2 } : section;

@@ -1,6 +1,6 @@
 /** What the market owes to the requesters that still run when a run ends. */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { observing, satisfied, unmet, type Outcome, type Property } from '../../../kernel/properties.ts';
+import { observing, satisfied, unmet, type PropertyOutcome, type Property } from '../../../kernel/properties.ts';
 import type { MarketEvents } from '../events.ts';
 import { short } from '../invariants/history.ts';
 import type { MarketData } from '../observations.ts';
@@ -16,7 +16,7 @@ type Memory = {
   readonly jobs: { [job: string]: { readonly requester: NodeId; readonly status: string } };
 };
 
-function judgeJobs({ jobs, isDown }: Memory): Outcome {
+function judgeJobs({ jobs, isDown }: Memory): PropertyOutcome {
   const owed = Object.keys(jobs)
     .sort()
     .filter((id) => isDown[jobs[id]!.requester] !== true && !['cancelled', 'piece'].includes(jobs[id]!.status));

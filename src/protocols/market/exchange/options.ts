@@ -9,7 +9,7 @@ import {
   type SectionDefinition,
 } from '../../../authoring/protocols/define.ts';
 import { described, DurationUs, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
-import { idleIf, valueAt } from '../../../authoring/protocols/sections/idle-keys.ts';
+import { idleIf, valueAtPath } from '../../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { encodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
@@ -17,7 +17,7 @@ import { ledgerOptionsOf } from '../../chain/ledger/options.ts';
 import { simplexOptionsOf, simplexSection } from '../../chain/simplex/options.ts';
 import { dataWords } from '../../data-sets/words.ts';
 import { defined } from '../../learning/round-commit/carried.ts';
-import { dataFiles, loadParts, notesOnData } from '../../learning/training/data.ts';
+import { dataFiles, loadTrainAndTest, notesOnData } from '../../learning/training/data.ts';
 import { idleReadingKeys } from '../../learning/training/idle-keys.ts';
 import { Name } from '../../personal-data/documents.ts';
 import { checkTrade, roleOfSide, tradeAdvice } from '../economy/trade.ts';
@@ -99,7 +99,7 @@ const allWordsOf = (section: ValueMap) => [wordsOf(section), ...tablesOf(section
 function packedTables(section: ValueMap, input: PrepareInput): Pick<RequesterOptions, 'tables'> {
   const tables = tablesOf(section).map(({ name, words }) => {
     try {
-      return [name, input.write(packTable(loadParts(words, input)))];
+      return [name, input.write(packTable(loadTrainAndTest(words, input)))];
     } catch (error) {
       throw error instanceof SectionRefused
         ? new SectionRefused(error.message, ['tables', name, ...error.path])
@@ -166,7 +166,7 @@ function checkMarketOf(
 
 /** The data from which the jobs draw their rows. Throws `SectionRefused`. */
 export const requesterDataOf = (section: ValueMap, input: Pick<PrepareInput, 'files' | 'gunzip'>) =>
-  loadParts(wordsOf(section), input);
+  loadTrainAndTest(wordsOf(section), input);
 
 const needsData = (workload: Workload): boolean => workload.kind !== 'surrogate' && jobCountOf(workload) > 0;
 
@@ -230,19 +230,19 @@ export const requestersSection: SectionDefinition = {
   idleKeys: [
     idleIf(
       [...Object.keys(readingWords), 'batch', 'rate', 'hidden', 'inFlight'],
-      ({ sections }) => valueAt(sections, 'market.jobs') === 0 && valueAt(sections, 'market.surge.jobs') === 0,
+      ({ sections }) => valueAtPath(sections, 'market.jobs') === 0 && valueAtPath(sections, 'market.surge.jobs') === 0,
       'market.jobs is 0, and market.post takes its data from requesters.tables',
     ),
     ...idleReadingKeys.map((rule) => ({ ...rule, each: 'tables' })),
     idleIf(
       [...Object.keys(readingWords), 'batch', 'rate'],
-      ({ sections }) => valueAt(sections, 'market.kind') === 'surrogate',
+      ({ sections }) => valueAtPath(sections, 'market.kind') === 'surrogate',
       'a surrogate learns from no data',
       'set market.kind to softmax or mlp',
     ),
     idleIf(
       ['hidden'],
-      ({ sections }) => valueAt(sections, 'market.kind') !== 'mlp',
+      ({ sections }) => valueAtPath(sections, 'market.kind') !== 'mlp',
       'market.kind is not mlp',
       'set market.kind to mlp',
     ),

@@ -3,7 +3,7 @@
  * blobs.
  */
 import { defineProtocol } from '../../../authoring/protocols/define.ts';
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { irrelevant, observing, satisfied, unmet, violated, type Property } from '../../../kernel/properties.ts';
@@ -109,12 +109,12 @@ export const exchangeProtocol = defineProtocol({
     fundedOnce,
     roundsAverageSettledPieces,
     ticketsHarden,
-    sometimes('a party claimed an overdue job', 'deadline-claimed'),
-    sometimes('a provider declined an offer', 'offer-declined'),
-    sometimes('an auditor checked openings', 'lease-checked', ({ by }) => by === 'openings'),
-    sometimes('a lease was repeated', 'lease-checked', ({ by }) => by === 'repetition'),
-    sometimes('a requester demanded a result', 'result-demanded'),
-    sometimes('a requester waited for a lower base fee', 'funding-deferred'),
+    sometimesObserved('a party claimed an overdue job', 'deadline-claimed'),
+    sometimesObserved('a provider declined an offer', 'offer-declined'),
+    sometimesObserved('an auditor checked openings', 'lease-checked', ({ by }) => by === 'openings'),
+    sometimesObserved('a lease was repeated', 'lease-checked', ({ by }) => by === 'repetition'),
+    sometimesObserved('a requester demanded a result', 'result-demanded'),
+    sometimesObserved('a requester waited for a lower base fee', 'funding-deferred'),
   ],
   measures: [
     {

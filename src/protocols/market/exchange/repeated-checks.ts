@@ -5,13 +5,13 @@
  * A true product passes Freivalds' check under every seed, so the finding about an opening of true products does not
  * depend on the seed. Any other opening is checked again each time.
  */
-import { rememberedByText } from '../../../authoring/protocols/remembered.ts';
+import { memoizeByText } from '../../../authoring/protocols/remembered.ts';
 import type { Finding } from '../work-proof/audits.ts';
 
 /** Computing all products costs more than a check, so it waits until an opening has had this many. */
 export const checksBeforeSharing = 4;
 
-const historyOf = rememberedByText(1_024, (): { checks: number; finding?: Finding } => ({ checks: 0 }));
+const historyOf = memoizeByText(1_024, (): { checks: number; finding?: Finding } => ({ checks: 0 }));
 
 /** `subject` names all that `check` depends on, except its seed. */
 export function sharedFinding(subject: string, check: () => Finding, hasTrueProducts: () => boolean): Finding {

@@ -1,5 +1,12 @@
 /** What a requester owes to a job on several providers. The ledger's events are the evidence, and not its own words. */
-import { irrelevant, observing, satisfied, violated, type Outcome, type Property } from '../../../kernel/properties.ts';
+import {
+  irrelevant,
+  observing,
+  satisfied,
+  violated,
+  type PropertyOutcome,
+  type Property,
+} from '../../../kernel/properties.ts';
 import type { MarketEvents } from '../events.ts';
 import { short } from '../invariants/history.ts';
 import type { MarketData } from '../observations.ts';
@@ -14,9 +21,9 @@ type Memory = {
   readonly means: { [round: string]: string };
 };
 
-function judgeRound({ firsts, results, means }: Memory, averaged: MarketData['round-averaged']): Outcome {
+function judgeRound({ firsts, results, means }: Memory, averaged: MarketData['round-averaged']): PropertyOutcome {
   const { job, round, shards, pieces, states, state } = averaged;
-  const fault = (words: string): Outcome => violated(`round ${round} of job ${short(job)} ${words}`);
+  const fault = (words: string): PropertyOutcome => violated(`round ${round} of job ${short(job)} ${words}`);
   if (new Set(pieces).size !== shards) return fault(`averages ${new Set(pieces).size} of ${shards} shards`);
 
   const unsettled = pieces.find((piece, shard) => results[piece] !== states[shard]);

@@ -1,7 +1,7 @@
 /** Enrols persons at a running owner. A refusal enters the journal, so it is one word and quotes nothing. */
 import * as Schema from 'effect/Schema';
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
 import { decode } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
@@ -76,7 +76,7 @@ function rowsOf({ rows, encodedRows, policy }: Enrolment, form: RowForm, vault: 
 function tableOf(input: Enrolment, vault: ActContext): { rows: RowsBySubject; encoding?: string } {
   if ((input.rows ?? input.encodedRows) === undefined) return { rows: new Map() };
   const shape = parseJson(input.shape);
-  if (!acceptanceOf(ProductShape, 'refused')(shape)) refuse('badShape');
+  if (!makeValidator(ProductShape, 'refused')(shape)) refuse('badShape');
   try {
     const { encoding, form } = readingOf(shape as ProductShape);
     return { rows: rowsOf(input, form, vault), encoding: JSON.stringify(encoding) };

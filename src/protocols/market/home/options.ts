@@ -4,7 +4,7 @@ import { between, type SectionDefinition } from '../../../authoring/protocols/de
 import { described, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { forbidsLeases, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
-import { installingHooks, ModelFiles, trainerModel } from '../../learning/learner/installed-models.ts';
+import { installingHooks, ModelSourceFiles, trainerModel } from '../../learning/learner/installed-models.ts';
 import { RawSitePolicy } from '../../learning/training/site-policy.ts';
 import { trainerOptionFields } from '../../learning/training/trainer.ts';
 import { isEnabled } from '../editions.ts';
@@ -12,7 +12,7 @@ import { ownerAdvice } from './operations.ts';
 
 const Words = Schema.Struct({
   models: described(
-    withDefault(ModelFiles, {}),
+    withDefault(ModelSourceFiles, {}),
     'TypeScript files of models, by the name under which a lease asks for one.',
   ),
   trainer: described(

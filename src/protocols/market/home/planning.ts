@@ -16,7 +16,7 @@ import { whyNotPrivate } from '../../../ml/privacy/dp-sgd.ts';
 import { buildModel, hasModel, NoiseUnconfirmed, trainerModel } from '../../learning/learner/installed-models.ts';
 import { planNoise } from '../../learning/private-training/options.ts';
 import { workOfDpSgd } from '../../learning/private-training/tasks.ts';
-import type { Noise, PrivateTerms } from '../../learning/private-training/terms.ts';
+import type { NoiseTerms, PrivateTerms } from '../../learning/private-training/terms.ts';
 import { encodingIn, readMetadata } from '../../learning/training/provenance.ts';
 import { probeOf } from '../../learning/training/site-shape.ts';
 import { isPersonalStart } from '../data-leases/delivery.ts';
@@ -67,7 +67,7 @@ function refuse(reason: OwnerReason, details: string = ''): never {
   throw new TaskRefused(`${reason}: ${details}`);
 }
 
-function noiseOf(training: LeaseTraining): Noise {
+function noiseOf(training: LeaseTraining): NoiseTerms {
   const { epsilon, delta, clip, samplingRate, rounds } = training;
   const steps = stepsOfRound(training);
   const noiseMultiplier = planNoise({ samplingRate, steps: steps * rounds }, training) ?? refuse('epsilonTooLow');

@@ -9,7 +9,7 @@ import {
   type SitePolicy,
 } from '../../../ml/data/sites/site-policy.ts';
 import { heldOutCount } from '../../../ml/data/sites/site-split.ts';
-import { findCode, hasModel, trainerModel } from '../../learning/learner/installed-models.ts';
+import { findModelCode, hasModel, trainerModel } from '../../learning/learner/installed-models.ts';
 import { siteDelta } from '../../learning/private-training/site-budget.ts';
 import { whyPolicyDeclines } from '../../learning/training/site-policy.ts';
 import type { Limit } from '../../personal-data/budget.ts';
@@ -54,7 +54,7 @@ export function whyLeaseIsDeclined(options: OwnerOptions, { model }: LeaseTraini
   const { policy } = options;
   if (policy === undefined || !hasModel(options, model)) return undefined;
 
-  const code = findCode(options, model);
+  const code = findModelCode(options, model);
   const named = code !== null && { trainer: model === trainerModel ? code : spellAsListed(policy, code) };
   const masks = forbidsLeases(policy) ? 'required' : 'optional';
   return whyPolicyDeclines({ ...policy, masks }, { model, ...named, privacy: { mechanism: 'dp-sgd' } });

@@ -1,6 +1,6 @@
 /** Properties of the beacon and of the audits that it draws. */
 import { toBigInt as big } from '../../../kernel/numbers/integers.ts';
-import { always, leaseWords, short, take, type ById } from './history.ts';
+import { alwaysOfHistory, leaseWords, short, take, type ById } from './history.ts';
 
 /**
  * `committed` holds the last round that had opened at each commitment. `closed` is the round that this block closed
@@ -8,7 +8,7 @@ import { always, leaseWords, short, take, type ById } from './history.ts';
  */
 type Rounds = { opened: number; committed: ById<number>; closed: number | null };
 
-export const challengesComeLater = always(
+export const challengesComeLater = alwaysOfHistory(
   'a challenge comes from a round of the beacon that opened after the commitment',
   (): Rounds => ({ opened: 0, committed: {}, closed: null }),
   {
@@ -36,7 +36,7 @@ export const challengesComeLater = always(
   },
 );
 
-export const withholdingAudits = always(
+export const withholdingAudits = alwaysOfHistory(
   'a withheld secret makes every audit of its round certain',
   () => ({ biased: 0 }),
   {
@@ -57,7 +57,7 @@ const hasRepeats = (items: readonly (string | number)[]): boolean => new Set(ite
 /** An audit draws its first panel and two in reserve. */
 const panelsDrawn = 3;
 
-export const panelsAreFull = always('an audit draws its full number of different auditors', () => ({}), {
+export const panelsAreFull = alwaysOfHistory('an audit draws its full number of different auditors', () => ({}), {
   'challenge-drawn'(drawn, _, { parameters }) {
     const { cause, auditors, segments, candidates } = drawn;
     if (cause === null) return undefined;
@@ -79,7 +79,7 @@ export const panelsAreFull = always('an audit draws its full number of different
  */
 type Confirmed = { auditors: string[]; isRefuted: boolean; roots?: ById<string>; committed?: string };
 
-export const auditorsLoseForCause = always(
+export const auditorsLoseForCause = alwaysOfHistory(
   'an auditor is convicted only for confirming a wrong segment',
   (): ById<Confirmed> => ({}),
   {
@@ -110,7 +110,7 @@ export const auditorsLoseForCause = always(
 );
 
 /** The memory has the stake of each auditor, in decimal digits. */
-export const auditorsLoseShares = always(
+export const auditorsLoseShares = alwaysOfHistory(
   'an auditor loses only the share of its stake that is set for its offence',
   (): ById<string> => ({}),
   {

@@ -1,6 +1,6 @@
 /** Properties of disputes: who may open one, its deposit, and its verdict. */
 import { toBigInt as big, type Unsigned } from '../../../kernel/numbers/integers.ts';
-import { always, forgetJob, leaseWords, short, take, type ById } from './history.ts';
+import { alwaysOfHistory, forgetJob, leaseWords, short, take, type ById } from './history.ts';
 
 /**
  * `drawn` are the auditors that have no finding yet, and `rights` names an account once for each dispute that it may
@@ -8,7 +8,7 @@ import { always, forgetJob, leaseWords, short, take, type ById } from './history
  */
 type Rights = { sponsor: string; drawn: readonly string[]; rights: string[] };
 
-export const challengersHaveStanding = always(
+export const challengersHaveStanding = alwaysOfHistory(
   'a challenger is the sponsor or an auditor of the lease',
   (): ById<Rights> => ({}),
   {
@@ -41,33 +41,37 @@ export const challengersHaveStanding = always(
 /** `bonded` are the auditors that have unsealed a root. They risk a fine, and may deposit less. */
 type Priced = { pay: Unsigned; bonded: string[] };
 
-export const depositsFollowPay = always('a deposit is its share of the pay, in tokens', (): ById<Priced> => ({}), {
-  'lease-begun'({ job, pay }, pays) {
-    pays[job] = { pay, bonded: [] };
+export const depositsFollowPay = alwaysOfHistory(
+  'a deposit is its share of the pay, in tokens',
+  (): ById<Priced> => ({}),
+  {
+    'lease-begun'({ job, pay }, pays) {
+      pays[job] = { pay, bonded: [] };
+    },
+    'finding-unsealed'({ job, auditor, root }, pays) {
+      if (root !== null) pays[job]?.bonded.push(auditor);
+    },
+    'dispute-opened'(dispute, pays, { parameters }) {
+      const priced = pays[dispute.job];
+      if (priced === undefined || parameters === null) return undefined;
+      const { pay, bonded } = priced;
+      const share = (big(pay) * BigInt(parameters.depositBps)) / 10_000n;
+      const least = BigInt(parameters.depositMin);
+      const due = share > least ? share : least;
+      const given = big(dispute.deposit);
+      if (given < due && bonded.includes(dispute.challenger)) return true;
+      return given === due || `${leaseWords(dispute)} pays ${big(pay)}, so a deposit is ${due}, but it was ${given}`;
+    },
+    'lease-ended': ({ job }, pays) => void take(pays, job),
   },
-  'finding-unsealed'({ job, auditor, root }, pays) {
-    if (root !== null) pays[job]?.bonded.push(auditor);
-  },
-  'dispute-opened'(dispute, pays, { parameters }) {
-    const priced = pays[dispute.job];
-    if (priced === undefined || parameters === null) return undefined;
-    const { pay, bonded } = priced;
-    const share = (big(pay) * BigInt(parameters.depositBps)) / 10_000n;
-    const least = BigInt(parameters.depositMin);
-    const due = share > least ? share : least;
-    const given = big(dispute.deposit);
-    if (given < due && bonded.includes(dispute.challenger)) return true;
-    return given === due || `${leaseWords(dispute)} pays ${big(pay)}, so a deposit is ${due}, but it was ${given}`;
-  },
-  'lease-ended': ({ job }, pays) => void take(pays, job),
-});
+);
 
 /**
  * Of this block: the latest lock of a deposit that opened or ended, and the deposits of the disputes that were opened.
  */
 type Deposits = { lock: { account: string; amount: Unsigned | null } | null; opened: Unsigned[] };
 
-export const depositsAreLocked = always(
+export const depositsAreLocked = alwaysOfHistory(
   'a deposit leaves the balance of its challenger until the dispute ends',
   (): Deposits => ({ lock: null, opened: [] }),
   {
@@ -106,18 +110,22 @@ export const depositsAreLocked = always(
 
 type Judged = { defender: string; isUpheld: boolean };
 
-export const refereeDecides = always('the step that the referee ran decides its dispute', (): ById<Judged> => ({}), {
-  'step-refereed'({ job, defender, claimed, found }, judged) {
-    judged[job] = { defender, isUpheld: found === claimed };
+export const refereeDecides = alwaysOfHistory(
+  'the step that the referee ran decides its dispute',
+  (): ById<Judged> => ({}),
+  {
+    'step-refereed'({ job, defender, claimed, found }, judged) {
+      judged[job] = { defender, isUpheld: found === claimed };
+    },
+    'dispute-resolved'(dispute, judged) {
+      const { job, by, subject, challenger, winner } = dispute;
+      const step = take(judged, job);
+      if (by !== 'referee' || subject === 'delivery') return undefined;
+      if (step === undefined) return `the referee decided about ${leaseWords(dispute)} without running a step`;
+      return (
+        winner === (step.isUpheld ? step.defender : challenger) ||
+        `the dispute about ${leaseWords(dispute)} went against the referee`
+      );
+    },
   },
-  'dispute-resolved'(dispute, judged) {
-    const { job, by, subject, challenger, winner } = dispute;
-    const step = take(judged, job);
-    if (by !== 'referee' || subject === 'delivery') return undefined;
-    if (step === undefined) return `the referee decided about ${leaseWords(dispute)} without running a step`;
-    return (
-      winner === (step.isUpheld ? step.defender : challenger) ||
-      `the dispute about ${leaseWords(dispute)} went against the referee`
-    );
-  },
-});
+);

@@ -15,7 +15,7 @@ import {
   satisfied,
   violated,
   type Observation,
-  type Outcome,
+  type PropertyOutcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import type { Events } from '../../chain/ledger/events.ts';
@@ -54,7 +54,7 @@ function followsGap(history: History<unknown>, node: NodeId, height: number): bo
   return height > history.height && history.ended < height - 1;
 }
 
-export function always<Memory extends ValueMap>(
+export function alwaysOfHistory<Memory extends ValueMap>(
   name: string,
   fresh: () => Memory,
   judges: Judges<Memory>,
@@ -86,7 +86,7 @@ export function always<Memory extends ValueMap>(
     kind: 'always',
     watches: [...Object.keys(ofKinds), 'market-opened', 'market-rules-chosen', 'block-finalized', 'world-restored'],
     start: () => ({ height: 0, index: -1, isWhole: true, parameters: null, ended: 0, reporting: {}, memory: fresh() }),
-    observe(history, observation): Outcome {
+    observe(history, observation): PropertyOutcome {
       const judgement = judgementOf(history, observation);
       if (typeof judgement !== 'string') return judgement === true ? satisfied : irrelevant;
       return violated(

@@ -1,7 +1,7 @@
 /** Properties of a job's life cycle: its moves, who makes them and when, and its escrow. */
 import { toBigInt as big } from '../../../kernel/numbers/integers.ts';
 import type { JobStatus } from '../entries.ts';
-import { always, forgetJob, short, take, type ById, type Observed } from './history.ts';
+import { alwaysOfHistory, forgetJob, short, take, type ById, type Observed } from './history.ts';
 
 /** Where a job goes when its lease ends unpaid. */
 const unleased = ['funded', 'expired', 'failed'] as const;
@@ -25,7 +25,7 @@ const isEnd = (status: JobStatus): boolean => successors[status].length === 0;
 const moveWords = ({ job, from, to }: Observed<'job-moved'>): string =>
   `job ${short(job)} went from ${from ?? 'nothing'} to ${to}`;
 
-export const lifeCycle = always(
+export const lifeCycle = alwaysOfHistory(
   'a job moves only along its life cycle, and never from an end',
   (): ById<JobStatus> => ({}),
   {
@@ -60,7 +60,7 @@ type Parties = {
   claimedAt: number;
 };
 
-export const rightParty = always('only the right party moves a job', (): ById<Parties> => ({}), {
+export const rightParty = alwaysOfHistory('only the right party moves a job', (): ById<Parties> => ({}), {
   'job-drafted'({ job, sponsor, height }, jobs) {
     jobs[job] = { sponsor, worker: null, auditors: [], deadline: height, claimant: null, claimedAt: 0 };
   },
@@ -88,7 +88,7 @@ export const rightParty = always('only the right party moves a job', (): ById<Pa
   'job-closed': forgetJob,
 });
 
-export const deadlinesHold = always(
+export const deadlinesHold = alwaysOfHistory(
   'no move comes after its deadline, and no claim before it',
   (): ById<number> => ({}),
   {
@@ -116,7 +116,7 @@ type Waiting = { jobs: ById<{ status: JobStatus; deadline: number }>; earliest: 
  * these states.
  */
 const movesOn = (name: string, ...states: readonly JobStatus[]) =>
-  always(name, (): Waiting => ({ jobs: {}, earliest: 0 }), {
+  alwaysOfHistory(name, (): Waiting => ({ jobs: {}, earliest: 0 }), {
     'job-moved'({ job, to, height, deadline }, waiting) {
       const before = take(waiting.jobs, job);
       if (states.includes(to)) {
@@ -153,7 +153,7 @@ export const disputesEnd = movesOn('a dispute ends, and its lease after it', 'di
 /** Amounts are decimal digits. `returned` is null while the lock lasts. */
 type Escrow = { locked: string; paid: string; returned: string | null };
 
-export const escrowEnds = always(
+export const escrowEnds = alwaysOfHistory(
   'an escrow ends with its job, and what it did not pay is refunded',
   (): ById<Escrow> => ({}),
   {

@@ -1,11 +1,11 @@
 /** Properties of leases: their consent, their end, their pay and their stake. */
 import { toBigInt as big, type Unsigned } from '../../../kernel/numbers/integers.ts';
-import { always, forgetJob, leaseWords, short, take, type ById } from './history.ts';
+import { alwaysOfHistory, forgetJob, leaseWords, short, take, type ById } from './history.ts';
 
 type Use = { sponsor: string; data: string; purpose: string };
 type Consents = { granted: ById<Use & { until: number }>; revoked: ById<true>; jobs: ById<Use> };
 
-export const consentIsValid = always(
+export const consentIsValid = alwaysOfHistory(
   'no lease begins without a valid consent',
   (): Consents => ({ granted: {}, revoked: {}, jobs: {} }),
   {
@@ -35,23 +35,29 @@ export const consentIsValid = always(
   },
 );
 
-export const leasesEndOnce = always('a lease ends once, and before the next one or its job', (): ById<number> => ({}), {
-  'lease-begun'({ job, lease }, open) {
-    const before = open[job];
-    open[job] = lease;
-    return before === undefined || `${leaseWords({ job, lease })} began while lease ${before} lasted`;
+export const leasesEndOnce = alwaysOfHistory(
+  'a lease ends once, and before the next one or its job',
+  (): ById<number> => ({}),
+  {
+    'lease-begun'({ job, lease }, open) {
+      const before = open[job];
+      open[job] = lease;
+      return before === undefined || `${leaseWords({ job, lease })} began while lease ${before} lasted`;
+    },
+    'lease-ended'(lease, open, { isWhole }) {
+      const number = take(open, lease.job);
+      return (
+        number === lease.lease ||
+        (number === undefined && !isWhole) ||
+        `${leaseWords(lease)} ended, but it was not open`
+      );
+    },
+    'job-closed'({ job }, open) {
+      const lease = take(open, job);
+      return lease === undefined || `${leaseWords({ job, lease })} outlived its job`;
+    },
   },
-  'lease-ended'(lease, open, { isWhole }) {
-    const number = take(open, lease.job);
-    return (
-      number === lease.lease || (number === undefined && !isWhole) || `${leaseWords(lease)} ended, but it was not open`
-    );
-  },
-  'job-closed'({ job }, open) {
-    const lease = take(open, job);
-    return lease === undefined || `${leaseWords({ job, lease })} outlived its job`;
-  },
-});
+);
 
 /** `model` is the hash after `done` steps. */
 type Progress = {
@@ -62,58 +68,62 @@ type Progress = {
   lease: { worker: string; steps: number; pay: Unsigned; result: string; isPaid: boolean } | null;
 };
 
-export const paidBySteps = always('a lease is paid once, and exactly by its steps', (): ById<Progress> => ({}), {
-  'job-drafted'({ job, reward, steps, artifact }, jobs) {
-    jobs[job] = { reward, steps, done: 0, model: artifact, lease: null };
+export const paidBySteps = alwaysOfHistory(
+  'a lease is paid once, and exactly by its steps',
+  (): ById<Progress> => ({}),
+  {
+    'job-drafted'({ job, reward, steps, artifact }, jobs) {
+      jobs[job] = { reward, steps, done: 0, model: artifact, lease: null };
+    },
+    'lease-begun'(lease, jobs) {
+      const { worker, first, steps, pay, artifact } = lease;
+      const job = jobs[lease.job];
+      if (job === undefined) return undefined;
+      job.lease = { worker, steps, pay, result: '', isPaid: false };
+      if (first !== job.done || artifact !== job.model) {
+        return `${leaseWords(lease)} does not continue from the model after step ${job.done}`;
+      }
+      const rewardUpTo = (step: number): bigint => (big(job.reward) * BigInt(step)) / BigInt(job.steps);
+      const due = rewardUpTo(first + steps) - rewardUpTo(first);
+      return (
+        big(pay) === due ||
+        `${leaseWords(lease)} pays ${big(pay)} for ${steps} of ${job.steps} steps, which are worth ${due}`
+      );
+    },
+    'lease-revealed': ({ job, result }, jobs) => void Object.assign(jobs[job]?.lease ?? {}, { result }),
+    'market-paid'({ job, account, amount, for: earning }, jobs) {
+      const lease = job === null ? undefined : jobs[job]?.lease;
+      if (earning !== 'work' || lease === undefined) return undefined;
+      const isDue = lease !== null && !lease.isPaid && account === lease.worker && big(amount) === big(lease.pay);
+      if (isDue) lease.isPaid = true;
+      return isDue || `job ${short(job!)} paid ${big(amount)} to ${short(account)}, to which it did not owe that`;
+    },
+    'lease-ended'(ended, jobs) {
+      const job = jobs[ended.job];
+      if (job === undefined || job.lease === null) return undefined;
+      const { isPaid, steps, result } = job.lease;
+      Object.assign(job, { lease: null }, isPaid ? { done: job.done + steps, model: result } : {});
+      return (
+        isPaid === (ended.outcome === 'paid') ||
+        `${leaseWords(ended)} ended as ${ended.outcome}, ${isPaid ? 'with' : 'without'} pay`
+      );
+    },
+    'job-rewound': ({ job, done, artifact }, jobs) => void Object.assign(jobs[job] ?? {}, { done, model: artifact }),
+    'job-closed'({ job: id, status }, jobs) {
+      const job = take(jobs, id);
+      if (job === undefined) return undefined;
+      return (
+        (status === 'settled') === (job.done === job.steps) ||
+        `job ${short(id)} is ${status} after ${job.done} of ${job.steps} steps`
+      );
+    },
   },
-  'lease-begun'(lease, jobs) {
-    const { worker, first, steps, pay, artifact } = lease;
-    const job = jobs[lease.job];
-    if (job === undefined) return undefined;
-    job.lease = { worker, steps, pay, result: '', isPaid: false };
-    if (first !== job.done || artifact !== job.model) {
-      return `${leaseWords(lease)} does not continue from the model after step ${job.done}`;
-    }
-    const rewardUpTo = (step: number): bigint => (big(job.reward) * BigInt(step)) / BigInt(job.steps);
-    const due = rewardUpTo(first + steps) - rewardUpTo(first);
-    return (
-      big(pay) === due ||
-      `${leaseWords(lease)} pays ${big(pay)} for ${steps} of ${job.steps} steps, which are worth ${due}`
-    );
-  },
-  'lease-revealed': ({ job, result }, jobs) => void Object.assign(jobs[job]?.lease ?? {}, { result }),
-  'market-paid'({ job, account, amount, for: earning }, jobs) {
-    const lease = job === null ? undefined : jobs[job]?.lease;
-    if (earning !== 'work' || lease === undefined) return undefined;
-    const isDue = lease !== null && !lease.isPaid && account === lease.worker && big(amount) === big(lease.pay);
-    if (isDue) lease.isPaid = true;
-    return isDue || `job ${short(job!)} paid ${big(amount)} to ${short(account)}, to which it did not owe that`;
-  },
-  'lease-ended'(ended, jobs) {
-    const job = jobs[ended.job];
-    if (job === undefined || job.lease === null) return undefined;
-    const { isPaid, steps, result } = job.lease;
-    Object.assign(job, { lease: null }, isPaid ? { done: job.done + steps, model: result } : {});
-    return (
-      isPaid === (ended.outcome === 'paid') ||
-      `${leaseWords(ended)} ended as ${ended.outcome}, ${isPaid ? 'with' : 'without'} pay`
-    );
-  },
-  'job-rewound': ({ job, done, artifact }, jobs) => void Object.assign(jobs[job] ?? {}, { done, model: artifact }),
-  'job-closed'({ job: id, status }, jobs) {
-    const job = take(jobs, id);
-    if (job === undefined) return undefined;
-    return (
-      (status === 'settled') === (job.done === job.steps) ||
-      `job ${short(id)} is ${status} after ${job.done} of ${job.steps} steps`
-    );
-  },
-});
+);
 
 /** `last` is the lease that ended last, with what its worker still owes. A charge follows the end at once. */
 type Stakes = { stakes: ById<Unsigned>; last: { job: string; lease: number; worker: string; owed: Unsigned } | null };
 
-export const slashedOnce = always(
+export const slashedOnce = alwaysOfHistory(
   'a lease is slashed once at most, and within its stake',
   (): Stakes => ({ stakes: {}, last: null }),
   {

@@ -1,6 +1,6 @@
 /** Properties of the work that rules 2 redo after a conviction. */
 import { toBigInt as big } from '../../../kernel/numbers/integers.ts';
-import { always, forgetJob, leaseWords, short, type ById, type Judgement } from './history.ts';
+import { alwaysOfHistory, forgetJob, leaseWords, short, type ById, type Judgement } from './history.ts';
 
 /**
  * `spent` is what the job had cost its sponsor before the lease, in decimal digits. `roots` are those that auditors
@@ -29,7 +29,7 @@ function judgeLineage(job: string, lineage: Lineage | undefined): Judgement {
   return `${leaseWords({ job, lease: kept.lease })} was not audited, and stays after the conviction of its worker`;
 }
 
-export const convictsAreRedone = always(
+export const convictsAreRedone = alwaysOfHistory(
   "a convict's unaudited work is redone, and a job goes back for no other reason",
   (): ById<Lineage> => ({}),
   {

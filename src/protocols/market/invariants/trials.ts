@@ -1,10 +1,10 @@
 /** Properties of the trials of rules 2: their order, their plants, and what their findings earn. */
-import { always, leaseWords, short, take, type ById } from './history.ts';
+import { alwaysOfHistory, leaseWords, short, take, type ById } from './history.ts';
 
 /** `closed` are the auditors whose seals are neither opened nor overdue. */
 type Seals = { closed: string[]; isPublic: boolean };
 
-export const findingsAreBlind = always(
+export const findingsAreBlind = alwaysOfHistory(
   'a finding is sealed before any other finding or the plant is public',
   (): ById<Seals> => ({}),
   {
@@ -30,7 +30,7 @@ export const findingsAreBlind = always(
   },
 );
 
-export const plantsAreDrawn = always(
+export const plantsAreDrawn = alwaysOfHistory(
   'a worker reveals other checkpoints than it showed exactly when it had to plant',
   (): ById<string> => ({}),
   {
@@ -52,7 +52,7 @@ export const plantsAreDrawn = always(
 /** `roots` has the unsealed root of each auditor, and `committed` the worker's. */
 type Findings = { roots: ById<string | null>; committed: string | null };
 
-export const onlyCheckingIsPaid = always(
+export const onlyCheckingIsPaid = alwaysOfHistory(
   'an auditor of a trial is paid only if it sealed the root of the paid work',
   (): ById<Findings> => ({}),
   {

@@ -166,7 +166,7 @@ export function takeOfferBack(books: Books, job: MarketJob): void {
   enqueue(books, passedOver({ ...job, offer: null }, worker), { wasDeclined: true });
 }
 
-export const decline: Handler<'decline'> = (books, from, call) => {
+export const declineOffer: Handler<'decline'> = (books, from, call) => {
   const job = offeredJob(books, from, call);
   if (typeof job === 'string') return job;
   takeOfferBack(books, job);

@@ -1,5 +1,5 @@
 /** What a requester and its owners observe of a joint lease, and what must hold of it. */
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
 import {
   factOf,
   irrelevant,
@@ -116,5 +116,5 @@ const atEnd = (name: string, holds: (all: readonly Standing[]) => boolean): Prop
 export const jointPhrases: readonly Property[] = [
   atEnd('every joint lease has ended', (all) => all.every(({ state }) => state !== 'open')),
   atEnd('the last joint lease has merged all rounds', (all) => all.at(-1)!.state === 'complete'),
-  sometimes('a product left a joint lease', 'joint-product-left'),
+  sometimesObserved('a product left a joint lease', 'joint-product-left'),
 ];

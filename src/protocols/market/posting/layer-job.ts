@@ -3,7 +3,7 @@ import { childKey, seedKey } from '../../../kernel/draws.ts';
 import { featuresPerSample, normalisedPixels, type Dataset } from '../../../ml/data/dataset.ts';
 import type { Shape } from '../../../ml/models/layers.ts';
 import { fittedTo } from '../../../ml/models/models.ts';
-import { between, permutation, streamOf, type Stream } from '../../../ml/streams.ts';
+import { drawBetween, permutation, streamOf, type Stream } from '../../../ml/streams.ts';
 import { assembled } from '../vm/assembler.ts';
 import { dimensionMax } from '../vm/limits.ts';
 import { encodeTensors } from '../vm/tensor-bytes.ts';
@@ -92,7 +92,7 @@ function firstState({ layers, weightType }: LayerTraining, stream: Stream): Tens
     const next = layers.slice(layer + 1).find((one) => !isPooling(one))?.kind;
     const gain = next === undefined ? 1 : next === 'relu' || next === 'leakyrelu' ? 6 : 3;
     const reach = unit * (isBias(parameter) ? 0.1 : Math.sqrt(gain / rows));
-    const drawn = Array.from({ length: rows * columns }, () => Math.round(between(stream, -reach, reach)));
+    const drawn = Array.from({ length: rows * columns }, () => Math.round(drawBetween(stream, -reach, reach)));
     return { shape: [rows, columns], values: weightType === 'i32' ? new Int32Array(drawn) : new Int16Array(drawn) };
   });
 }

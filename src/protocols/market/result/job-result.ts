@@ -4,7 +4,12 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { addUp } from '../../../ml/training/held-out-sums.ts';
-import { makeFileResult, parseModelDescription, scoreWeights, type Scores } from '../../learning/result/file-result.ts';
+import {
+  makeFileResult,
+  parseModelDescription,
+  scoreWeights,
+  type ModelFigures,
+} from '../../learning/result/file-result.ts';
 import type { TrainingResult } from '../../learning/result/training-result.ts';
 import { encodingIn, readMetadata, provenanceMetadataKeys } from '../../learning/training/provenance.ts';
 
@@ -21,7 +26,7 @@ export type JobFacts = {
 };
 
 /** Scores the file of a job of layers. */
-export function scoreJobFile(file: Uint8Array, test: Dataset): Scores | undefined {
+export function scoreJobFile(file: Uint8Array, test: Dataset): ModelFigures | undefined {
   const marks = readMetadata(file)!;
   const model = present(parseModelDescription(marks[provenanceMetadataKeys.model]!, test), 'the layers of a job');
   return scoreWeights(model, parametersOfFile(model, file), test, encodingIn(marks)?.outputs);
@@ -30,7 +35,7 @@ export function scoreJobFile(file: Uint8Array, test: Dataset): Scores | undefine
 /** Makes the result of an ended job. */
 export function makeJobResult(
   { status, done, leases, ...facts }: JobFacts,
-  scores: Scores | undefined,
+  scores: ModelFigures | undefined,
 ): TrainingResult {
   const contributions = [...Map.groupBy(leases, ({ provider }) => provider)].map(([site, own]) => {
     const counted = own.map(({ steps }) => steps).filter((steps) => steps > 0);

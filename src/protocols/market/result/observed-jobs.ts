@@ -1,5 +1,5 @@
 /** Finds the result of a run's last job in the ledger's events and the scenario's calls. */
-import type { ReadBlob } from '../../../authoring/protocols/results/result.ts';
+import type { BlobReader } from '../../../authoring/protocols/results/result.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { observing, type Observation } from '../../../kernel/properties.ts';
 import { decodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
@@ -86,7 +86,7 @@ export class ObservedJobs {
   }
 
   /** Undefined without such a job, and for a surrogate. */
-  deliver(options: RequesterOptions, read: ReadBlob): Delivery | undefined {
+  deliver(options: RequesterOptions, read: BlobReader): Delivery | undefined {
     const state = read(this.model ?? '');
     if (this.#last === undefined || state === undefined) return undefined;
     const { job, status, done, name } = this.#last;
@@ -111,7 +111,7 @@ export class ObservedJobs {
 
 type Rows = { readonly form: Form; readonly test: Dataset };
 
-function readWorkloadRows(state: Uint8Array, options: RequesterOptions, read: ReadBlob): Rows | undefined {
+function readWorkloadRows(state: Uint8Array, options: RequesterOptions, read: BlobReader): Rows | undefined {
   const form = builtInForm(state);
   const bytes = read(options.test?.blob ?? '');
   if (form === null || bytes === undefined) return undefined;
@@ -121,7 +121,7 @@ function readWorkloadRows(state: Uint8Array, options: RequesterOptions, read: Re
   return fits ? { form, test } : undefined;
 }
 
-function readPostedRows(post: PostInput | undefined, { tables }: RequesterOptions, read: ReadBlob): Rows | undefined {
+function readPostedRows(post: PostInput | undefined, { tables }: RequesterOptions, read: BlobReader): Rows | undefined {
   const bytes = read(tables?.[post?.table ?? '']?.blob ?? '');
   if (post === undefined || bytes === undefined) return undefined;
   const material = materialIn(bytes) as TableMaterial;

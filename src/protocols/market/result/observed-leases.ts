@@ -1,5 +1,5 @@
 /** Finds the result of a run's last data lease, single or joint, in its observations. */
-import type { ReadBlob } from '../../../authoring/protocols/results/result.ts';
+import type { BlobReader } from '../../../authoring/protocols/results/result.ts';
 import { observing, type Observation } from '../../../kernel/properties.ts';
 import { DatasetRefused } from '../../../ml/data/dataset.ts';
 import type { DataEvents } from '../data-leases/events.ts';
@@ -91,7 +91,7 @@ export class ObservedLeases {
     return this.#last !== undefined || [...this.#leases.values()].some(({ paid }) => paid > 0);
   }
 
-  #listMembers(id: string, rounds: number, read: ReadBlob): LeaseMember[] {
+  #listMembers(id: string, rounds: number, read: BlobReader): LeaseMember[] {
     const joint = this.#joints.get(id);
     if (joint === undefined) return [{ name: this.#leases.get(id)!.product, rounds }];
     return [...new Set([...joint.parts.keys(), ...joint.reasons.keys()])].map((name) => {
@@ -101,7 +101,7 @@ export class ObservedLeases {
   }
 
   /** `inputs` are those of the answered calls of `market.lease`, by lease. Undefined without a model. */
-  deliver(options: RequesterOptions, inputs: ReadonlyMap<unknown, LeaseInput>, read: ReadBlob): Delivery | undefined {
+  deliver(options: RequesterOptions, inputs: ReadonlyMap<unknown, LeaseInput>, read: BlobReader): Delivery | undefined {
     const file = read(this.model ?? '');
     if (this.#last === undefined || file === undefined) return undefined;
     const { id, round, stopped } = this.#last;

@@ -3,7 +3,7 @@ import type {
   DeliveredResult,
   OrderedWork,
   OrderedWorkWatch,
-  ReadBlob,
+  BlobReader,
 } from '../../../authoring/protocols/results/result.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -83,7 +83,7 @@ class MarketWatch implements OrderedWorkWatch {
     }
   }
 
-  end(latest: DeliveredResult['measures'], read: ReadBlob): DeliveredResult {
+  end(latest: DeliveredResult['measures'], read: BlobReader): DeliveredResult {
     const job = this.#jobs.deliver(this.#options, read);
     const lease = this.#leases.deliver(this.#options, this.#leaseInputs, read);
     const last = this.model === this.#leases.model ? (lease ?? job) : (job ?? lease);

@@ -2,14 +2,14 @@
  * A worker's commitment: the Merkle root over the digests of its checkpoints, from the first state of its span to the
  * last.
  */
-import { rememberedByIdentity } from '../../../authoring/protocols/remembered.ts';
+import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { merkleTree, verifyMerkleProof, type MerkleTree } from '../../../crypto/merkle.ts';
 import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
 
 /** A worker asks for the root and then for several proofs of one list. */
-const treeOf = rememberedByIdentity((digests: readonly Digest[]): MerkleTree =>
+const treeOf = memoizeByIdentity((digests: readonly Digest[]): MerkleTree =>
   merkleTree(sha256Pure, digests.map(fromHex)),
 );
 

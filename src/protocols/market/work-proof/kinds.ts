@@ -1,10 +1,10 @@
 /** The built-in kinds of job: their contracts, batches and first states. */
-import { rememberedByIdentity, rememberedByText } from '../../../authoring/protocols/remembered.ts';
+import { memoizeByIdentity, memoizeByText } from '../../../authoring/protocols/remembered.ts';
 import { assert } from '../../../kernel/assert.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
 import { featuresPerSample, type Dataset, type PixelDataset } from '../../../ml/data/dataset.ts';
 import { byteClassesMax } from '../../../ml/data/labels.ts';
-import { between, permutation, streamOf, type Stream } from '../../../ml/streams.ts';
+import { drawBetween, permutation, streamOf, type Stream } from '../../../ml/streams.ts';
 import { assembled } from '../vm/assembler.ts';
 import { execute } from '../vm/machine.ts';
 import { decodeTensors, encodeTensors } from '../vm/tensor-bytes.ts';
@@ -48,7 +48,7 @@ export class JobRefused extends Error {
   override readonly name = 'JobRefused';
 }
 
-const codeOf = rememberedByText(64, assembled);
+const codeOf = memoizeByText(64, assembled);
 /** More than any step within `networkLimits` uses. */
 const ampleGas = 2_000_000_000;
 /** The rest of a witness is for the code, the headers of the tensors and the proof of the batch. */
@@ -59,7 +59,7 @@ const surrogateBatches = 2;
 const fixed = (value: number): number => Math.max(-127, Math.min(127, Math.round(value * (1 << fractionBits.input))));
 
 /** The standardised feature for each value of a pixel. */
-const levelsOf = rememberedByIdentity(({ mean, deviation }: PixelDataset) =>
+const levelsOf = memoizeByIdentity(({ mean, deviation }: PixelDataset) =>
   Int8Array.from({ length: 256 }, (_, pixel) => fixed((pixel / 255 - mean) / deviation)),
 );
 
@@ -86,7 +86,7 @@ function inputsOf(data: Dataset, samples: Uint32Array): Tensor {
 /** Weights are uniform within ±1/√inputs, and biases are 0. */
 function firstLayer(inputs: number, outputs: number, stream: Stream): Tensor[] {
   const reach = (1 << fractionBits.weight) / Math.sqrt(inputs);
-  const weights = Int16Array.from({ length: inputs * outputs }, () => Math.round(between(stream, -reach, reach)));
+  const weights = Int16Array.from({ length: inputs * outputs }, () => Math.round(drawBetween(stream, -reach, reach)));
   return [
     { shape: [inputs, outputs], values: weights },
     { shape: [1, outputs], values: new Int16Array(outputs) },

@@ -3,7 +3,7 @@ import { ActRefused, defineAct, type ActContext, type ActDefinition } from '../.
 import { keyBytes } from '../../../crypto/primitives.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { privateHandle, type PrivateRef } from '../../../kernel/vault.ts';
-import { abandon, bidFarewell, depart, endFarewell, eraseRead, present } from './closing.ts';
+import { abandon, bidFarewell, depart, endFarewell, eraseRead, listPresentMembers } from './closing.ts';
 import { acknowledge, onAck, onText, transmit, unsentOf, write } from './delivery.ts';
 import { chatIdOf, create, greet, onConfirmation, onInvite, onOpen, onPrekeys } from './joining.ts';
 import type { ChatMessage, Departure, Member } from './messages.ts';
@@ -56,7 +56,7 @@ export const loadChats = defineAct('chat/load', (settings: Settings, vault): Rep
   return [...new Set([...idsUnder(vault, chatsPrefix), ...idsUnder(vault, farewellsPrefix)])].map((id) => {
     const store = new ChatStore(vault, id);
     store.effects.push(['track', (store.farewell ?? store.chat).members]);
-    for (const member of store.farewell?.owed ?? present(store)) resend(store, member);
+    for (const member of store.farewell?.owed ?? listPresentMembers(store)) resend(store, member);
     if (store.exists && store.chat.state === 'closed') store.effects.push(['linger']);
     if (store.exists && store.chat.state !== 'joining') {
       store.observe('chat-resumed', {
@@ -91,7 +91,7 @@ export const sendText = defineAct('chat/send', ({ chat, text }: { chat: string; 
 export const closeChat = defineAct('chat/close', ({ chat }: { chat: string }, vault) => {
   const store = joined(vault, chat);
   const undelivered = unsentOf(store);
-  if (store.chat.state === 'open') bidFarewell(store, present(store));
+  if (store.chat.state === 'open') bidFarewell(store, listPresentMembers(store));
   store.erase();
   return { ...reportOf(store), answer: { undelivered } };
 });
@@ -247,7 +247,7 @@ export const retry = defineAct(
     const store = new ChatStore(vault, input.chat);
     for (const member of input.due) resend(store, member);
     for (const member of input.silent) {
-      if (store.exists && present(store).includes(member)) abandon(store, member);
+      if (store.exists && listPresentMembers(store).includes(member)) abandon(store, member);
       else endFarewell(store, member);
     }
     return reportOf(store);

@@ -33,7 +33,7 @@ export function eraseRead(store: ChatStore, index: number): void {
   if (channels.every((channel) => channel.phase === 'ended' && channel.reason === 'left')) store.erase();
 }
 
-export const present = (store: ChatStore): number[] =>
+export const listPresentMembers = (store: ChatStore): number[] =>
   store.others().filter((member) => store.channel(member).phase !== 'ended');
 
 function endChannel(store: ChatStore, member: number, reason: Departure): void {
@@ -68,7 +68,7 @@ export function depart(store: ChatStore, member: number, reason: Departure): voi
   endChannel(store, member, reason);
   store.observe('chat-member-gone', { member, reason });
   store.effects.push(['changed']);
-  const remaining = present(store);
+  const remaining = listPresentMembers(store);
   if (member !== founder && remaining.length > 0) return eraseWritten(store);
   for (const other of remaining) endChannel(store, other, 'left');
   // A founder that closes tells all members itself.

@@ -4,7 +4,7 @@
  */
 import { ActRefused } from '../../../crypto/acts.ts';
 import { equalBytes, toHex } from '../../../kernel/encoding/bytes.ts';
-import { abandon, eraseWritten, present } from './closing.ts';
+import { abandon, eraseWritten, listPresentMembers } from './closing.ts';
 import { earlyMax, textBytesMax, windowSize, type ChatAck, type ChatPlainText, type ChatText } from './messages.ts';
 import { nextReceipt, openText, sealText, type Opened } from './modes.ts';
 import { nonceBytes } from './ratchet.ts';
@@ -59,7 +59,7 @@ export function write(store: ChatStore, text: Uint8Array): number {
   const number = sent + 1;
   let isKept = store.chat.mode === 'none';
   store.observeText('chat-sent', { number }, text);
-  for (const member of present(store)) {
+  for (const member of listPresentMembers(store)) {
     const before = store.channel(member);
     isKept ||= before.phase !== 'open';
     if (before.phase !== 'open') continue;

@@ -2,7 +2,7 @@
  * Properties of chat. They share no code with the protocol, and assume no order between the observations of different
  * nodes.
  */
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import {
@@ -13,15 +13,16 @@ import {
   unmet,
   violated,
   type Observation,
-  type ObservationOf,
-  type Outcome,
+  type ObservationOfKind,
+  type PropertyOutcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import type { ChatData } from './observations.ts';
 
 const { property } = observing<ChatData>();
 
-const broken = (observation: Observation, words: string): Outcome => violated(words, factOf(observation, words));
+const broken = (observation: Observation, words: string): PropertyOutcome =>
+  violated(words, factOf(observation, words));
 
 /**
  * `unconfirmed` lists the messages from index `confirmed + 1` on, and `shown` is the last index of this incarnation.
@@ -61,7 +62,7 @@ export const readOnceInOrder: Property<Record<string, Reader>> = property({
 function consistent<Kind extends keyof ChatData>(
   name: string,
   watches: readonly Kind[],
-  claim: (observation: ObservationOf<ChatData, Kind>) => readonly [string, string],
+  claim: (observation: ObservationOfKind<ChatData, Kind>) => readonly [string, string],
 ): Property {
   return property<Record<string, string>, Kind>({
     name,
@@ -103,7 +104,7 @@ type Ledger = { down: Record<NodeId, boolean>; chats: Record<string, Record<Node
 
 function enter(
   { down, chats }: Ledger,
-  { node, kind, data }: ObservationOf<ChatData, keyof ChatData | 'world-killed'>,
+  { node, kind, data }: ObservationOfKind<ChatData, keyof ChatData | 'world-killed'>,
 ): void {
   if (kind === 'world-killed' || kind === 'chat-started') {
     down[node] = kind === 'world-killed';
@@ -127,7 +128,7 @@ function readInTheEnd(
   name: string,
   owes: (author: Seat, reader: NodeId, isAuthorUp: boolean) => number,
 ): Property<Ledger> {
-  function conclude({ down, chats }: Ledger): Outcome {
+  function conclude({ down, chats }: Ledger): PropertyOutcome {
     let isAnyRead = false;
     for (const chat of Object.keys(chats).sort()) {
       const seats = chats[chat]!;
@@ -197,8 +198,8 @@ export function amongHonest(wrapped: Property): Property<{ byzantine: NodeId[]; 
 }
 
 export const chatOccasions: readonly Property[] = [
-  sometimes('a chat message was read', 'chat-read'),
-  sometimes('a chat message overtook another', 'chat-stored', (data) => data['early'] === true),
-  sometimes('a chat resumed with unacknowledged messages', 'chat-resumed', (data) => data['unsent'] !== 0),
-  sometimes('a chat was erased', 'chat-erased'),
+  sometimesObserved('a chat message was read', 'chat-read'),
+  sometimesObserved('a chat message overtook another', 'chat-stored', (data) => data['early'] === true),
+  sometimesObserved('a chat resumed with unacknowledged messages', 'chat-resumed', (data) => data['unsent'] !== 0),
+  sometimesObserved('a chat was erased', 'chat-erased'),
 ];

@@ -6,7 +6,7 @@
  * answers. An answer is written after a message of the leg before has arrived. From the third leg on, a round trip lies
  * behind each message.
  */
-import type { Attempt, Loot, Period, Thief } from '../../../authoring/protocols/thief.ts';
+import type { TheftAttempt, Loot, TheftPeriod, Thief } from '../../../authoring/protocols/thief.ts';
 import type { Primitives } from '../../../crypto/primitives.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -125,7 +125,13 @@ function reads(primitives: Primitives, theft: Theft, { path }: Exchange, heard: 
   return isRead;
 }
 
-function attemptOf(state: State, victim: NodeId, { from, to, message }: Heard, period: Period, read: boolean): Attempt {
+function attemptOf(
+  state: State,
+  victim: NodeId,
+  { from, to, message }: Heard,
+  period: TheftPeriod,
+  read: boolean,
+): TheftAttempt {
   return {
     victim,
     from,
@@ -173,7 +179,7 @@ export const chatThief: Thief<State> = {
   },
 };
 
-function occasion(name: string, period: Period, read: boolean): Property<null> {
+function occasion(name: string, period: TheftPeriod, read: boolean): Property<null> {
   return {
     name,
     kind: 'sometimes',

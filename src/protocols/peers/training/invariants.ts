@@ -9,8 +9,8 @@ import {
   violated,
   type KindOf,
   type Observation,
-  type ObservationOf,
-  type Outcome,
+  type ObservationOfKind,
+  type PropertyOutcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import { isWorldKind } from '../../../kernel/verdicts/world-kinds.ts';
@@ -22,7 +22,7 @@ const { property } = observing<PeerTrainingData>();
 function always<Entry extends Value, Kind extends KindOf<PeerTrainingData>>(
   name: string,
   watches: readonly Kind[],
-  observe: (state: Record<string, NoInfer<Entry>>, seen: ObservationOf<PeerTrainingData, Kind>) => Outcome,
+  observe: (state: Record<string, NoInfer<Entry>>, seen: ObservationOfKind<PeerTrainingData, Kind>) => PropertyOutcome,
 ): Property<Record<string, Entry>> {
   const counts = ({ honest, kind }: Observation): boolean => honest || isWorldKind(kind);
   return property({
@@ -34,7 +34,7 @@ function always<Entry extends Value, Kind extends KindOf<PeerTrainingData>>(
   });
 }
 
-const unless = (isBroken: boolean, seen: Observation, words: string): Outcome =>
+const unless = (isBroken: boolean, seen: Observation, words: string): PropertyOutcome =>
   isBroken ? violated(`${seen.node} ${words}`, factOf(seen, words)) : satisfied;
 
 export const onlyAuthorized: Property<Record<string, readonly string[]>> = always(

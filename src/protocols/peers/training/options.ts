@@ -4,8 +4,8 @@ import { between, SectionRefused, type SectionDefinition } from '../../../author
 import { described, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import type { TimedTransfer, TransferInput } from '../../../authoring/protocols/sections/carried-timeouts.ts';
 import { notWith } from '../../../authoring/protocols/sections/idle-keys.ts';
-import { counted, grouped } from '../../../kernel/text/plain-words.ts';
-import { installingHooks, ModelFiles, OrderedModel } from '../../learning/learner/installed-models.ts';
+import { counted, groupDigits } from '../../../kernel/text/plain-words.ts';
+import { installingHooks, ModelSourceFiles, OrderedModel } from '../../learning/learner/installed-models.ts';
 import { trainerOptionFields } from '../../learning/training/trainer.ts';
 import { isEnabled } from '../editions.ts';
 import { trainingLimits, whyNotAllowed } from './rules.ts';
@@ -31,7 +31,7 @@ const Workload = Schema.Struct({
     ),
   ),
   models: Schema.optionalKey(
-    described(ModelFiles, 'TypeScript files of models that the peers have installed, by name.'),
+    described(ModelSourceFiles, 'TypeScript files of models that the peers have installed, by name.'),
   ),
   trainer: described(
     trainerOptionFields.trainer,
@@ -75,13 +75,13 @@ function transferOfRound(input: TransferInput): TimedTransfer {
   const { workers, authorizing, model = 'softmax' } = workloadOf(input);
   const modelBytes = model === 'softmax' ? softmaxBytes : assumedModelBytes;
   const count = Math.min(input.peers, workers, authorizing);
-  const what = `a model of ${grouped(modelBytes)} bytes for ${counted(count, 'worker')} and an update`;
+  const what = `a model of ${groupDigits(modelBytes)} bytes for ${counted(count, 'worker')} and an update`;
   return { what, bytes: (count + 1) * modelBytes, largestBytes: modelBytes };
 }
 
 function transferOfShards(input: TransferInput): TimedTransfer {
   const bytes = workloadOf(input).samples * sampleBytes;
-  return { what: `the data, of ${grouped(bytes)} bytes,`, bytes, largestBytes: bytes };
+  return { what: `the data, of ${groupDigits(bytes)} bytes,`, bytes, largestBytes: bytes };
 }
 
 const amongPeers = { from: 'peer', to: ['peer'], roundTrips: 4, allowsSlowLine: true };

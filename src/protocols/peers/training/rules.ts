@@ -1,12 +1,12 @@
 /** What a coordinator may ask of a worker. An order names a model, and never holds code. */
 import * as Schema from 'effect/Schema';
 import { between, CountSchema, DigestSchema } from '../../../authoring/protocols/define.ts';
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { samplesInBytes } from '../../../ml/data/dataset.ts';
 import { allows } from '../../../ml/data/sites/site-policy.ts';
 import { forwardOperations, parameterCount, type DataModel, type NetworkModel } from '../../../ml/models/models.ts';
 import {
-  findCode,
+  findModelCode,
   hasModel,
   OrderedModel,
   trainerModel,
@@ -67,7 +67,7 @@ const Order = Schema.Struct({
   shardBytes: between(1, trainingLimits.shardBytesMax),
 });
 export type Order = typeof Order.Type & Settings;
-const fitsOrder = acceptanceOf(Order) as (value: unknown) => value is Order;
+const fitsOrder = makeValidator(Order) as (value: unknown) => value is Order;
 export const isOrder = (value: unknown): value is Order =>
   fitsOrder(value) && value.built === undefined && (value.named !== undefined) === (value.hidden === noHidden);
 
@@ -81,7 +81,7 @@ export const orderedModelOf = ({ named, hidden }: Settings): OrderedModel =>
 /** Why a peer does not train a model; undefined if it does. `built` is from before a restart. */
 export function whyNotAllowed(allowed: Allowed, model: OrderedModel, built?: DataModel): string | undefined {
   const name = typeof model === 'string' ? model : 'layers';
-  const code = findCode(allowed, model);
+  const code = findModelCode(allowed, model);
   if (code === null && !(hasModel(allowed, model) && allows(allowed.builtInModels, name))) {
     const flag = model === trainerModel ? '--trainer' : '--model';
     return `the peer's owner has not allowed the model ${name} (orrery peer start ${flag})`;

@@ -3,7 +3,7 @@ import type {
   DeliveredResult,
   OrderedWork,
   OrderedWorkWatch,
-  ReadBlob,
+  BlobReader,
 } from '../../../authoring/protocols/results/result.ts';
 import { observing, type Observation } from '../../../kernel/properties.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -48,7 +48,7 @@ class PeersWatch implements OrderedWorkWatch {
     return this.#last?.weights ?? null;
   }
 
-  end(measures: DeliveredResult['measures'], readBlob: ReadBlob): DeliveredResult {
+  end(measures: DeliveredResult['measures'], readBlob: BlobReader): DeliveredResult {
     if (this.#last === undefined) {
       return { measures, ...(this.#isFull && this.#isOrdered && { whyFruitless: 'no worker contributed to a round' }) };
     }

@@ -1,6 +1,6 @@
 /** All-reduce as a protocol: a role lists it, and embeds the module of all-reduce.ts. */
 import { defineProtocol } from '../../../authoring/protocols/define.ts';
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
@@ -50,10 +50,10 @@ export const allReduceProtocol = defineProtocol({
   invariants: [],
   phrases: [
     honestPartsArrive,
-    sometimes('a part was lost', ended, has('lost')),
-    sometimes('a member sent an invalid part', ended, has('invalid')),
-    sometimes('a part failed the cross-check', ended, has('corrupt')),
-    sometimes('the ring skipped a silent member', ended, (data) => data['skipped'] !== 0),
+    sometimesObserved('a part was lost', ended, has('lost')),
+    sometimesObserved('a member sent an invalid part', ended, has('invalid')),
+    sometimesObserved('a part failed the cross-check', ended, has('corrupt')),
+    sometimesObserved('the ring skipped a silent member', ended, (data) => data['skipped'] !== 0),
   ],
   measures: [],
 });

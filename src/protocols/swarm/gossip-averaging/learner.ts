@@ -20,9 +20,9 @@ import {
   firstWeightsCommand,
   shardCommand,
   type Compressed,
-  type OptimizerState,
+  type StoredOptimizerState,
   type OwnShard,
-  type Trained,
+  type TrainedUpdate,
 } from '../../learning/learner/commands.ts';
 import {
   ownShardOf,
@@ -59,7 +59,7 @@ export type Learner = {
   readonly round: number;
   readonly first: BlobRef | null;
   readonly shard: OwnShard | null;
-  readonly optimizerState: OptimizerState | null;
+  readonly optimizerState: StoredOptimizerState | null;
   /** During a round, the model is `weights` plus `update`. */
   readonly weights: BlobRef | null;
   readonly update: BlobRef | null;
@@ -281,7 +281,7 @@ export function takeTaskResult(step: GossipStep, result: Value): void {
       step.set({ shard: result as OwnShard });
       return openRound(step);
     case 'train': {
-      const { update, optimizerState = null } = result as Trained;
+      const { update, optimizerState = null } = result as TrainedUpdate;
       step.set({ update, optimizerState });
       return computePublicModel(step);
     }

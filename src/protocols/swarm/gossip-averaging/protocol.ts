@@ -9,7 +9,7 @@ import {
   type MessageIn,
   type Writable,
 } from '../../../authoring/protocols/define.ts';
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { LeftOutSchema } from '../../learning/learner/attendance.ts';
 import { deliveryRecords, localLearnerOutcome } from '../../learning/learner/delivery.ts';
@@ -128,8 +128,8 @@ export const gossipAveragingProtocol = defineProtocol({
   section: gossipAveragingSection,
   invariants: [],
   phrases: [
-    sometimes('a node went on without a late neighbour', 'gossip-neighbour-late'),
-    sometimes('a node caught up with its neighbours', 'gossip-caught-up'),
+    sometimesObserved('a node went on without a late neighbour', 'gossip-neighbour-late'),
+    sometimesObserved('a node caught up with its neighbours', 'gossip-caught-up'),
     everySiteServed,
   ],
   measures: learnerMeasures,

@@ -11,7 +11,7 @@ import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { finishEvaluation, requestEvaluation } from '../../learning/learner/local-learner.ts';
 import { taskFailed } from '../../learning/learner/observations.ts';
-import { addReport, poolReports, type ModelReport, type Reports } from '../../learning/learner/pooling.ts';
+import { addSiteReport, poolReports, type ModelReport, type ReportsBySite } from '../../learning/learner/pooling.ts';
 import { logRelease, updateEntry } from '../../learning/learner/releases.ts';
 import { asOwnFigures, type PooledEvaluation, type SiteReport } from '../../learning/training/site-figures.ts';
 import type { Learner, GossipStep } from './learner.ts';
@@ -23,7 +23,7 @@ type LastModel = { readonly round: number; readonly weights: BlobRef };
 export type Scoring = {
   /** By scorer: how often it was sent this site's model, and its figures of that model. */
   readonly copies: Readonly<Record<NodeId, number>>;
-  readonly scores: Reports;
+  readonly scores: ReportsBySite;
   /** By owner: its model, with this site's figures once it has them. */
   readonly taken: Readonly<Record<NodeId, LastModel & { readonly report: SiteReport | null }>>;
 };
@@ -78,7 +78,7 @@ export function offerModel(step: GossipStep, to: NodeId, copies: number): void {
 export function takeScore(step: GossipStep, from: NodeId, { round, weights, report }: ModelReport): void {
   const { state } = step;
   if (!lacksScore(state, from) || round !== state.round || weights !== state.weights?.blob) return;
-  change(step, { scores: addReport(siteOf(state).scoring!.scores, from, { round, report }, state.options.sites!) });
+  change(step, { scores: addSiteReport(siteOf(state).scoring!.scores, from, { round, report }, state.options.sites!) });
 }
 
 /** The figures of this site's last model, and beside them those that the sites found of their own models. */

@@ -2,7 +2,7 @@
  * The rounds of a gossip learner with sites, noise or consents. It trains and evaluates through the local learner, and
  * exchanges models as learner.ts does. `proceed` runs after each of the other handlers.
  */
-import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
+import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
@@ -14,7 +14,7 @@ import {
   leaveTraining,
   sitesAbsent,
 } from '../../learning/learner/attendance.ts';
-import type { Trained } from '../../learning/learner/commands.ts';
+import type { TrainedUpdate } from '../../learning/learner/commands.ts';
 import { observeFinalModel, siteRefused } from '../../learning/learner/delivery.ts';
 import {
   checkSiteFits,
@@ -25,7 +25,7 @@ import {
   requestEvaluation,
   requestTraining,
   type LearnerEvent,
-  type Refusal,
+  type LearnerRefusal,
 } from '../../learning/learner/local-learner.ts';
 import { roundOpened, taskFailed } from '../../learning/learner/observations.ts';
 import { isEvaluated } from '../../learning/learner/options.ts';
@@ -33,7 +33,7 @@ import { poolReports, roundPooled } from '../../learning/learner/pooling.ts';
 import { logRelease, updateEntry } from '../../learning/learner/releases.ts';
 import { silentBeatsMax } from '../../learning/learner/silence.ts';
 import { joinCounts } from '../../learning/private-training/spending.ts';
-import { addReasons, type Lineage } from '../../learning/training/contributions.ts';
+import { addReasons, type ModelLineage } from '../../learning/training/contributions.ts';
 import { asOwnFigures, type PooledEvaluation, type SiteReport } from '../../learning/training/site-figures.ts';
 import { hasFullResult } from '../../learning/training/site-metrics.ts';
 import {
@@ -73,7 +73,7 @@ const otherSitesOf = (learner: Learner): NodeId[] => siteOf(learner).others.map(
 
 type Saved = ReturnType<typeof siteFieldsOf> & { readonly evaluation?: PooledEvaluation };
 
-function hearSpending(step: GossipStep, stated: Spending): void {
+function hearSpending(step: GossipStep, stated: PrivacySpending): void {
   if (!stated.stepsCharged) return;
   const { stepsCharged, isByPerson = false } = joinCounts([heardSpending(siteOf(step.state)), stated]);
   changeSite(step, { stepsHeard: stepsCharged, isHeardByPerson: isByPerson });
@@ -108,7 +108,7 @@ function train(step: GossipStep): void {
 }
 
 /** The site trains no more. It goes on mixing if it has trained before. */
-function leave(step: GossipStep, { reason }: Refusal): void {
+function leave(step: GossipStep, { reason }: LearnerRefusal): void {
   const { state } = step;
   const hasTrained = siteOf(state).samples !== null;
   const leftOut = leaveTraining(step, { round: state.round, to: otherSitesOf(state), reason, hasTrained });
@@ -146,10 +146,10 @@ export function takeResult(step: GossipStep, result: Value): void {
     return endEvaluation(step, finishEvaluation(step, model, result));
   }
   if (state.phase === 'train') {
-    const refusal = checkUpdate(step, result as Trained);
+    const refusal = checkUpdate(step, result as TrainedUpdate);
     if (refusal !== undefined) return leave(step, refusal);
     // The count of consenting persons' rows would show a withdrawal.
-    const samples = state.options.sites === undefined ? 1 : (result as Trained).samples;
+    const samples = state.options.sites === undefined ? 1 : (result as TrainedUpdate).samples;
     changeSite(step, { samples, failedTrainings: 0 });
   }
   takeTaskResult(step, result);
@@ -318,7 +318,7 @@ function observeStop(step: GossipStep, reason: string): void {
   step.observe('gossip-stopped', { round, words: `${self} stopped after round ${round}: ${reason}` });
 }
 
-function lineageField(learner: Learner): { readonly lineage?: Lineage } {
+function lineageField(learner: Learner): { readonly lineage?: ModelLineage } {
   const { options, self, weights, first } = learner;
   if (!hasFullResult(options)) return {};
   const { contributions = null, leftOut, others } = siteOf(learner);

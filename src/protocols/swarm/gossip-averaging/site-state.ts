@@ -1,13 +1,13 @@
 /** What a gossip learner knows in a training with sites, noise or consents. Its time counts in beats, one each `wait`. */
-import type { Spending } from '../../../authoring/protocols/results/artifacts.ts';
+import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import { isExpected, type LeftOut } from '../../learning/learner/attendance.ts';
+import { isExpected, type LeftOutReason } from '../../learning/learner/attendance.ts';
 import { startLearner } from '../../learning/learner/local-learner.ts';
 import { learnersOf } from '../../learning/learner/options.ts';
-import type { ModelReport, Reports } from '../../learning/learner/pooling.ts';
+import type { ModelReport, ReportsBySite } from '../../learning/learner/pooling.ts';
 import { judgeSilence, ruleInPeriods, silentBeatsMax } from '../../learning/learner/silence.ts';
 import { joinSpending } from '../../learning/private-training/spending.ts';
 import { listedSitesMax, type Contributions } from '../../learning/training/contributions.ts';
@@ -25,7 +25,7 @@ export type OtherSite = {
   readonly hasSpoken: boolean;
   readonly silentBeats: number;
   readonly round: number;
-  readonly leftOut: LeftOut | null;
+  readonly leftOut: LeftOutReason | null;
   readonly hasEnded: boolean;
   /** Set while it asks this site to score its last model. */
   readonly wantsScore?: true;
@@ -34,7 +34,7 @@ export type OtherSite = {
 export type SiteState = {
   /** In id order. */
   readonly others: readonly OtherSite[];
-  readonly leftOut: LeftOut | null;
+  readonly leftOut: LeftOutReason | null;
   /** Its count of rows; null until it has trained. */
   readonly samples: number | null;
   /** The highest count that came with a neighbour's model. */
@@ -53,7 +53,7 @@ export type SiteState = {
   readonly figures: ModelReport | null;
   /** The model of that evaluation, until it is pooled with the neighbours' figures. */
   readonly unpooled: { readonly round: number; readonly weights: BlobRef } | null;
-  readonly reports: Reports;
+  readonly reports: ReportsBySite;
   /** The figures that it has delivered. */
   readonly evaluation: PooledEvaluation | null;
   /** Why the site ends before its last round. */
@@ -138,7 +138,7 @@ export function lacksCompany({ site, links, options }: Learner): boolean {
 }
 
 /** The spending that came with the neighbours' models. */
-export const heardSpending = ({ stepsHeard, isHeardByPerson }: NonNullable<Learner['site']>): Spending => ({
+export const heardSpending = ({ stepsHeard, isHeardByPerson }: NonNullable<Learner['site']>): PrivacySpending => ({
   stepsCharged: stepsHeard,
   ...(isHeardByPerson === true && { isByPerson: true }),
 });
@@ -148,7 +148,7 @@ export function siteFieldsOf({
   site,
   local,
   options,
-}: Learner): Pick<ModelGossiped, 'samples' | keyof Spending | 'figures' | 'contributions'> {
+}: Learner): Pick<ModelGossiped, 'samples' | keyof PrivacySpending | 'figures' | 'contributions'> {
   if (site === undefined) return {};
   const { samples, figures, contributions } = site;
   return {

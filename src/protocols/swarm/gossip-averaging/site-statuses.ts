@@ -4,7 +4,7 @@
  */
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { siteRefused } from '../../learning/learner/delivery.ts';
-import { addReport, type ModelReport } from '../../learning/learner/pooling.ts';
+import { addSiteReport, type ModelReport } from '../../learning/learner/pooling.ts';
 import type { Learner, GossipStep } from './learner.ts';
 import { firstLink, type Link } from './links.ts';
 import type { SiteStatusSent } from './protocol.ts';
@@ -59,7 +59,7 @@ export function relink(step: GossipStep): void {
 export function keepFigures(step: GossipStep, site: NodeId, figures: ModelReport | undefined): void {
   const { sites } = step.state.options;
   if (sites === undefined || figures === undefined) return;
-  changeSite(step, { reports: addReport(siteOf(step.state).reports, site, figures, sites) });
+  changeSite(step, { reports: addSiteReport(siteOf(step.state).reports, site, figures, sites) });
 }
 
 /** Takes the status of another site, and asks a neighbour for a model that was lost. */

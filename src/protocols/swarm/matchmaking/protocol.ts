@@ -1,6 +1,6 @@
 /** The matchmaking protocol, and what holds of every group. */
 import { defineProtocol } from '../../../authoring/protocols/define.ts';
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { factOf, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import type { SwarmData } from '../observations.ts';
@@ -58,8 +58,8 @@ export const matchmakingProtocol = defineProtocol({
   },
   invariants: [membersAgree],
   phrases: [
-    sometimes('a silent leader of a group was replaced', 'group-leader-silent'),
-    sometimes('too few peers were ready for a group', 'group-not-formed', ({ reason }) => reason === 'tooFew'),
+    sometimesObserved('a silent leader of a group was replaced', 'group-leader-silent'),
+    sometimesObserved('too few peers were ready for a group', 'group-not-formed', ({ reason }) => reason === 'tooFew'),
   ],
   measures: [],
 });

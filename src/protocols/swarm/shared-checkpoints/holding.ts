@@ -4,7 +4,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { between, BlobRefSchema, CountSchema, DigestSchema } from '../../../authoring/protocols/define.ts';
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { holdersMax, keptMax, type CheckpointShareSaved, type Offer } from './messages.ts';
@@ -28,8 +28,8 @@ const ShareRecord = Schema.Struct({
   share: BlobRefSchema,
 });
 const CompleteRecord = Schema.Struct({ version, step: CountSchema, id: DigestSchema });
-const acceptsShare = acceptanceOf(ShareRecord, 'refused');
-const acceptsComplete = acceptanceOf(CompleteRecord, 'refused');
+const acceptsShare = makeValidator(ShareRecord, 'refused');
+const acceptsComplete = makeValidator(CompleteRecord, 'refused');
 const isShareRecord = (value: Value | undefined): value is typeof ShareRecord.Type => acceptsShare(value);
 const isCompleteRecord = (value: Value | undefined): value is typeof CompleteRecord.Type => acceptsComplete(value);
 

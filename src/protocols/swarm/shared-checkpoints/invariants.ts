@@ -1,5 +1,5 @@
 /** Properties of shared checkpoints. */
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import {
   factOf,
@@ -7,8 +7,8 @@ import {
   observing,
   satisfied,
   violated,
-  type ObservationOf,
-  type Outcome,
+  type ObservationOfKind,
+  type PropertyOutcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import type { SwarmData } from '../observations.ts';
@@ -29,7 +29,7 @@ const isReplaced = (one: CheckpointName, { newest }: Saves): boolean =>
 function bySaves<Kind extends keyof SwarmData>(
   name: string,
   kind: Kind,
-  judge: (saves: Saves, observation: ObservationOf<SwarmData, Kind>) => Outcome,
+  judge: (saves: Saves, observation: ObservationOfKind<SwarmData, Kind>) => PropertyOutcome,
 ): Property<Saves> {
   return {
     name,
@@ -99,6 +99,6 @@ export const checkpointInvariants: readonly Property[] = [completeIsSaved, dropI
 const falsehoods = new Set<unknown>(['forgedShare', 'wrongShareLength', 'forgedManifest', 'notAHolder']);
 
 export const checkpointPhrases: readonly Property[] = [
-  sometimes('a peer took the state from shares', 'checkpoint-taken'),
-  sometimes('a false share was refused', 'world-rejected', ({ reason }) => falsehoods.has(reason)),
+  sometimesObserved('a peer took the state from shares', 'checkpoint-taken'),
+  sometimesObserved('a false share was refused', 'world-rejected', ({ reason }) => falsehoods.has(reason)),
 ];

@@ -4,7 +4,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../../authoring/protocols/define.ts';
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { decodeShares, encodeShares, shareBytesOf } from '../../../crypto/erasure-code.ts';
 import { decode, encode, type Value } from '../../../kernel/codec.ts';
@@ -32,7 +32,7 @@ const ManifestSchema = Schema.Struct({
   holders: listOf(Schema.Struct({ node: NodeIdSchema, share: DigestSchema }), holdersMax),
 });
 type Manifest = typeof ManifestSchema.Type;
-const acceptsManifest = acceptanceOf(ManifestSchema, 'refused');
+const acceptsManifest = makeValidator(ManifestSchema, 'refused');
 const isManifest = (value: Value | undefined): value is Manifest => acceptsManifest(value);
 
 export type CutInput = { readonly step: number; readonly state: Value; readonly holders: readonly NodeId[] };

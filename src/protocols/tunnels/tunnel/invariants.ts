@@ -1,5 +1,5 @@
 /** What tunnels promise. These properties read observations only, and share no code with the choice of routes. */
-import { sometimes } from '../../../authoring/protocols/sometimes.ts';
+import { sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
 import {
   factOf,
   irrelevant,
@@ -8,8 +8,8 @@ import {
   unmet,
   violated,
   type Observation,
-  type ObservationOf,
-  type Outcome,
+  type ObservationOfKind,
+  type PropertyOutcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
@@ -19,7 +19,7 @@ import type { Route } from './options.ts';
 
 const { property } = observing<TunnelData>();
 
-const broken = (observation: Observation, words: string): Outcome =>
+const broken = (observation: Observation, words: string): PropertyOutcome =>
   violated(`${observation.node} ${words}`, factOf(observation, words));
 
 /** Its state holds what each direction of each flow has written and not read. */
@@ -119,7 +119,10 @@ function debtOf(client: Client, battery: number): string | undefined {
     : undefined;
 }
 
-function judgeChoice(client: Client, observation: ObservationOf<TunnelData, (typeof choiceKinds)[number]>): Outcome {
+function judgeChoice(
+  client: Client,
+  observation: ObservationOfKind<TunnelData, (typeof choiceKinds)[number]>,
+): PropertyOutcome {
   const { kind, data } = observation;
   switch (kind) {
     case 'tunnel-link-dialled': {
@@ -227,14 +230,14 @@ const crosses = (name: string, isToLocal: boolean): Property<{ local: string[] }
   });
 
 const refused = (name: string, ...reasons: readonly string[]): Property =>
-  sometimes(name, 'tunnel-refused', ({ reason }) => reasons.includes(reason as string));
+  sometimesObserved(name, 'tunnel-refused', ({ reason }) => reasons.includes(reason as string));
 
 export const tunnelPhrases: readonly Property[] = [
   allDelivered,
   sessionsLast,
   outlives,
-  sometimes('a session left a silent route', 'tunnel-moved', ({ why }) => why === 'silence'),
-  sometimes('a session moved to a better route', 'tunnel-moved', ({ why }) => why === 'better'),
+  sometimesObserved('a session left a silent route', 'tunnel-moved', ({ why }) => why === 'silence'),
+  sometimesObserved('a session moved to a better route', 'tunnel-moved', ({ why }) => why === 'better'),
   crosses('a session left the internet', true),
   crosses('a session returned to the internet', false),
   refused('a forged ticket was refused', 'forgedTicket'),

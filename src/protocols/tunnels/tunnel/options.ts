@@ -13,7 +13,7 @@ import {
   onlyOfNodes,
   onlyWith,
   type IdleKeys,
-  type Settings,
+  type SectionSettings,
 } from '../../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { admissionLimits } from '../htx/admission.ts';
@@ -272,12 +272,12 @@ export function warnOfWorkload(section: ValueMap, carriers: readonly string[]): 
 
 function onlyUnder(wanted: readonly string[], key: string): IdleKeys {
   const names = wanted.join(' or ');
-  const isIdle = ({ at }: Settings): boolean =>
+  const isIdle = ({ at }: SectionSettings): boolean =>
     ![at('policy'), ...Object.values(at('policyOf') ?? {})].some((policy) => wanted.includes(String(policy)));
   return idleIf([key], isIdle, `no client has the policy ${names}`, `set policy to ${names}`);
 }
 
-const isCarrier = ({ carriers = [] }: Settings): boolean => carriers.includes('tunnels');
+const isCarrier = ({ carriers = [] }: SectionSettings): boolean => carriers.includes('tunnels');
 
 export const idleTunnelKeys: readonly IdleKeys[] = [
   idleIf(['owner', 'workload', 'flowsMax'], isCarrier, 'the tunnels carry other nodes', 'remove it'),

@@ -3,7 +3,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { CountSchema } from '../../../authoring/protocols/define.ts';
-import { acceptanceOf } from '../../../authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { decode, encode, type Value } from '../../../kernel/codec.ts';
 import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 import { carriedPieceBytesMax, writeBytesMax } from './operations.ts';
@@ -58,7 +58,7 @@ export type TunnelRecord =
   | { readonly type: 'echo' };
 export type Piece = Extract<TunnelRecord, { seq: number }>;
 
-const checks = schemas.map((schema) => acceptanceOf(schema));
+const checks = schemas.map((schema) => makeValidator(schema));
 const isRecord = (value: Value | undefined): value is WireRecord =>
   typeof value === 'object' && value !== null && checks.some((accepts) => accepts(value));
 const recordBytesMax = carriedPieceBytesMax + 128;

@@ -13,7 +13,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { DrawKey } from '../../../kernel/draws.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { Ways, type Machine } from '../../../kernel/network/machines.ts';
+import { Ways, type MachineNodes } from '../../../kernel/network/machines.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { NodeReport, Standing } from '../../../live/node/host/orders.ts';
 import { afterWorkingTime } from '../../../live/node/working-time.ts';
@@ -28,7 +28,7 @@ export interface InjectorOptions {
   /** Nodes whose completion ends the run. */
   readonly concluding: readonly NodeId[];
   readonly faults: readonly Fault[];
-  readonly machines?: readonly Machine[] | undefined;
+  readonly machines?: readonly MachineNodes[] | undefined;
   /** The root key for the random draws of faults. */
   readonly root: DrawKey;
   readonly now: () => Micros;

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { changesBetween } from '../../../../src/analysis/explain/story/changes.ts';
 import { leavesOf, sketchOf } from '../../../../src/analysis/explain/story/sketches.ts';
 import type { Value } from '../../../../src/kernel/codec.ts';
-import { treeOf } from '../../../../src/kernel/collections/sparse-tree.ts';
+import { makeSparseTree } from '../../../../src/kernel/collections/sparse-tree.ts';
 import { toPlain } from '../../../../src/kernel/values/rich-values.ts';
 
 type Table = Map<string, number>;
@@ -12,7 +12,7 @@ type Table = Map<string, number>;
 const forms: Record<string, (table: Table) => Value> = {
   object: (table) => Object.fromEntries(table),
   Map: (table) => toPlain(table),
-  'large Map': (table) => ({ $rich: 'LargeMap', ...treeOf([...table]), size: table.size, end: table.size }),
+  'large Map': (table) => ({ $rich: 'LargeMap', ...makeSparseTree([...table]), size: table.size, end: table.size }),
 };
 const tables = fc
   .array(fc.tuple(fc.nat(60), fc.nat(2)), { maxLength: 80, size: 'max' })
@@ -31,7 +31,7 @@ test('a change of one item is one change, in a queue and in a large list', () =>
   const items = Array.from({ length: 2_000 }, (_, index) => index);
   const large = (list: readonly number[]): Value => ({
     $rich: 'LargeArray',
-    ...treeOf(list),
+    ...makeSparseTree(list),
     start: 0,
     end: list.length,
   });

@@ -6,7 +6,7 @@ import { gunzipData } from '../../../../src/platform/gunzip.ts';
 import type { ReadingWords } from '../../../../src/protocols/data-sets/words.ts';
 import {
   dataFiles,
-  loadParts,
+  loadTrainAndTest,
   notesOnData,
   type LoadedParts,
 } from '../../../../src/protocols/learning/training/data.ts';
@@ -39,7 +39,7 @@ export async function read(said: ReadingWords & { readonly start?: string }, bes
   );
   if (problems.length > 0) throw new Error(problems.join('\n'));
   const input = { files, gunzip: gunzipData };
-  const parts = loadParts(words, input);
+  const parts = loadTrainAndTest(words, input);
   const stored = (part: Dataset): Dataset => decodeDataset(encodeDataset(part), 'blob');
   return {
     ...parts,

@@ -18,7 +18,7 @@ import {
   type TrainingEntry,
 } from '../../../../src/protocols/learning/queue/list.ts';
 import { whyCannotBegin } from '../../../../src/protocols/learning/queue/rules.ts';
-import { pieceBytes } from '../../../../src/protocols/learning/training-operations.ts';
+import { filePieceBytes } from '../../../../src/protocols/learning/training-operations.ts';
 import { answering, keyOf, signerOf, startSteward } from '../../../support/live/steward.ts';
 import { patiently } from '../../../support/patience.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
@@ -98,16 +98,16 @@ test('connections and signatures of one training do not count in another', async
 test('a transfer goes on where it broke, and wrong bytes get no name', async () => {
   const folder = temporaryFolder();
   const path = join(folder, 'model');
-  const content = Buffer.alloc(pieceBytes + 5, 'weights');
+  const content = Buffer.alloc(filePieceBytes + 5, 'weights');
   const file = { name: 'model', sha256: hash('sha256', content), bytes: content.length };
   const only = (wanted: number) => async (offset: number) =>
-    offset === wanted ? content.subarray(offset, offset + pieceBytes) : undefined;
+    offset === wanted ? content.subarray(offset, offset + filePieceBytes) : undefined;
   expect(await receiveFile(path, file, only(0))).toBe(false);
   expect(await receiveFile(path, file, async () => new Uint8Array(5))).toBe(false);
   expect(readdirSync(folder)).toEqual([]);
   await receiveFile(path, file, only(0));
   expect(existsSync(path)).toBe(false);
-  expect(await receiveFile(path, file, only(pieceBytes))).toBe(true);
+  expect(await receiveFile(path, file, only(filePieceBytes))).toBe(true);
   expect(readFileSync(path).equals(content)).toBe(true);
 });
 

@@ -6,7 +6,7 @@ import { InlineRunner } from '../../../../src/compute/inline-runner.ts';
 import { taskMemory } from '../../../../src/compute/task-runners.ts';
 import type { TaskAnswer, TaskRunner } from '../../../../src/host/task-runner.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
-import { deviceFailed, type Placement } from '../../../../src/kernel/node/tasks.ts';
+import { deviceFailed, type TaskPlacement } from '../../../../src/kernel/node/tasks.ts';
 import { BlobStore, type BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import { encodeDataset } from '../../../../src/ml/data/dataset.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../../src/ml/floats.ts';
@@ -40,7 +40,7 @@ const apart = (a: BlobRef, b: BlobRef): number => distance(floatsOfBytes(blobs.g
 /** `prepare` gets each device before the accelerator does. */
 function accelerated(prepare: (device: GPUDevice, index: number) => void = () => {}) {
   const [gpu, cache] = [swiftShaderGpu(), taskMemory()];
-  const [placed, changes, devices] = [[] as Placement[], [] as Placement[], [] as GPUDevice[]];
+  const [placed, changes, devices] = [[] as TaskPlacement[], [] as TaskPlacement[], [] as GPUDevice[]];
   const requestAdapter = vi.fn<GPU['requestAdapter']>(async () => {
     const adapter = (await gpu.requestAdapter())!;
     const device = await adapter.requestDevice();

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import type { Call } from '../../../../src/apps/chain/cli/flags.ts';
-import { send } from '../../../../src/apps/chain/cli/sending.ts';
+import { sendTransaction } from '../../../../src/apps/chain/cli/sending.ts';
 import { marketView } from '../../../../src/apps/market/cli/chain/market.ts';
 import { readSafetensors } from '../../../../src/ml/models/safetensors-reader.ts';
 import { dataLeaseKey } from '../../../../src/protocols/market/data-leases/entries.ts';
@@ -129,7 +129,7 @@ async function disputeFalsely({ folder }: DeployedChain, lease: string): Promise
   };
   const flags = { net: folder, from: 'requester-00', timeout: '400', wait: true };
 
-  await send({ terminal, flags, views: [marketView] } as unknown as Call, async (_, reader) => {
+  await sendTransaction({ terminal, flags, views: [marketView] } as unknown as Call, async (_, reader) => {
     const { entry } = await reader.need(dataLeaseKey(lease));
     return { type: 'market', call: { type: 'dispute-round', lease, round: entry.done + 1 } };
   });

@@ -1,11 +1,11 @@
 /** The places of a chart: all of them, under names that say what they are. */
 import { describe, expect, it } from 'vitest';
 import { builtinRoles } from '../../../../src/actors/registry.ts';
-import { placesOf } from '../../../../src/authoring/actors/chart/places.ts';
+import { listChartPlaces } from '../../../../src/authoring/actors/chart/places.ts';
 import { lamp } from './charts.ts';
 
 describe('the places of a chart', () => {
-  const places = placesOf(lamp.machine);
+  const places = listChartPlaces(lamp.machine);
 
   it('are its states, and those in which it begins', () => {
     expect(places.states).toEqual([
@@ -47,7 +47,7 @@ describe('the places of a chart', () => {
   it.each(builtinRoles.map((role) => [role.name, role] as const))(
     'have names of their own in the chart of the %s',
     (_, { machine }) => {
-      const { states, transitions, timers } = placesOf(machine);
+      const { states, transitions, timers } = listChartPlaces(machine);
       const names = [...states, ...transitions.map(({ name }) => name), ...timers.map(({ name }) => name)];
       expect(new Set(names).size).toBe(names.length);
       for (const { enters } of transitions) for (const state of enters) expect(states).toContain(state);

@@ -1,6 +1,12 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { entriesOf, lookUp, sizeOf, withItem, type Lookup } from '../../../../src/authoring/actors/handlers/lookup.ts';
+import {
+  listLookupEntries,
+  lookUp,
+  countLookupEntries,
+  withItem,
+  type Lookup,
+} from '../../../../src/authoring/actors/handlers/lookup.ts';
 
 const tableOf = (changes: readonly (readonly [string, number | undefined])[]): Lookup<number> =>
   changes.reduce<Lookup<number>>((table, [name, item]) => withItem(table, name, item), []);
@@ -13,7 +19,7 @@ test.each([32, 700])(
       const table = tableOf(changes);
       const model = new Map([...new Map(changes)].filter(([, item]) => item !== undefined));
       expect(changes.filter(([name]) => lookUp(table, name) !== model.get(name))).toEqual([]);
-      expect([sizeOf(table), entriesOf(table).length]).toEqual([model.size, model.size]);
+      expect([countLookupEntries(table), listLookupEntries(table).length]).toEqual([model.size, model.size]);
       expect(table).toEqual(tableOf([...model].toReversed()));
     });
     fc.assert(agrees, { numRuns: Math.ceil(1_500 / names) });

@@ -4,7 +4,7 @@ import { records, role, saveAll, type NodeOf } from 'orrery';
 import { expect, test } from 'vitest';
 import { ping } from '../../../../examples/ping/ping.ts';
 import { withoutSave, withSave, type PendingSaves } from '../../../../src/authoring/actors/handlers/pending-saves.ts';
-import { admittedSave } from '../../../../src/kernel/storage/saves.ts';
+import { admitSave } from '../../../../src/kernel/storage/saves.ts';
 import { actorHarness } from '../../../../src/testing/actor-harness.ts';
 
 const parts = { protocol: ping, disk: { vote: { term: 0 }, log: records<string>() } };
@@ -53,7 +53,7 @@ test.each(['a/b', 'twin'])('records cannot be named %s', (name) => {
 
 test("a chart's save of __proto__ fails as a whole", () => {
   expect(
-    admittedSave(
+    admitSave(
       saveAll([
         ['a', 1],
         ['__proto__', 1],

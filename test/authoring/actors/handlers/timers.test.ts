@@ -5,8 +5,8 @@ import { nodesOf } from 'orrery/checker';
 import { actorHarness, runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { inputWords } from '../../../../src/analysis/explain/step-words.ts';
-import { alteredRole } from '../../../../src/authoring/actors/chart/altered.ts';
-import { placesOf } from '../../../../src/authoring/actors/chart/places.ts';
+import { alterRole } from '../../../../src/authoring/actors/chart/altered.ts';
+import { listChartPlaces } from '../../../../src/authoring/actors/chart/places.ts';
 import { TimerTable } from '../../../../src/host/timers.ts';
 import { firingOf, withTimerNames } from '../../../../src/kernel/node/timer-names.ts';
 import { exploreSystem } from '../../../checker/actors/explored.ts';
@@ -80,11 +80,11 @@ test('a host keeps one count for all names of a handler, also across a checkpoin
 });
 
 test('coverage and mutation know one timer for each handler, and explanations show the whole name', () => {
-  expect(placesOf(clock.machine).timers.map(({ name }) => name)).toEqual([
+  expect(listChartPlaces(clock.machine).timers.map(({ name }) => name)).toEqual([
     'after ring at running',
     'after other at running',
   ]);
-  const mutant = actorHarness(alteredRole(clock, { kind: 'timer', timer: 'after ring at running' }));
+  const mutant = actorHarness(alterRole(clock, { kind: 'timer', timer: 'after ring at running' }));
   const [timer] = mutant.hear(...order('after', 'ring/a.b/c', 1)).hear(...order('after', 'other/a', 1)).timers;
   expect(mutant.pass(1).observed.map(({ data }) => data['name'])).toEqual(['other/a']);
   expect(inputWords(firingOf(timer!), new Set())).toBe('timer "ring/a.b/c" of clock.running');

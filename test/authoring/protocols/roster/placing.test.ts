@@ -1,7 +1,7 @@
 /** The machines of a network with invitations. */
 import { expect, test } from 'vitest';
 import { placingUnder, upstreamOf } from '../../../../src/authoring/protocols/roster/placing.ts';
-import type { Entry, SignedRoster } from '../../../../src/authoring/protocols/roster/signed-roster.ts';
+import type { RosterEntry, SignedRoster } from '../../../../src/authoring/protocols/roster/signed-roster.ts';
 import { Ways } from '../../../../src/kernel/network/machines.ts';
 
 test('the roster decides which sites have a carrier, also against the order of the scenario', () => {
@@ -20,7 +20,7 @@ test('the roster decides which sites have a carrier, also against the order of t
     { id: 'worker-01', invitation },
     { id: client, invitation, beside: 'worker-01' },
   ];
-  const under = (nodes: readonly Entry[]) => placingUnder({ nodes } as SignedRoster, scenario);
+  const under = (nodes: readonly RosterEntry[]) => placingUnder({ nodes } as SignedRoster, scenario);
 
   const ways = new Ways(under(founders));
   ways.extend(under([...founders, ...invited]));

@@ -9,7 +9,7 @@ import { client as paxosClient, paxosServer } from '../../../../examples/paxos.t
 import { ringMember } from '../../../../examples/ring/ring.ts';
 import { builtinRoles } from '../../../../src/actors/registry.ts';
 import { CountSchema, NodeIdSchema } from '../../../../src/authoring/protocols/define.ts';
-import { acceptanceOf } from '../../../../src/authoring/protocols/schemas/acceptance.ts';
+import { makeValidator } from '../../../../src/authoring/protocols/schemas/acceptance.ts';
 import { usesBeforeGeneration } from '../../../../src/kernel/compiling/generated-code.ts';
 import { nearMissesOf } from '../../../../src/testing/hostile-values.ts';
 import { valuesOf } from '../../../../src/testing/schema-arbitrary.ts';
@@ -112,7 +112,7 @@ const messageWith = (part: Schema.Top) => Schema.Struct({ kind: Schema.Literal('
 describe('what arrives is accepted as effect accepts it', () => {
   it.each(smallSchemas.map((part, index) => [index, part] as const))('by small schema %i', (_, part) => {
     const schema = messageWith(part);
-    fc.assert(sameVerdicts(acceptanceOf(schema), schema), { numRuns: 200 });
+    fc.assert(sameVerdicts(makeValidator(schema), schema), { numRuns: 200 });
   });
 
   it('whatever the schema is, before and after its check is generated', () => {
@@ -122,7 +122,7 @@ describe('what arrives is accepted as effect accepts it', () => {
     });
     fc.assert(
       fc.property(cases, ([schema, values]) => {
-        const accepts = acceptanceOf(schema);
+        const accepts = makeValidator(schema);
         const agrees = () => values.every((value) => isSameVerdict(accepts, schema, value));
         const agreesAtFirst = agrees();
         for (let use = 0; use < usesBeforeGeneration; use += 1) accepts(null);
@@ -140,7 +140,7 @@ describe('what arrives is accepted as effect accepts it', () => {
     const round = Symbol('round');
     const part = Schema.Struct({ ['__proto__']: Schema.optionalKey(Schema.Int), [round]: Schema.Int });
     const schema = Schema.Struct({ kind: Schema.Literal('Odd'), part });
-    const accepts = acceptanceOf(schema);
+    const accepts = makeValidator(schema);
     const odd = (value: unknown, others: object) => ({
       kind: 'Odd',
       part: Object.defineProperty(others, '__proto__', { value, enumerable: true }),
@@ -157,7 +157,7 @@ describe('what arrives is accepted as effect accepts it', () => {
       Schema.Struct({ text: json, form: Schema.Literal('json') }),
       Schema.Struct({ text: Schema.String, form: Schema.Literal('plain') }),
     ];
-    const accepts = acceptanceOf(Schema.Struct({ kind: Schema.Literal('Said'), said: Schema.Union(forms) }));
+    const accepts = makeValidator(Schema.Struct({ kind: Schema.Literal('Said'), said: Schema.Union(forms) }));
     expect(accepts({ kind: 'Said', said: { text: 'no JSON', form: 'plain' } })).toBe(true);
     expect(accepts({ kind: 'Said', said: { text: 'no JSON', form: 'plain' }, more: 0 })).toBe(false);
     expect(accepts({ kind: 'Said', said: { text: '{}', form: 'json' } })).toBe(true);
@@ -171,17 +171,17 @@ describe('what arrives is accepted as effect accepts it', () => {
   };
   it.each<[string, (value: unknown) => boolean]>([
     ['a field that nobody named', Schema.is(Schema.Struct(fields))],
-    ['a number below its bound', acceptanceOf(Schema.Struct({ ...fields, round: Schema.Int }))],
+    ['a number below its bound', makeValidator(Schema.Struct({ ...fields, round: Schema.Int }))],
     [
       'a part of a number',
-      acceptanceOf(Schema.Struct({ ...fields, round: Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0)) })),
+      makeValidator(Schema.Struct({ ...fields, round: Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0)) })),
     ],
-    ['an item too many', acceptanceOf(Schema.Struct({ ...fields, from: Schema.Array(NodeIdSchema) }))],
+    ['an item too many', makeValidator(Schema.Struct({ ...fields, from: Schema.Array(NodeIdSchema) }))],
     [
       'an item of another form',
-      acceptanceOf(Schema.Struct({ ...fields, from: Schema.Array(Schema.String).check(Schema.isMaxLength(3)) })),
+      makeValidator(Schema.Struct({ ...fields, from: Schema.Array(Schema.String).check(Schema.isMaxLength(3)) })),
     ],
-    ['a message without a field', acceptanceOf(Schema.Struct({ ...fields, round: Schema.optionalKey(CountSchema) }))],
+    ['a message without a field', makeValidator(Schema.Struct({ ...fields, round: Schema.optionalKey(CountSchema) }))],
   ])('and these tests would notice if it let through %s', (_, wrong) => {
     expect(fc.check(sameVerdicts(wrong, Schema.Struct(fields)), { numRuns: 5_000 }).failed).toBe(true);
   });
@@ -193,7 +193,7 @@ it('a filter that throws in a member of a union does so however often the schema
     Schema.Struct({ text: Digits, tag: Schema.optionalKey(Schema.Literal('a')) }),
     Schema.Struct({ text: Schema.String, tag: Schema.Literal('b') }),
   ];
-  const accepts = acceptanceOf(messageWith(Schema.Union(members)));
+  const accepts = makeValidator(messageWith(Schema.Union(members)));
   const message = { kind: 'Any', part: { text: 'x', tag: 'b' } };
   expect(new Set(Array.from({ length: 2 * usesBeforeGeneration }, () => verdictOf(accepts, message)))).toEqual(
     new Set(['throws']),

@@ -2,7 +2,7 @@
 import { cpSync, existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { ControlClient } from '../../../../src/apps/launch/node-client.ts';
-import { peerOf } from '../../../../src/authoring/protocols/roster/signed-roster.ts';
+import { peerOfEntry } from '../../../../src/authoring/protocols/roster/signed-roster.ts';
 import { fromHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { startTransport } from '../../../../src/live/node/transport/start-transport.ts';
 import { simulatedMachine } from '../../../end-to-end/accidents/machines.ts';
@@ -203,7 +203,7 @@ test('the key of an invitation gets no roster, and no connection once it is used
   async function askWith(file: string): Promise<unknown> {
     const { node, secret, registrar } = JSON.parse(read(`${file}.invitation`));
     const { options, happened } = new LiveNode(node);
-    const peers = [peerOf(registrar)];
+    const peers = [peerOfEntry(registrar)];
     const guest = await startTransport({ ...options, secret: fromHex(secret), peers, medium: 'tcp', listen: [] });
     onTestFinished(() => guest.abort());
     return guest.ask('hub-00', 'roster', { version: 0, signature: '' }).catch(() => ({ links: happened }));

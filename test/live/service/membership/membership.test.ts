@@ -5,22 +5,22 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   invitedEntries,
-  parseInvitation,
-  type Invitation,
+  parseRosterInvitation,
+  type RosterInvitation,
 } from '../../../../src/authoring/protocols/roster/invitation.ts';
 import {
   idsToInvite,
-  reconciled,
-  redeemed,
+  reconcileRosters,
+  redeemInvitation,
   withEntries,
-  without,
+  removeMember,
 } from '../../../../src/authoring/protocols/roster/roster-changes.ts';
-import { parseRoute, withContacts, type Route } from '../../../../src/authoring/protocols/roster/route.ts';
+import { parseRoute, withContacts, type CarrierRoute } from '../../../../src/authoring/protocols/roster/route.ts';
 import {
   applicationOf,
-  entryOf,
+  findRosterEntry,
   forgottenBy,
-  membersOf,
+  listMemberPeers,
   signDocument,
   signedRosterText,
   signRoster,
@@ -48,7 +48,7 @@ const founded = (number: number): SignedRoster =>
     nodes: [number, 1, 2].map((key, index) => ({ id: `hub-0${index}`, publicKey: keyOf(key) })),
   });
 const first = founded(0);
-const second = without(first, 'hub-02', registrar);
+const second = removeMember(first, 'hub-02', registrar);
 
 async function nodeWithSecond() {
   const folder = temporaryFolder();
@@ -82,28 +82,31 @@ test.each([...bad, ['contradicts version 2', forgetful], ['no JSON', '{']])(
   },
 );
 
-test.each([...bad, ['without signature', rosterText(membersOf(first))]])('refuses a file: %s', async (words, text) => {
-  const { place } = await nodeWithSecond();
-  writeFileSync(place.roster, text);
-  expect(await openMembership(place)).toMatchObject({
-    problems: [{ at: { file: place.roster }, message: expect.stringContaining(words) }],
-  });
-});
+test.each([...bad, ['without signature', rosterText(listMemberPeers(first))]])(
+  'refuses a file: %s',
+  async (words, text) => {
+    const { place } = await nodeWithSecond();
+    writeFileSync(place.roster, text);
+    expect(await openMembership(place)).toMatchObject({
+      problems: [{ at: { file: place.roster }, message: expect.stringContaining(words) }],
+    });
+  },
+);
 
 test("an unsigned roster may lie in the node's own folder", async () => {
   const data = temporaryFolder();
   const roster = join(data, 'roster.json');
-  writeFileSync(roster, rosterText(membersOf(first)));
+  writeFileSync(roster, rosterText(listMemberPeers(first)));
   expect(await openMembership({ id: 'hub-01', roster, data })).toEqual({ kind: 'read', membership: undefined });
 });
 
 test('no peer can end a node with the removal of another', async () => {
-  const { ask, isOver } = answering('roster', [{ removed: entryOf(second, 'hub-02')!.removed! }]);
+  const { ask, isOver } = answering('roster', [{ removed: findRosterEntry(second, 'hub-02')!.removed! }]);
   const deceived = startSteward(['hub-01', 1], second, { ask });
   await isOver;
   expect(deceived.orders.has('roster/leave')).toBe(false);
 
-  const removed = entryOf(without(first, 'hub-01', registrar), 'hub-01')!.removed!;
+  const removed = findRosterEntry(removeMember(first, 'hub-01', registrar), 'hub-01')!.removed!;
   const { orders } = startSteward(['hub-01', 1], second, { ask: answering('roster', [{ removed }]).ask });
   await expect.poll(() => orders.has('roster/leave'), patiently).toBe(true);
 });
@@ -111,7 +114,7 @@ test('no peer can end a node with the removal of another', async () => {
 test('a site must prove a key that no node has had, and a committee keeps its majority', () => {
   const applying = (id: string, key: number, prover: number) => () => {
     const proof = signDocument(signerOf(prover), applicationOf(keyOf(0), id));
-    return redeemed(
+    return redeemInvitation(
       second,
       invited(id),
       { publicKey: keyOf(key), proof, addresses: [], usesRelay: false },
@@ -125,7 +128,7 @@ test('a site must prove a key that no node has had, and a committee keeps its ma
   expect(applying('hub-03', 7, 7)).toThrow('--listen');
   expect(idsToInvite(second, 'hub')).toEqual(['hub-03']);
   expect(() => idsToInvite(second, 'hub-02')).toThrow('no id is used twice');
-  expect(() => without(second, 'hub-01', registrar)).toThrow('1 of 2 are no majority');
+  expect(() => removeMember(second, 'hub-01', registrar)).toThrow('1 of 2 are no majority');
 });
 
 test('nodes on either side of a fork accept the roster that joins the two', () => {
@@ -137,12 +140,12 @@ test('nodes on either side of a fork accept the roster that joins the two', () =
         ...(typeof fate === 'number' && { publicKey: keyOf(fate) }),
       };
       const next = withEntries(roster, [entry], registrar);
-      return fate === 'removed' ? without(next, entry.id, registrar) : next;
+      return fate === 'removed' ? removeMember(next, entry.id, registrar) : next;
     }, first);
   fc.assert(
     fc.property(fates, fates, (one, other) => {
       const sides = [after(one), after(other)] as const;
-      const joined = reconciled(...sides, registrar);
+      const joined = reconcileRosters(...sides, registrar);
       expect(sides.flatMap((side) => forgottenBy(joined, side))).toEqual([]);
       expect(joined.version).toBeGreaterThan(Math.max(...sides.map(({ version }) => version)));
       const staying = [0, 1, 2, 3].filter((index) => {
@@ -150,7 +153,7 @@ test('nodes on either side of a fork accept the roster that joins the two', () =
         return !both.has('removed') && both.has(7) !== both.has(8);
       });
       expect(
-        membersOf(joined)
+        listMemberPeers(joined)
           .slice(3)
           .map(({ id }) => id),
       ).toEqual(staying.map((index) => `site-0${index}`));
@@ -160,12 +163,12 @@ test('nodes on either side of a fork accept the roster that joins the two', () =
 });
 
 test('a machine is removed as one: not with the majority of a committee, but if a fork has placed it twice', () => {
-  const paired = withEntries(first, [{ ...entryOf(first, 'hub-02')!, beside: 'hub-01' }], registrar);
-  expect(() => without(paired, 'hub-01', registrar)).toThrow('1 of 3 are no majority');
+  const paired = withEntries(first, [{ ...findRosterEntry(first, 'hub-02')!, beside: 'hub-01' }], registrar);
+  expect(() => removeMember(paired, 'hub-01', registrar)).toThrow('1 of 3 are no majority');
 
   const alone = withEntries(first, [{ ...invited('site-00'), publicKey: keyOf(7) }], registrar);
   const carried = withEntries(first, [invited('site-00'), { ...invited('site-01'), beside: 'site-00' }], registrar);
-  for (const joined of [reconciled(alone, carried, registrar), reconciled(carried, alone, registrar)]) {
+  for (const joined of [reconcileRosters(alone, carried, registrar), reconcileRosters(carried, alone, registrar)]) {
     expect(joined.nodes.filter(({ removed }) => removed).map(({ id }) => id)).toEqual(['site-00', 'site-01']);
   }
 });
@@ -173,7 +176,9 @@ test('a machine is removed as one: not with the majority of a committee, but if 
 // The stored invitation belongs to no network: its secret is all zeros.
 test('reads the stored roster of format 2, its versions, and its invitation', async () => {
   const data = join(import.meta.dirname, '../../../compatibility/stored/signed-roster');
-  const invitation = parseInvitation(readFileSync(join(data, 'worker-00.invitation'), 'utf8')) as Invitation;
+  const invitation = parseRosterInvitation(
+    readFileSync(join(data, 'worker-00.invitation'), 'utf8'),
+  ) as RosterInvitation;
   const opened = await openMembership({ id: 'client-00', roster: join(data, 'roster.json'), data });
   const membership = opened.kind === 'read' ? opened.membership : undefined;
   expect(membership?.networkKey).toBe(invitation.registrar.publicKey);
@@ -184,12 +189,12 @@ test('reads the stored roster of format 2, its versions, and its invitation', as
 test('reads the stored roster, invitation and route of a machine behind a tunnel', () => {
   const read = (name: string): string =>
     readFileSync(join(import.meta.dirname, '../../../compatibility/stored/invited-machine', name), 'utf8');
-  const invitation = parseInvitation(read('worker-00.invitation')) as Invitation;
+  const invitation = parseRosterInvitation(read('worker-00.invitation')) as RosterInvitation;
   const roster = parseRosterText(read('roster.json')) as SignedRoster;
   expect(invitedEntries(invitation, ed25519Node)).toEqual(
-    ['worker-00', 'tunnel-client-00'].map((id) => entryOf(roster, id)),
+    ['worker-00', 'tunnel-client-00'].map((id) => findRosterEntry(roster, id)),
   );
 
-  const { route } = parseRoute(read('roster.route.json')) as { route: Route };
+  const { route } = parseRoute(read('roster.route.json')) as { route: CarrierRoute };
   expect(withContacts(route, roster)).toEqual(invitation.route);
 });

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, matchesGlob } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Invitation } from '../../../../src/authoring/protocols/roster/invitation.ts';
+import type { RosterInvitation } from '../../../../src/authoring/protocols/roster/invitation.ts';
 import { allFileNames } from '../../../../src/live/service/data/system-files.ts';
 import { namesByFate, Rejoining } from '../../../../src/live/service/membership/rejoin.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
@@ -44,7 +44,11 @@ test.each([
     mkdirSync(dirname(join(data, path)), { recursive: true });
     writeFileSync(join(data, path), '');
   }
-  const invitation = { node: 'worker-03', secret: '01'.repeat(32), expires: '2030-01-01T00:00:00Z' } as Invitation;
+  const invitation = {
+    node: 'worker-03',
+    secret: '01'.repeat(32),
+    expires: '2030-01-01T00:00:00Z',
+  } as RosterInvitation;
   const rejoining = new Rejoining(data, invitation);
 
   rejoining.begin();

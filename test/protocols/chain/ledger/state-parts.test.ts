@@ -9,15 +9,15 @@ import {
   startAfter,
   treeOf,
   verifyPart,
-  type StatePart,
+  type StateTreePart,
   type StateTree,
 } from '../../../../src/protocols/chain/ledger/state-tree.ts';
 
 const entriesOf = (sizes: readonly number[]) => sizes.map((size, index) => [`key/${index}`, 'x'.repeat(size)] as const);
 
 /** Each part is read from the next of the trees. */
-function walk(...trees: StateTree[]): StatePart[] {
-  const parts: StatePart[] = [];
+function walk(...trees: StateTree[]): StateTreePart[] {
+  const parts: StateTreePart[] = [];
   for (let start: string | undefined = ''; start !== undefined; start = startAfter(start, parts.at(-1)!)) {
     const tree = trees[parts.length % trees.length]!;
     parts.push(partAt(tree, start));
@@ -26,7 +26,7 @@ function walk(...trees: StateTree[]): StatePart[] {
   return parts;
 }
 
-const keysIn = (parts: StatePart[]): string[] => parts.flatMap(({ entries }) => entries.map(({ key }) => key));
+const keysIn = (parts: StateTreePart[]): string[] => parts.flatMap(({ entries }) => entries.map(({ key }) => key));
 const anySizes = fc.array(fc.constantFrom(1, 10, 100, 20_000), { maxLength: 30, size: 'max' });
 
 test('the parts hold each entry once, and fit into a frame', () => {
@@ -56,7 +56,7 @@ test('a part that omits, adds, repeats or changes an entry is refused', () => {
   const tree = treeOf(entriesOf(Array.from({ length: 20 }, () => 1)));
   const part = partAt(tree, '1');
   const [first, ...rest] = part.entries;
-  const holds = (entries: StatePart['entries']): boolean => verifyPart(rootOf(tree), '1', { ...part, entries });
+  const holds = (entries: StateTreePart['entries']): boolean => verifyPart(rootOf(tree), '1', { ...part, entries });
   expect(holds([...rest, first!])).toBe(true);
   const forged = [
     [],

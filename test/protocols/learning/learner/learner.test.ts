@@ -19,9 +19,9 @@ import {
   shardCommand,
   trainCommand,
   type Compressed,
-  type OptimizerState,
+  type StoredOptimizerState,
   type OwnShard,
-  type Trained,
+  type TrainedUpdate,
 } from '../../../../src/protocols/learning/learner/commands.ts';
 import { learnerOutcome, roundEvaluated } from '../../../../src/protocols/learning/learner/observations.ts';
 import {
@@ -68,9 +68,9 @@ const bowl = prepare({ model: 'bowl', dimensions: 50 });
 function trainedAlone(options: LearnerOptions, rounds: number, carries: boolean): BlobRef {
   const { shard } = run<OwnShard>(shardCommand(options, '', worker));
   let weights = firstOf(options);
-  let optimizerState: OptimizerState | null = null;
+  let optimizerState: StoredOptimizerState | null = null;
   for (let round = 1; round <= rounds; round += 1) {
-    const trained: Trained = run(
+    const trained: TrainedUpdate = run(
       trainCommand(options, '', { worker, weights, shard, round, ...(carries && { optimizerState }) }),
     );
     weights = sumOf(options, { factor: 1, vector: weights }, { factor: 1, vector: trained.update });

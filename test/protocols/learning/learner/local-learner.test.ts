@@ -14,7 +14,7 @@ import { decodeDataset, encodeDataset, selectSamples } from '../../../../src/ml/
 import { defaultPolicy } from '../../../../src/ml/data/sites/site-policy.ts';
 import { floatsOfBytes } from '../../../../src/ml/floats.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
-import type { Trained } from '../../../../src/protocols/learning/learner/commands.ts';
+import type { TrainedUpdate } from '../../../../src/protocols/learning/learner/commands.ts';
 import * as learner from '../../../../src/protocols/learning/learner/local-learner.ts';
 import {
   learnerSection,
@@ -69,7 +69,7 @@ class Pupil implements learner.LocalStep {
     this.serveVault();
   }
 
-  serveVault(): learner.Refusal | undefined {
+  serveVault(): learner.LearnerRefusal | undefined {
     const command = this.commands.at(-1);
     if (command?.type !== 'vault') return undefined;
     this.commands.pop();
@@ -81,9 +81,9 @@ class Pupil implements learner.LocalStep {
     return learnerTasks.find(({ name }) => name === task)!.run(input, blobsForActs(blobs));
   }
 
-  train(order: Partial<learner.Order> = {}): Partial<Trained & learner.Refusal> {
+  train(order: Partial<learner.LocalTrainingOrder> = {}): Partial<TrainedUpdate & learner.LearnerRefusal> {
     learner.requestTraining(this, 'key', { weights, shard, round: 1, ...order });
-    return this.serveVault() ?? (this.runTask() as Trained);
+    return this.serveVault() ?? (this.runTask() as TrainedUpdate);
   }
 
   observed(kind: string): ValueMap[] {

@@ -12,11 +12,11 @@ import {
   compareVersions,
   exchangeParts,
   isNewer,
-  isOverdue,
+  isPeerOverdue,
   isPresent,
   overdueAfterUs,
   peersOfRole,
-  type KnownPeer,
+  type AnnouncedPeer,
 } from '../../../../src/protocols/learning/membership/rules.ts';
 import { viewDigest, viewDigestPattern } from '../../../../src/protocols/learning/membership/view-digest.ts';
 
@@ -27,7 +27,7 @@ const entry = (life: number, announcement: number, departed = false, node = 'wor
   announcement,
   departed,
 });
-const known = (index: number, heardUs: number, departed = false, role = 'worker'): KnownPeer => ({
+const known = (index: number, heardUs: number, departed = false, role = 'worker'): AnnouncedPeer => ({
   node: makeNodeId(role, index),
   role,
   life: 0,
@@ -88,8 +88,8 @@ describe('presence', () => {
   ])('is overdue %s', (_, announceEvery, presenceTimeout, expected) => {
     const options = optionsWith(announceEvery, presenceTimeout);
     expect(overdueAfterUs(options)).toBe(expected);
-    expect(isOverdue(known(0, 100), 100 + (expected ?? 1e9), options)).toBe(false);
-    expect(isOverdue(known(0, 100), 101 + (expected ?? 1e9), options)).toBe(expected !== null);
+    expect(isPeerOverdue(known(0, 100), 100 + (expected ?? 1e9), options)).toBe(false);
+    expect(isPeerOverdue(known(0, 100), 101 + (expected ?? 1e9), options)).toBe(expected !== null);
   });
 });
 
@@ -156,7 +156,7 @@ describe('the digest of a view', () => {
 
   it('tells views apart, and no versions', () => {
     expect(viewDigest([known(0, 0)])).not.toBe(viewDigest([known(1, 0)]));
-    const announcedAgain: KnownPeer = { ...known(0, 0), announcement: 9 };
+    const announcedAgain: AnnouncedPeer = { ...known(0, 0), announcement: 9 };
     expect(viewDigest([announcedAgain])).toBe(viewDigest([known(0, 0)]));
   });
 });

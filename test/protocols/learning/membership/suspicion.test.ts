@@ -8,14 +8,14 @@ import {
   phiOf,
   resumeAfterPause,
   watcherPauseUs,
-  type Pulse,
+  type HeartbeatStatistics,
 } from '../../../../src/protocols/learning/membership/suspicion.ts';
 
 const second = 1_000_000;
 const options = { suspectAt: 8, deviationMinUs: 50_000 };
 
 /** The pulse after beats at these intervals, from one that expected them every second. */
-const pulseOf = (intervalsUs: readonly number[]): Pulse =>
+const pulseOf = (intervalsUs: readonly number[]): HeartbeatStatistics =>
   intervalsUs.reduce((pulse, intervalUs) => recordHeartbeat(pulse, pulse.heardUs + intervalUs), firstPulse(0, second));
 const repeated = (count: number, intervalUs: (index: number) => number) =>
   Array.from({ length: count }, (_, index) => intervalUs(index));
@@ -23,14 +23,14 @@ const regular = pulseOf(repeated(100, () => second));
 const jittery = pulseOf(repeated(100, (index) => (index % 2 === 0 ? 400_000 : 1_600_000)));
 
 /** The silence at which a node is first suspected, in µs, to a millisecond. */
-function suspectedAfterUs(pulse: Pulse): number {
+function suspectedAfterUs(pulse: HeartbeatStatistics): number {
   let silentUs = 0;
   while (!isSuspect(pulse, pulse.heardUs + silentUs, options)) silentUs += 1_000;
   return silentUs;
 }
 
 describe('phi', () => {
-  const steady: Pulse = { heardUs: 0, beats: 50, meanUs: 10 * second, varianceUs2: second * second };
+  const steady: HeartbeatStatistics = { heardUs: 0, beats: 50, meanUs: 10 * second, varianceUs2: second * second };
   const atDeviations = (deviations: number) => phiOf(steady, (10 + deviations) * second, { deviationMinUs: 1 });
 
   // One-sided 50 %, 10 %, 1 % and 0.1 % of the normal distribution; 8 stands for 5.612 deviations.
@@ -49,7 +49,7 @@ describe('phi', () => {
   });
 
   it('assumes no less than the least deviation, which must be there', () => {
-    const exact: Pulse = { ...steady, varianceUs2: 0 };
+    const exact: HeartbeatStatistics = { ...steady, varianceUs2: 0 };
     expect(phiOf(exact, 10 * second + 128_155, { deviationMinUs: 100_000 })).toBeCloseTo(1, 4);
     expect(() => phiOf(exact, 0, { deviationMinUs: 0 })).toThrow('at least 1 µs');
   });

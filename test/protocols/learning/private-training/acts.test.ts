@@ -15,7 +15,7 @@ import {
   finishStep,
   inviteWorkers,
   leaderActs,
-  type Progress,
+  type SumProgress,
 } from '../../../../src/protocols/learning/private-training/leader-acts.ts';
 import type { PrivacyOptions } from '../../../../src/protocols/learning/private-training/options.ts';
 import {
@@ -33,7 +33,7 @@ import {
   sealShard,
   workerActs,
 } from '../../../../src/protocols/learning/private-training/worker-acts.ts';
-import { answerRequest } from '../../../../src/protocols/learning/secure-sum/client.ts';
+import { answerSumRequest } from '../../../../src/protocols/learning/secure-sum/client.ts';
 import { integersOfWords, viewAsWords } from '../../../../src/protocols/learning/secure-sum/words.ts';
 import { personalHandles } from '../../../../src/protocols/personal-data/store.ts';
 import { ids } from '../../../support/learning/training-stories.ts';
@@ -81,13 +81,13 @@ function preparedSum(about: ValueMap = {}) {
     new Map(ids('worker', 7).map((worker) => [worker, vaultOf(worker)])),
   ];
   const length = dimensions + 1;
-  function finish(begun: Progress, isWeighted: boolean): Progress {
+  function finish(begun: SumProgress, isWeighted: boolean): SumProgress {
     if (begun.kind !== 'serving') return begun;
     const { round, attempt, step, asked } = begun.serving;
     const answers = Object.fromEntries(
       Object.entries(asked).map(([self, body]) => {
         const request = { kind: 'SumAsked', round, attempt, step, body } as const;
-        return [self, workers.get(self)!.call(answerRequest, { options, self, length, request }).body];
+        return [self, workers.get(self)!.call(answerSumRequest, { options, self, length, request }).body];
       }),
     );
     return finish(leader.call(finishStep, { options, serving: begun.serving, answers, isWeighted }), isWeighted);
@@ -114,7 +114,7 @@ function preparedSum(about: ValueMap = {}) {
       parts: [add(updates.slice(0, 2)), add(updates.slice(2))],
     };
     const { totals } = finish(leader.call(beginUnmasking, { options, transcript, masked }), !clipping) as Extract<
-      Progress,
+      SumProgress,
       { kind: 'unmasked' }
     >;
     const input = {

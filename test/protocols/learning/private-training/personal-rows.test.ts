@@ -6,7 +6,7 @@ import {
   rowFormOf,
   type RowForm,
 } from '../../../../src/protocols/learning/private-training/personal-rows.ts';
-import { loadParts } from '../../../../src/protocols/learning/training/data.ts';
+import { loadTrainAndTest } from '../../../../src/protocols/learning/training/data.ts';
 import { publicTable } from '../../../support/learning/private-project.ts';
 
 type Words = Parameters<typeof rowFormOf>[0];
@@ -35,7 +35,7 @@ test.each([
 ])('with %j, rows are encoded as the same rows of the test data', (more) => {
   const { persons, notes } = read(own, rowFormOf(wordsOf(more), { files, gunzip }));
   expect([encodeDataset(persons.get('')!), notes]).toEqual([
-    encodeDataset(loadParts(wordsOf(more), { files, gunzip }).test),
+    encodeDataset(loadTrainAndTest(wordsOf(more), { files, gunzip }).test),
     [],
   ]);
 });
@@ -111,6 +111,6 @@ test('a built-in table scales numbers by its own statistics, and takes a class b
   ];
   const text = numbered(30, ...values.map((row, at) => [at % 2 ? 'benign' : 0, ...row].join()));
   const rows = read(text, rowFormOf(words, input)).persons.get('')!;
-  const { train } = loadParts(words, input);
+  const { train } = loadTrainAndTest(words, input);
   expect(selectSamples(rows as NumberDataset, [1])).toEqual(selectSamples(train, [[...train.labels].indexOf(1)]));
 });

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { expect, test } from 'vitest';
 import { verifyArtifact } from '../../../../src/apps/learning/cli/privacy/artifacts.ts';
-import type { Spending } from '../../../../src/authoring/protocols/results/artifacts.ts';
+import type { PrivacySpending } from '../../../../src/authoring/protocols/results/artifacts.ts';
 import { artifactOf } from '../../../../src/protocols/learning/private-training/artifact.ts';
 import { epsilonOf } from '../../../../src/protocols/personal-data/budget.ts';
 
@@ -12,7 +12,7 @@ const charge = { noiseMultiplier: 4, samplingRate: 1, steps: 1 };
 const privacy = { mechanism: 'dp-sgd', epsilon: 2, delta: 1e-5, clip: 1, ...charge };
 const options = { privacy, dataset: 'sites', model: { name: 'softmax' }, seed: 7, start: null, train: null };
 const finished = { job: 'wards', modelDigest: 'a'.repeat(64), round: 2, isSimulated: false, atUs: 0 };
-const make = (spent: Spending) =>
+const make = (spent: PrivacySpending) =>
   artifactOf(options as unknown as Parameters<typeof artifactOf>[0], { ...finished, spent });
 const verify = (value: unknown): string => verifyArtifact({ where: 'artifact.json', value }, {}).join('\n');
 const readSchema = (version: number): string => readFileSync(`schemas/artifact.v${version}.json`, 'utf8');

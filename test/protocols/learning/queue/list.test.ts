@@ -2,11 +2,11 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   findRolledBack,
-  hasBegun,
+  mayHaveRun,
   mergeTrainings,
   type TrainingEntry,
 } from '../../../../src/protocols/learning/queue/list.ts';
-import { hasEnded } from '../../../../src/protocols/learning/training-operations.ts';
+import { hasTrainingEnded } from '../../../../src/protocols/learning/training-operations.ts';
 
 const file = { name: 'model', sha256: '0'.repeat(64), bytes: 1 };
 const queued = (id: string, number: number): TrainingEntry => ({
@@ -31,7 +31,7 @@ const following = { queued: 'preparing', preparing: 'running', running: 'finishe
 function after(list: readonly TrainingEntry[], history: readonly string[], side: string): readonly TrainingEntry[] {
   return history.reduce((trainings, event, index) => {
     if (event === 'submit') return [...trainings, queued(side + index, trainings.length + 1)];
-    const open = trainings.filter((training) => !hasEnded(training)).at(event === 'stop last' ? -1 : 0);
+    const open = trainings.filter((training) => !hasTrainingEnded(training)).at(event === 'stop last' ? -1 : 0);
     if (open === undefined) return trainings;
     const state = event === 'advance' ? following[open.state as keyof typeof following] : 'stopped';
     return trainings.with(open.number - 1, { ...open, state, files: state === 'finished' ? [file] : [] });
@@ -43,11 +43,13 @@ function expectMerge(own: readonly TrainingEntry[], other: readonly TrainingEntr
   expect([findRolledBack(merged, own), findRolledBack(merged, other)]).toEqual([undefined, undefined]);
   expect(merged.map(({ number }) => number - 1)).toEqual([...merged.keys()]);
   for (const key of ['id', 'name'] as const) expect(new Set(merged.map((one) => one[key])).size).toBe(merged.length);
-  for (const { number, id } of [...own, ...other].filter(hasBegun)) {
-    expect(merged[number - 1]!.id === id || hasEnded(merged[number - 1]!)).toBe(true);
+  for (const { number, id } of [...own, ...other].filter(mayHaveRun)) {
+    expect(merged[number - 1]!.id === id || hasTrainingEnded(merged[number - 1]!)).toBe(true);
   }
-  for (const { id, number } of merged.filter((training) => !hasEnded(training))) {
-    expect([...own, ...other].filter((one) => one.id === id && (one.number !== number || hasEnded(one)))).toEqual([]);
+  for (const { id, number } of merged.filter((training) => !hasTrainingEnded(training))) {
+    expect(
+      [...own, ...other].filter((one) => one.id === id && (one.number !== number || hasTrainingEnded(one))),
+    ).toEqual([]);
   }
   return merged;
 }

@@ -1,13 +1,13 @@
 /** When an entry counts as decided: Figure 2, Leaders 4, §5.4.2 with Figure 8, and what followers count. */
 import { describe, expect, it } from 'vitest';
 import { blobOf, modelNumber, roundCommand } from '../../../../src/apps/learning/models/round-commit/seat.ts';
-import type { HeldEntry } from '../../../../src/protocols/learning/round-commit/committee.ts';
+import type { CommitteeEntry } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { committedAfter } from '../../../../src/protocols/raft/rules.ts';
 import { CommitteeWorld, committeeOf } from '../../../support/committee/committee-world.ts';
 
 const [a, b, c, d, e] = committeeOf(5) as [string, string, string, string, string];
 
-const held = (index: number, term: number, model = 0): HeldEntry => ({
+const held = (index: number, term: number, model = 0): CommitteeEntry => ({
   index,
   term,
   decree: model === 0 ? { kind: 'termBegun' } : roundCommand(model),

@@ -2,21 +2,21 @@
 import { describe, expect, it } from 'vitest';
 import { blobOf, modelNumber, roundCommand } from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import {
-  dispute,
+  disputeEntry,
   nextEntryToVerify,
-  verify,
-  type HeldEntry,
+  confirmEntry,
+  type CommitteeEntry,
 } from '../../../../src/protocols/learning/round-commit/committee.ts';
-import type { EntriesAppended, Entry } from '../../../../src/protocols/learning/round-commit/messages.ts';
+import type { EntriesAppended, SentEntry } from '../../../../src/protocols/learning/round-commit/messages.ts';
 import { logKey } from '../../../../src/protocols/raft/disk-records.ts';
 import { CommitteeWorld } from '../../../support/committee/committee-world.ts';
 
 const [a, b, c] = ['aggregator-00', 'aggregator-01', 'aggregator-02'] as const;
 const crashVector = [0, 0, 0];
-const plain = (index: number, term: number): Entry => ({ index, term, decree: { kind: 'termBegun' } });
-const round = (index: number, term: number, model: number): Entry => ({ index, term, decree: roundCommand(model) });
+const plain = (index: number, term: number): SentEntry => ({ index, term, decree: { kind: 'termBegun' } });
+const round = (index: number, term: number, model: number): SentEntry => ({ index, term, decree: roundCommand(model) });
 
-const held = ({ index, term, decree }: Entry): HeldEntry => ({
+const held = ({ index, term, decree }: SentEntry): CommitteeEntry => ({
   index,
   term,
   decree,
@@ -42,7 +42,7 @@ const appended = (fields: Partial<EntriesAppended>): EntriesAppended => ({
 });
 
 /** A follower whose log is on its disk. */
-function follower(entries: readonly Entry[], term = 1): CommitteeWorld {
+function follower(entries: readonly SentEntry[], term = 1): CommitteeWorld {
   const world = new CommitteeWorld(3);
   world.judging = false;
   const records = Object.fromEntries(
@@ -160,7 +160,7 @@ describe('an entry that names a model', () => {
     expect(answers(world)).toMatchObject([{ accepted: true, index: 0 }]);
     expect(world.state(b).commitIndex).toBe(0);
     expect(nextEntryToVerify(world.state(b))).toMatchObject({ index: 1, evidence: sums });
-    world.give(b, (state) => verify(state, 1, 1, blobOf(modelNumber(7))));
+    world.give(b, (state) => confirmEntry(state, 1, 1, blobOf(modelNumber(7))));
     expect(world.state(b)).toMatchObject({
       commitIndex: 2,
       log: [{ verified: true, model: blobOf(modelNumber(7)) }, { verified: true }],
@@ -172,8 +172,8 @@ describe('an entry that names a model', () => {
   it('is recomputed once, and only if it is still the one', () => {
     const world = follower([]);
     world.hear(b, a, frame);
-    world.give(b, (state) => verify(state, 1, 2, blobOf(modelNumber(7))));
-    world.give(b, (state) => verify(state, 2, 1, null));
+    world.give(b, (state) => confirmEntry(state, 1, 2, blobOf(modelNumber(7))));
+    world.give(b, (state) => confirmEntry(state, 2, 1, null));
     expect(world.state(b).log.map(({ verified }) => verified)).toEqual([false, false]);
   });
 
@@ -188,13 +188,13 @@ describe('an entry that names a model', () => {
   it('that is disputed is never kept; an entry of another leader may take its place', () => {
     const world = follower([]);
     world.hear(b, a, frame);
-    world.give(b, (state) => dispute(state, 1, 1, 'it is another model'));
+    world.give(b, (state) => disputeEntry(state, 1, 1, 'it is another model'));
     const data = { index: 1, term: 1, round: 1, leader: a, reason: 'it is another model' };
     expect(world.kinds('result-disputed')).toMatchObject([{ data }]);
     const disputed = world.state(b);
     expect(nextEntryToVerify(disputed)).toBe(undefined);
-    expect(verify(disputed, 1, 1, null).state).toEqual(disputed);
-    expect(dispute(disputed, 1, 1, 'no').commands).toEqual([]);
+    expect(confirmEntry(disputed, 1, 1, null).state).toEqual(disputed);
+    expect(disputeEntry(disputed, 1, 1, 'no').commands).toEqual([]);
   });
 });
 

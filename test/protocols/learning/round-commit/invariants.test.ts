@@ -3,7 +3,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
-import type { Outcome } from '../../../../src/kernel/properties.ts';
+import type { PropertyOutcome } from '../../../../src/kernel/properties.ts';
 import { isRoundCommitKind } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { roundCommitMessages } from '../../../../src/protocols/learning/round-commit/messages.ts';
 import { roundCommitProtocol } from '../../../../src/protocols/learning/round-commit/protocol.ts';
@@ -14,7 +14,7 @@ type Said = readonly [node: number, kind: string, data: ValueMap];
 const node = (number: number) => `aggregator-0${number}`;
 
 /** What a property makes of a story, observation by observation. */
-function tell(name: string, story: readonly Said[]): Outcome[] {
+function tell(name: string, story: readonly Said[]): PropertyOutcome[] {
   const property = [...roundCommitProtocol.invariants, ...roundCommitProtocol.phrases].find(
     (one) => one.name === name,
   )!;
@@ -25,9 +25,10 @@ function tell(name: string, story: readonly Said[]): Outcome[] {
     .map((observation) => property.observe(state, observation));
 }
 
-const holds = (outcomes: readonly Outcome[]) =>
+const holds = (outcomes: readonly PropertyOutcome[]) =>
   outcomes.every((outcome) => outcome.holds) && outcomes.some(({ applies }) => applies);
-const fulfilled = (outcomes: readonly Outcome[]) => outcomes.some((outcome) => outcome.applies && outcome.holds);
+const fulfilled = (outcomes: readonly PropertyOutcome[]) =>
+  outcomes.some((outcome) => outcome.applies && outcome.holds);
 
 const vote = (who: number, term: number, candidate: number): Said => [
   who,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { blobOf, modelNumber, roundCommand } from '../../../../src/apps/learning/models/round-commit/seat.ts';
-import type { HeldEntry } from '../../../../src/protocols/learning/round-commit/committee.ts';
+import type { CommitteeEntry } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import {
   applyEntry,
   changedWorkers,
@@ -99,7 +99,7 @@ it('ledgers that branch from one another answer as their rows do', () => {
   const explore = (path: readonly CheckpointState[]): void => {
     const ledger = path.at(-1)!;
     for (const decree of path.length > 4 ? [] : decrees) {
-      explore([...path, applyEntry(ledger, { index: path.length, term: 1, decree, model: null } as HeldEntry)]);
+      explore([...path, applyEntry(ledger, { index: path.length, term: 1, decree, model: null } as CommitteeEntry)]);
     }
     const present = takingPart(ledger);
     expect([countTakingPart(ledger), names.filter((name) => takesPart(ledger, name))]).toEqual([

@@ -1,7 +1,11 @@
 /** The leader's side: what it sends when, what answers change, and when it gives up. */
 import { describe, expect, it } from 'vitest';
 import { blobOf, modelNumber, roundCommand } from '../../../../src/apps/learning/models/round-commit/seat.ts';
-import { offerEvidence, propose, publish } from '../../../../src/protocols/learning/round-commit/committee.ts';
+import {
+  offerEvidence,
+  proposeLogCommand,
+  publishBulletin,
+} from '../../../../src/protocols/learning/round-commit/committee.ts';
 import type { EntriesAppended } from '../../../../src/protocols/learning/round-commit/messages.ts';
 import { entriesPerFrameMax } from '../../../../src/protocols/raft/messages.ts';
 import { CommitteeWorld } from '../../../support/committee/committee-world.ts';
@@ -36,7 +40,7 @@ describe('a proposal', () => {
   it('takes the evidence that it was proposed with, or that was offered later', () => {
     const world = led();
     const evidence = { kind: 'updates' as const, updates: [] };
-    world.give(a, (state) => propose(state, roundCommand(3), evidence, blobOf(modelNumber(3))));
+    world.give(a, (state) => proposeLogCommand(state, roundCommand(3), evidence, blobOf(modelNumber(3))));
     expect(world.state(a).log.at(-1)).toMatchObject({ evidence, verified: true, stored: false });
     const model = { kind: 'model' as const, model: blobOf(modelNumber(3)) };
     expect(offerEvidence(world.state(a), 2, model).log.at(-1)!.evidence).toEqual(model);
@@ -56,7 +60,7 @@ describe('a proposal', () => {
   it('of a member that does not lead is none', () => {
     const world = led();
     world.propose(b, roundCommand(3));
-    world.give(b, (state) => publish(state, { version: 4, serving: [b] }));
+    world.give(b, (state) => publishBulletin(state, { version: 4, serving: [b] }));
     expect(world.state(b)).toMatchObject({ log: [{ index: 1 }], bulletin: { version: 0 } });
     expect(world.seat(b).pending).toEqual([]);
   });
@@ -132,7 +136,7 @@ describe('a follower that lacks entries', () => {
 describe('a heartbeat', () => {
   it('carries the commit index and the bulletin', () => {
     const world = led();
-    world.give(a, (state) => publish(state, { version: 1, serving: [a, b] }));
+    world.give(a, (state) => publishBulletin(state, { version: 1, serving: [a, b] }));
     expect(frames(world, c)).toMatchObject([
       { entries: [], commitIndex: 1, bulletin: { version: 1, serving: [a, b] } },
     ]);

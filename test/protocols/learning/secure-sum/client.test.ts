@@ -10,7 +10,7 @@ import {
   contextOf,
   digestOfSum,
   readAdvert,
-  readTable,
+  readSeatTable,
   sealedShareBytes,
   survivorsStatement,
   writeAdvert,
@@ -32,7 +32,7 @@ function before(until: Stage, words: Words = {}, count = 5): Parties {
 /** The honest request to a seat, as a table. */
 function tableFor(parties: Parties, step: 'shares' | 'deliver', seat = 0): Map<number, Uint8Array> {
   const rowBytes = step === 'shares' ? advertBytes : sealedShareBytes(parties.options, parties.group);
-  return new Map(readTable(parties.bytesOf(parties.asked[step]![parties.at(seat)]!), parties.group, rowBytes));
+  return new Map(readSeatTable(parties.bytesOf(parties.asked[step]![parties.at(seat)]!), parties.group, rowBytes));
 }
 
 const only = (table: ReadonlyMap<number, Uint8Array>, ...seats: number[]) =>

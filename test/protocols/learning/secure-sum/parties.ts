@@ -11,14 +11,18 @@ import { makeNodeId } from '../../../../src/kernel/ids.ts';
 import { BlobStore, type BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import type { VaultCall } from '../../../../src/kernel/vault.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
-import { answerRequest, maskVector, type ClientAnswer } from '../../../../src/protocols/learning/secure-sum/client.ts';
+import {
+  answerSumRequest,
+  maskVector,
+  type ClientAnswer,
+} from '../../../../src/protocols/learning/secure-sum/client.ts';
 import type { SumStep } from '../../../../src/protocols/learning/secure-sum/messages.ts';
 import {
   prepareSecureSum,
   RawSecureSumOptions,
   type SecureSumOptions,
 } from '../../../../src/protocols/learning/secure-sum/options.ts';
-import { groupsOf, type Group, type Sum } from '../../../../src/protocols/learning/secure-sum/rules.ts';
+import { formSumGroups, type SumGroup, type Sum } from '../../../../src/protocols/learning/secure-sum/rules.ts';
 import {
   addMasked,
   closeStep,
@@ -26,7 +30,7 @@ import {
   openUnmasking,
   type Bodies,
   type Serving,
-  type StepResult,
+  type SumStepResult,
 } from '../../../../src/protocols/learning/secure-sum/server.ts';
 import { integersOfWords, wordsOfIntegers } from '../../../../src/protocols/learning/secure-sum/words.ts';
 
@@ -93,7 +97,7 @@ export class Parties {
       this.vaults.set(
         node,
         new Vault(
-          { name: 'party', acts: [answerRequest, mask] },
+          { name: 'party', acts: [answerSumRequest, mask] },
           {
             primitives,
             blobs: blobsForActs(this.blobs),
@@ -106,8 +110,8 @@ export class Parties {
     }
   }
 
-  get group(): Group {
-    return groupsOf(this.options, this.sum)[0]!;
+  get group(): SumGroup {
+    return formSumGroups(this.options, this.sum)[0]!;
   }
 
   at(seat: number): string {
@@ -153,7 +157,7 @@ export class Parties {
       body: body instanceof Uint8Array ? this.blobs.put(body) : body,
     } as const;
     const input = { options: this.options, self: client, length: this.sum.length, request, training: this.training };
-    return this.#run(client, answerRequest.call(input)) as ClientAnswer | string;
+    return this.#run(client, answerSumRequest.call(input)) as ClientAnswer | string;
   }
 
   bytesOf(answer: Answer): Uint8Array {
@@ -182,14 +186,14 @@ export class Parties {
     return (this.answers[stage] = bodies);
   }
 
-  #serve(serving: Serving, conduct: Conduct): StepResult {
+  #serve(serving: Serving, conduct: Conduct): SumStepResult {
     const { step, asked } = serving;
     const bodies = this.#collect(step, Object.keys(asked), conduct, (client) => this.ask(client, step, asked[client]!));
     return this.as('aggregator-00', (vault) => closeStep(this.options, serving, bodies, vault));
   }
 
   /** The masked vectors are added up in two parts. */
-  #gather({ transcript, clients }: Extract<StepResult, { kind: 'prepared' }>, conduct: Conduct): StepResult {
+  #gather({ transcript, clients }: Extract<SumStepResult, { kind: 'prepared' }>, conduct: Conduct): SumStepResult {
     const vectors = Object.entries(this.#collect('mask', clients, conduct, (client) => this.mask(client)));
     return this.as('aggregator-00', (vault) => {
       const parts = [vectors.slice(0, 2), vectors.slice(2)].map((some) =>
@@ -200,7 +204,7 @@ export class Parties {
   }
 
   /** Runs the sum with an honest server. */
-  run(conduct: Conduct = {}): StepResult {
+  run(conduct: Conduct = {}): SumStepResult {
     let result = this.as('aggregator-00', (vault) => openSum(this.options, this.sum, vault));
     while (result.kind === 'serving' || result.kind === 'prepared') {
       if (result.kind === 'serving') this.asked[result.serving.step] = result.serving.asked;
@@ -213,7 +217,7 @@ export class Parties {
 }
 
 /** The totals as integers, with their survivors in order. */
-export function totalsOf(result: StepResult): { survivors: string[]; total: number[] | undefined }[] {
+export function totalsOf(result: SumStepResult): { survivors: string[]; total: number[] | undefined }[] {
   if (result.kind !== 'unmasked') return [];
   return result.totals.map(({ survivors, total }) => {
     const integers = integersOfWords(total);

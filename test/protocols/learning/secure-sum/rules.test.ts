@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { standInPrimitives } from '../../../../src/crypto/stand-in-primitives.ts';
 import { codedMasks } from '../../../../src/protocols/learning/secure-sum/coded-masks.ts';
-import { groupsOf, holdersOf, isQuorum } from '../../../../src/protocols/learning/secure-sum/rules.ts';
+import { formSumGroups, shareHoldersOf, isSumQuorum } from '../../../../src/protocols/learning/secure-sum/rules.ts';
 import {
   addWords,
   integersOfWords,
@@ -14,7 +14,7 @@ import {
 import { optionsOf, workers, type Words } from './parties.ts';
 
 const groupOf = (words: Words, count: number) =>
-  groupsOf(optionsOf(words, count), { round: 1, clients: workers(count), length: 1 })[0]!;
+  formSumGroups(optionsOf(words, count), { round: 1, clients: workers(count), length: 1 })[0]!;
 
 const subsets = (count: number) =>
   Array.from({ length: 1 << count }, (_, bits) => [...Array(count).keys()].filter((seat) => (bits >> seat) & 1));
@@ -62,7 +62,7 @@ describe('groups', () => {
     fc.assert(
       fc.property(fc.shuffledSubarray(workers(30), { minLength: 12 }), fc.nat(), (clients, round) => {
         const [groups, sorted] = [clients, clients.toSorted()].map((some) =>
-          groupsOf(optionsOf({ groups: 3 }, 12), { round, clients: some, length: 1 }),
+          formSumGroups(optionsOf({ groups: 3 }, 12), { round, clients: some, length: 1 }),
         );
         expect(groups).toEqual(sorted);
         expect(groups!.flatMap(({ members }) => members).sort()).toEqual(clients.toSorted());
@@ -73,17 +73,17 @@ describe('groups', () => {
 
   it('on a ring, the honest members of a quorum are connected and meet every accepted inbox, wherever the colluders sit', () => {
     const group = groupOf({ protocol: 'secagg+', neighbours: 6, colluders: 1 }, 10);
-    const quorums = subsets(10).filter((seats) => isQuorum(group, seats));
+    const quorums = subsets(10).filter((seats) => isSumQuorum(group, seats));
     expect(Math.min(...quorums.map(({ length }) => length))).toBeLessThan(9);
     for (const quorum of quorums) {
       for (const colluder of quorum) {
         const honest = quorum.filter((seat) => seat !== colluder);
         const reached = new Set(honest.slice(0, 1));
         for (const seat of reached) {
-          for (const other of holdersOf(group, seat)) if (honest.includes(other)) reached.add(other);
+          for (const other of shareHoldersOf(group, seat)) if (honest.includes(other)) reached.add(other);
         }
         const fewest = Math.min(
-          ...group.members.map((_, seat) => holdersOf(group, seat).filter((one) => honest.includes(one)).length),
+          ...group.members.map((_, seat) => shareHoldersOf(group, seat).filter((one) => honest.includes(one)).length),
         );
         expect([reached.size, fewest + group.sharesNeeded > 7]).toEqual([honest.length, true]);
       }
@@ -93,9 +93,9 @@ describe('groups', () => {
   it('a ring that falls into two arcs is no quorum, and five dropouts in a row leave one by default', () => {
     const without = (count: number, ...gone: number[]) =>
       [...Array(count).keys()].filter((seat) => !gone.includes(seat));
-    expect(isQuorum(groupOf({ protocol: 'secagg+', neighbours: 4 }, 20), without(20, 0, 1, 10, 11))).toBe(false);
+    expect(isSumQuorum(groupOf({ protocol: 'secagg+', neighbours: 4 }, 20), without(20, 0, 1, 10, 11))).toBe(false);
     for (const colluders of [0, 3, 10]) {
-      expect(isQuorum(groupOf({ protocol: 'secagg+', colluders }, 40), without(40, 0, 1, 2, 3, 4))).toBe(true);
+      expect(isSumQuorum(groupOf({ protocol: 'secagg+', colluders }, 40), without(40, 0, 1, 2, 3, 4))).toBe(true);
     }
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
-import type { Outcome, Property } from '../../../../src/kernel/properties.ts';
+import type { PropertyOutcome, Property } from '../../../../src/kernel/properties.ts';
 import {
   closedWithoutFullAttendance,
   committedRoundsOnlyGrow,
@@ -16,9 +16,9 @@ import { observed } from '../../../support/simulations/observations.ts';
 type Said = readonly [node: string, kind: string, data: ValueMap];
 
 /** Folds what was said and gives the last outcome. */
-function lastOutcome(property: Property<never>, said: readonly Said[]): Outcome {
+function lastOutcome(property: Property<never>, said: readonly Said[]): PropertyOutcome {
   const state = property.start();
-  let outcome: Outcome | undefined;
+  let outcome: PropertyOutcome | undefined;
   for (const [index, [node, kind, data]] of said.entries()) {
     outcome = property.observe(state, observed(index, node, kind, data));
   }

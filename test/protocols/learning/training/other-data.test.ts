@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { fitTo, parseEncoding, type Encoding } from '../../../../src/ml/data/encoding.ts';
 import { recoded } from '../../../../src/ml/data/recoding.ts';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
-import { loadParts, notesOnData } from '../../../../src/protocols/learning/training/data.ts';
+import { loadTrainAndTest, notesOnData } from '../../../../src/protocols/learning/training/data.ts';
 
 const words = {
   dataset: 'csv:a.csv',
@@ -30,7 +30,7 @@ function load(table: readonly Row[], marks?: Record<string, string>, more: objec
   const files = new Map<string, Uint8Array>([['a.csv', Buffer.from(text)]]);
   if (marks !== undefined) files.set('earlier', writeSafetensors([], marks));
   const input = { files, gunzip: (bytes: Uint8Array) => bytes };
-  const { train, encoding } = loadParts({ ...words, ...more }, input);
+  const { train, encoding } = loadTrainAndTest({ ...words, ...more }, input);
   const part = (values: Iterable<number>, row: number, width: number) =>
     [...values].slice(row * width, (row + 1) * width);
   return {

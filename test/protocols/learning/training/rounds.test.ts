@@ -6,13 +6,13 @@ import { satisfied, unmet, type Property } from '../../../../src/kernel/properti
 import { BlobStore, type BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { fitReport } from '../../../../src/protocols/device-policy/rules.ts';
-import { committeeLog, type HeldEntry } from '../../../../src/protocols/learning/round-commit/committee.ts';
+import { committeeLog, type CommitteeEntry } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { applyEntry, firstLedger, quorumBaseOf } from '../../../../src/protocols/learning/round-commit/ledger.ts';
 import type { CheckpointState, LogCommand } from '../../../../src/protocols/learning/round-commit/messages.ts';
 import {
   noteTrialsTask,
   selectTask,
-  type Drawn,
+  type DrawnWorkers,
 } from '../../../../src/protocols/learning/round-commit/selection-tasks.ts';
 import {
   describeEarlyStop,
@@ -72,7 +72,7 @@ describe.each(['random', 'oort'])('a draw by %s', (by) => {
     selectTask.run(
       { options, seed: 1, round: 1, atUs: 0, admitted, earlier: null, wanted: 3, history: null, ...more },
       context,
-    ) as Drawn;
+    ) as DrawnWorkers;
 
   it('takes available workers, and adds to earlier draws', () => {
     expect(draw()).toMatchObject({ count: 2, added: 2, away: 1 });
@@ -134,7 +134,10 @@ describe('the ledger', () => {
   const resumed = { round: 999_990, modelBefore: blob, carried: { state: blob, broadcast: blob, history: blob, best } };
   const selection = { round: 999_991, draw: 1, size: 2, count: 2, list: blob, atUs: 1e11 };
   const after = (ledger: CheckpointState, ...decrees: LogCommand[]): CheckpointState =>
-    decrees.reduce((one, decree) => applyEntry(one, { index: 1, term: 1, decree, model: blob } as HeldEntry), ledger);
+    decrees.reduce(
+      (one, decree) => applyEntry(one, { index: 1, term: 1, decree, model: blob } as CommitteeEntry),
+      ledger,
+    );
   const selected = after(
     firstLedger(),
     { kind: 'trainingBegun', model: { digest: blob.blob, bytes: blob.bytes }, resumed },

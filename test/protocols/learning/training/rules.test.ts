@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
 import {
-  quorumOf,
+  countQuorum,
   rendezvous,
   rendezvousAvoiding,
   cappedWeightOf,
@@ -18,13 +18,13 @@ describe('quorums', () => {
     [0.01, 1, 1],
     [0.7, 0, 1],
   ])('a share of %d of %d nodes is %d', (share, count, expected) => {
-    expect(quorumOf(share, count)).toBe(expected);
+    expect(countQuorum(share, count)).toBe(expected);
   });
 
   it('whole percentages give the smallest number that is enough', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 100 }), fc.integer({ min: 1, max: 10_000 }), (percent, count) => {
-        const quorum = quorumOf(percent / 100, count);
+        const quorum = countQuorum(percent / 100, count);
         expect(quorum * 100).toBeGreaterThanOrEqual(percent * count);
         expect((quorum - 1) * 100).toBeLessThan(percent * count);
       }),

@@ -6,7 +6,7 @@ import {
   paceAfter,
   retransmissionTimeoutUs,
   sentNow,
-  type Pace,
+  type TransferPace,
 } from '../../../../src/protocols/learning/training/transfers.ts';
 
 const bytes = fc.integer({ min: 1, max: 100_000_000 });
@@ -17,7 +17,7 @@ describe('the time-out of a transfer', () => {
   it('outlasts transfers that all take the same time', () => {
     fc.assert(
       fc.property(bytes, tookUs, fc.integer({ min: 1, max: 30 }), (length, each, count) => {
-        let pace: Pace | null = null;
+        let pace: TransferPace | null = null;
         for (let transfer = 0; transfer < count; transfer += 1) pace = paceAfter(pace, sentNow(null, length, 0), each);
         expect(retransmissionTimeoutUs({ bytes: length, tries: 1 }, pace, 0)).toBeGreaterThanOrEqual(each - 1);
         expect(retransmissionTimeoutUs({ bytes: length, tries: 1 }, pace, 0)).toBeLessThanOrEqual(3 * each + 1);

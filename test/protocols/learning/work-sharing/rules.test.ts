@@ -10,7 +10,7 @@ import {
   faultOfUpdate,
   hasQuorum,
   isAcknowledged,
-  isAwaited,
+  isAwaitedInRound,
   isTaken,
   membersFor,
   partsNow,
@@ -116,7 +116,7 @@ describe('whom the open round waits for', () => {
     ['one that is suspected', { ...silent, suspected: true }, false],
     ['one that leaves', leaving, false],
   ])('%s', (_, worker, awaited) => {
-    expect(isAwaited(worker)).toBe(awaited);
+    expect(isAwaitedInRound(worker)).toBe(awaited);
   });
 });
 

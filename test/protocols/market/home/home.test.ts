@@ -7,7 +7,7 @@ import { blobsForActs } from '../../../../src/host/vault-ports.ts';
 import { encode, type Value, type ValueMap } from '../../../../src/kernel/codec.ts';
 import { toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { BlobStore, type BlobRef } from '../../../../src/kernel/storage/blobs.ts';
-import { withProgram, type ProgramCall } from '../../../../src/kernel/user-code/programs.ts';
+import { runWithProgram, type ProgramCall } from '../../../../src/kernel/user-code/programs.ts';
 import { signaturesOf } from '../../../../src/live/node/host/node-vault.ts';
 import { readSafetensors } from '../../../../src/ml/models/safetensors-reader.ts';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
@@ -296,7 +296,7 @@ describe('a round', () => {
       return { head: { tensors: [{ name: 'w', shape: [1] }], loss: 0.731, privacy }, body: new Uint8Array(4) };
     };
     const trainBy = (call: ProgramCall, changes = {}) =>
-      withProgram(call, () => new Clinic().enrol(changes).train({ model: 'trainer' }));
+      runWithProgram(call, () => new Clinic().enrol(changes).train({ model: 'trainer' }));
     expect(JSON.stringify(trainBy(sound))).not.toContain('0.731');
     expect(JSON.stringify(trainBy(sound).artifact)).toContain('a crafted model');
     expect(JSON.stringify(new Clinic().enrol().train({}).artifact)).not.toContain('a crafted model');

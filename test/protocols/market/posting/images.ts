@@ -2,7 +2,7 @@
 import { seedKey } from '../../../../src/kernel/draws.ts';
 import type { PixelDataset } from '../../../../src/ml/data/dataset.ts';
 import { sizeOf } from '../../../../src/ml/models/layers.ts';
-import { between, streamOf } from '../../../../src/ml/streams.ts';
+import { drawBetween, streamOf } from '../../../../src/ml/streams.ts';
 import type { LayerJob } from '../../../../src/protocols/market/posting/layer-job.ts';
 import type { Form } from '../../../../src/protocols/market/posting/operations.ts';
 import { takeStep, type Stepped } from '../../../../src/protocols/market/work-proof/training.ts';
@@ -11,7 +11,7 @@ import { takeStep, type Stepped } from '../../../../src/protocols/market/work-pr
 export function noiseImages(count: number, shape: string): PixelDataset {
   const [channels, height, width] = shape.split('x').map(Number) as [number, number, number];
   const stream = streamOf(seedKey(count, width));
-  const pixels = Uint8Array.from({ length: count * channels * height * width }, () => between(stream, 0, 256));
+  const pixels = Uint8Array.from({ length: count * channels * height * width }, () => drawBetween(stream, 0, 256));
   const labels = Uint8Array.from({ length: count }, (_, sample) => sample % 3);
   return { channels, height, width, classes: 3, mean: 0.4, deviation: 0.3, pixels, labels };
 }

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { seedKey } from '../../../../src/kernel/draws.ts';
 import type { NumberDataset } from '../../../../src/ml/data/dataset.ts';
-import { between, streamOf } from '../../../../src/ml/streams.ts';
+import { drawBetween, streamOf } from '../../../../src/ml/streams.ts';
 import { layerJob, type LayerJob, type LayerSettings } from '../../../../src/protocols/market/posting/layer-job.ts';
 import { accuracyOn, weightsIn } from '../../../../src/protocols/market/posting/layer-model.ts';
 import { builtInForm } from '../../../../src/protocols/market/posting/tasks.ts';
@@ -15,7 +15,7 @@ import { randomInt } from '../../../support/random.ts';
 /** The class says whether the first two features differ in their signs. The targets are their sum and difference. */
 function tableOf(rows: number, width: number, predicts = 'classes'): NumberDataset {
   const stream = streamOf(seedKey(rows, width));
-  const values = Float32Array.from({ length: rows * width }, () => between(stream, -2, 2));
+  const values = Float32Array.from({ length: rows * width }, () => drawBetween(stream, -2, 2));
   const pairs = Array.from({ length: rows }, (_, row) => [values[row * width]!, values[row * width + 1]!] as const);
   const table = { channels: 1, height: 1, width, classes: 2, values };
   if (predicts === 'classes') return { ...table, labels: Uint8Array.from(pairs, ([a, b]) => Number(a * b < 0)) };

@@ -1,7 +1,7 @@
 /** What the thief of chats reads, and what it is promised not to. */
 import { array, assert, boolean, nat, property, tuple } from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Attempt } from '../../../../src/authoring/protocols/thief.ts';
+import type { TheftAttempt } from '../../../../src/authoring/protocols/thief.ts';
 import type { Value } from '../../../../src/kernel/codec.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import { leftoversOf } from '../../../../src/protocols/peers/chat/leftovers.ts';
@@ -15,7 +15,7 @@ import { Room } from './room.ts';
 function watched(mode: Mode, size = 2) {
   const room = new Room(size, mode);
   const state = chatThief.start();
-  const attempts: Attempt[] = [];
+  const attempts: TheftAttempt[] = [];
   for (const [who, key] of room.keys.entries()) chatThief.observed(state, `${who}`, 'key-owned', { key });
   const act = room.act.bind(room);
   room.act = (who, call, sender) => {

@@ -1,10 +1,10 @@
+/** Learners with the real tasks, stepped by a test: consensus under compression and loss, and bad input. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { gossipLearner } from '../../../../src/actors/swarm/gossip-learner.ts';
 import { runTask } from '../../../../src/compute/inline-runner.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
-/** Learners with the real tasks, stepped by a test: consensus under compression and loss, and bad input. */
 import { Step } from '../../../../src/kernel/step.ts';
 import { BlobStore, type BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../../src/ml/floats.ts';

@@ -4,7 +4,7 @@
 import { isUtf8 } from 'node:buffer';
 import { addAbortSignal, Readable } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { counted, grouped, printableJson, printableLines } from '../../../../kernel/text/plain-words.ts';
+import { counted, groupDigits, printableJson, printableLines } from '../../../../kernel/text/plain-words.ts';
 import { generate } from '../../../../ml/language/generation.ts';
 import type { Sampling } from '../../../../ml/transformer/sampling.ts';
 import type { Precision } from '../../../../ml/transformer/shape.ts';
@@ -100,7 +100,7 @@ function promptOf({ tokenizer, shape }: LanguageModel, text: string, flags: Infe
     throw new CommandRefused('the text is empty, and the model needs at least one token to continue');
   }
   if (prompt.length < shape.contextTokens) return prompt;
-  const sizes = `the prompt has ${grouped(prompt.length)} tokens, and the model's context holds ${grouped(shape.contextTokens)}`;
+  const sizes = `the prompt has ${groupDigits(prompt.length)} tokens, and the model's context holds ${groupDigits(shape.contextTokens)}`;
   throw new CommandRefused(`${sizes}, including the answer: shorten the text`);
 }
 
@@ -114,7 +114,7 @@ async function readInput({ input, interrupted }: Terminal): Promise<string | und
       chunks.push(Buffer.from(chunk));
       bytes += chunk.length;
       if (bytes > inputBytesMax) {
-        throw new CommandRefused(`standard input has more than ${grouped(inputBytesMax)} bytes`);
+        throw new CommandRefused(`standard input has more than ${groupDigits(inputBytesMax)} bytes`);
       }
     }
   } catch (error) {

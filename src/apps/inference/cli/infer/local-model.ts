@@ -1,6 +1,6 @@
 /** A language model in this process, for the verbs that run one. */
 import { totalmem } from 'node:os';
-import { grouped } from '../../../../kernel/text/plain-words.ts';
+import { groupDigits } from '../../../../kernel/text/plain-words.ts';
 import { ModelRefused } from '../../../../ml/models/model-refused.ts';
 import { layerBytes, layerCount, type Precision } from '../../../../ml/transformer/shape.ts';
 import { Transformer } from '../../../../ml/transformer/transformer.ts';
@@ -27,7 +27,7 @@ export function openNamedModel(name: string, { environment, interrupted, words }
   return openModel(name, { environment, signal: interrupted, tell: words });
 }
 
-const megabytes = (bytes: number): string => `${grouped(Math.ceil(bytes / 1_000_000))} MB`;
+const megabytes = (bytes: number): string => `${groupDigits(Math.ceil(bytes / 1_000_000))} MB`;
 
 /** Loads all layers. A model that is larger than the machine's memory is refused before its weights are downloaded. */
 export async function loadModel(

@@ -3,7 +3,7 @@
  * if one declines.
  */
 import { parseNodeId } from '../../../../kernel/ids.ts';
-import { grouped, printable, printableJson } from '../../../../kernel/text/plain-words.ts';
+import { groupDigits, printable, printableJson } from '../../../../kernel/text/plain-words.ts';
 import { ControlClient } from '../../../../live/client/control-client.ts';
 import { NoAnswer, NodeApiError, Refused } from '../../../../live/client/errors.ts';
 import { readToken } from '../../../../live/service/configuration/secret-file.ts';
@@ -69,7 +69,7 @@ function linesOf(name: string, status: Status): string[] {
   }
   const { units, paid, clients, receipts: latest } = status;
   return [
-    `${name}: ${grouped(units)} units countersigned, ${grouped(paid)} tokens paid on the ledger`,
+    `${name}: ${groupDigits(units)} units countersigned, ${groupDigits(paid)} tokens paid on the ledger`,
     ...table(
       ['client', 'unpaid positions', 'served'],
       clients.map((one) => [one.client, one.unpaidPositions, one.hasCredit ? 'yes' : 'no']),

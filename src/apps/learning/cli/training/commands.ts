@@ -31,12 +31,12 @@ function addTrainingCommands(node: Command, { terminal }: Surroundings, end: (ex
     command.addHelpText('after', examples([first[0], line(first[1])], [second[0], line(second[1])]));
     return command.action(async () => {
       const { withRegistrar } = await import('../../../../terminal/registrar-client.ts');
-      const { trainingOperations } = await import('../../../../protocols/learning/training-operations.ts');
+      const { trainingQueueOperations } = await import('../../../../protocols/learning/training-operations.ts');
       const run = (await import('./requests.ts'))[name];
       const flags = command.optsWithGlobals();
       const argument = command.args[0];
       end(
-        await withRegistrar(trainingOperations, flags, terminal.environment, (client) =>
+        await withRegistrar(trainingQueueOperations, flags, terminal.environment, (client) =>
           run({ client, argument, flags, terminal }),
         ),
       );

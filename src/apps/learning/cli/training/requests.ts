@@ -8,7 +8,11 @@ import { unappliedKeyNotes } from '../../../../live/service/configuration/unappl
 import type { LoadedScenario } from '../../../../live/service/data/node-needs.ts';
 import { isTrainingResult, listResultLines } from '../../../../protocols/learning/result/description.ts';
 import type { TrainingResult } from '../../../../protocols/learning/result/training-result.ts';
-import { hasEnded, pieceBytes, type ListedTraining } from '../../../../protocols/learning/training-operations.ts';
+import {
+  hasTrainingEnded,
+  filePieceBytes,
+  type ListedTraining,
+} from '../../../../protocols/learning/training-operations.ts';
 import { dataFoldersOf } from '../../../../scenario/data/data-folders.ts';
 import { deploymentProblems } from '../../../../scenario/live-refusals.ts';
 import { loadScenario, readText } from '../../../../scenario/load.ts';
@@ -96,8 +100,8 @@ async function load(file: string, text: string, overrides: readonly string[]): P
 
 async function upload(bytes: Uint8Array, { client, terminal }: TrainingCommand): Promise<string> {
   const sha256 = hash('sha256', bytes);
-  for (let offset = 0; offset < bytes.length; offset += pieceBytes) {
-    const content = bytes.subarray(offset, offset + pieceBytes);
+  for (let offset = 0; offset < bytes.length; offset += filePieceBytes) {
+    const content = bytes.subarray(offset, offset + filePieceBytes);
     await client.call('training.upload', { sha256, offset, content }, { signal: terminal.interrupted });
   }
   return sha256;
@@ -113,9 +117,11 @@ export async function wait(command: TrainingCommand): Promise<number> {
 
 export async function stop(command: TrainingCommand): Promise<number> {
   const { client, flags } = command;
-  const { number } = await chosen(command, 'no training runs', (all) => all.find((training) => !hasEnded(training)));
+  const { number } = await chosen(command, 'no training runs', (all) =>
+    all.find((training) => !hasTrainingEnded(training)),
+  );
   const training = await client.call('training.stop', { number, force: flags.force === true });
-  if (!hasEnded(training)) {
+  if (!hasTrainingEnded(training)) {
     command.terminal.words('It stops after the current round. If that never closes, add --force.');
   }
   return show([training], command);
@@ -128,7 +134,7 @@ export async function fetch(command: TrainingCommand): Promise<number> {
   );
   const { number, name, state, files } = training;
   if (files.length === 0) {
-    const why = hasEnded(training)
+    const why = hasTrainingEnded(training)
       ? `has ${state} without a model here; aggregators and peers keep any in models/${name}`
       : `is ${state}: wait for its end`;
     throw new CommandRefused(`training ${number} (${name}) ${why}`);
@@ -175,7 +181,7 @@ async function showStatistics({ number, files }: ListedTraining, { client, termi
   if (file === undefined) return;
 
   const pieces: Uint8Array[] = [];
-  for (let offset = 0; offset < file.bytes; offset += pieceBytes) {
+  for (let offset = 0; offset < file.bytes; offset += filePieceBytes) {
     const request = { number, file: file.name, offset };
     pieces.push((await client.call('training.read', request, { signal: terminal.interrupted })).content);
   }
@@ -187,7 +193,7 @@ async function readResult(
   { number, files }: ListedTraining,
   { client, terminal }: TrainingCommand,
 ): Promise<TrainingResult | undefined> {
-  const file = files.find(({ name, bytes }) => name === 'metrics.json' && bytes <= pieceBytes);
+  const file = files.find(({ name, bytes }) => name === 'metrics.json' && bytes <= filePieceBytes);
   if (file === undefined) return undefined;
   try {
     const request = { number, file: file.name, offset: 0 };

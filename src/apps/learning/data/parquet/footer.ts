@@ -1,7 +1,7 @@
 /** Reads the footer of a Parquet file, and refuses one that claims too much before any page is decoded. */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { parquetMetadata, type FileMetaData } from 'hyparquet';
-import { grouped, printable, truncated } from '../../../../kernel/text/plain-words.ts';
+import { groupDigits, printable, truncated } from '../../../../kernel/text/plain-words.ts';
 import { samplesMax } from '../../../../ml/data/dataset.ts';
 import { cellsMax } from '../../../../ml/data/table/cells.ts';
 import { checkThrift } from './thrift-bounds.ts';
@@ -32,10 +32,10 @@ export interface Extent {
 /** Throws `ParquetRefused`. `subject` begins the sentence, as "it has" does. */
 export function requireExtent({ rows, values }: Extent, subject: string = 'it has'): void {
   if (rows > samplesMax) {
-    throw new ParquetRefused(`${subject} ${grouped(rows)} rows, and a table may have ${grouped(samplesMax)}`);
+    throw new ParquetRefused(`${subject} ${groupDigits(rows)} rows, and a table may have ${groupDigits(samplesMax)}`);
   }
   if (values > cellsMax) {
-    throw new ParquetRefused(`${subject} ${grouped(values)} values, and a table may have ${grouped(cellsMax)}`);
+    throw new ParquetRefused(`${subject} ${groupDigits(values)} values, and a table may have ${groupDigits(cellsMax)}`);
   }
 }
 

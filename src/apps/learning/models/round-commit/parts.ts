@@ -8,7 +8,7 @@
 import { encode, type Value } from '../../../../kernel/codec.ts';
 import { toHex } from '../../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../../kernel/ids.ts';
-import type { Outcome, RoundCommitState } from '../../../../protocols/learning/round-commit/committee.ts';
+import type { CommitteeOutcome, RoundCommitState } from '../../../../protocols/learning/round-commit/committee.ts';
 import type { RoundCommitMessage } from '../../../../protocols/learning/round-commit/messages.ts';
 import type { Network } from './actions.ts';
 import { Echoes } from './echoes.ts';
@@ -81,7 +81,7 @@ export class Parts {
   readonly #taken = new PairTable();
   readonly #outdated = new PairTable();
   readonly #unspent = new PairTable();
-  readonly #addedInputs: ((state: RoundCommitState) => Outcome)[] = [];
+  readonly #addedInputs: ((state: RoundCommitState) => CommitteeOutcome)[] = [];
 
   constructor(members: readonly NodeId[], options: SeatOptions, network: Network) {
     this.members = members;
@@ -179,7 +179,7 @@ export class Parts {
   }
 
   /** Numbers a further input. These count down from −1. */
-  addInput(input: (state: RoundCommitState) => Outcome): number {
+  addInput(input: (state: RoundCommitState) => CommitteeOutcome): number {
     return -this.#addedInputs.push(input);
   }
 

@@ -14,7 +14,7 @@ import {
   firstMember,
   giveUpLead,
   heartbeatDue,
-  propose,
+  proposeLogCommand,
   receive,
   restoreMember,
   saveAgain,
@@ -22,8 +22,8 @@ import {
   takeSaveFailed,
   nextEntryToVerify,
   turnOf,
-  verify,
-  type Outcome,
+  confirmEntry,
+  type CommitteeOutcome,
   type RoundCommitState,
 } from '../../../../protocols/learning/round-commit/committee.ts';
 import type { LogCommand, RoundCommitMessage } from '../../../../protocols/learning/round-commit/messages.ts';
@@ -52,7 +52,7 @@ export interface Reaction {
 }
 
 /** Changes what the protocol decided, as a planted bug. */
-export type Plant = (outcome: Outcome, before: RoundCommitState) => Outcome;
+export type Plant = (outcome: CommitteeOutcome, before: RoundCommitState) => CommitteeOutcome;
 
 export type SeatOptions = CommitteeOptions & { readonly plant?: Plant };
 
@@ -76,15 +76,19 @@ export const removeKey = (records: ValueMap, key: string): ValueMap =>
   Object.fromEntries(Object.entries(records).filter(([name]) => name !== key));
 
 /** A disk after one more save. */
-export function applySave(records: ValueMap, { key, value }: SaveCommand): ValueMap {
+export function applySeatSave(records: ValueMap, { key, value }: SaveCommand): ValueMap {
   return value === null ? removeKey(records, key) : { ...records, [key]: value };
 }
 
 /** Gives a seat something that the protocol makes an outcome of. */
-export function decide(seat: Seat, input: (state: RoundCommitState) => Outcome, options: SeatOptions): Reaction {
+export function decide(
+  seat: Seat,
+  input: (state: RoundCommitState) => CommitteeOutcome,
+  options: SeatOptions,
+): Reaction {
   const commands: RaftCommand[] = [];
   let { state } = seat;
-  const take = (next: (before: RoundCommitState) => Outcome) => {
+  const take = (next: (before: RoundCommitState) => CommitteeOutcome) => {
     const outcome = next(state);
     const planted = options.plant?.(outcome, state) ?? outcome;
     commands.push(...planted.commands);
@@ -98,7 +102,7 @@ export function decide(seat: Seat, input: (state: RoundCommitState) => Outcome, 
   ) {
     const { index, term, evidence } = entry;
     const { model } = evidence;
-    take((before) => verify(before, index, term, model));
+    take((before) => confirmEntry(before, index, term, model));
   }
   return {
     seat: { ...seat, state, pending: [...seat.pending, ...commands.filter((one) => one.type === 'save')] },
@@ -118,7 +122,7 @@ export function hear(seat: Seat, from: NodeId, message: RoundCommitMessage, opti
 export function acknowledgeSave(seat: Seat, options: SeatOptions, nowUs = 0): Reaction {
   const [save, ...pending] = seat.pending;
   if (save === undefined) return { seat, sent: [], recorded: [], rejected: [] };
-  const saved = { ...seat, records: applySave(seat.records, save), pending };
+  const saved = { ...seat, records: applySeatSave(seat.records, save), pending };
   return decide(saved, (state) => takeSaved(state, save.key, save.ticket, nowUs), options);
 }
 
@@ -150,13 +154,13 @@ export function beat(seat: Seat, options: SeatOptions, nowUs = 0): Reaction {
 
 export function proposeTo(seat: Seat, decree: LogCommand, options: SeatOptions): Reaction {
   const model = 'model' in decree ? blobOf(decree.model) : null;
-  return decide(seat, (state) => propose(state, decree, null, model), options);
+  return decide(seat, (state) => proposeLogCommand(state, decree, null, model), options);
 }
 
 /** A crash that keeps the first `kept` of the saves under way, or, below 0, nothing that ever was on the disk. */
 export function crash(seat: Seat, kept: number): Seat {
   if (kept < 0) return { ...seat, records: {}, pending: [], dead: true };
-  const records = seat.pending.slice(0, kept).reduce<ValueMap>(applySave, seat.records);
+  const records = seat.pending.slice(0, kept).reduce<ValueMap>(applySeatSave, seat.records);
   return { ...seat, records, pending: [], dead: true };
 }
 

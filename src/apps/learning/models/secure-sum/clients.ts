@@ -17,10 +17,15 @@ import {
   writeSurvivors,
   writeTable,
 } from '../../../../protocols/learning/secure-sum/bodies.ts';
-import { answerRequest, maskVector, type ClientAnswer } from '../../../../protocols/learning/secure-sum/client.ts';
+import { answerSumRequest, maskVector, type ClientAnswer } from '../../../../protocols/learning/secure-sum/client.ts';
 import type { SumStep } from '../../../../protocols/learning/secure-sum/messages.ts';
 import type { SecureSumOptions } from '../../../../protocols/learning/secure-sum/options.ts';
-import { groupsOf, holdersOf, type Group, type Sum } from '../../../../protocols/learning/secure-sum/rules.ts';
+import {
+  formSumGroups,
+  shareHoldersOf,
+  type SumGroup,
+  type Sum,
+} from '../../../../protocols/learning/secure-sum/rules.ts';
 
 /** Seats, as the bits of a number. */
 export type Seats = number;
@@ -76,7 +81,7 @@ export type Advertised = {
 const round = 1;
 const length = 1;
 const mask = defineAct('model/mask', (_, vault) => maskVector(vault, round, new BigUint64Array(length)));
-const code = { name: 'client', acts: [answerRequest, mask] };
+const code = { name: 'client', acts: [answerSumRequest, mask] };
 const hash = (bytes: Uint8Array): Uint8Array => standInPrimitives.hash('SHA256', bytes);
 const absent: Advertised = { id: '', entries: [], advert: null };
 
@@ -86,7 +91,7 @@ function remembered<Key, Item>(known: Map<Key, Item>, key: Key, make: () => Item
 }
 
 export class Clients {
-  readonly group: Group;
+  readonly group: SumGroup;
   readonly #setting: Setting;
   readonly #names: readonly string[];
   readonly #blobs = new BlobStore(hash);
@@ -106,7 +111,7 @@ export class Clients {
   constructor(setting: Setting) {
     this.#setting = setting;
     this.#names = Array.from({ length: setting.clients }, (_, index) => makeNodeId('client', index));
-    this.group = groupsOf(setting.options, this.#sumOf(1))[0]!;
+    this.group = formSumGroups(setting.options, this.#sumOf(1))[0]!;
     this.#signatures = this.group.members.map((name) => scenarioSignatures(standInPrimitives, name));
     this.#vaults = this.#signatures.map(
       (signatures, seat) =>
@@ -158,7 +163,7 @@ export class Clients {
   #ask(seat: number, entries: readonly VaultEntry[], attempt: number, step: SumStep, bytes: Uint8Array) {
     const request = { kind: 'SumAsked', round, attempt, step, body: this.#blobs.put(bytes) } as const;
     const input = { options: this.#setting.options, self: this.group.members[seat]!, length, request };
-    const done = this.#run(seat, entries, answerRequest.call(input));
+    const done = this.#run(seat, entries, answerSumRequest.call(input));
     const answer = done?.result as ClientAnswer;
     return done && { entries: done.entries, bytes: this.#blobs.get(answer.body), revealed: answer.revealed };
   }
@@ -197,7 +202,7 @@ export class Clients {
           const done = this.#ask(seat, entries, attempt, 'shares', table);
           const begun = { seat, dealers: 0, isMasked: false, signed: [] };
           if (done === undefined) return this.#intern({ ...begun, entries: [], dealt: null }).id;
-          const holders = holdersOf(this.group, seat).filter((holder) => all[holder]!.advert !== null);
+          const holders = shareHoldersOf(this.group, seat).filter((holder) => all[holder]!.advert !== null);
           dealt.sealed.set(
             seat,
             new Map(holders.map((holder, index) => [holder, done.bytes.slice(index * size, (index + 1) * size)])),

@@ -1,5 +1,5 @@
 /** What the server can compute from the shares of all clients together. */
-import { holdersOf } from '../../../../protocols/learning/secure-sum/rules.ts';
+import { shareHoldersOf } from '../../../../protocols/learning/secure-sum/rules.ts';
 import { seatsIn, type Client, type Clients, type Given, type Seats, type Setting } from './clients.ts';
 
 export interface Exposure {
@@ -36,7 +36,7 @@ export function exposureOf(clients: Clients, setting: Setting, ids: readonly num
   const answers = honest.map((client) => clients.answersOf(client, honest));
   const lists = [...new Set(answers.flat().map(({ list }) => list))];
   const colludersAt = (seat: number): number =>
-    holdersOf(group, seat).filter((holder) => holder >= setting.honest).length;
+    shareHoldersOf(group, seat).filter((holder) => holder >= setting.honest).length;
   if (lists.length === 0 && setting.clients - setting.honest < group.sharesNeeded) return nothingExposed;
   const giving = (test: (given: Given) => boolean): number => answers.filter((own) => own.some(test)).length;
   if (setting.options.protocol === 'lightsecagg') {

@@ -5,7 +5,7 @@ import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import type { Call } from '../../../chain/cli/flags.ts';
 import { ChainFailed, type Shown } from '../../../chain/cli/outcomes.ts';
 import type { Reader } from '../../../chain/cli/reader.ts';
-import { send } from '../../../chain/cli/sending.ts';
+import { sendTransaction } from '../../../chain/cli/sending.ts';
 import { accountToRead } from '../../../chain/cli/wallets.ts';
 
 const listing = '`orrery chain validators` lists them';
@@ -22,7 +22,7 @@ async function validatorNamed(call: Call, reader: Reader, name: string): Promise
 }
 
 export const credit = (call: Call, name: string): Promise<Shown> =>
-  send(call, async (from, reader) => {
+  sendTransaction(call, async (from, reader) => {
     if (((await reader.entry(turnsKey))?.workBps ?? 0) === 0) {
       const message = 'work earns no turns on this chain: that needs `ledger.turns` in its genesis';
       throw new ChainFailed('declined', 'workEarnsNoTurns', message);

@@ -1,5 +1,5 @@
 /** `orrery market deterrence`. It fails if cheating would pay, so a script can use it as a check. */
-import { capitalized, grouped } from '../../../../kernel/text/plain-words.ts';
+import { capitalized, groupDigits } from '../../../../kernel/text/plain-words.ts';
 import {
   deterrenceOf,
   deterrenceRefusal,
@@ -49,7 +49,7 @@ function shirkingLines(
   { planted, loss, advantage, advantageIfSealed, fineBpsMin, payMax }: Shirking,
   refusal: string | undefined,
 ): string[] {
-  const leases = payMax === null ? 'of every size' : `that pay up to ${grouped(payMax)}`;
+  const leases = payMax === null ? 'of every size' : `that pay up to ${groupDigits(payMax)}`;
   return [
     '',
     ...tableLines([

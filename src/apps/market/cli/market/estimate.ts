@@ -1,7 +1,7 @@
 /** `orrery market estimate`. */
 import type { Value, ValueMap } from '../../../../kernel/codec.ts';
 import type { Unsigned } from '../../../../kernel/numbers/integers.ts';
-import { counted, grouped } from '../../../../kernel/text/plain-words.ts';
+import { counted, groupDigits } from '../../../../kernel/text/plain-words.ts';
 import { byteClassesMax } from '../../../../ml/data/labels.ts';
 import { isLess } from '../../../../protocols/chain/ledger/amounts.ts';
 import { ledgerOptionsOf } from '../../../../protocols/chain/ledger/options.ts';
@@ -97,22 +97,22 @@ function planOf(
 }
 
 function refusalWords(refusal: EstimateRefusal, { steps, stepGas }: JobPlan, parameters: MarketParameters): string {
-  const stepsMost = grouped(
+  const stepsMost = groupDigits(
     String((2n * BigInt(parameters.unitsTarget) * BigInt(parameters.gasPerUnit)) / BigInt(stepGas)),
   );
   return {
-    stepTooLarge: `a step has ${grouped(stepGas)} gas, and stepGasMax is ${grouped(parameters.stepGasMax)}: use a smaller model or batch`,
+    stepTooLarge: `a step has ${groupDigits(stepGas)} gas, and stepGasMax is ${groupDigits(parameters.stepGasMax)}: use a smaller model or batch`,
     jobTooLarge: `one block funds at most ${stepsMost} such steps: split the job`,
     rewardTooLow: `the least reward is one token a step: raise --reward to ${steps}`,
     overflow: 'an amount would exceed 2^256: lower --reward, --base-fee or --wait',
   }[refusal];
 }
 
-const tokens = (amount: Unsigned): string => grouped(decimal(amount));
+const tokens = (amount: Unsigned): string => groupDigits(decimal(amount));
 
 function linesOf(plan: JobPlan, { gas, units, auditBudget, now, atWorst, lease, leases, blocks }: Estimate): string[] {
   return [
-    `${counted(plan.steps, 'step')} of ${grouped(plan.stepGas)} gas: ${grouped(gas)} gas in ${counted(units, 'unit')}.`,
+    `${counted(plan.steps, 'step')} of ${groupDigits(plan.stepGas)} gas: ${groupDigits(gas)} gas in ${counted(units, 'unit')}.`,
     '',
     ...tableLines([
       ['the sponsor pays', 'now', `after ${counted(plan.waitBlocks, 'full block')}`],
@@ -125,7 +125,7 @@ function linesOf(plan: JobPlan, { gas, units, auditBudget, now, atWorst, lease, 
       ['total, without transaction fees', tokens(now.total), tokens(atWorst.total)],
     ]),
     '',
-    `At ${grouped(plan.speed)} gas a block, the training takes ${counted(blocks, 'block')} in ${counted(leases, 'lease')}.`,
+    `At ${groupDigits(plan.speed)} gas a block, the training takes ${counted(blocks, 'block')} in ${counted(leases, 'lease')}.`,
     `The first lease has ${counted(lease.steps, 'step')}, pays ${tokens(lease.pay)} and locks a stake of ${tokens(lease.stake)}.`,
     `Its audit pays each auditor ${tokens(lease.auditPay)}, and a dispute needs a deposit of ${tokens(lease.deposit)}.`,
     ...(lease.fine === undefined
@@ -137,7 +137,7 @@ function linesOf(plan: JobPlan, { gas, units, auditBudget, now, atWorst, lease, 
 /** `balance` is `ledger.balance`. */
 function warningsOf({ now, lease }: Estimate, balance: Unsigned, parameters: MarketParameters): string[] {
   const payMax = shirkingOf(parameters)?.payMax ?? Infinity;
-  const tempts = `Above a pay of ${grouped(payMax)}, an auditor with the least stake may gain by not checking`;
+  const tempts = `Above a pay of ${groupDigits(payMax)}, an auditor with the least stake may gain by not checking`;
   const beyond = `exceeds ledger.balance, which is ${tokens(balance)}`;
   return [
     ...(isLess(balance, now.total) ? [`The total ${beyond}: a sponsor with that balance cannot fund the job.`] : []),

@@ -2,7 +2,7 @@
  * The calls that the model tries all of, and from which the hunt for the known faults draws. The rules decide which of
  * them succeed.
  */
-import { rememberedByText } from '../../../../authoring/protocols/remembered.ts';
+import { memoizeByText } from '../../../../authoring/protocols/remembered.ts';
 import { digestOf } from '../../../../protocols/chain/ledger/blocks.ts';
 import type { Digest } from '../../../../protocols/chain/simplex/votes.ts';
 import { commitmentTo } from '../../../../protocols/market/audits/beacon.ts';
@@ -22,7 +22,7 @@ const plausible = (call: Call, detail = '', isFalse = false): Plausible => ({
   isFalse,
 });
 
-const witnessOfText = rememberedByText(1_024, (text) =>
+const witnessOfText = memoizeByText(1_024, (text) =>
   witnessOf(work, modelOf(text.slice(0, 64)), Number(text.slice(64))),
 );
 
@@ -73,7 +73,7 @@ export function callsAbout(entry: MarketJob, segments: number): Plausible[] {
   return dispute === null ? calls : [...calls, ...movesIn(entry, lease, dispute, segments)];
 }
 
-const secretOfText = rememberedByText(1_024, (text) => {
+const secretOfText = memoizeByText(1_024, (text) => {
   const secret = digestOf('example-secret', text);
   return { secret, commitment: commitmentTo(text.slice(0, 64), secret) };
 });
@@ -92,7 +92,7 @@ export const beaconCall = (account: string, commitments: number, round: number):
   next: secretOf(account, commitments + 1).commitment,
 });
 
-const manifestOfText = rememberedByText(1_024, (text) =>
+const manifestOfText = memoizeByText(1_024, (text) =>
   grantConsent({
     subject: text.slice(0, 64),
     dataProduct: `rows-${text.slice(64)}`,

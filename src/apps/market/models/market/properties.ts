@@ -1,5 +1,5 @@
 /** What must hold of each step. Those properties that runs also judge have the same names here. */
-import { observing, type ObservationOf } from '../../../../kernel/properties.ts';
+import { observing, type ObservationOfKind } from '../../../../kernel/properties.ts';
 import type { Events } from '../../../../protocols/chain/ledger/events.ts';
 import { tokensAddUp } from '../../../../protocols/chain/ledger/invariants.ts';
 import type { Call } from '../../../../protocols/market/calls.ts';
@@ -39,7 +39,7 @@ export const jobIn = (entries: Entries): MarketJob => entryOf(entries, marketJob
 export const eventsOf = <Kind extends keyof Events>(
   { events }: Step,
   kind: Kind,
-): ObservationOf<Events, Kind>['data'][] => events.filter((event) => isKind(event, kind)).map(({ data }) => data);
+): ObservationOfKind<Events, Kind>['data'][] => events.filter((event) => isKind(event, kind)).map(({ data }) => data);
 
 /** With the end of every path, this shows that the job ends even if all parties but a stranger are silent. */
 const claimMoves =

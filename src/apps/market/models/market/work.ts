@@ -1,7 +1,7 @@
 /**
  * One tiny job of the VM, and every way in which a worker may do a lease of it: honestly, or with one step left out.
  */
-import { rememberedByText } from '../../../../authoring/protocols/remembered.ts';
+import { memoizeByText } from '../../../../authoring/protocols/remembered.ts';
 import type { Digest } from '../../../../protocols/chain/simplex/votes.ts';
 import { hiddenRoot } from '../../../../protocols/market/audits/seals.ts';
 import type { Lease } from '../../../../protocols/market/entries.ts';
@@ -44,7 +44,7 @@ type Training = {
   readonly hidden: Digest;
 };
 
-const trainingsOfText = rememberedByText(1_024, (text): Training[] => {
+const trainingsOfText = memoizeByText(1_024, (text): Training[] => {
   const [artifact, first, steps, segments] = JSON.parse(text) as [Digest, number, number, number];
   const span = { first, steps };
   return Array.from(new Set([null, first, first + steps - 1]), (skipped) => {

@@ -19,11 +19,11 @@ export function noteShared(stored: Value): void {
   if (visitsLeft > 0 && isObject(stored)) shared.add(stored);
 }
 
-export const isShared = (stored: unknown): boolean => visitsLeft > 0 && isObject(stored) && shared.has(stored);
+export const isAliased = (stored: unknown): boolean => visitsLeft > 0 && isObject(stored) && shared.has(stored);
 
 /** `changed` has values that a step has changed or looked for, each with the name of its field. */
 export function warnOfSplit(owner: string, state: object, changed: ReadonlyMap<unknown, string>): void {
-  if (![...changed.keys()].some(isShared)) return;
+  if (![...changed.keys()].some(isAliased)) return;
   const queue = [state];
   for (const holder of queue) {
     visitsLeft -= 1;

@@ -5,10 +5,10 @@
  */
 import { isObject } from '../../../../kernel/user-code/user-calls.ts';
 import { statePart, statePartOf } from '../../../../kernel/values/rich-values.ts';
-import { Cursor, exhausted } from './cursor.ts';
-import { Draft, draftOf, shownAs, type Access, type Changes } from './draft.ts';
+import { DraftCursor, exhausted } from './cursor.ts';
+import { ValueDraft, findValueDraft, shownAs, type DraftAccess, type SlotChanges } from './draft.ts';
 import { fieldWith } from './object-draft.ts';
-import { editedList, elementAt, lengthOf, type StoredList } from './stored-lists.ts';
+import { editedList, elementAt, countListElements, type StoredList } from './stored-lists.ts';
 
 const target = shownAs<unknown[]>([], (proxy: unknown[]) => [...proxy]);
 
@@ -27,7 +27,7 @@ function boundOf(given: unknown, length: number): number {
   return index < 0 ? Math.max(0, length + index) : Math.min(index, length);
 }
 
-export class ArrayDraft extends Draft<number, StoredList> implements ProxyHandler<unknown[]> {
+export class ArrayDraft extends ValueDraft<number, StoredList> implements ProxyHandler<unknown[]> {
   readonly proxy: unknown[] = new Proxy<unknown[]>(target, this);
   /** The items lie at the positions in [start, end). */
   private start = 0;
@@ -36,22 +36,22 @@ export class ArrayDraft extends Draft<number, StoredList> implements ProxyHandle
   private storedStart = 0;
   private storedEnd: number;
 
-  constructor(access: Access, stored: StoredList) {
+  constructor(access: DraftAccess, stored: StoredList) {
     super(access, stored);
-    this.end = this.storedEnd = lengthOf(stored);
+    this.end = this.storedEnd = countListElements(stored);
   }
 
   get length(): number {
     return this.end - this.start;
   }
 
-  protected edited(changes: Changes<number>): StoredList {
+  protected edited(changes: SlotChanges<number>): StoredList {
     const { start, end, storedStart, storedEnd, current } = this;
     for (let position = Math.max(start, storedEnd); position < end; position += 1) {
       if (this.held?.has(position)) continue;
       throw new Error(`"${this.fieldAt()}" has a gap at index ${position - start}: fill it with null, or use a Map`);
     }
-    if (changes.length === 0 && end - start === lengthOf(current)) return current;
+    if (changes.length === 0 && end - start === countListElements(current)) return current;
     this.storedStart = start;
     this.storedEnd = end;
     const byIndex = start === 0 ? changes : changes.map(([position, item]) => [position - start, item] as const);
@@ -98,9 +98,9 @@ export class ArrayDraft extends Draft<number, StoredList> implements ProxyHandle
     const { scope } = this.access;
     if (scope === undefined || !isObject(wanted)) return wanted;
     for (const [position, item] of this.held ?? []) {
-      if (item === wanted || draftOf(item)?.origin === wanted) return this.readHeld(position);
+      if (item === wanted || findValueDraft(item)?.origin === wanted) return this.readHeld(position);
     }
-    const draft = draftOf(wanted);
+    const draft = findValueDraft(wanted);
     const stored = draft?.first ?? statePartOf(wanted)?.stored() ?? wanted;
     for (let index = 0; index < this.length; index += 1) {
       const item = this.item(index);
@@ -206,6 +206,6 @@ const methods = {
   [Symbol.iterator](this: Drafted): Iterator<unknown> {
     const draft = this[statePart];
     let index = 0;
-    return new Cursor(() => (index < draft.length ? draft.item(index++) : exhausted));
+    return new DraftCursor(() => (index < draft.length ? draft.item(index++) : exhausted));
   },
 };

@@ -1,7 +1,7 @@
 /** An iterator that behaves as the engine's own do. A generator would not: `break` closes it. */
 export const exhausted = Symbol('exhausted');
 
-export class Cursor implements IterableIterator<unknown> {
+export class DraftCursor implements IterableIterator<unknown> {
   private step: (() => unknown) | undefined;
 
   /** `step` returns the next item, or `exhausted`. */
@@ -22,4 +22,4 @@ export class Cursor implements IterableIterator<unknown> {
 }
 
 // The prototype of all iterators has `map`, `toArray` and the like. Node 20 has no name for it.
-Object.setPrototypeOf(Cursor.prototype, Object.getPrototypeOf(Object.getPrototypeOf([].values())));
+Object.setPrototypeOf(DraftCursor.prototype, Object.getPrototypeOf(Object.getPrototypeOf([].values())));

@@ -25,21 +25,21 @@ export interface Scope {
   /** The stored form of a value that is read-only in depth; undefined for others. */
   storeIfReadOnly(value: object, field: string): Value | undefined;
   /** Is told where a handler changes or looks for an object, which goes wrong if that has a second place. */
-  noteRelianceOnIdentity(stored: Value, draft: Draft): void;
+  noteRelianceOnIdentity(stored: Value, draft: ValueDraft): void;
 }
 
 /** How a draft treats its parts. */
-export interface Access {
+export interface DraftAccess {
   readonly scope: Scope | undefined;
   /** What a handler gets for a stored value. */
   open(stored: Value): unknown;
 }
 
-export type Changes<Slot> = (readonly [Slot, Value])[];
+export type SlotChanges<Slot> = (readonly [Slot, Value])[];
 
-export function draftOf(value: unknown): Draft | undefined {
+export function findValueDraft(value: unknown): ValueDraft | undefined {
   const part = isObject(value) ? statePartOf(value) : undefined;
-  return part instanceof Draft ? part : undefined;
+  return part instanceof ValueDraft ? part : undefined;
 }
 
 /** Gives the target of proxies a form for `console.log`, which calls no trap. */
@@ -52,11 +52,11 @@ export function shownAs<Target extends object>(target: Target, copyOf: (proxy: n
   });
 }
 
-export abstract class Draft<Slot = unknown, Stored extends Value = Value> implements StatePart {
+export abstract class ValueDraft<Slot = unknown, Stored extends Value = Value> implements StatePart {
   abstract readonly proxy: object;
   /** The read-only value of which this is a copy, if one was assigned. */
   origin: object | undefined;
-  readonly access: Access;
+  readonly access: DraftAccess;
   /** The stored value from which it was opened. */
   readonly first: Stored;
   /** The result of the last `stored`. */
@@ -65,20 +65,20 @@ export abstract class Draft<Slot = unknown, Stored extends Value = Value> implem
   protected held: Map<Slot, unknown> | undefined;
   /** The slots that may differ from `current`, with their stored form if no change is known since. */
   private pending: Map<Slot, Value | undefined> | undefined;
-  private parent: Draft | undefined;
+  private parent: ValueDraft | undefined;
   private slot: unknown;
-  /** The part that was opened last. Comparing with its proxy is quicker than `draftOf`, which goes through a trap. */
-  private lastChild: Draft | undefined;
+  /** The part that was opened last. Comparing with its proxy is quicker than `findValueDraft`, which goes through a trap. */
+  private lastChild: ValueDraft | undefined;
   private isDirty = false;
   private isStoring = false;
 
-  constructor(access: Access, stored: Stored) {
+  constructor(access: DraftAccess, stored: Stored) {
     this.access = access;
     this.first = this.current = stored;
   }
 
   /** `current` with some slots changed, and with the other changes that the subclass has noted. */
-  protected abstract edited(changes: Changes<Slot>): Stored;
+  protected abstract edited(changes: SlotChanges<Slot>): Stored;
   abstract set(target: object, key: string | symbol, value: unknown): boolean;
 
   /** The nearest field that leads here, for messages. */
@@ -95,7 +95,7 @@ export abstract class Draft<Slot = unknown, Stored extends Value = Value> implem
     if (!this.isDirty) return this.current;
     if (this.isStoring) checkDepth(Infinity);
     this.isStoring = true;
-    const changes: Changes<Slot> = [];
+    const changes: SlotChanges<Slot> = [];
     this.pending?.forEach((before, slot) => {
       const stored = this.storeSlot(slot, before);
       if (stored !== before) changes.push([slot, stored]);
@@ -110,7 +110,7 @@ export abstract class Draft<Slot = unknown, Stored extends Value = Value> implem
   private storeSlot(slot: Slot, before: Value | undefined): Value {
     const scope = this.access.scope!;
     const value = this.held!.get(slot);
-    const child = value === this.lastChild?.proxy ? this.lastChild : draftOf(value);
+    const child = value === this.lastChild?.proxy ? this.lastChild : findValueDraft(value);
     const isOwnChild = child !== undefined && child.parent === this && child.slot === slot;
     const seenBefore = scope.mutablesSeen;
     if (!isOwnChild && before !== undefined && scope.isUnchanged(value, before)) return before;
@@ -137,7 +137,7 @@ export abstract class Draft<Slot = unknown, Stored extends Value = Value> implem
     const value = this.access.open(stored);
     if (this.access.scope === undefined) return value;
     (this.held ??= new Map()).set(slot, value);
-    const child = draftOf(value);
+    const child = findValueDraft(value);
     if (child !== undefined) {
       this.lastChild = child;
       child.parent = this;
@@ -167,7 +167,7 @@ export abstract class Draft<Slot = unknown, Stored extends Value = Value> implem
 
   /** Whether the value of a slot of `held` had this stored form when it was opened, or last stored. */
   protected wasStoredAs(slot: Slot, stored: unknown): boolean {
-    const child = draftOf(this.held?.get(slot));
+    const child = findValueDraft(this.held?.get(slot));
     if (child === undefined) return this.pending?.get(slot) === stored;
     return child.first === stored || child.current === stored;
   }

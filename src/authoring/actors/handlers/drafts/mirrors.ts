@@ -4,17 +4,17 @@
  * Each read of `node.state` would have to convert all of it again. So it repeats its changes on a draft, its mirror,
  * until the step ends.
  */
-import type { Access } from './draft.ts';
-import { tableOf } from './stored-tables.ts';
+import type { DraftAccess } from './draft.ts';
+import { makeStoredTable } from './stored-tables.ts';
 import { insertingMethods, TableDraft } from './table-draft.ts';
 
 export type RealTable = Map<unknown, unknown> | Set<unknown>;
 
 const prototypeOf = (table: RealTable): RealTable => (table instanceof Map ? Map.prototype : Set.prototype);
 
-export function startMirror(access: Access, table: RealTable): TableDraft {
+export function startMirror(access: DraftAccess, table: RealTable): TableDraft {
   const isMap = table instanceof Map;
-  const mirror = new TableDraft(access, tableOf(isMap ? 'Map' : 'Set', []));
+  const mirror = new TableDraft(access, makeStoredTable(isMap ? 'Map' : 'Set', []));
   table.forEach((value, key) => mirror.write(key, isMap ? value : null));
   const prototype = prototypeOf(table);
   const methods: PropertyDescriptorMap = {};

@@ -2,10 +2,10 @@
 import type { Value, ValueMap } from '../../../../kernel/codec.ts';
 import { isList } from '../../../../kernel/collections/sparse-tree.ts';
 import { escaped, statePart } from '../../../../kernel/values/rich-values.ts';
-import { Draft, shownAs, type Access, type Changes } from './draft.ts';
+import { ValueDraft, shownAs, type DraftAccess, type SlotChanges } from './draft.ts';
 
 /** The fields of a stored object, which is escaped if one of them looks like a tag. */
-export function fieldsOf(stored: ValueMap): ValueMap {
+export function unescapeFields(stored: ValueMap): ValueMap {
   const entries = stored['$rich'] === undefined ? undefined : stored['entries'];
   return isList(entries) ? Object.fromEntries(entries.filter(isList)) : stored;
 }
@@ -31,22 +31,22 @@ const target = shownAs({}, (proxy: object) => ({ ...proxy }));
 /** Stands in a field whose value is in `held`. */
 const placeholder: Value = {};
 
-export class ObjectDraft extends Draft<string, ValueMap> implements ProxyHandler<object> {
+export class ObjectDraft extends ValueDraft<string, ValueMap> implements ProxyHandler<object> {
   readonly proxy: Record<string, unknown> = new Proxy(target, this);
   /** Scalars, which most steps change, are written here at once. */
   private fields: Record<string, Value>;
   private ownsFields = false;
 
-  constructor(access: Access, stored: ValueMap) {
+  constructor(access: DraftAccess, stored: ValueMap) {
     super(access, stored);
-    this.fields = fieldsOf(stored);
+    this.fields = unescapeFields(stored);
   }
 
   override fieldAt(slot?: string): string {
     return slot ?? super.fieldAt();
   }
 
-  protected edited(changes: Changes<string>): ValueMap {
+  protected edited(changes: SlotChanges<string>): ValueMap {
     for (const change of changes) this.ownFields()[change[0]] = change[1];
     if (!this.ownsFields) return this.current;
     this.ownsFields = false;

@@ -2,12 +2,12 @@
 import type { Value, ValueMap } from '../../../../kernel/codec.ts';
 import { isList } from '../../../../kernel/collections/sparse-tree.ts';
 import { isObject, warnOnce } from '../../../../kernel/user-code/user-calls.ts';
-import { holdsRich, notPlainWords } from '../../../../kernel/values/plain-values.ts';
-import { frozenRich } from '../../../../kernel/values/read-only.ts';
+import { holdsRich, describeNotPlain } from '../../../../kernel/values/plain-values.ts';
+import { freezeRich } from '../../../../kernel/values/read-only.ts';
 import {
   checkDepth,
   escaped,
-  isMap,
+  isPlainMap,
   isRecord,
   isSet,
   isTypedArray,
@@ -15,15 +15,15 @@ import {
   toPlain,
 } from '../../../../kernel/values/rich-values.ts';
 import { unknownName } from '../mistakes.ts';
-import { isShared, noteShared, warnOfSplit } from './aliases.ts';
+import { isAliased, noteShared, warnOfSplit } from './aliases.ts';
 import { ArrayDraft } from './array-draft.ts';
-import { Draft, draftOf, type Access, type Scope } from './draft.ts';
+import { ValueDraft, findValueDraft, type DraftAccess, type Scope } from './draft.ts';
 import { openedLeaf, storedTypedArray, type Loans } from './loans.ts';
 import { endMirror, startMirror, type RealTable } from './mirrors.ts';
 import { checkFieldName, isScalar, ObjectDraft } from './object-draft.ts';
 import { isSameValue } from './same-value.ts';
-import { flatItemsMax, isStoredList, listOf } from './stored-lists.ts';
-import { checkedKey, isStoredTable, tableOf } from './stored-tables.ts';
+import { flatItemsMax, isStoredList, makeStoredList } from './stored-lists.ts';
+import { checkTableKey, isStoredTable, makeStoredTable } from './stored-tables.ts';
 import { TableDraft } from './table-draft.ts';
 import { isOwnView } from './view-cache.ts';
 
@@ -62,7 +62,7 @@ class RootDraft extends ObjectDraft {
   }
 }
 
-export class StateDraft implements Scope, Access {
+export class StateDraft implements Scope, DraftAccess {
   readonly scope: Scope = this;
   readonly root: RootDraft;
   isOpen = true;
@@ -107,14 +107,14 @@ export class StateDraft implements Scope, Access {
 
   /** Assigns a field for `node.set`, which freezes what it is given. A value with drafts in it stays as it is. */
   setField(field: string, value: unknown): void {
-    if (!this.#holdsDraft(value, field, 0)) frozenRich(value, (array) => this.#step.loans.take(array));
+    if (!this.#holdsDraft(value, field, 0)) freezeRich(value, (array) => this.#step.loans.take(array));
     this.root.set(this.root.proxy, field, value);
   }
 
   #holdsDraft(value: unknown, field: string, depth: number): boolean {
     if (isScalar(value) || typeof value === 'bigint' || isTypedArray(value)) return false;
-    if (!isContainer(value)) throw new Error(notPlainWords(field, value));
-    if (statePartOf(value) !== undefined) return draftOf(value)?.access === this;
+    if (!isContainer(value)) throw new Error(describeNotPlain(field, value));
+    if (statePartOf(value) !== undefined) return findValueDraft(value)?.access === this;
     if (Object.isFrozen(value)) return false;
     checkDepth(depth);
     if (isRecord(value)) return Object.keys(value).some((key) => this.#holdsDraft(value[key], key, depth + 1));
@@ -127,9 +127,9 @@ export class StateDraft implements Scope, Access {
     return isStoredTable(stored) ? new TableDraft(this, stored).proxy : openedLeaf(stored);
   }
 
-  noteRelianceOnIdentity(stored: Value, draft: Draft): void {
+  noteRelianceOnIdentity(stored: Value, draft: ValueDraft): void {
     // The second place of a value that this step has assigned may show only at its end.
-    if (draft.origin !== undefined || isShared(stored)) {
+    if (draft.origin !== undefined || isAliased(stored)) {
       (this.#changedShared ??= new Map()).set(stored, draft.fieldAt());
     }
   }
@@ -164,7 +164,7 @@ export class StateDraft implements Scope, Access {
     if (!isRecord(stored)) return false;
     const tag = stored['$rich'];
     if (tag === undefined) return isRecord(value) && this.#matchesFields(value, stored);
-    if (tag === 'Map') return isMap(value) && this.#matchesEntries(value, stored['entries']);
+    if (tag === 'Map') return isPlainMap(value) && this.#matchesEntries(value, stored['entries']);
     return tag === 'Set' && isSet(value) && this.#matches([...value], stored['items']);
   }
 
@@ -187,7 +187,7 @@ export class StateDraft implements Scope, Access {
 
   storeIfReadOnly(value: object, field: string): Value | undefined {
     const part = statePartOf(value);
-    if (part !== undefined) return part instanceof Draft && part.access === this ? undefined : part.stored();
+    if (part !== undefined) return part instanceof ValueDraft && part.access === this ? undefined : part.stored();
     if (ArrayBuffer.isView(value)) return this.#step.loans.sourceOf(value);
     if (!Object.isFrozen(value)) return undefined;
     const seenBefore = this.mutablesSeen;
@@ -202,12 +202,12 @@ export class StateDraft implements Scope, Access {
     if (typeof value === 'bigint') return toPlain(value);
     if (isTypedArray(value)) return this.#storeTypedArray(value, isInFrozen);
     const part = isObject(value) ? statePartOf(value) : undefined;
-    if (part instanceof Draft && part.access === this) return this.#storeMoved(part);
+    if (part instanceof ValueDraft && part.access === this) return this.#storeMoved(part);
     if (part !== undefined) return part.stored();
-    if (!isContainer(value)) throw new Error(notPlainWords(field, value));
+    if (!isContainer(value)) throw new Error(describeNotPlain(field, value));
     checkDepth(depth);
     // `Object.freeze` alone does not stop the methods of a Map or Set.
-    if (isMap(value) || isSet(value) ? holdsRich(value) : Object.isFrozen(value)) {
+    if (isPlainMap(value) || isSet(value) ? holdsRich(value) : Object.isFrozen(value)) {
       return isInFrozen ? this.#storeFrozen(value, field, depth) : this.#placeFrozen(value, field, depth);
     }
     this.mutablesSeen += 1;
@@ -241,7 +241,7 @@ export class StateDraft implements Scope, Access {
   }
 
   /** A draft reports its changes only to the place from which it was opened. */
-  #storeMoved(draft: Draft): Value {
+  #storeMoved(draft: ValueDraft): Value {
     this.mutablesSeen += 1;
     const stored = this.#placedBefore(draft) ?? this.#place(draft, draft.stored());
     if (!this.isOpen && draft.isInPlace) noteShared(stored);
@@ -260,7 +260,7 @@ export class StateDraft implements Scope, Access {
   }
 
   #storeParts(value: Container, field: string, depth: number, isFrozen: boolean): Value {
-    if (Array.isArray(value)) return listOf([...value].map((item) => this.store(item, field, depth, isFrozen)));
+    if (Array.isArray(value)) return makeStoredList([...value].map((item) => this.store(item, field, depth, isFrozen)));
     if (isRecord(value)) {
       const fields: Record<string, Value> = {};
       for (const key of Object.keys(value)) {
@@ -271,12 +271,12 @@ export class StateDraft implements Scope, Access {
     }
     const mirror = isFrozen ? undefined : this.#mirrorOf(value);
     if (mirror !== undefined) return mirror.stored();
-    const kind = isMap(value) ? 'Map' : 'Set';
+    const kind = isPlainMap(value) ? 'Map' : 'Set';
     const entries: Value[][] = [];
     value.forEach((item, key) => {
-      entries.push([toPlain(checkedKey(key)), kind === 'Map' ? this.store(item, field, depth, isFrozen) : null]);
+      entries.push([toPlain(checkTableKey(key)), kind === 'Map' ? this.store(item, field, depth, isFrozen) : null]);
     });
-    return tableOf(kind, entries);
+    return makeStoredTable(kind, entries);
   }
 
   #mirrorOf(table: RealTable): TableDraft | undefined {
@@ -305,4 +305,4 @@ function isStoredAsItIs(value: unknown, depth: number): value is Value {
 type Container = unknown[] | Readonly<Record<string, unknown>> | RealTable;
 
 const isContainer = (value: unknown): value is Container =>
-  Array.isArray(value) || isRecord(value) || isMap(value) || isSet(value);
+  Array.isArray(value) || isRecord(value) || isPlainMap(value) || isSet(value);

@@ -5,9 +5,9 @@ import {
   itemAt,
   itemsFrom,
   TreeEditor,
-  treeOf,
-  trimmed,
-  type Tree,
+  makeSparseTree,
+  trimTree,
+  type SparseTree,
 } from '../../../../kernel/collections/sparse-tree.ts';
 import { isRecord } from '../../../../kernel/values/rich-values.ts';
 
@@ -18,20 +18,20 @@ export const flatItemsMax = 64;
 export const positionsPerItemMax = 8;
 
 /** The items lie at the positions in [start, end), so that the first ones can go without moving the others. */
-type LargeArray = Tree & { readonly $rich: 'LargeArray'; readonly start: number; readonly end: number };
+type LargeArray = SparseTree & { readonly $rich: 'LargeArray'; readonly start: number; readonly end: number };
 export type StoredList = readonly Value[] | LargeArray;
 
 export const isStoredList = (value: Value): value is StoredList =>
   isList(value) || (isRecord(value) && value['$rich'] === 'LargeArray');
 
 /** It is frozen, so that `frozen` of kernel/values/plain-values does not walk its tree. */
-const largeArray = ({ height, root }: Tree, start: number, end: number): LargeArray =>
+const largeArray = ({ height, root }: SparseTree, start: number, end: number): LargeArray =>
   Object.freeze({ $rich: 'LargeArray', start, end, height, root });
 
-export const listOf = (items: readonly Value[]): StoredList =>
-  items.length <= flatItemsMax ? items : largeArray(treeOf(items), 0, items.length);
+export const makeStoredList = (items: readonly Value[]): StoredList =>
+  items.length <= flatItemsMax ? items : largeArray(makeSparseTree(items), 0, items.length);
 
-export const lengthOf = (list: StoredList): number => (isList(list) ? list.length : list.end - list.start);
+export const countListElements = (list: StoredList): number => (isList(list) ? list.length : list.end - list.start);
 
 export const elementAt = (list: StoredList, index: number): Value =>
   isList(list) ? list[index]! : itemAt(list, list.start + index);
@@ -46,16 +46,16 @@ export function editedList(
   if (isList(list) || from >= to) {
     const items = isList(list) ? [...list].slice(from, to) : [];
     for (const change of changes) items[change[0]] = change[1];
-    return listOf(items);
+    return makeStoredList(items);
   }
   const start = list.start + from;
   let end = list.start + to;
-  const tree = new TreeEditor(start === list.start && end === list.end ? list : trimmed(list, start, end));
+  const tree = new TreeEditor(start === list.start && end === list.end ? list : trimTree(list, start, end));
   for (const [index, item] of changes) {
     tree.set(start + index, item);
     end = Math.max(end, start + index + 1);
   }
   const length = end - start;
-  if (length <= flatItemsMax || end > length * positionsPerItemMax) return listOf(itemsFrom(tree, start));
+  if (length <= flatItemsMax || end > length * positionsPerItemMax) return makeStoredList(itemsFrom(tree, start));
   return largeArray(tree, start, end);
 }

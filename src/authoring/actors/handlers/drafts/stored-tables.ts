@@ -11,17 +11,17 @@ import {
   itemsFrom,
   nextPosition,
   TreeEditor,
-  treeOf,
-  type Tree,
+  makeSparseTree,
+  type SparseTree,
 } from '../../../../kernel/collections/sparse-tree.ts';
 import { hashOfText } from '../../../../kernel/hashing/short-hash.ts';
-import { valueWords } from '../../../../kernel/user-code/user-calls.ts';
+import { describeValue } from '../../../../kernel/user-code/user-calls.ts';
 import { fromPlain, isRecord, toPlain } from '../../../../kernel/values/rich-values.ts';
 import { flatItemsMax, positionsPerItemMax } from './stored-lists.ts';
 
 /** A key and its value, which is null in a Set. */
 type Entry = readonly Value[];
-type LargeTable = Tree & { readonly $rich: 'LargeMap' | 'LargeSet'; readonly size: number; readonly end: number };
+type LargeTable = SparseTree & { readonly $rich: 'LargeMap' | 'LargeSet'; readonly size: number; readonly end: number };
 type FlatTable =
   | { readonly $rich: 'Map'; readonly entries: readonly Entry[] }
   | { readonly $rich: 'Set'; readonly items: readonly Value[] };
@@ -36,11 +36,11 @@ export const kindOf = ({ $rich }: StoredTable): TableKind => ($rich === 'Map' ||
 const isLarge = (table: StoredTable): table is LargeTable => table.$rich !== 'Map' && table.$rich !== 'Set';
 
 /** The key as a Map holds it. Throws for one that a later step could not find again. */
-export function checkedKey(key: unknown): unknown {
+export function checkTableKey(key: unknown): unknown {
   if (typeof key === 'number') return key + 0; // −0 becomes 0.
   if (typeof key === 'string' || typeof key === 'bigint' || typeof key === 'boolean' || key === null) return key;
   throw new Error(
-    `${valueWords(key)} cannot be a key of a Map or an item of a Set in the state, which keeps no identity of objects: ` +
+    `${describeValue(key)} cannot be a key of a Map or an item of a Set in the state, which keeps no identity of objects: ` +
       'use a string, a number or a BigInt, such as an id',
   );
 }
@@ -48,18 +48,18 @@ export function checkedKey(key: unknown): unknown {
 const richKey = (plain: Value | undefined): unknown => (typeof plain === 'object' ? fromPlain(plain) : plain);
 const isSameKey = (a: unknown, b: unknown): boolean => a === b || (a !== a && b !== b);
 
-export function tableOf(kind: TableKind, entries: readonly Entry[]): StoredTable {
+export function makeStoredTable(kind: TableKind, entries: readonly Entry[]): StoredTable {
   const size = entries.length;
-  if (size > flatItemsMax) return Object.freeze({ $rich: `Large${kind}`, size, end: size, ...treeOf(entries) });
+  if (size > flatItemsMax) return Object.freeze({ $rich: `Large${kind}`, size, end: size, ...makeSparseTree(entries) });
   return kind === 'Map' ? { $rich: kind, entries } : { $rich: kind, items: entries.map((entry) => entry[0]!) };
 }
 
-export function sizeOf(table: StoredTable): number {
+export function countTableEntries(table: StoredTable): number {
   if (isLarge(table)) return table.size;
   return table.$rich === 'Map' ? table.entries.length : table.items.length;
 }
 
-function entryAt(tree: Tree, position: number): Entry | undefined {
+function entryAt(tree: SparseTree, position: number): Entry | undefined {
   const entry = itemAt(tree, position);
   return isList(entry) ? entry : undefined;
 }
@@ -69,7 +69,7 @@ export function keyAt(table: StoredTable, position: number): unknown {
   return richKey(table.$rich === 'Map' ? table.entries[position]![0] : table.items[position]);
 }
 
-export function valueAt(table: StoredTable, position: number): Value {
+export function tableValueAt(table: StoredTable, position: number): Value {
   if (isLarge(table)) return entryAt(table, position)![1]!;
   return table.$rich === 'Map' ? table.entries[position]![1]! : null;
 }
@@ -77,11 +77,11 @@ export function valueAt(table: StoredTable, position: number): Value {
 /** The position of the first entry from `from` on, or −1. */
 export function nextEntry(table: StoredTable, from: number): number {
   if (isLarge(table)) return nextPosition(table, from);
-  return from < sizeOf(table) ? from : -1;
+  return from < countTableEntries(table) ? from : -1;
 }
 
 /** The position of a key, or −1. */
-export function positionOf(table: StoredTable, key: unknown): number {
+export function findKeyPosition(table: StoredTable, key: unknown): number {
   if (typeof key === 'object' && key !== null) return -1;
   if (isLarge(table)) return find(table, indexOf(table), key);
   return table.$rich === 'Map'
@@ -91,7 +91,7 @@ export function positionOf(table: StoredTable, key: unknown): number {
 
 /** A persistent hash table. Each bucket lists positions of entries, some of which may have been removed. */
 interface Index {
-  readonly buckets: Tree;
+  readonly buckets: SparseTree;
   readonly count: number;
 }
 
@@ -107,12 +107,12 @@ function indexOf(table: LargeTable): Index {
     const bucket = bucketOf(keyAt(table, position), count);
     buckets[bucket] = buckets[bucket]?.concat(position) ?? [position];
   }
-  const index = { buckets: treeOf(buckets), count };
+  const index = { buckets: makeSparseTree(buckets), count };
   indexes.set(table, index);
   return index;
 }
 
-function find(entries: Tree, { buckets, count }: Index, key: unknown): number {
+function find(entries: SparseTree, { buckets, count }: Index, key: unknown): number {
   for (const position of entryAt(buckets, bucketOf(key, count)) ?? []) {
     const entry = entryAt(entries, Number(position));
     if (entry !== undefined && isSameKey(richKey(entry[0]), key)) return Number(position);
@@ -131,14 +131,14 @@ export function editedTable(
   if (isLarge(table)) return editedTree(table, removed ?? [], changes);
   const entries: (Entry | null)[] = table.$rich === 'Map' ? [...table.entries] : table.items.map((key) => [key, null]);
   for (const key of removed ?? []) {
-    const position = positionOf(table, key);
+    const position = findKeyPosition(table, key);
     if (position >= 0) entries[position] = null;
   }
   for (const [key, value] of changes) {
-    const position = removed?.has(key) ? -1 : positionOf(table, key);
+    const position = removed?.has(key) ? -1 : findKeyPosition(table, key);
     entries[position < 0 ? entries.length : position] = [toPlain(key), value];
   }
-  return tableOf(table.$rich, entries.filter(isList));
+  return makeStoredTable(table.$rich, entries.filter(isList));
 }
 
 function editedTree(table: LargeTable, removed: Iterable<unknown>, changes: Changes): StoredTable {
@@ -168,7 +168,7 @@ function editedTree(table: LargeTable, removed: Iterable<unknown>, changes: Chan
     size += 1;
   }
   if (size <= flatItemsMax || end > size * positionsPerItemMax) {
-    return tableOf(kindOf(table), itemsFrom(entries, 0).filter(isList));
+    return makeStoredTable(kindOf(table), itemsFrom(entries, 0).filter(isList));
   }
   const edited = Object.freeze({ $rich: table.$rich, size, end, height: entries.height, root: entries.root });
   if (keepsIndex) indexes.set(edited, { buckets, count });

@@ -5,18 +5,18 @@
  * changes neither, so an iterator sees additions and removals exactly as that of a real Map does.
  */
 import { statePart } from '../../../../kernel/values/rich-values.ts';
-import { Cursor, exhausted } from './cursor.ts';
-import { Draft, shownAs, type Access, type Changes } from './draft.ts';
+import { DraftCursor, exhausted } from './cursor.ts';
+import { ValueDraft, shownAs, type DraftAccess, type SlotChanges } from './draft.ts';
 import {
-  checkedKey,
+  checkTableKey,
   editedTable,
   keyAt,
   kindOf,
   nextEntry,
-  positionOf,
-  sizeOf,
-  tableOf,
-  valueAt,
+  findKeyPosition,
+  countTableEntries,
+  makeStoredTable,
+  tableValueAt,
   type StoredTable,
   type TableKind,
 } from './stored-tables.ts';
@@ -26,7 +26,7 @@ const targets: Readonly<Record<TableKind, object>> = {
   Set: shownAs(Object.create(Set.prototype), (proxy: Set<unknown>) => new Set(proxy)),
 };
 
-export class TableDraft extends Draft<unknown, StoredTable> implements ProxyHandler<object> {
+export class TableDraft extends ValueDraft<unknown, StoredTable> implements ProxyHandler<object> {
   readonly proxy: object;
   private readonly kind: TableKind;
   private base: StoredTable;
@@ -36,21 +36,21 @@ export class TableDraft extends Draft<unknown, StoredTable> implements ProxyHand
   private added: Set<unknown> | undefined;
   private removedSinceStored: Set<unknown> | undefined;
 
-  constructor(access: Access, stored: StoredTable) {
+  constructor(access: DraftAccess, stored: StoredTable) {
     super(access, stored);
     this.base = stored;
     this.kind = kindOf(stored);
     this.proxy = new Proxy(targets[this.kind], this);
   }
 
-  protected edited(changes: Changes<unknown>): StoredTable {
+  protected edited(changes: SlotChanges<unknown>): StoredTable {
     const removed = this.removedSinceStored;
     this.removedSinceStored = undefined;
     return changes.length === 0 && removed === undefined ? this.current : editedTable(this.current, removed, changes);
   }
 
   private positionInBase(key: unknown): number {
-    return this.removed?.has(key) ? -1 : positionOf(this.base, key);
+    return this.removed?.has(key) ? -1 : findKeyPosition(this.base, key);
   }
 
   hasKey(key: unknown): boolean {
@@ -61,12 +61,12 @@ export class TableDraft extends Draft<unknown, StoredTable> implements ProxyHand
     if (this.kind === 'Set') return key;
     if (this.held?.has(key)) return this.readHeld(key);
     const position = knownPosition ?? this.positionInBase(key);
-    return position < 0 ? undefined : this.readStored(key, valueAt(this.base, position));
+    return position < 0 ? undefined : this.readStored(key, tableValueAt(this.base, position));
   }
 
   write(given: unknown, value: unknown): void {
     this.change();
-    const key = checkedKey(given);
+    const key = checkTableKey(given);
     if (!this.hasKey(key)) (this.added ??= new Set()).add(key);
     this.assign(key, value);
   }
@@ -83,16 +83,16 @@ export class TableDraft extends Draft<unknown, StoredTable> implements ProxyHand
   clear(): void {
     this.change();
     for (const key of this.held?.keys() ?? []) this.forget(key);
-    this.base = this.current = tableOf(this.kind, []);
+    this.base = this.current = makeStoredTable(this.kind, []);
     this.removed = this.removedSinceStored = undefined;
     this.added?.clear();
   }
 
   /** Iterates over what `itemOf` makes of each key, and of its position in `base` if it has one. */
-  cursor(itemOf: (key: unknown, position?: number) => unknown): Cursor {
+  cursor(itemOf: (key: unknown, position?: number) => unknown): DraftCursor {
     let from = this.firstPosition;
     let addedKeys: Iterator<unknown> | undefined;
-    return new Cursor(() => {
+    return new DraftCursor(() => {
       for (let position = nextEntry(this.base, from); position >= 0; position = nextEntry(this.base, from)) {
         const key = keyAt(this.base, position);
         const isFirst = from === this.firstPosition;
@@ -107,7 +107,7 @@ export class TableDraft extends Draft<unknown, StoredTable> implements ProxyHand
 
   get(_target: object, key: string | symbol): unknown {
     if (key === statePart) return this;
-    if (key === 'size') return sizeOf(this.base) - (this.removed?.size ?? 0) + (this.added?.size ?? 0);
+    if (key === 'size') return countTableEntries(this.base) - (this.removed?.size ?? 0) + (this.added?.size ?? 0);
     return Reflect.get(this.kind === 'Map' ? mapMethods : setMethods, key);
   }
 
@@ -136,14 +136,14 @@ const sharedMethods = {
   clear(this: Drafted): void {
     this[statePart].clear();
   },
-  keys(this: Drafted): Cursor {
+  keys(this: Drafted): DraftCursor {
     return this[statePart].cursor((key) => key);
   },
-  values(this: Drafted): Cursor {
+  values(this: Drafted): DraftCursor {
     const draft = this[statePart];
     return draft.cursor((key, position) => draft.read(key, position));
   },
-  entries(this: Drafted): Cursor {
+  entries(this: Drafted): DraftCursor {
     const draft = this[statePart];
     return draft.cursor((key, position) => [key, draft.read(key, position)]);
   },

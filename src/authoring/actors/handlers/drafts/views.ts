@@ -13,16 +13,16 @@ import type { Value, ValueMap } from '../../../../kernel/codec.ts';
 import { isList } from '../../../../kernel/collections/sparse-tree.ts';
 import { fromPlain, isRecord, statePart, type StatePart } from '../../../../kernel/values/rich-values.ts';
 import { ArrayDraft } from './array-draft.ts';
-import type { Access } from './draft.ts';
+import type { DraftAccess } from './draft.ts';
 import { isStoredTypedArray, openedLeaf, type Loans } from './loans.ts';
-import { fieldsOf } from './object-draft.ts';
+import { unescapeFields } from './object-draft.ts';
 import { flatItemsMax, isStoredList } from './stored-lists.ts';
 import { isStoredTable } from './stored-tables.ts';
 import { TableDraft } from './table-draft.ts';
 import { cacheView, findCachedView } from './view-cache.ts';
 
 /** A draft without a scope refuses changes, and so serves as a view. */
-const readOnly: Access = { scope: undefined, open: viewOf };
+const readOnly: DraftAccess = { scope: undefined, open: viewOf };
 
 let currentStep: { readonly loans: Loans } | undefined;
 
@@ -44,7 +44,7 @@ export interface ViewedState {
 export function viewState(state: ValueMap, earlier: ViewedState | undefined): ViewedState {
   if (earlier?.state === state) return earlier;
 
-  const fields = fieldsOf(state);
+  const fields = unescapeFields(state);
   const view: Record<string, unknown> = { ...fields };
   const parts: Value[] = [];
   const partViews: unknown[] = [];
@@ -122,13 +122,13 @@ function createView(stored: Value & object): unknown {
   if (isStoredTable(stored)) return new TableDraft(readOnly, stored).proxy;
   if (!isRecord(stored) || stored['$rich'] === 'BigInt') return fromPlain(stored);
 
-  const fields = fieldsOf(stored);
+  const fields = unescapeFields(stored);
   return freezeWithViews(stored, fields, Object.keys(fields));
 }
 
 /**
  * Makes a frozen array or object that holds the view of each part.
- * `parts` is `stored` itself, or the new object that `fieldsOf` has made of an escaped one.
+ * `parts` is `stored` itself, or the new object that `unescapeFields` has made of an escaped one.
  */
 function freezeWithViews<Key extends string | number>(
   stored: Value,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { always, eventually, irrelevant, sometimes, violated, type Property } from 'orrery';
 import { runScenario, searchScenario } from 'orrery/testing';
 import { expect, expectTypeOf, test } from 'vitest';
-import { byStanding } from '../../../../../src/authoring/actors/handlers/property.ts';
+import { splitInvariants } from '../../../../../src/authoring/actors/handlers/property.ts';
 import { TrialRunner } from '../../../../../src/run/trial.ts';
 import { resumeAt } from '../../../../support/bugs/branch-stage.ts';
 import { orreryHere } from '../../../../support/orrery-here.ts';
@@ -21,7 +21,7 @@ const chaos = { until: '1s', atOnce: { primary: 1 }, kinds: ['powerOff'] };
 function runWith(property: Property, set = {}) {
   const expected = [{ [property.kind]: property.name }, { sometimes: 'copied' }];
   return runScenario(file, {
-    roles: [primary, { ...backup, ...byStanding([property]) }],
+    roles: [primary, { ...backup, ...splitInvariants([property]) }],
     set: { expect: expected, ...set },
   });
 }

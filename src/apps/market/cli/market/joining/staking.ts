@@ -10,7 +10,7 @@ import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { decimal, type Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed } from '../../../../chain/cli/outcomes.ts';
 import { readerOf, type Reader } from '../../../../chain/cli/reader.ts';
-import { persisting, send } from '../../../../chain/cli/sending.ts';
+import { persisting, sendTransaction } from '../../../../chain/cli/sending.ts';
 import { pollMs, tell } from './progress.ts';
 import type { Settings } from './settings.ts';
 import type { JoinCall } from './verbs.ts';
@@ -26,7 +26,7 @@ export async function readChain<Result extends object>(
 
 export async function sendCall(call: Call, from: string, marketCall: MarketCall): Promise<void> {
   const flags = { ...call.flags, from, timeout: '60', wait: true };
-  await send({ ...call, flags }, () => ({ type: 'market', call: marketCall }));
+  await sendTransaction({ ...call, flags }, () => ({ type: 'market', call: marketCall }));
 }
 
 export const takesOffers = ({ standing }: Member): boolean => standing === 'active' || standing === 'paused';

@@ -9,7 +9,7 @@ import { gunzipData } from '../../../../../platform/gunzip.ts';
 import { tableAdvice } from '../../../../../protocols/data-sets/words.ts';
 import {
   dataFiles,
-  loadParts,
+  loadTrainAndTest,
   notesOnData,
   type LoadedParts,
 } from '../../../../../protocols/learning/training/data.ts';
@@ -82,7 +82,7 @@ async function readTable({ flags, terminal }: Call<MaterialFlags>, file: string,
   if (problems.length > 0) throw new CommandRefused(`${words.dataset} needs the data file ${withFlags(problems[0]!)}`);
   const input = { files, gunzip: gunzipData };
   try {
-    const parts = loadParts(words, input);
+    const parts = loadTrainAndTest(words, input);
     if (flags.predict === undefined && !words.dataset.startsWith('images:')) refuseLikelyNumbers(parts);
     for (const note of [...notes, ...notesOnData(words, input), ...tableAdvice(words)]) terminal.words(withFlags(note));
     terminal.words(printable(tableWords(parts)));
