@@ -7,7 +7,7 @@ Model files:
   - src/ml/models/model-file.ts
 Training checkpoints:
   - src/protocols/learning/training/checkpoint-file.ts
-  - src/protocols/learning/training/checkpoint-file.ts Checkpoint
+  - src/protocols/learning/training/checkpoint-file.ts TrainingCheckpoint
 CSV files:
   - src/ml/data/csv-file.ts
 Compressed updates:
@@ -67,7 +67,7 @@ Recipes of an intruder:
   - src/crypto/recipes.ts
   - src/crypto/recipes.ts functions
 Thieves:
-  - src/authoring/protocols/thief.ts Loot Period Attempt Thief
+  - src/authoring/protocols/thief.ts Loot TheftPeriod TheftAttempt Thief
 Routes of the explorer:
   - src/explorer/api.ts
 Trends of a soak:
