@@ -4,7 +4,7 @@ import type { FaultEffect, Selection } from '../faults/faults.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import { readFrameIdentity } from '../host/frames.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../kernel/ids.ts';
-import type { Ways } from '../kernel/network/machines.ts';
+import type { MachineRoutes } from '../kernel/network/machines.ts';
 import type { FaultTime } from '../report/run-tables/fault-times.ts';
 import type { FaultBand } from './api.ts';
 
@@ -19,7 +19,7 @@ export function bandOf(
   { fault, ...time }: FaultTime,
   everyNode: readonly NodeId[],
   select: Select,
-  ways: Ways,
+  ways: MachineRoutes,
 ): FaultBand {
   if (fault === undefined) return time;
   // A fault of whole links strikes whole machines.

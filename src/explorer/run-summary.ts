@@ -5,7 +5,7 @@
 import { sketchStory } from '../analysis/results/story.ts';
 import type { Selection } from '../faults/faults.ts';
 import { parseNodeId, type NodeId } from '../kernel/ids.ts';
-import { Ways } from '../kernel/network/machines.ts';
+import { MachineRoutes } from '../kernel/network/machines.ts';
 import { microsPerSecond, type Micros } from '../kernel/time.ts';
 import { FaultTimes, type FaultTime } from '../report/run-tables/fault-times.ts';
 import { isMap } from '../report/run-tables/reading.ts';
@@ -54,7 +54,7 @@ export function summaryOf(run: string, opened: ShownRun, { of, edits }: BranchWo
     notes.push(`The diagram shows only the first ${listedCallsMax} calls.`);
   }
   const nodes = nodesOf(opened, scenario, entry.endUs);
-  const ways = new Ways({ machines: scenario?.machines });
+  const ways = new MachineRoutes({ machines: scenario?.machines });
   const times = scenario === undefined ? [] : faultTimesOf(opened, scenario, entry.endUs);
   const story = opened.readStory() ?? sketchStory(standing, times);
   const steps = story?.steps.map((step) => ({ ...step, event: step.event && eventUpTo(events, step.event) })) ?? [];
@@ -176,7 +176,7 @@ export async function faultsWithStates(run: ShownRun): Promise<FaultBand[]> {
   if (scenario === undefined) return [];
   const endUs = Math.round(run.standing.virtualSeconds * microsPerSecond);
   const nodes = nodesOf(run, scenario, endUs);
-  const ways = new Ways(scenario);
+  const ways = new MachineRoutes(scenario);
   const bands: FaultBand[] = [];
   for (const time of faultTimesOf(run, scenario, endUs)) {
     const selected = new Map<Selection, readonly NodeId[] | undefined>();

@@ -1,7 +1,7 @@
 /** How chaos generates faults of one kind. */
 import { isEnabled, type Edition } from '../kernel/editions.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import type { Ways } from '../kernel/network/machines.ts';
+import type { MachineRoutes } from '../kernel/network/machines.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { FieldsOf } from './define.ts';
 import type { Selection } from './faults.ts';
@@ -55,7 +55,7 @@ export interface ChaosField {
   /** The nodes of each role, also of those that chaos spares. */
   readonly nodesByRole?: readonly (readonly NodeId[])[];
   /** Which nodes share a machine; absent where none do. */
-  readonly ways?: Ways | undefined;
+  readonly ways?: MachineRoutes | undefined;
 }
 
 /** The nodes, and all that share a machine with one of them. */

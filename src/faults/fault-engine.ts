@@ -8,7 +8,7 @@ import { assert } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import { childKey, drawWord, purposes, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import type { Ways } from '../kernel/network/machines.ts';
+import type { MachineRoutes } from '../kernel/network/machines.ts';
 import { interruptedKind } from '../kernel/storage/saves.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { FrameFault, NodeFaults } from './define.ts';
@@ -60,13 +60,19 @@ export class FaultEngine {
   readonly #named = new Map<string, NamedFrame>();
   readonly #partitions = new Map<string, Map<NodeId, number>>();
   /** Undefined where no nodes share a machine. */
-  readonly #ways: Ways | undefined;
+  readonly #ways: MachineRoutes | undefined;
   readonly #struck = new StruckNodes();
   /** No fault begins after this time, and none lasts beyond it. */
   readonly #healAtUs: Micros;
   #matches = new TriggerMatches();
 
-  constructor(world: FaultWorld, faults: readonly Fault[], standingRoot: DrawKey, ways?: Ways, healAtUs = Infinity) {
+  constructor(
+    world: FaultWorld,
+    faults: readonly Fault[],
+    standingRoot: DrawKey,
+    ways?: MachineRoutes,
+    healAtUs = Infinity,
+  ) {
     this.#healAtUs = healAtUs;
     this.#ways = ways;
     this.#world = world;

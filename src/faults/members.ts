@@ -6,7 +6,7 @@
  */
 import type { RosterState } from '../kernel/contract.ts';
 import { inIdOrder, makeNodeId, type NodeId } from '../kernel/ids.ts';
-import { Ways, type Placing } from '../kernel/network/machines.ts';
+import { MachineRoutes, type Placing } from '../kernel/network/machines.ts';
 import type { Micros } from '../kernel/time.ts';
 import { expectsAnswer, type CallPlan } from './calls/plan.ts';
 import type { MemberFaults } from './define.ts';
@@ -100,7 +100,7 @@ export function lateInviteesOf(scenario: Joiners): NodeId[] {
     return count === 0 ? [] : ids.slice(-count);
   });
   const sites = [...rivals, ...invited];
-  return [...new Set([...sites, ...new Ways(scenario).withMates(sites)])];
+  return [...new Set([...sites, ...new MachineRoutes(scenario).withMates(sites)])];
 }
 
 /** The nodes that a fault or a call adds to the first roster. */

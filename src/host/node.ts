@@ -48,7 +48,9 @@ type SavedNode = {
   /** Null while the node is down. */
   actor: Value;
   timers: Value;
+  /** The counts of sent frames (destinations.ts). */
   occurrences: Value;
+  /** These three fields store `#vaultAnswers`, `#vaultAnswersInARow` and `#awaitsRestored`. */
   answers?: VaultEvent[];
   inARow?: number;
   early?: boolean;
@@ -78,7 +80,9 @@ export class HostedNode implements ChartPosition, CommandingNode {
   /** Whether `restored` may have `isDiskUnused`. Earlier editions keep their traces without it. */
   readonly asksIfDiskIsUnused: boolean;
   readonly #pure: boolean;
+  /** Whether the actor gets copies of its inputs, because a user's role might change shared data in place. */
   readonly isIsolated: boolean;
+  /** Whether no adversary wraps the node and Orrery generated its chart from handlers, which needs fewer copies. */
   readonly runsOnlyHandlers: boolean;
   readonly #executor: CommandExecutor;
   #incarnation = -1;

@@ -1,11 +1,11 @@
 /** The invariant of a scenario with `carry`. It watches which nodes use a link, whichever way their frames came there. */
-import { Ways, type Placing } from '../kernel/network/machines.ts';
+import { MachineRoutes, type Placing } from '../kernel/network/machines.ts';
 import { factOf, observing, satisfied, violated, type Property } from '../kernel/properties.ts';
 
 export const aroundCarrierPhrase = 'nothing goes around the carrier';
 
 export function nothingAroundCarrier(placing: Placing): Property<null> {
-  const ways = new Ways(placing);
+  const ways = new MachineRoutes(placing);
   return observing<{}>().property({
     name: aroundCarrierPhrase,
     kind: 'always',

@@ -3,7 +3,7 @@
  *
  * An actor is a fold: (snapshot, Input) → (snapshot, Command[]). It holds no clock, no random
  * generator, no promise and no socket: it learns everything through events and acts only through
- * commands, and both are plain data. The simulator, the explorer and the live worlds differ only in
+ * commands, and both are plain data. The simulator, the model checker and live nodes differ only in
  * who carries the commands out.
  */
 import type { Value, ValueMap } from './codec.ts';
@@ -147,11 +147,11 @@ export interface SaveCommand {
   readonly ticket: string;
   /** Set by `saveAll`: records with distinct keys that change as a unit. `key` then only names the save. */
   readonly changes?: readonly RecordChange[];
-  /** Set by the host, which empties a save that no disk takes: the reason of its `saveFailed`. */
+  /** Set by the host on a save that no disk accepts. The host drops the data, and `saveFailed` has this reason. */
   readonly refused?: string;
 }
 
-/** An observation for judges and people; nothing in the world depends on it. */
+/** An observation for the judge and for people. No actor receives it, but it can trigger a scenario's fault. */
 export interface RecordCommand {
   readonly type: 'record';
   readonly kind: string;

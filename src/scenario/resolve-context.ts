@@ -3,7 +3,7 @@ import type { Latency } from '../faults/environment.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { Ways, type MachineNodes } from '../kernel/network/machines.ts';
+import { MachineRoutes, type MachineNodes } from '../kernel/network/machines.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { KeyPath, ReportProblem } from './problems.ts';
 import { printedKindsIn, type Registry } from './registry.ts';
@@ -55,8 +55,8 @@ export function reportUnknownKind(
 }
 
 /** Which nodes share a machine. */
-export function waysOf({ machines }: Pick<ResolveContext, 'machines'>): Ways {
-  return new Ways({ machines });
+export function waysOf({ machines }: Pick<ResolveContext, 'machines'>): MachineRoutes {
+  return new MachineRoutes({ machines });
 }
 
 /** All nodes, in id order. */

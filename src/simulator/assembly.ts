@@ -16,7 +16,7 @@ import type { SaveCommand } from '../kernel/contract.ts';
 import { seedKey } from '../kernel/draws.ts';
 import { compareNodeIds, type NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
-import { Ways } from '../kernel/network/machines.ts';
+import { MachineRoutes } from '../kernel/network/machines.ts';
 import { Chance } from './chance.ts';
 import { Devices } from './devices/devices.ts';
 import { SimRadio } from './devices/radio.ts';
@@ -105,10 +105,12 @@ export function assembleWorld(options: SimWorldOptions, world: WorldListener): W
   const timeline = new Timeline();
   const chance = new Chance(options.seed, options.salt, options.buggify);
   const roles = specifications.map(({ id, role }) => ({ id, role: role.name }));
+  // The trace need not keep the signatures of simulated nodes, because they follow from the seed.
   const recorder = new Recorder(options.watcher, roles, 'follow from the seed', timeline);
   const nodes = new Map<NodeId, SimNode>();
   const byIndex: SimNode[] = [];
-  const ways = options.machines && new Ways({ machines: options.machines });
+  // `ways` knows which nodes share a machine. `playback` re-creates a live run from its recording.
+  const ways = options.machines && new MachineRoutes({ machines: options.machines });
   const playback = options.recording && new Playback(options.recording);
   const base = { timeline, chance, recorder, nodes, byIndex, ways, playback };
 
@@ -126,7 +128,8 @@ export function assembleWorld(options: SimWorldOptions, world: WorldListener): W
   const ids = specifications.map(({ id }) => id);
   const devices = deviceGroups && new Devices(deviceGroups, ids, { ...shared, powerOff, radioReading });
 
-  // Starts, stops and faults. In a run with invitations, the supervisor is the lifecycle.
+  // Starts, stops and faults. If nodes join by invitation, the supervisor replaces the plain `Lifecycle`, because a
+  // node then runs only while its steward orders that (supervisor/supervisor.ts).
   const lifecycleParts: LifecycleParts = {
     ...shared,
     compute,
@@ -256,7 +259,7 @@ function createNode(
   specification: NodeSpecification,
   index: number,
   { environment }: SimWorldOptions,
-  ways: Ways | undefined,
+  ways: MachineRoutes | undefined,
   dependencies: NodeDependencies,
 ): SimNode {
   // The nodes of one machine draw the same clock.

@@ -49,7 +49,10 @@ export class SimWorld implements WorldListener {
   readonly #awaitedNodes: readonly SimNode[];
   /** Caches whether the awaited nodes are over. It holds until the lifecycle counts another start or stop. */
   #conclusion = { changes: -1, reached: false };
-  /** When the run leaves the start that it shares with other runs; undefined if it has left it, or has none. */
+  /**
+   * Runs may share a *start*: an identical first stretch, which one run simulates and the others load. At this time the
+   * run *branches* to its own seed and faults (`RunBranch`). Undefined after that, or if the run shares no start.
+   */
   #branchAt: Micros | undefined;
 
   constructor(options: SimWorldOptions) {
@@ -98,7 +101,7 @@ export class SimWorld implements WorldListener {
       if (this.#branchAt !== undefined && (timeline.nextAt ?? Infinity) >= this.#branchAt) this.#branch();
 
       const at = timeline.nextAt;
-      // A shared start is never idle for good, because the faults of a run are only queued when it branches.
+      // Before the run branches, it must not end as `called` or `stalled`, because its own faults are not queued yet.
       const mayEndIdle = this.#branchAt === undefined;
       if (this.#areAwaitedNodesOver() && !this.#hasWorkLeft(at)) return { kind: 'done', why: 'concluded' };
       if (recorder.counters.inputs >= eventsMax) return { kind: 'done', why: 'events' };

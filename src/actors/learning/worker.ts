@@ -16,7 +16,12 @@
  * - step.ts: the step that actions take, and how to add a message. setup.ts: the guards and delays.
  * - joining.ts: joining and heartbeats. rounds.ts: the plain round.
  * - training.ts, compressing.ts, privacy.ts: the optional steps of a round.
- * - site-gate.ts: what a site may send. site-requests.ts: its evaluations and final model. trial.ts: its trainer's trial.
+ * - site-gate.ts: what a site may send. site-requests.ts: its evaluations and final model.
+ * - trial.ts: a test of a site's training program on made-up rows, at each start.
+ *
+ * Traces contain the names of guards and actions, so these cannot change. In them, `Share` means the shard, `Server` the
+ * aggregator that serves this worker, and `Sum` a secure sum. `turnTo` follows a redirect, and `tryAnew` resets the
+ * count of redirects.
  */
 import { defineRole, raise } from '../../authoring/actors/define.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
@@ -44,6 +49,7 @@ const raiseLeaving = raise<WorkerContext, WorkerEvent>(() => ({ type: 'Leaving' 
 /** How a worker that is not computing takes `RoundOpened`. It rejects a round that is older than the last one. */
 const onRoundOpened = [
   { guard: 'opensNewRound', target: 'training', actions: ['restoreResidual', 'takeRound'] },
+  // The same round is opened again, and its update is ready but not in flight to the sender, so the worker resends it.
   { guard: 'repeatsAnswered', target: 'submitting', reenter: true, actions: 'takeServer' },
   // The update is in flight, or the worker has given up the round. Another aggregator may serve the worker by now.
   { guard: 'repeatsRound', actions: 'takeServer' },
@@ -112,6 +118,7 @@ const joining = {
         { guard: 'isShard', target: 'resting', actions: ['confirm', raiseShardHeld] },
       ],
       saveFailed: { guard: 'isShard', target: 'storingDelayed' },
+      // Under `consent`, no plaintext may reach the disk, so the vault encrypts (seals) the rows before they are saved.
       vaultDone: { guard: 'isSealing', actions: 'saveSealed' },
       vaultRefused: [
         { guard: 'diskRefused', target: 'storingDelayed' },
@@ -177,6 +184,7 @@ const working = {
   resting: {
     on: {
       RoundOpened: [
+        // A restarted worker is asked for the round whose update it has on disk, so it does not train again.
         { guard: 'reopensSavedSum', target: 'masking', actions: 'takeRound' },
         { guard: 'reopensSavedRound', target: 'submitting', actions: ['takeRound', 'releaseUpdate'] },
         ...onRoundOpened,
@@ -195,16 +203,19 @@ const working = {
       computed: [
         trainingAfterTrial,
         { guard: 'gaveUnfitCount', ...leaveAsRefused },
+        // The result needs an optional step, such as compression, before the update is submitted.
         { guard: 'gaveMoreThanUpdate', target: 'trained', actions: 'takeTrained' },
         { guard: 'isTrainingOfRound', target: 'submitting', actions: 'takeUpdate' },
       ],
       computeFailed: [
         trainingAfterTrial,
         { guard: 'mayTrainAgain', target: 'recovering', actions: 'recordFailure' },
+        // A visible failure could reveal the row that caused it, so such a site submits an update of zeros instead.
         { guard: 'mustHideFailure', actions: ['recordFailure', 'takeZeroUpdate'] },
         { guard: 'isTrainingOfRound', target: 'resting', actions: ['recordFailure', 'giveUpRound'] },
       ],
       vaultDone: [
+        // Before a private training, the vault applies withdrawn consents, then charges the budget and opens the rows.
         { guard: 'isWithdrawal', actions: 'openRows' },
         { guard: 'isOpening', actions: 'trainOnOpened' },
       ],
@@ -284,7 +295,7 @@ const working = {
   left: { type: 'final' },
 } as const;
 
-/** Answers of the vault that may come in any state. */
+/** Answers of the vault that may come in any state: about a secure sum, a revoked consent, or the spent budget. */
 const vaultAnswers = [
   { guard: 'isOfSum', actions: 'answerSum' },
   { guard: 'isRevocation', actions: 'answerRevocation' },

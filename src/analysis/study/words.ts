@@ -97,7 +97,6 @@ export const chartNames = [
   'study-trade-off',
   'study-magnitudes',
 ] as const;
-export type ChartName = (typeof chartNames)[number];
 
 const Chart = Schema.Struct({
   chart: Schema.Literals(chartNames).annotate({ title: 'chart' }),

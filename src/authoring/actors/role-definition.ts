@@ -77,7 +77,10 @@ export interface RoleMembership {
   readonly followsRoster?: boolean;
   /** @internal Whether it needs `rosterChanged` only in a network with invitations. Other runs keep their traces. */
   readonly followsOnlySignedRoster?: boolean;
-  /** What a node with this context tells the registrar before one of its role is removed; null while it may not vote. */
+  /**
+   * The committee as a node with this context knows it; null while the node may not vote. The registrar, which signs
+   * the roster, asks for this view before it removes a node of this role.
+   */
   readonly committeeView?: (context: unknown) => CommitteeMembership | null;
   /** @internal How many nodes of this role may be absent while the others still do submitted work. */
   readonly absentMax?: (config: ValueMap) => number;
@@ -188,7 +191,10 @@ export interface RoleJudging {
 export interface RoleFaults {
   /** The names of the labels that `role` gives its nodes. Faults select by them as by states. */
   readonly labels?: readonly string[];
-  /** Its buggify points (kernel/node/buggify) by name, each with what the role does there when it fires. */
+  /**
+   * The places where a simulation may make the role act unusually but correctly, as by shortening a time-out
+   * (kernel/node/buggify). Each name maps to a description of that behaviour.
+   */
   readonly buggifyPoints?: Readonly<Record<string, string>>;
   /** Adversaries that a scenario with this role may name under `wrap`. */
   readonly adversaries?: readonly AdversaryDefinition[];

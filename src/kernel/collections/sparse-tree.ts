@@ -13,8 +13,6 @@ const width = 1 << digitBits;
 /** Positions have 30 bits. */
 export const heightMax = 5;
 
-export const emptySparseTree: SparseTree = { height: 0, root: [] };
-
 export const isList = (value: Value | undefined): value is readonly Value[] => Array.isArray(value);
 
 /** The number of positions below each child of a node. */

@@ -48,8 +48,8 @@ export class CanonicalReader {
   #bytes: Uint8Array = new Uint8Array(0);
   #numbers: DataView = new DataView(this.#bytes.buffer);
   /**
-   * The bytes that were read before these: the readers of a run's two chains take turns, and a new view is slow to
-   * make.
+   * The previous buffer and its `DataView`, kept because a new view is slow to make. Reports alternate between two
+   * buffers when they read a run's trace and its observations side by side.
    */
   #otherBytes = this.#bytes;
   #otherNumbers = this.#numbers;
@@ -142,7 +142,8 @@ export class CanonicalReader {
     let words = 1;
     soughtWords[0] = length;
     for (let at = start; at < end; at += 4) {
-      // The last word overlaps the one before it; of up to three bytes, the first, middle and last are all.
+      // The last word may overlap the one before it, so that no read passes the end of the text. A text of one to three
+      // bytes is packed from its first, middle and last byte, which cover all of it.
       const word =
         length >= 4
           ? numbers.getInt32(Math.min(at, end - 4), true)

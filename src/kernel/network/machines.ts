@@ -34,7 +34,7 @@ const direct: FramePath = { kind: 'direct' };
 const local: FramePath = { kind: 'local' };
 const none: FramePath = { kind: 'none' };
 
-export class Ways {
+export class MachineRoutes {
   readonly #machines = new Map<NodeId, MachineNodes>();
   /** The carrier of each passenger. */
   readonly #over = new Map<NodeId, string>();

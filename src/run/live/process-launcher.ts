@@ -9,7 +9,7 @@ import { faultKindOf } from '../../faults/registry.ts';
 import { isObserver } from '../../faults/selector-words.ts';
 import { present } from '../../kernel/assert.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways, type MachineNodes } from '../../kernel/network/machines.ts';
+import { MachineRoutes, type MachineNodes } from '../../kernel/network/machines.ts';
 import type { NodeOrder, Standing } from '../../live/node/host/orders.ts';
 import type { HearReport, Launcher } from './fault-injection/launcher.ts';
 import { NodeChild } from './node-child.ts';
@@ -37,14 +37,14 @@ export class ProcessLauncher implements Launcher {
   /** The number of the process that hosts each node. */
   readonly #places: ReadonlyMap<NodeId, number>;
   readonly #children = new Map<number, NodeChild>();
-  readonly #ways: Ways;
+  readonly #ways: MachineRoutes;
   /** For each process of one machine: the nodes that run or start in it, and its fork. */
   readonly #lives = new Map<number, { readonly nodes: Set<NodeId>; readonly forked: Promise<void> }>();
   #isOver = false;
 
   constructor(options: ProcessLauncherOptions) {
     this.#options = options;
-    this.#ways = new Ways(options);
+    this.#ways = new MachineRoutes(options);
     this.#places = placesOf([...options.secrets.keys()], options);
   }
 

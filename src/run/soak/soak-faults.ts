@@ -8,7 +8,7 @@
 import type { Fault, FaultEffect, Selection } from '../../faults/faults.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways } from '../../kernel/network/machines.ts';
+import { MachineRoutes } from '../../kernel/network/machines.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { ChaosDraws } from '../../scenario/chaos/draw.ts';
 import type { Registry } from '../../scenario/registry.ts';
@@ -74,7 +74,7 @@ export function drawSoakFaults(
   const hasStreams = [...protocols.values()].some(({ transport }) => transport === 'stream');
   const draws = new ChaosDraws(childKey(seedKey(seed, salt), `soak ${name}`));
   const roles = Object.entries(cast).map(([role, indices]) => indices.map((index) => makeNodeId(role, index)));
-  const ways = new Ways(scenario);
+  const ways = new MachineRoutes(scenario);
   const spared = new Set(ways.withMates(roles.flatMap((nodes) => nodes.slice(0, 1))));
   const all = roles.flat();
   const mortal = all.filter((node) => !spared.has(node));

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs
 import { dirname, join } from 'node:path';
 import { seedKey } from '../../kernel/draws.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways } from '../../kernel/network/machines.ts';
+import { MachineRoutes } from '../../kernel/network/machines.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { NodeReport } from '../../live/node/host/orders.ts';
 import type { LiveNetwork } from '../../live/service/network/live-network.ts';
@@ -36,7 +36,7 @@ export class SoakedNetwork {
   readonly #options: SoakedNetworkOptions;
   readonly #network: LiveNetwork;
   readonly #place: string;
-  readonly #ways: Ways;
+  readonly #ways: MachineRoutes;
   readonly #launcher: ProcessLauncher;
   readonly #incarnations = new Map<NodeId, number>();
   /** When each node was asked for the sample that it still owes. */
@@ -49,7 +49,7 @@ export class SoakedNetwork {
     const { network, secrets } = networkOnThisMachine(scenario, registry, { files }, ports, originNs);
     const place = join(folder, nodesFolder);
     [this.#options, this.#network, this.#place, this.nodes] = [options, network, place, [...secrets.keys()]];
-    this.#ways = new Ways(scenario);
+    this.#ways = new MachineRoutes(scenario);
     this.#keepInputs();
     const networkFile = join(place, networkFileName);
     const launcher = (this.#launcher = new ProcessLauncher({

@@ -4,14 +4,14 @@
  * without being named.
  */
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import type { MachineNodes, Ways } from '../../kernel/network/machines.ts';
+import type { MachineNodes, MachineRoutes } from '../../kernel/network/machines.ts';
 import { waysOf, type ResolveContext } from '../resolve-context.ts';
 import type { ChaosWords } from './words.ts';
 
 const roleOf = (node: NodeId): string => parseNodeId(node)!.role;
 
 export class SharedFate {
-  readonly ways: Ways;
+  readonly ways: MachineRoutes;
   /** The roles whose strikes may use up a limit together, so that they cannot be drawn each by itself. */
   readonly coupled: ReadonlySet<string>;
   readonly #words: ChaosWords;

@@ -8,7 +8,7 @@ import { lateInviteesOf } from '../../faults/members.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { Ways, type Placing } from '../../kernel/network/machines.ts';
+import { MachineRoutes, type Placing } from '../../kernel/network/machines.ts';
 import type { InvitedNetwork } from '../../simulator/supervisor/invited-network.ts';
 import { SimSupervisor } from '../../simulator/supervisor/supervisor.ts';
 import { sharesProtocol } from '../machines/carry.ts';
@@ -55,7 +55,7 @@ export function addStewards(run: PreparedRun): Prepared {
 
 /** Stewards come last, because a machine draws its region and its clock by its first node. */
 function placeStewards(ids: readonly NodeId[], registrar: NodeId, placing: Placing): Placing {
-  const ways = new Ways(placing);
+  const ways = new MachineRoutes(placing);
   const withStewards = (nodes: readonly NodeId[]): NodeId[] => [
     ...nodes,
     ...nodes.map((id) => stewardOf(id, registrar)),
@@ -75,7 +75,7 @@ function relaysOf({ scenario, prepared: { specifications } }: PreparedRun): Set<
 
 function specifyStewards(ids: readonly NodeId[], registrar: NodeId, run: PreparedRun): NodeSpecification[] {
   const { scenario, registry, prepared, supplies } = run;
-  const ways = new Ways(scenario);
+  const ways = new MachineRoutes(scenario);
   return ids.map((node) => {
     const id = stewardOf(node, registrar);
     const only = { [roleOf({ id })]: [id] };

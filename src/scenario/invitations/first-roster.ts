@@ -4,7 +4,7 @@ import type { Founding, RoleDuties } from '../../authoring/actors/system.ts';
 import { rosterMembersMax, roleOf, type RoleTerms } from '../../authoring/protocols/roster/signed-roster.ts';
 import { lateInviteesOf } from '../../faults/members.ts';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways } from '../../kernel/network/machines.ts';
+import { MachineRoutes } from '../../kernel/network/machines.ts';
 import { printable } from '../../kernel/text/plain-words.ts';
 import type { FirstRoster, InvitedSite } from '../../simulator/supervisor/invited-network.ts';
 import { carriedTermsOf, findPlacingProblem } from '../machines/invited-machines.ts';
@@ -90,7 +90,7 @@ export function planFirstRoster(
 
 /** The machines of some nodes. The first of these nodes on a machine redeems its invitation. */
 export function sitesOf(nodes: readonly NodeId[], scenario: ResolvedScenario): InvitedSite[] {
-  const ways = new Ways(scenario);
+  const ways = new MachineRoutes(scenario);
   return [...Map.groupBy(nodes, (id) => ways.firstOf(id)).values()].map(([node]) => ({
     node: node!,
     mates: ways.machineOf(node!).filter((id) => id !== node),
@@ -121,7 +121,7 @@ function candidatesToSign(scenario: ResolvedScenario, registry: Registry): NodeI
   if (scenario.carry === undefined) return candidates;
 
   // An invited passenger reaches only the machine of its carrier's entrance.
-  const ways = new Ways(scenario);
+  const ways = new MachineRoutes(scenario);
   const isEntrance = (id: NodeId): boolean => registry.roles.get(roleOf({ id }))!.carrier?.entrance === roleOf({ id });
   const beside = candidates.filter((id) => !isEntrance(id) && ways.machineOf(id).some(isEntrance));
   return beside.length > 0 ? beside : candidates;

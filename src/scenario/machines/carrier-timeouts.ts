@@ -15,7 +15,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { isEnabled, newestEdition } from '../../kernel/editions.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import { Ways, type CarryRule } from '../../kernel/network/machines.ts';
+import { MachineRoutes, type CarryRule } from '../../kernel/network/machines.ts';
 import { groupDigits } from '../../kernel/text/plain-words.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import type { KeyPath } from '../problems.ts';
@@ -258,7 +258,7 @@ function countPeers(
   from: string,
   to: readonly string[],
   over: string | undefined,
-  ways: Ways,
+  ways: MachineRoutes,
   scenario: ResolvedScenario,
 ): { readonly ofFirst: number; readonly most: number } {
   const isReached = (sender: NodeId, receiver: NodeId): boolean => {
@@ -284,7 +284,7 @@ function listWaits(
   registry: Registry,
   sections: Sections,
 ): Wait[] {
-  const ways = new Ways(scenario);
+  const ways = new MachineRoutes(scenario);
   return Object.keys(sections).flatMap((section) =>
     (registry.sections.get(section)?.timeouts ?? []).flatMap((timeout): Wait[] => {
       const { key, preparedKey = key, unlessStated } = timeout;

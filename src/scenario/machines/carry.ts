@@ -7,7 +7,7 @@ import { described } from '../../authoring/protocols/schemas/quantities.ts';
 import type { SelectorSchemas } from '../../faults/define.ts';
 import type { SelectorWords } from '../../faults/selector-words.ts';
 import { inIdOrder, makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways, type CarryRule, type MachineNodes, type Placing } from '../../kernel/network/machines.ts';
+import { MachineRoutes, type CarryRule, type MachineNodes, type Placing } from '../../kernel/network/machines.ts';
 import { resolveSelector } from '../faults/selectors.ts';
 import { nearestWord } from '../nearest-word.ts';
 import type { KeyPath } from '../problems.ts';
@@ -109,7 +109,7 @@ function resolveCarry(
     for (const node of nodes) taken.add(node);
     return { nodes, over, carriers: carriersOf(over, [key, index, 'over'], checked), keepTimeouts };
   });
-  const ways = new Ways({ machines, carry: rules });
+  const ways = new MachineRoutes({ machines, carry: rules });
   for (const [index, rule] of rules.entries()) {
     const problem =
       isSound && (whyUnfit(rule, context) ?? whyCircular(rule, rules, context) ?? whyStranded(rule, ways, context));
@@ -179,7 +179,11 @@ function whyCircular({ over }: CarryRule, rules: readonly CarryRule[], context: 
 }
 
 /** Every node that a passenger may talk to needs the carrier on its machine. */
-function whyStranded({ nodes, over, carriers }: CarryRule, ways: Ways, context: ResolveContext): string | undefined {
+function whyStranded(
+  { nodes, over, carriers }: CarryRule,
+  ways: MachineRoutes,
+  context: ResolveContext,
+): string | undefined {
   const second = carriers.find((node) => ways.carrierBeside(node, over) !== node);
   if (second !== undefined) {
     return `${second} and ${ways.carrierBeside(second, over)} are on one machine, which can have one carrier ${over}`;
@@ -214,7 +218,7 @@ export function keepsMachine(member: NodeId, placing: Placing, { roles }: Pick<R
   const { name, carrier } = definitionOf(member);
   if (carrier?.leaves?.includes(name) === true) return false;
 
-  const ways = new Ways(placing);
+  const ways = new MachineRoutes(placing);
   const isElsewhere = (node: NodeId): boolean => !ways.areTogether(node, member);
   const passengers = rules.flatMap(({ nodes }) => nodes).filter(isElsewhere);
   const others = ways.withMates(rules[0]!.carriers).filter(isElsewhere);

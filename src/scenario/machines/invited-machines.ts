@@ -2,7 +2,7 @@
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import type { RoleTerms } from '../../authoring/protocols/roster/signed-roster.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways, type CarryRule } from '../../kernel/network/machines.ts';
+import { MachineRoutes, type CarryRule } from '../../kernel/network/machines.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import { sharesProtocol } from './carry.ts';
@@ -18,14 +18,14 @@ export type PlacingProblem = { readonly key: 'machines' | 'carry'; readonly mess
 const roleOf = (node: NodeId, { registry }: Network): RoleDefinition => registry.roles.get(parseNodeId(node)!.role)!;
 
 /** The carrier of a passenger, if the two have a machine to themselves. */
-function mateOf(node: NodeId, ways: Ways): NodeId | undefined {
+function mateOf(node: NodeId, ways: MachineRoutes): NodeId | undefined {
   const over = ways.carrierOver(node);
   return over !== undefined && ways.machineOf(node).length === 2 ? ways.carrierBeside(node, over) : undefined;
 }
 
 /** What the first roster says of the machine of a founder. Its nodes are removed together. */
 export function besideOf(node: NodeId, network: Network): { readonly beside?: NodeId } {
-  const machine = new Ways(network.scenario).machineOf(node);
+  const machine = new MachineRoutes(network.scenario).machineOf(node);
   const beside = machine.find((one) => roleOf(one, network).carrier === undefined) ?? machine[0]!;
   return beside === node ? {} : { beside };
 }
@@ -48,7 +48,7 @@ export function findPlacingProblem(
   registrar: NodeId,
   invited: readonly NodeId[],
 ): PlacingProblem | undefined {
-  const ways = new Ways(network.scenario);
+  const ways = new MachineRoutes(network.scenario);
   for (const rule of network.scenario.carry ?? []) {
     const message = whyNoFirstContact(rule, registrar, network) ?? whyCarrierInvited(rule, invited, network);
     if (message !== undefined) return { key: 'carry', message };
@@ -68,7 +68,7 @@ function whyNoFirstContact({ over, carriers }: CarryRule, registrar: NodeId, net
     return `${over} carries only for the nodes that it started with: carry over tunnels, or leave out the invitations`;
   }
 
-  const ways = new Ways(network.scenario);
+  const ways = new MachineRoutes(network.scenario);
   const beside = ways.carrierBeside(registrar, over);
   if (beside === undefined || roleOf(beside, network).name !== entrance) {
     return `an invited site reaches only the machine of the ${entrance}: put the registrar ${registrar} on it`;

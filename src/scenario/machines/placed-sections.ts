@@ -4,7 +4,7 @@ import { SectionRefused } from '../../authoring/protocols/define.ts';
 import type { PlacedInput, StandIns } from '../../authoring/protocols/sections/placed-sections.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { compareText, makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways } from '../../kernel/network/machines.ts';
+import { MachineRoutes } from '../../kernel/network/machines.ts';
 import type { ReportProblem } from '../problems.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
@@ -12,7 +12,7 @@ import { figuresOf } from './carry.ts';
 
 function inputOf(scenario: ResolvedScenario, registry: Registry): PlacedInput {
   const { nodes, carry = [], weather } = scenario;
-  const ways = new Ways(scenario);
+  const ways = new MachineRoutes(scenario);
   const hasRadio = (node: NodeId): boolean => radioUseOf(registry.roles.get(parseNodeId(node)!.role)!) !== undefined;
   return {
     nodesOf: (role) => (nodes[role] ?? []).map((index) => makeNodeId(role, index)),

@@ -5,7 +5,7 @@ import { parseRoute, routeFileOf, type CarrierRoute } from '../../authoring/prot
 import type { ValueMap } from '../../kernel/codec.ts';
 import { isEnabled } from '../../kernel/editions.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways } from '../../kernel/network/machines.ts';
+import { MachineRoutes } from '../../kernel/network/machines.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
 import { loadScenario, readText, type Loaded } from '../load.ts';
 import { systemsOnDemand } from '../systems-on-demand.ts';
@@ -74,7 +74,7 @@ export async function loadRoute(route: CarrierRoute, machine: RoutedMachine): Pr
   const isOfCarrier = (id: NodeId): boolean => roles.some((one) => one.carrier && one.name === parseNodeId(id)!.role);
 
   const placing = addSitesToPlacing(route, [{ node, mate }], (id) => id !== node && id !== mate);
-  const way = new Ways(placing).between(node, registrar);
+  const way = new MachineRoutes(placing).between(node, registrar);
   const isSound =
     way.kind === 'carried' &&
     way.entry === mate &&

@@ -2,7 +2,7 @@
 import type { CarrierLayout } from '../../authoring/actors/carrier.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways, type CarryRule } from '../../kernel/network/machines.ts';
+import { MachineRoutes, type CarryRule } from '../../kernel/network/machines.ts';
 import { firstLeg, SpatialGrid } from '../../simulator/devices/movement.ts';
 import type { Registry } from '../registry.ts';
 import { startSeedOf, type ResolvedScenario } from '../resolved.ts';
@@ -35,7 +35,7 @@ function findGaps(rule: CarryRule, scenario: ResolvedScenario, { roles }: Regist
   const whyUnreachable = roleOf(rule.carriers[0]!).carrier!.checkReach?.(scenario.sections, layout);
   if (whyUnreachable === undefined) return [];
 
-  const ways = new Ways(scenario);
+  const ways = new MachineRoutes(scenario);
   const firstGap = (passenger: NodeId, peers: readonly NodeId[]): Gap[] => {
     for (const peer of peers) {
       const way = ways.between(passenger, peer);

@@ -6,7 +6,7 @@ import type { DeviceFault, DeviceGroup } from '../../faults/device-model.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { drawUniform, purposes } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { Ways } from '../../kernel/network/machines.ts';
+import type { MachineRoutes } from '../../kernel/network/machines.ts';
 import { isSameReading, plainDevice, type DeviceReading } from '../../kernel/node/device.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Chance } from '../chance.ts';
@@ -25,7 +25,7 @@ export interface DevicesParts {
   readonly byIndex: readonly SimNode[];
   readonly recorder: Recorder;
   readonly intake: InputIntake;
-  readonly ways?: Ways | undefined;
+  readonly ways?: MachineRoutes | undefined;
   /** The battery of the radio on a node's machine. */
   readonly radioReading?: (node: SimNode) => DeviceReading | undefined;
   powerOff(node: NodeId): void;

@@ -14,7 +14,7 @@ import type { Value } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import { drawUniform, numberedKey, purposes } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { Ways } from '../../kernel/network/machines.ts';
+import type { MachineRoutes } from '../../kernel/network/machines.ts';
 import { plainDevice, type DeviceReading } from '../../kernel/node/device.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Chance } from '../chance.ts';
@@ -36,7 +36,7 @@ export interface RadioParts {
   /** A node that has a device there has no battery here: its device pays for its frames and scans. */
   readonly devices: Devices | undefined;
   /** Undefined where no nodes share a machine. */
-  readonly ways: Ways | undefined;
+  readonly ways: MachineRoutes | undefined;
   cutBy(a: NodeId, b: NodeId): string;
   /** Stops the node's whole machine. */
   powerOff(node: NodeId): void;

@@ -18,7 +18,7 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import { numberedKey, type DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { Ways, type Placing } from '../../kernel/network/machines.ts';
+import { MachineRoutes, type Placing } from '../../kernel/network/machines.ts';
 import type { BlobStore } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Chance } from '../chance.ts';
@@ -66,7 +66,7 @@ const firstToken = 0x1_0000_0000;
 export class SimCarriage implements WorldExtension {
   readonly name = 'carriage';
   readonly #parts: CarriageParts;
-  readonly #ways: Ways;
+  readonly #ways: MachineRoutes;
   readonly #boarding: Boarding;
   readonly #docks = new Map<NodeId, Dock>();
   /** By sender and receiver: the frames in parcels under way, by their serial numbers, and the next number. */
@@ -76,7 +76,7 @@ export class SimCarriage implements WorldExtension {
 
   constructor(parts: CarriageParts, options: SimCarriageOptions) {
     this.#parts = parts;
-    this.#ways = new Ways(parts.supervisor?.network.placing ?? options);
+    this.#ways = new MachineRoutes(parts.supervisor?.network.placing ?? options);
     this.#boarding = new Boarding(parts, {
       board: (frame) => this.#board(frame),
       disconnect: (frame) => this.#break(frame),

@@ -12,7 +12,7 @@ import type { Frame } from '../../host/frames.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { childKey, drawUniform, drawWord, exponential, logNormal, purposes, type DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { Ways } from '../../kernel/network/machines.ts';
+import type { MachineRoutes } from '../../kernel/network/machines.ts';
 import { unboxed, type Micros } from '../../kernel/time.ts';
 import type { Chance } from '../chance.ts';
 import type { Proxying } from './proxying.ts';
@@ -60,7 +60,7 @@ export class SimLinks {
   readonly #environment: NetworkEnvironment;
   readonly #chance: Chance;
   readonly #proxying: Proxying | undefined;
-  readonly #ways: Ways | undefined;
+  readonly #ways: MachineRoutes | undefined;
   readonly #wires: Float64Array;
   /** Pairs whose bandwidth a fault has narrowed, by `from>to`. */
   readonly #pairs = new Map<string, Float64Array>();
@@ -74,7 +74,7 @@ export class SimLinks {
     nodes: number,
     indexOf: (node: NodeId) => number,
     proxying?: Proxying,
-    ways?: Ways,
+    ways?: MachineRoutes,
   ) {
     this.#ways = ways;
     this.#indexOf = indexOf;

@@ -10,7 +10,7 @@ import { InvariantViolation } from '../../kernel/assert.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import { numberedKey, type DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { Ways } from '../../kernel/network/machines.ts';
+import type { MachineRoutes } from '../../kernel/network/machines.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Chance } from '../chance.ts';
 import type { Devices } from '../devices/devices.ts';
@@ -44,7 +44,7 @@ export interface NetworkDependencies {
   readonly floods?: Floods | undefined;
   readonly carriage?: SimCarriage | undefined;
   readonly supervisor?: SimSupervisor | undefined;
-  readonly ways?: Ways | undefined;
+  readonly ways?: MachineRoutes | undefined;
 }
 
 /**
@@ -61,7 +61,7 @@ export class NetworkWorld {
   readonly carriage: SimCarriage | undefined;
   readonly supervisor: SimSupervisor | undefined;
   /** Undefined where no nodes share a machine. */
-  readonly ways: Ways | undefined;
+  readonly ways: MachineRoutes | undefined;
 
   constructor(parts: NetworkDependencies) {
     this.#parts = parts;

@@ -9,7 +9,7 @@ import type { FaultEngine } from '../../faults/fault-engine.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { Ways } from '../../kernel/network/machines.ts';
+import type { MachineRoutes } from '../../kernel/network/machines.ts';
 import type { WorldExtension } from '../extension.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { FrameEvent } from '../timeline.ts';
@@ -19,7 +19,7 @@ export interface ProxyingParts {
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly faults: FaultEngine;
   readonly recorder: Recorder;
-  readonly ways?: Ways | undefined;
+  readonly ways?: MachineRoutes | undefined;
 }
 
 const pairOf = (a: NodeId, b: NodeId): string => (a < b ? `${a} ${b}` : `${b} ${a}`);

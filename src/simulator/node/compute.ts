@@ -14,7 +14,7 @@ import type { ComputeCommand } from '../../kernel/contract.ts';
 import { drawUniform, logNormal, purposes } from '../../kernel/draws.ts';
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import type { Ways } from '../../kernel/network/machines.ts';
+import type { MachineRoutes } from '../../kernel/network/machines.ts';
 import { deviceFailed, type TaskDefinition } from '../../kernel/node/tasks.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import type { Chance } from '../chance.ts';
@@ -32,7 +32,7 @@ export class SimCompute {
   readonly #chance: Chance;
   readonly #taskOf: (node: NodeId, name: string) => TaskDefinition | undefined;
   readonly #runner: TaskRunner;
-  readonly #ways: Ways | undefined;
+  readonly #ways: MachineRoutes | undefined;
   /** By node; a node has few at a time. */
   readonly #underWay = new Map<NodeId, UnderWay[]>();
   /** Caches the definitions of tasks, by node and name. */
@@ -47,7 +47,7 @@ export class SimCompute {
     tasks: ReadonlyMap<string, TaskDefinition>,
     runner: TaskRunner,
     versionOf: (node: NodeId) => string | undefined = () => undefined,
-    ways?: Ways,
+    ways?: MachineRoutes,
   ) {
     this.#ways = ways;
     this.#taskOf = (node, name) => taskAskedFor(tasks, node, name, versionOf(node));

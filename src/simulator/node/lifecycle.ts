@@ -15,7 +15,7 @@ import type { ComputeCommand, SaveCommand } from '../../kernel/contract.ts';
 import { drawUniform, purposes, type DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import type { Ways } from '../../kernel/network/machines.ts';
+import type { MachineRoutes } from '../../kernel/network/machines.ts';
 import { deviceFailed } from '../../kernel/node/tasks.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { vaultRecord } from '../../kernel/vault.ts';
@@ -44,7 +44,7 @@ export interface LifecycleParts {
   readonly onStopped: SimNetwork['nodeStopped'];
   readonly compute: SimCompute;
   readonly devices: Devices | undefined;
-  readonly ways?: Ways | undefined;
+  readonly ways?: MachineRoutes | undefined;
   readonly radioReading: Required<DevicesParts>['radioReading'];
   readonly recorder: Recorder;
   readonly intake: InputIntake;

@@ -4,7 +4,7 @@ import { onTestFinished } from 'vitest';
 import { carrySend } from '../../../src/authoring/actors/carrier.ts';
 import type { NodeSpecification } from '../../../src/host/node.ts';
 import { makeNodeId, type NodeId } from '../../../src/kernel/ids.ts';
-import { Ways } from '../../../src/kernel/network/machines.ts';
+import { MachineRoutes } from '../../../src/kernel/network/machines.ts';
 import { LiveMachine } from '../../../src/live/node/machine/machine.ts';
 import { startMemberTransport } from '../../../src/live/node/machine/member-transport.ts';
 import type { TransportOptions } from '../../../src/live/node/transport/options.ts';
@@ -24,7 +24,7 @@ export class LiveMembers {
   readonly mishaps: string[] = [];
   readonly carriers = new Map<NodeId, LiveNode>();
   readonly #ids: readonly NodeId[];
-  readonly #ways: Ways;
+  readonly #ways: MachineRoutes;
   readonly #machines = new Map<NodeId, LiveMachine>();
   readonly #keys = new Map<NodeId, Uint8Array>();
 
@@ -32,7 +32,7 @@ export class LiveMembers {
     const idsOf = (role: string): NodeId[] => Array.from({ length: count }, (_, index) => makeNodeId(role, index));
     const [nodes, carriers] = [(this.#ids = idsOf('peer')), idsOf('carrier')];
     const machines = nodes.map((node, index) => [carriers[index]!, node]);
-    this.#ways = new Ways(
+    this.#ways = new MachineRoutes(
       way === 'local' ? { machines: [nodes] } : { machines, carry: [{ nodes, over: 'q', carriers }] },
     );
     for (const id of nodes) this.#keys.set(id, ed25519Node.signerOf(secretOf(id)).publicKey);

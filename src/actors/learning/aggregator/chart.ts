@@ -83,7 +83,7 @@ const evaluateRegion = {
   },
 } as const;
 
-/** The transitions for a client's requests while the training runs. */
+/** The transitions for a client's requests during the training. `Follower` means such a client, not a Raft role. */
 const welcome = {
   TrainingRequested: { actions: 'welcomeFollower' },
   TrainingFollowed: { actions: 'welcomeFollower' },
@@ -119,6 +119,7 @@ const awaitedAnswer = {
 const leading = {
   /** A new leader knows what earlier terms have committed only once its whole log is committed (Raft, §8). */
   settling: { on: notedUntilBegun, always: { guard: 'isSettled', target: 'choosing' } },
+  /** Reports the sites' newest committed evaluation unless this member has done so, and chooses the next state. */
   choosing: { entry: 'reportPooled', always: next },
   /** Sites evaluate the newest model. Unless workers are selected, they train on it meanwhile. */
   awaitingSites: {
@@ -327,6 +328,7 @@ export function aggregatorChart() {
       sendRefused: { actions: 'noteLostLink' },
       saved: { guard: 'isCommitteeSave', actions: 'takeSave' },
       computed: [
+        // A task has cut workers' shards out of the data set, or has written or read a long list of workers.
         { guard: 'isCutEvent', actions: 'takeShare' },
         { guard: 'isListing', actions: 'takeList' },
       ],
@@ -395,10 +397,12 @@ const stateOfLead = ({ lead }: Regions): string | undefined => (typeof lead === 
  */
 export const aggregatorAgreements: readonly ChartAgreement[] = [
   agreement(
+    // The region `seat` shows the member's Raft role. `context.agreement` is Raft's state, not a `ChartAgreement`.
     "the seat is where the committee's protocol stands",
     ({ seat }, { agreement: { standing } }) => seat === standing || seat === 'restoring',
   ),
   agreement(
+    // The region `lead` is in `here` exactly while Raft says that this member leads.
     'the member that leads is in the lead',
     ({ lead }, context) => (typeof lead !== 'string') === leads(context),
   ),
@@ -414,6 +418,7 @@ export const aggregatorAgreements: readonly ChartAgreement[] = [
     'a merge is under way exactly while the leader waits for it',
     (regions, { merging }) => (stateOfLead(regions) === 'merging') === (merging !== null),
   ),
+  // The leader's state fits the committed ledger: whether the training has begun, has all its rounds, or has stopped.
   agreement('a leader is as far as the training that was decided', (regions, context) => {
     const state = stateOfLead(regions);
     const { ledger } = context;

@@ -1,5 +1,5 @@
 /**
- * How a member verifies the leader's result. This is the chart's region `confirmEntry`. The member recomputes the model from
+ * How a member verifies the leader's result. This is the chart's region `verify`. The member recomputes the model from
  * the evidence, and only then keeps and acknowledges the entry. Its acknowledgement is its vote for the model's hash.
  *
  * For a mean, the member applies the total of all parts to the previous model. The parts' fingerprints show that the

@@ -95,7 +95,10 @@ function tellFailedTrial(step: WorkerStep): void {
 
 // Submitting.
 
-/** Sends the update to the aggregator. The witness gets the digest, so that the committee can notice two updates. */
+/**
+ * Sends the update to the aggregator. A second aggregator, the witness, gets the update's digest, so that the
+ * committee can expose a worker that sends two different updates in one round.
+ */
 function submit(step: WorkerStep): void {
   const { round, samples, witness, submitted, attempt } = step.state;
   const to = aggregatorOf(step.state);

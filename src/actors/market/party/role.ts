@@ -13,6 +13,9 @@
  * returns undefined or false until that has ended. A `prepare…` function calls those, and returns its transaction when
  * nothing is missing. Whatever a restart could not derive again must be saved before a transaction depends on it.
  *
+ * A *folder* holds a job's newest proved entry and its *items*: blobs, results of tasks and decisions (state.ts). A
+ * *wish* is a transaction that is due. A transaction is *overtaken* once the ledger no longer awaits it.
+ *
  * Timeouts count *status periods* (`step.context.ticks`), which are the beats of the light client's timer.
  */
 import { defineRole, type RoleDefinition } from '../../../authoring/actors/define.ts';
@@ -98,6 +101,7 @@ export interface PartyBehaviour<State extends PartyState> {
   readonly overtakenAt: (state: State, call: Call) => number | undefined;
   /** A node has given a blob, whether or not the party still wants it. */
   readonly heardFrom?: (own: Own<State>, from: NodeId) => void;
+  /** Gives the blob that answers `OpeningWanted`: the role's opening of a sampled segment of its work. */
   readonly opener?: Opener;
   /** Further parts that sign for the party's account. Their transactions go first. */
   readonly beside?: Pick<ClientParts, 'parts' | 'protocols' | 'tasks'>;
@@ -215,6 +219,7 @@ function prepareDuty<State extends PartyState>(
   if (duty === undefined) return undefined;
   if (duty === 'split' || duty === 'choose' || duty === 'witness') return prepareDisputeMove(at, duty);
   if (duty !== 'claim') return behaviour.wishFor(at, duty);
+  // The job is overdue. A party that owed a move at the deadline makes no claim, because it has missed that deadline.
   const hasMissedItself = dutyOf(job, account, job.deadline) !== undefined;
   if (player.strategy === 'silent' || hasMissedItself) return undefined;
   return { ...jobTransaction(at, { type: 'claim', job: job.id }), deadline: Infinity };
@@ -260,7 +265,8 @@ function reconcile<State extends PartyState>(behaviour: PartyBehaviour<State>, s
     if (transaction.shownAt < endedAt) continue;
     const isBackingOff = (refused[transaction.name]?.until ?? 0) > step.context.ticks;
     if (isBackingOff) continue;
-    // Each try raises the fee, so a call that was given up is not signed again in the same block.
+    // No slot is pending here, so a remaining slot holds a withdrawn transaction. Replacing that transaction raises the
+    // fee, so the party does not sign the same call again in the same block.
     if (transaction.name === ordered && account.purse.slots.length > 0 && step.height === endedAt) continue;
     if (first === undefined || transaction.deadline < first.deadline) first = transaction;
   }
@@ -275,6 +281,7 @@ function reconcile<State extends PartyState>(behaviour: PartyBehaviour<State>, s
 function finishTransaction(step: Step, own: Own<PartyState>, reason: string | null): void {
   const { ordered, refused } = own.state;
   const { ticks } = step.context;
+  // A refused transaction pauses for 2^times status periods. Its count is forgotten after two more such pauses.
   const recent = Object.entries(withoutEntry(refused, ordered)).filter(
     ([, { times, until }]) => ticks < until + (2 << times),
   );

@@ -11,7 +11,8 @@ import { observeEffort, signerFor, type PendingTransaction } from '../party/stat
 import type { ProviderState } from './state.ts';
 
 /**
- * The most nonces that one task tries. A task is charged for all of them, so it gets an eighth of the expected work.
+ * The most nonces that one task tries. A task's simulated duration counts all its nonces, even if an early one meets
+ * the target. To waste little time, each task also tries only an eighth of the nonces that a ticket takes on average.
  */
 const triesMax = 4_096n;
 
@@ -87,7 +88,7 @@ export const resumptionOf = (step: Step, state: ProviderState): PendingTransacti
       )
     : undefined;
 
-/** Names the validator that the provider's work credits, unless its entry names one already. */
+/** The `credit` that names the validator for which this provider's work earns turns, unless the ledger names one. */
 export function creditingOf(state: ProviderState): PendingTransaction | undefined {
   const { member, creditedKey: validator } = state;
   if (validator === null || member === null || member.credits !== undefined) return undefined;

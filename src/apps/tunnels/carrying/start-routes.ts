@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { rosterMembersMax } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { Ways } from '../../../kernel/network/machines.ts';
+import { MachineRoutes } from '../../../kernel/network/machines.ts';
 import { isLoopback } from '../../../live/node/control/loopback.ts';
 import { isOnion } from '../../../live/node/proxy/proxy.ts';
 import type { Transport } from '../../../live/node/transport/transport.ts';
@@ -96,7 +96,7 @@ function listeningHostOf({ host }: RealRoute): string {
 /** The gateways of routes that are neither on this machine nor carried. */
 function directGatewaysOf(request: TransportRequest): NodeId[] {
   const { scenario } = request.network;
-  const ways = new Ways(scenario);
+  const ways = new MachineRoutes(scenario);
   const all = (scenario.nodes['gateway'] ?? []).map((index) => makeNodeId('gateway', index));
   const used = new Set(optionsOf(request).routes.map(({ address }, index) => address ?? all[index]));
   return all.filter((gateway) => used.has(gateway) && ways.between(request.options.id, gateway).kind === 'direct');

@@ -1,8 +1,12 @@
 /**
  * The step of a steward, and the shape of its parts.
  *
- * A steward waits for four things: a peer's answer, an order, an act and a save. Each request names a `Callback`, which
- * the steward calls with the result. After every input, each part looks at the state and begins what is due.
+ * In a network with invitations, a *steward* is a second actor beside each node. It follows the signed roster, and
+ * gives *orders*, such as to start its node, to the supervisor of its process. Each *part* handles one of its concerns.
+ *
+ * A steward makes four kinds of requests: a question to a peer's steward, an order, an act of the vault, and a save.
+ * Each request names a `Callback`, which the steward calls with the result. After every input, each part looks at the
+ * state and begins what is due.
  */
 import { assert, present } from '../../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
@@ -54,7 +58,7 @@ export interface Steward {
   roster: SignedRoster | null;
   /** When it tries again to save a roster that it has only in memory; null if the roster is on its disk. */
   saveRosterAt: Micros | null;
-  /** The first one is under way. */
+  /** The queue of changes to the roster. Only the first one is under way. */
   rosterChanges: readonly RosterChange[];
   contacts: readonly GossipContact[];
   joining: Joining | null;
@@ -70,7 +74,7 @@ export interface StewardPart<PartStep = StewardStep> {
   readonly restore?: (step: PartStep, records: ValueMap) => void;
   /** By the names of operations. */
   readonly operations?: Readonly<Record<string, (step: PartStep, input: never, call: string) => void>>;
-  /** By topic. Only the topic `roster` gets questions of others than members. */
+  /** By topic. Nodes that are not members may ask only about the topic `roster`. */
   readonly questions?: Readonly<Record<string, (step: PartStep, body: Value, asker: Asker) => void>>;
   readonly callbacks?: Readonly<Record<string, (step: PartStep, result: never, argument: never) => void>>;
   readonly linkChanged?: (step: PartStep, peer: NodeId, isUp: boolean) => void;
@@ -80,7 +84,7 @@ export interface StewardPart<PartStep = StewardStep> {
 
 export const alarmTimer = timerId('steward', 'alarm');
 
-/** A live transport gives a question as long. */
+/** How long a steward waits for an answer. A live transport has the same time-out for a question. */
 const answerUsMax = 60_000_000;
 const firstRetryUs = 250_000;
 const warningsMax = 1_000;
@@ -155,7 +159,7 @@ export class StewardStep<State extends Steward = Steward, Orders extends RosterO
     this.send(from, { kind: answerKindOf(topic), serial, body: null, failure: 'refused' });
   }
 
-  /** Gives the supervisor an order. The callback gets its result. */
+  /** Gives the supervisor an order, which travels as a `compute` command. The callback gets the order's result. */
   order<Name extends keyof Orders & string>(
     name: Name,
     input: RosterOrderInput<Orders[Name]>,

@@ -1,6 +1,6 @@
 /** What follows from a scenario's `machines` and `carry` in a network with invitations. All worlds decide it here. */
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
-import type { CarryRule, MachineNodes, Placing, Ways } from '../../../kernel/network/machines.ts';
+import type { CarryRule, MachineNodes, Placing, MachineRoutes } from '../../../kernel/network/machines.ts';
 import type { SignedRoster } from './signed-roster.ts';
 
 type FullPlacing = { readonly machines: MachineNodes[]; readonly carry: CarryRule[] };
@@ -41,7 +41,7 @@ export function addSitesToPlacing(
 }
 
 /** The node whose steward that of `node` follows. Beside a passenger, only the passenger asks the registrar. */
-export function upstreamOf(node: NodeId, registrar: NodeId, ways: Ways): NodeId {
+export function upstreamOf(node: NodeId, registrar: NodeId, ways: MachineRoutes): NodeId {
   const { kind } = ways.between(node, registrar);
   if (kind === 'local' || kind === 'carried') return registrar;
   return ways.machineOf(node).find((mate) => ways.between(mate, registrar).kind === 'carried') ?? registrar;

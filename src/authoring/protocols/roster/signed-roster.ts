@@ -178,7 +178,7 @@ export const networkKeyOf = (roster: SignedRoster): string => findRosterEntry(ro
 
 export const roleOf = ({ id }: Pick<RosterEntry, 'id'>): string => parseNodeId(id)!.role;
 
-/** The role that takes submitted work in a network without the role that asks for it. */
+/** The role whose nodes run queued trainings in a network without a client to request them; otherwise undefined. */
 export const workingRoleOf = ({ roles }: Pick<SignedRoster, 'roles'>): string | undefined =>
   Object.keys(roles).find((role) => roles[role]!.takesWork === true);
 

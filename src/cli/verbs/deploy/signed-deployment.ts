@@ -35,7 +35,7 @@ import type { NetworkPlan } from '../../../deploy/network-plan.ts';
 import { lateInviteesOf, newcomersOf } from '../../../faults/members.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { Ways } from '../../../kernel/network/machines.ts';
+import { MachineRoutes } from '../../../kernel/network/machines.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { addressAt } from '../../../live/node/node-address.ts';
 import { parseRosterText } from '../../../live/service/membership/roster-store.ts';
@@ -128,7 +128,7 @@ function repeated({ scenario, flags }: Request, roster: SignedRoster): SignedDep
   if (added !== undefined) refuse(`has no ${added}`, 'keep the nodes of the scenario and use orrery node invite');
   const dropped = founders.find((id) => !ids.includes(id));
   if (dropped !== undefined) refuse(`has ${dropped}`, 'keep the nodes of the scenario and use orrery node remove');
-  const ways = new Ways(scenario);
+  const ways = new MachineRoutes(scenario);
   const isCarried = (id: NodeId): boolean => {
     const { invitation, addresses } = findRosterEntry(roster, id)!;
     return matesOf(roster, id).length > 0 && (invitation !== undefined || addresses === undefined);

@@ -11,7 +11,7 @@ import { afterDeclineUs, piecesInOutcome, hearsOfLinks, privateFieldsOf } from '
 import type { OperationOutcome } from '../../../host/operations.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Ways } from '../../../kernel/network/machines.ts';
+import type { MachineRoutes } from '../../../kernel/network/machines.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Conveyor } from './inner-link.ts';
 import type { Member, Members } from './member.ts';
@@ -39,7 +39,7 @@ export class Dock implements Conveyor {
   /** Whether the carrier has a piece that it has not answered for. */
   #isHandingOver = false;
 
-  constructor(id: NodeId, figures: CarrierFigures, ways: Ways, members: Members) {
+  constructor(id: NodeId, figures: CarrierFigures, ways: MachineRoutes, members: Members) {
     this.#id = id;
     this.figures = figures;
     this.#members = members;

@@ -1,7 +1,7 @@
 /** What the members of one live machine share: who is up, the links between them, and a dock for each carrier. */
 import type { CarrierFigures } from '../../../authoring/actors/carrier.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Ways } from '../../../kernel/network/machines.ts';
+import type { MachineRoutes } from '../../../kernel/network/machines.ts';
 import { Dock } from './dock.ts';
 import { LocalLinks } from './local-links.ts';
 import type { Member, Members } from './member.ts';
@@ -9,12 +9,12 @@ import type { Member, Members } from './member.ts';
 export class LiveMachine {
   readonly #members = new Map<NodeId, Member>();
   readonly local = new LocalLinks(this.#members);
-  readonly ways: Ways;
+  readonly ways: MachineRoutes;
   /** By their carriers. */
   readonly docks: ReadonlyMap<NodeId, Dock>;
 
   /** `carriers` are those on this machine. */
-  constructor(ways: Ways, carriers: ReadonlyMap<NodeId, CarrierFigures>) {
+  constructor(ways: MachineRoutes, carriers: ReadonlyMap<NodeId, CarrierFigures>) {
     this.ways = ways;
     this.docks = new Map([...carriers].map(([id, figures]) => [id, new Dock(id, figures, ways, this.#members)]));
   }

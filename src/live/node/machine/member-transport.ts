@@ -1,5 +1,5 @@
 /**
- * The transport of a node in a scenario with `machines` or `carry`. Each frame takes the way that `Ways` gives it: within
+ * The transport of a node in a scenario with `machines` or `carry`. Each frame takes the way that `MachineRoutes` gives it: within
  * the process, over a carrier, or over the node's direct transport, which a passenger does not have.
  */
 import { once } from 'node:events';
@@ -12,7 +12,7 @@ import { AbuseGuard } from '../../../host/guard.ts';
 import type { SignerPort } from '../../../host/ports.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
-import type { Ways } from '../../../kernel/network/machines.ts';
+import type { MachineRoutes } from '../../../kernel/network/machines.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
 import { rosterQuestion } from '../transport/changing-roster.ts';
@@ -44,7 +44,7 @@ type Shared =
   | 'log';
 
 export interface MemberOptions extends Pick<TransportOptions, Shared> {
-  readonly ways: Ways;
+  readonly ways: MachineRoutes;
   /** Extends `ways` by the machines that have joined. */
   readonly followRoster?: () => void;
   readonly machine: LiveMachine;

@@ -2,7 +2,7 @@
 import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import { upstreamOf } from '../../../authoring/protocols/roster/placing.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { Ways } from '../../../kernel/network/machines.ts';
+import { MachineRoutes } from '../../../kernel/network/machines.ts';
 import { sharesProtocol } from '../../../scenario/machines/carry.ts';
 import { strangeAddresses } from '../../node/strange-addresses.ts';
 import type { TransportOptions } from '../../node/transport/options.ts';
@@ -15,7 +15,7 @@ export function directOptionsOf(
   options: TransportOptions,
 ): TransportOptions {
   const { id: self, changing, mayTalk, bootstrap = [] } = options;
-  const ways = membership?.ways ?? new Ways(scenario);
+  const ways = membership?.ways ?? new MachineRoutes(scenario);
   if (membership === undefined || changing === undefined || scenario.carry === undefined) {
     return { ...options, peers: options.peers.filter(({ id }) => ways.carrierOver(id) === undefined) };
   }

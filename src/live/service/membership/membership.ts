@@ -13,7 +13,7 @@ import {
 import { present, assert } from '../../../kernel/assert.ts';
 import { fromHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { Ways } from '../../../kernel/network/machines.ts';
+import { MachineRoutes } from '../../../kernel/network/machines.ts';
 import type { ChangingRoster } from '../../node/transport/changing-roster.ts';
 import type { Guest } from '../../node/transport/roster.ts';
 import type { Peer } from '../../node/transport/transport.ts';
@@ -51,7 +51,7 @@ export class Membership {
   /** Has the `machines` and `carry` of the network. No scenario that the node is sent can change them. */
   readonly layout: Pick<LoadedScenario, 'scenario' | 'registry'> | undefined;
   /** Those of `layout` and of the machines that have joined; undefined in a network without machines. */
-  readonly ways: Ways | undefined;
+  readonly ways: MachineRoutes | undefined;
   readonly #place: Place;
   readonly #configuredVersion: number;
   readonly #listeners = new Set<() => void>();
@@ -60,7 +60,7 @@ export class Membership {
 
   constructor(place: Place, { newest, configuredVersion }: StoredRoster, layout?: Membership['layout']) {
     this.layout = layout;
-    this.ways = layout?.scenario.machines && new Ways(placingUnder(newest, layout.scenario));
+    this.ways = layout?.scenario.machines && new MachineRoutes(placingUnder(newest, layout.scenario));
     this.#place = place;
     this.#configuredVersion = configuredVersion;
     this.#roster = newest;

@@ -1,7 +1,7 @@
 /** What the nodes of one process share if their scenario has `machines` or `carry`, and which of them need links. */
 import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { Ways } from '../../../kernel/network/machines.ts';
+import { MachineRoutes } from '../../../kernel/network/machines.ts';
 import type { LiveMachine } from '../../node/machine/machine.ts';
 import type { LiveNetwork } from './live-network.ts';
 
@@ -19,7 +19,7 @@ export class MemberLinks {
  */
 export function usesLinks(network: Placed, id: NodeId): boolean {
   const { scenario } = network;
-  const ways = new Ways(scenario);
+  const ways = new MachineRoutes(scenario);
   if (ways.carrierOver(id) !== undefined) return false;
   // Without `carry`, a network may admit further nodes.
   if (scenario.carry === undefined || ways.machineOf(id).length === 1) return true;
@@ -28,7 +28,7 @@ export function usesLinks(network: Placed, id: NodeId): boolean {
 
 /** The nodes that share a protocol with this one, and are neither on its machine nor carried. */
 export function directPeersOf({ scenario, registry }: Placed, id: NodeId): NodeId[] {
-  const ways = new Ways(scenario);
+  const ways = new MachineRoutes(scenario);
   const protocolsOf = (role: string): RoleDefinition['protocols'] => registry.roles.get(role)!.protocols;
   const own = new Set(protocolsOf(parseNodeId(id)!.role).map(({ name }) => name));
   return Object.entries(scenario.nodes)

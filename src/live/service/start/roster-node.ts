@@ -6,7 +6,7 @@ import type { NodeSpecification } from '../../../host/node.ts';
 import type { TaskRunner } from '../../../host/task-runner.ts';
 import { present } from '../../../kernel/assert.ts';
 import { seedKey } from '../../../kernel/draws.ts';
-import { Ways } from '../../../kernel/network/machines.ts';
+import { MachineRoutes } from '../../../kernel/network/machines.ts';
 import { forEachBlobRef, largestBlobBytesIn, type BlobRef, type BlobStore } from '../../../kernel/storage/blobs.ts';
 import { readMachine } from '../../../platform/machine-device.ts';
 import type { JournalEntry } from '../../node/host/journal-entry.ts';
@@ -56,7 +56,7 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
   const { folder: path, keeping, runnerFor, deviceLimits, transportOptions, links, ...incarnation } = options;
   const { specification, isDeployed = false } = incarnation;
   const { scenario, registry, peers, medium, now, code, sections, membership, fence } = network;
-  const ways = membership ? membership.ways : (scenario.machines ?? scenario.carry) && new Ways(scenario);
+  const ways = membership ? membership.ways : (scenario.machines ?? scenario.carry) && new MachineRoutes(scenario);
   const folder = openNodeFolder(path, keeping);
   let stopTelling: (() => void) | undefined;
   try {

@@ -1,7 +1,7 @@
 /** Starts the transport of a node whose scenario has `machines` or `carry`. No other node loads this module. */
 import { placingUnder } from '../../../authoring/protocols/roster/placing.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { Ways, type Placing } from '../../../kernel/network/machines.ts';
+import { MachineRoutes, type Placing } from '../../../kernel/network/machines.ts';
 import { openSocketsOf } from '../../../platform/open-sockets.ts';
 import { figuresOf } from '../../../scenario/machines/carry.ts';
 import { LiveMachine } from '../../node/machine/machine.ts';
@@ -27,7 +27,7 @@ export function startMember(network: LiveNetwork, options: TransportOptions, par
   const { links, host, isDeployed, startDirect } = parts;
   const { scenario, membership } = network;
   const placing = (): Placing => (membership === undefined ? scenario : placingUnder(membership.roster, scenario));
-  const machine = machineOf(network, new Ways(placing()), options.id, links);
+  const machine = machineOf(network, new MachineRoutes(placing()), options.id, links);
   const { ways } = machine;
   const hasLinks =
     ways.carrierOver(options.id) === undefined && (membership !== undefined || usesLinks(network, options.id));
@@ -54,7 +54,7 @@ export function startMember(network: LiveNetwork, options: TransportOptions, par
   });
 }
 
-function machineOf(network: LiveNetwork, ways: Ways, id: NodeId, links: MemberLinks | undefined): LiveMachine {
+function machineOf(network: LiveNetwork, ways: MachineRoutes, id: NodeId, links: MemberLinks | undefined): LiveMachine {
   const { scenario, registry } = network;
   const members = ways.machineOf(id);
   if (links === undefined && members.length > 1) {

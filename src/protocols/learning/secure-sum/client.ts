@@ -7,6 +7,9 @@
  * 3. It reveals shares only for that list, and only if a quorum signed it (the consistency round of Bonawitz et al.,
  *    CCS 2017).
  *
+ * messages.ts lists the five steps of a sum. An *advert* is a client's signed public keys and the digest of its seed. A
+ * *seat* is a client's index in its group (rules.ts).
+ *
  * Masks and their secrets stay in memory, so a client that restarts drops out of the sum.
  */
 import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
@@ -63,7 +66,7 @@ const handles = {
   training: 'secure-sum/training',
 } as const;
 
-/** The entry of a client that does not know which rounds it has masked. */
+/** The entry of a client restored from a backup. It may have masked any round since, so it refuses all rounds. */
 export const everyRoundMasked = { [handles.lastMasked]: Number.MAX_SAFE_INTEGER } as const;
 
 /** `receivingKey` opens the share that this neighbour deals. */
@@ -78,13 +81,14 @@ type Session = {
   readonly secrets: (Secrets & { readonly cipherSecret: Uint8Array }) | null;
   /** A repeated request gets the same answer. */
   readonly answered: { readonly [step in SumStep]?: { readonly request: BlobRef; readonly answer: BlobRef } };
+  /** The hash of the sum and of the group's adverts. Keys and signatures are bound to it, which prevents replays. */
   readonly context?: Uint8Array;
   /** The holders that published keys; after `deliver`, those that also dealt. This client is among them. */
   readonly neighbours?: readonly Neighbour[];
   readonly survivors?: readonly number[];
 };
 
-type Step = { readonly session: Session; readonly answer: Uint8Array };
+type ClientStepResult = { readonly session: Session; readonly answer: Uint8Array };
 
 export type SumClientInput = {
   readonly options: SecureSumOptions;
@@ -97,20 +101,20 @@ export type SumClientInput = {
 };
 
 const none = new Uint8Array(0);
-/** Each key seals one share. */
+/** A constant nonce is safe, because each key encrypts only one share. */
 const nonce = new Uint8Array(12);
 
 /** A later training counts its rounds from 1 again. No earlier one can return, so no round is masked twice. */
 function enterTraining(training: number, vault: ActContext): void {
   const latest = (vault.get(handles.training) ?? 1) as number;
   if (training < latest) refuse('earlierTraining');
-  // A restored client does not know its latest training either.
+  // A client restored from a backup may already have masked in this training, so it must keep refusing all rounds.
   if (training === latest || vault.get(handles.lastMasked) === everyRoundMasked[handles.lastMasked]) return;
   vault.put(handles.training, training, 'disk');
   vault.forget(handles.lastMasked);
 }
 
-function advertise({ options, self, length, request, training }: SumClientInput, vault: ActContext): Step {
+function advertise({ options, self, length, request, training }: SumClientInput, vault: ActContext): ClientStepResult {
   if (training !== undefined) enterTraining(training, vault);
   const sum = readSumBody(vault.blobs.read(request.body));
   if (sum?.round !== request.round || sum.attempt !== request.attempt) refuse('malformedRequest');
@@ -134,7 +138,7 @@ function advertise({ options, self, length, request, training }: SumClientInput,
   return { session: { options, sum, group, seat: group.members.indexOf(self), secrets, answered: {} }, answer };
 }
 
-function deal(session: Session, request: Uint8Array, vault: ActContext): Step {
+function deal(session: Session, request: Uint8Array, vault: ActContext): ClientStepResult {
   const { options, sum, group, seat, answered } = session;
   const { primitives } = vault;
   const secrets = session.secrets ?? refuse('outOfOrder');
@@ -153,6 +157,7 @@ function deal(session: Session, request: Uint8Array, vault: ActContext): Step {
       isSignedAdvert(vault, sumDigest, group.members[holder]!, advert) &&
       primitives.agree(secrets.cipherSecret, cipherKey);
     if (!shared) refuse('badKeys');
+    // Each direction has its own key: `upwards` encrypts from the lower seat to the higher, and `downwards` back.
     const [upwards, downwards] = primitives.deriveKeys(
       'SHA256',
       context,
@@ -182,7 +187,7 @@ function openShares(
 }
 
 /** The shares stay in their encrypted blob, because those of LightSecAgg are larger than the vector. */
-function receive(session: Session, request: Uint8Array, vault: ActContext): Step {
+function receive(session: Session, request: Uint8Array, vault: ActContext): ClientStepResult {
   const held = openShares(session, request, vault);
   if (!held.has(session.seat)) refuse('badShare');
   // With fewer, a server could name all of them as dropped out, and so remove every pairwise mask.
@@ -193,7 +198,7 @@ function receive(session: Session, request: Uint8Array, vault: ActContext): Step
   };
 }
 
-function confirm(session: Session, request: Uint8Array, vault: ActContext): Step {
+function confirm(session: Session, request: Uint8Array, vault: ActContext): ClientStepResult {
   const { group, seat, secrets, context, neighbours } = session;
   if (secrets !== null) refuse('outOfOrder');
   const survivors = [...(readSeatTable(request, group, 0) ?? refuse('malformedRequest')).keys()];
@@ -204,7 +209,7 @@ function confirm(session: Session, request: Uint8Array, vault: ActContext): Step
   return { session: { ...session, survivors }, answer: vault.signatures.sign(survivorsStatement(context!, survivors)) };
 }
 
-function reveal(session: Session, request: Uint8Array, vault: ActContext): Step {
+function reveal(session: Session, request: Uint8Array, vault: ActContext): ClientStepResult {
   const { options, group, context, answered } = session;
   const survivors = session.survivors ?? refuse('outOfOrder');
   const statement = survivorsStatement(context!, survivors);

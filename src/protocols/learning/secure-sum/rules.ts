@@ -31,7 +31,10 @@ export type SumGroup = {
   readonly sharesNeeded: number;
 };
 
-/** Neither the attempt nor the order of `clients` has a part in the result. */
+/**
+ * Shuffles the clients by a draw that depends only on the round and their ids, and deals them into groups. The server
+ * therefore cannot choose a client's neighbours by reordering `clients` or by starting another attempt.
+ */
 export function formSumGroups(
   options: SecureSumOptions,
   { round, clients, length }: Pick<Sum, 'round' | 'clients' | 'length'>,
@@ -73,9 +76,10 @@ export function seatsOf({ members }: SumGroup, clients: readonly NodeId[]): numb
 }
 
 /**
- * Whether a sum may go on with these seats. On a graph, every `reach` seats in a row must include an honest one of
- * them. The honest ones are then connected wherever the colluders sit, so that no part of the sum can be unmasked
- * alone.
+ * Whether a sum may go on with only these seats present. At least `threshold` must be present. On a sparse graph, each
+ * seat also needs `sharesNeeded` present holders, so that its secrets can be restored, and every `reach` seats in a row
+ * need more than `colluders` present ones. The honest clients are then connected wherever the colluders sit, so the
+ * server cannot unmask the sum of a subset of them.
  */
 export function isSumQuorum(group: SumGroup, seats: readonly number[]): boolean {
   const { members, threshold, reach, colluders, sharesNeeded } = group;

@@ -67,7 +67,7 @@ export const committedRoundsOnlyGrow: Property<Latest> = {
   },
 };
 
-/** A `sometimesOfKind` that is fulfilled by any observation of one kind. */
+/** A `sometimes` that is fulfilled by any observation of one kind. */
 export function sometimesOfKind(name: string, kind: string): Property<null> {
   return { name, kind: 'sometimes', watches: [kind], start: () => null, observe: () => satisfied };
 }

@@ -13,7 +13,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { DrawKey } from '../../../kernel/draws.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { Ways, type MachineNodes } from '../../../kernel/network/machines.ts';
+import { MachineRoutes, type MachineNodes } from '../../../kernel/network/machines.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { NodeReport, Standing } from '../../../live/node/host/orders.ts';
 import { afterWorkingTime } from '../../../live/node/working-time.ts';
@@ -91,7 +91,7 @@ const isStarting = ({ status, restarting }: Conducted): boolean => restarting ||
 export class FaultInjector {
   readonly #options: InjectorOptions;
   readonly #nodes: ReadonlyMap<NodeId, Conducted>;
-  readonly #ways: Ways;
+  readonly #ways: MachineRoutes;
   readonly #members: Members;
   readonly #engine: FaultEngine;
   readonly #standing: StandingFaults;
@@ -110,7 +110,7 @@ export class FaultInjector {
   constructor(options: InjectorOptions) {
     const { nodes, faults, root, launcher, calling } = options;
     this.#options = options;
-    this.#ways = new Ways(options);
+    this.#ways = new MachineRoutes(options);
     this.#nodes = new Map(nodes.map((id) => [id, unborn()]));
     this.#members = new Members(faults, {
       conditionOf: (id) => {

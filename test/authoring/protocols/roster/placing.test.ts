@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { placingUnder, upstreamOf } from '../../../../src/authoring/protocols/roster/placing.ts';
 import type { RosterEntry, SignedRoster } from '../../../../src/authoring/protocols/roster/signed-roster.ts';
-import { Ways } from '../../../../src/kernel/network/machines.ts';
+import { MachineRoutes } from '../../../../src/kernel/network/machines.ts';
 
 test('the roster decides which sites have a carrier, also against the order of the scenario', () => {
   const [registrar, server, client] = ['client-00', 'tunnel-server-00', 'tunnel-client-00'];
@@ -22,7 +22,7 @@ test('the roster decides which sites have a carrier, also against the order of t
   ];
   const under = (nodes: readonly RosterEntry[]) => placingUnder({ nodes } as SignedRoster, scenario);
 
-  const ways = new Ways(under(founders));
+  const ways = new MachineRoutes(under(founders));
   ways.extend(under([...founders, ...invited]));
   expect(ways.between('worker-00', registrar)).toEqual({ kind: 'direct' });
   expect(ways.between('worker-01', registrar)).toEqual({
