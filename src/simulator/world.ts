@@ -22,7 +22,7 @@ import { recordHitsOfThrown } from './node/disk-reports.ts';
 import type { SimNode } from './node/sim-node.ts';
 import type { Recreation } from './playback/playback.ts';
 import type { SimEvent } from './timeline.ts';
-import { waitOf, type WaitingNode } from './watching/chart-states.ts';
+import { describeWaitingNode, type WaitingNode } from './watching/chart-states.ts';
 import type { Counters } from './watching/recorder.ts';
 import type { SimWorldOptions } from './world-options.ts';
 
@@ -314,7 +314,7 @@ export class SimWorld implements WorldListener {
 
   /** The nodes that are up, each with the innermost states of its chart. */
   waits(): readonly WaitingNode[] {
-    return this.#parts.byIndex.filter(({ up }) => up).map(({ hosted }) => waitOf(hosted));
+    return this.#parts.byIndex.filter(({ up }) => up).map(({ hosted }) => describeWaitingNode(hosted));
   }
 
   // Checkpoints.

@@ -13,7 +13,7 @@
  * announces the node to the bootstraps. The guards and actions that the chart names are in worker/:
  *
  * - context.ts: what the worker remembers and saves.
- * - step.ts: the step that actions take, and how to add a message. setup.ts: the guards and delays.
+ * - step.ts: the step that actions take, and how to add a message. setup.ts: guards, delays, all actions.
  * - joining.ts: joining and heartbeats. rounds.ts: the plain round.
  * - training.ts, compressing.ts, privacy.ts: the optional steps of a round.
  * - site-gate.ts: what a site may send. site-requests.ts: its evaluations and final model.

@@ -1,4 +1,7 @@
-/** The two properties of a recovery drill, for a protocol whose nodes agree on a sequence of records. */
+/**
+ * Two properties for runs that restore a node from a backup: no decided record is lost, and the node recovers in time.
+ * They suit any protocol whose nodes agree on a sequence of records, such as log entries or blocks.
+ */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import {
@@ -21,8 +24,8 @@ export interface SequenceDefinition {
   readonly record: string;
   readonly node: string;
   /**
-   * The observation that a record is decided, and its fields for the record's place and for what tells it from others
-   * there.
+   * `acknowledged` is the kind of observation that says a record is decided. `position` and `identity` name its fields
+   * for the record's index, and for the value that tells rival records at that index apart, such as a Raft term.
    */
   readonly acknowledged: string;
   readonly position: string;
@@ -31,11 +34,11 @@ export interface SequenceDefinition {
   readonly abstains: { readonly from: string; readonly when?: (data: ValueMap) => boolean; readonly until: string };
 }
 
-type Said = { [Field in keyof Fact]: Fact[Field] };
+type StoredFact = { [Field in keyof Fact]: Fact[Field] };
 
-/** A node that has started from a backup, and the newest record of that moment. */
-type Behind = { readonly owed: number; readonly deadline: Micros | null; readonly fact: Said; abstains: boolean };
-type Restores = { newest: number; behind: { [node: NodeId]: Behind } };
+/** A node that has started from a backup. `owed` is the highest position that any node had decided by then. */
+type RecoveringNode = { readonly owed: number; readonly deadline: Micros | null; readonly fact: StoredFact; abstains: boolean };
+type Restores = { newest: number; behind: { [node: NodeId]: RecoveringNode } };
 
 function noteRestore(state: Restores, observation: Observation): void {
   const backup = isKind(observation, 'world-restored') ? observation.data.backup : undefined;
@@ -49,7 +52,7 @@ function noteRestore(state: Restores, observation: Observation): void {
   };
 }
 
-const firstBehind = ({ behind }: Restores, holds: (one: Behind) => boolean = () => true): Behind | undefined =>
+const firstBehind = ({ behind }: Restores, holds: (one: RecoveringNode) => boolean = () => true): RecoveringNode | undefined =>
   Object.keys(behind)
     .sort()
     .map((node) => behind[node]!)
@@ -58,7 +61,7 @@ const firstBehind = ({ behind }: Restores, holds: (one: Behind) => boolean = () 
 /** No decided record is replaced, and every restored node gets back to the newest one before the run ends. */
 function nothingLost(
   words: SequenceDefinition,
-): Property<Restores & { decided: { [place: string]: { identity: Value; fact: Said } } }> {
+): Property<Restores & { decided: { [place: string]: { identity: Value; fact: StoredFact } } }> {
   return {
     name: `no acknowledged ${words.record} is lost`,
     kind: 'always',

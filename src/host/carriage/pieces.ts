@@ -1,9 +1,9 @@
 /**
- * A piece: what one passenger hands to a carrier for another. It is a canonical list, followed by the sender's
- * signature of that list.
+ * A *piece* is a packet of the reliable transport (carriage.ts) that two nodes run over an unreliable *carrier*, such
+ * as a mixnet. It is a canonically encoded list, followed by the sender's signature of that list.
  *
- * A carrier proves no sender. The signature covers both nodes, the tokens of their link and the piece's number, so a
- * piece is valid for one place in one link.
+ * A carrier does not authenticate senders. Each end of a link picks a fresh number, its *token*. The signature covers
+ * both nodes, both tokens and the piece's sequence number, so a piece is valid at only one position in one link.
  */
 import { signatureBytes } from '../../crypto/identity.ts';
 import { decode, encode, type Value } from '../../kernel/codec.ts';
@@ -25,7 +25,7 @@ export interface CarriedPiece {
   readonly ending: '' | 'closed' | 'reset';
   /** The number of the first piece that the sender lacks. */
   readonly expected: number;
-  /** Which of the pieces after that one it has, as bits from the lowest of the first byte. */
+  /** Selective acknowledgement: a bit for each piece after `expected`, lowest bit first, set if the sender has it. */
   readonly early: Uint8Array;
   /** Counts the pieces with segments, from 0; 0 in all others. */
   readonly number: number;

@@ -6,9 +6,8 @@
  * with some chance, 25 % there, and fires with 25 % each time that it is passed. It shortens a time-out, makes a
  * batch small or drops a cache, and never makes an answer wrong.
  *
- * A role learns only through its dice whether a point fires, so a journal folds to the same answers. A scenario
- * asks for it (`buggify: 25%`), and only the simulator hands out such dice: live, under a checker and in any
- * other run every point is silent.
+ * Whether a point fires depends only on the input's dice, so replaying a node's inputs gives the same commands.
+ * Points fire only in a simulation whose scenario enables them (`buggify: 25%`), and never live or under a checker.
  */
 import { assert } from '../assert.ts';
 import {
@@ -31,8 +30,8 @@ export type BuggifyListener = (point: string, fires: boolean) => void;
 let listener: BuggifyListener | undefined;
 
 /**
- * Sets the listener that counts enabled points; it does not affect outcomes. Returns the one that it replaces, from
- * which hunts have their counts: set that one again afterwards.
+ * Sets the listener that counts enabled points; it does not affect outcomes. Returns the previous listener. Restore
+ * that listener afterwards, because hunts (searches for failing runs) get their counts from it.
  */
 export function listenToBuggify(hear: BuggifyListener | undefined): BuggifyListener | undefined {
   const replaced = listener;

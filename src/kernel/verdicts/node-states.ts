@@ -28,8 +28,9 @@ export type StateData = {
   /** Null once the node has stopped. A node that has finished keeps its last state. */
   readonly state: ValueMap | null;
   /**
-   * Only in live runs, whose steps overlap. With `states`, the states so far are no consistent cut, because a message
-   * was received and not yet sent. With `observations`, they are one, but not the same cut as the observations so far.
+   * Set only in live runs, whose steps overlap. `states` means that the states shown so far are not a consistent cut:
+   * they include the receipt of a message, but not its sending. `observations` means that the states are a consistent
+   * cut, but not the same cut as the observations so far.
    */
   readonly inconsistent?: 'states' | 'observations';
 };

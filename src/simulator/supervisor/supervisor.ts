@@ -4,6 +4,10 @@
  * Beside each node runs a second actor, its *steward*, which follows the signed roster and gives orders to the
  * supervisor (authoring/protocols/roster/supervision.ts). Faults start and stop a steward like any node. The node
  * beside it runs only while the steward has ordered that, and talks only to the members of the steward's roster.
+ *
+ * The *registrar* is the node that signs the roster. A node's *mates* share its machine, and join and leave with it.
+ * `work` is a system's extension of the supervisor, such as the queue of trainings. It starts the nodes that it
+ * controls, each time with an *assignment*: the job that the node is to run.
  */
 import { stewardOf } from '../../authoring/protocols/roster/messages.ts';
 import { memberIdsOf, rosterStateOf, type SignedRoster } from '../../authoring/protocols/roster/signed-roster.ts';
@@ -44,15 +48,18 @@ type Supervised = {
   mail: readonly Mail[];
 };
 
-const atRest = { members: [], shouldRun: false, heardAt: {}, mail: [] } as const;
+const stewardStoppedState = { members: [], shouldRun: false, heardAt: {}, mail: [] } as const;
 
 const slowOrderUsMax = 200_000;
 /** How often owners repeat what has failed, and the network is checked. */
 const checkEveryUs = 500_000;
-/** Followers ask the registrar more often than this. */
+/** A peer whose steward is silent for longer is unreachable. Stewards poll the registrar more often than this. */
 const silenceUsMax = 20_000_000;
 
-/** Most faults strike whole machines. These concern only the nodes that they name, and so have to name the stewards too. */
+/**
+ * Adds the stewards of the named nodes to a `link`, `join` or `leave` fault. Unlike most faults, these three kinds do
+ * not strike a whole machine, so they would miss the stewards.
+ */
 function withStewards(fault: Fault, { registrar }: InvitedNetwork, { ways }: SupervisorParts): Fault {
   const extend = (who: Selection): Selection => {
     if (who.kind !== 'nodes') return who;
@@ -92,7 +99,7 @@ export class SimSupervisor extends Lifecycle implements WorldExtension {
     this.parts = parts;
     this.ids = inIdOrder([...network.founders, ...network.sites.flatMap(({ node, mates }) => [node, ...mates])]);
     this.#nodeOfSteward = new Map(this.ids.map((id) => [stewardOf(id, network.registrar), id]));
-    for (const id of this.ids) this.#supervised.set(id, { ...atRest, roster: null, end: null, assignmentIds: [] });
+    for (const id of this.ids) this.#supervised.set(id, { ...stewardStoppedState, roster: null, end: null, assignmentIds: [] });
     this.owners = new Owners(this);
     this.#watch = new RecoveryWatch(this);
     this.work = network.superviseWork?.(this);
@@ -179,7 +186,7 @@ export class SimSupervisor extends Lifecycle implements WorldExtension {
     const beside = this.#nodeOfSteward.get(id);
     if (beside === undefined) return;
 
-    Object.assign(this.stateOf(beside), atRest);
+    Object.assign(this.stateOf(beside), stewardStoppedState);
     this.#watch.noteChange();
     this.owners.stewardStopped(beside);
   }
@@ -204,7 +211,8 @@ export class SimSupervisor extends Lifecycle implements WorldExtension {
       restoreNode: (id, fault, restore) => {
         const node = this.nodeOf(id);
         const hasDisk = this.#supervised.get(id)?.end === null && this.stewardOf(id).status !== 'waiting';
-        // An idle node loses its disk with its machine.
+        // A restore skips nodes that are `waiting` or have `left`. An idle node's disk is restored with the rest of its
+        // machine, so the node is marked as `closed`.
         if (hasDisk && !node.up && !this.isAbsent(this.stewardOf(id).id)) node.status = 'closed';
 
         const before = node.disk.fromBackup;
@@ -216,6 +224,7 @@ export class SimSupervisor extends Lifecycle implements WorldExtension {
 
   // The end of a run.
 
+  /** The world asks `isExpected` again only when this count changes, so each periodic check counts too. */
   override get changes(): number {
     return super.changes + this.#checks;
   }
@@ -377,7 +386,7 @@ export class SimSupervisor extends Lifecycle implements WorldExtension {
     return entries.filter(({ removed }) => removed !== undefined).map((entry) => entry.id);
   }
 
-  /** A node that has no assignment fits any. */
+  /** Whether two nodes run the same assignment. A node without an assignment may talk to any node. */
   #sharesAssignment(id: NodeId, peer: NodeId, incarnationOfPeer: number = -1): boolean {
     const own = this.#supervised.get(id)?.assignmentIds.at(-1) ?? null;
     const theirs = this.#supervised.get(peer)?.assignmentIds.at(incarnationOfPeer) ?? null;
@@ -414,7 +423,10 @@ export class SimSupervisor extends Lifecycle implements WorldExtension {
     return false;
   }
 
-  /** Whether a node could download from a peer now. Recent frames show that also their carrier works. */
+  /**
+   * Whether a node could download from a peer now. A frame of the peer's steward must have arrived recently, which
+   * shows that any carrier between the two, such as a mixnet, works too.
+   */
   reaches(id: NodeId, peer: NodeId): boolean {
     const { timeline, later } = this.parts;
     const silenceUs = timeline.now - (this.stateOf(id).heardAt[peer] ?? -Infinity);

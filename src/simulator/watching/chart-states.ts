@@ -80,6 +80,6 @@ export interface WaitingNode {
 }
 
 /** Where a running node stands. */
-export function waitOf(hosted: HostedNode): WaitingNode {
+export function describeWaitingNode(hosted: HostedNode): WaitingNode {
   return { node: hosted.id, states: hosted.charts.flatMap(innermostStates), waiting: hosted.describeWait() };
 }

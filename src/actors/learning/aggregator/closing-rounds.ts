@@ -88,8 +88,9 @@ export const { leadsNow, leadsNoMore } = seat;
 // Collecting.
 
 /**
- * A member offers its part. Parts of another term, list or round are rejected, except for the next round: a member that
- * saw the last commit before this leader may be one round ahead, and offers each part only once.
+ * A member offers its part. The part must match the term, the round, and the version of the list of members that serve
+ * workers (`bulletin`). A part for the next round is kept too: a member that learned of the last commit before this
+ * leader did may be one round ahead, and offers each part only once.
  */
 function takeOffer(step: AggregatorStep, { from, message }: EventOf<'PartOffered'>): void {
   if (!step.state.agreement.members.includes(from)) return step.reject('foreignMember', from);
@@ -309,7 +310,7 @@ export const onlyEvaluationFailed = ({ context: { merging }, event }: Aggregator
   return event.task === evaluateTaskName && event.reason !== deviceFailed && addsUp(merging.parts, merging.merged);
 };
 
-/** Whether the round or selection that was proposed is committed. */
+/** Whether no proposal to begin or stop the training, close a round or select workers still awaits its commit. */
 export const nothingIsProposed = ({ context }: AggregatorArguments): boolean =>
   !isProposed(
     context,

@@ -28,6 +28,8 @@ type Planned = ReturnType<LearningJobKind['plan']>;
 /** A trainer may report a loss that is not finite. */
 type Scores = { readonly accuracy: number; readonly loss: number };
 
+// Jobs report each new vector as a weighted sum of earlier ones. From these terms, lineage.ts (in
+// protocols/learning/own-roles) computes how much each learner has contributed to a model.
 const termOf = (vector: Vector, factor: number, maker: NodeId | null = null): VectorTerm => [
   shortNameOf(vector.blob),
   factor,
@@ -119,7 +121,10 @@ function makeTrainingKind(job: 'train' | 'fit'): LearningJobKind<TrainJob, Train
 /** One earlier merge of a node: the weights that it began with, and the SHA-256 of those that it gave. */
 type PastMerge = { readonly round: number; readonly weights: Vector; readonly gave: string };
 
-/** So many models can be merged side by side, as in clustered learning, and each keeps its own centre. */
+/**
+ * How many merges a node remembers. It may merge several models side by side, as in clustered learning, and each model
+ * needs its own last aggregate, which is the centre of centered clipping.
+ */
 const pastMergesMax = 32;
 
 /** The rules that read the last aggregate. Under any other rule, a node need not keep earlier weights. */
@@ -129,8 +134,9 @@ const listPastMerges = ({ step }: JobNode): readonly PastMerge[] =>
   readMemory<{ readonly merges?: readonly PastMerge[] }>(step.state).merges ?? [];
 
 /**
- * The weights before these, whose difference is the last aggregate. They are the input of the merge that gave these
- * weights. A node that gets its weights from another node, as an edge does, takes those of its last round instead.
+ * Finds the input of the merge that produced `weights`. Subtracting that input from `weights` gives the last aggregate.
+ * If another node produced `weights`, as for an edge aggregator, the input of this node's last merge in an earlier
+ * round is used instead.
  */
 function findWeightsBefore(node: JobNode, { round, weights }: MergeJob): Vector | null {
   const past = listPastMerges(node);
@@ -139,9 +145,9 @@ function findWeightsBefore(node: JobNode, { round, weights }: MergeJob): Vector 
 }
 
 type MergeRequest = Omit<MergeJob, 'updates'> & { readonly updates: readonly ValueMap[] };
-type Part = { readonly from: NodeId; readonly vector: Vector; readonly isModel: boolean; readonly samples: number };
+type MergeInput = { readonly from: NodeId; readonly vector: Vector; readonly isModel: boolean; readonly samples: number };
 
-function listParts({ updates }: MergeRequest): Part[] {
+function listParts({ updates }: MergeRequest): MergeInput[] {
   return updates.map(({ from, update, weights, samples = 1 }) => ({
     from: from as NodeId,
     vector: (update ?? weights) as Vector,
@@ -169,7 +175,8 @@ const mergeKind: LearningJobKind<MergeRequest, Combined> = {
       changeMemory(step, { merges: [...listPastMerges(node), merge].slice(-pastMergesMax) });
     }
 
-    // What a robust rule takes from each part is not known, so its parts count alike. The result then states no share.
+    // A robust rule does not tell how much it took from each part, so the counted parts get equal factors. The run's
+    // result then does not state the learners' shares of the model.
     const used = counted.map((index) => parts[index]!);
     const terms = used.flatMap((part) => {
       const factor = rule === 'mean' ? part.samples / samples : 1 / used.length;
@@ -196,7 +203,7 @@ const sumKind: LearningJobKind<SumRequest, { readonly vector: Vector }> = {
   },
 };
 
-const drawKind: LearningJobKind<DrawJob & JobLabel, { readonly weights: Vector }> = {
+const initialWeightsKind: LearningJobKind<DrawJob & JobLabel, { readonly weights: Vector }> = {
   plan({ training: { model, seed, firstWeights } }, { index }) {
     if (index > 0 && model.name === 'process') {
       throw new Error('the job draw needs a model that Orrery can initialise, and a trainer has its own first weights');
@@ -224,6 +231,7 @@ function planEvaluation(node: JobNode, job: string, weights: Vector, on: Rows): 
     );
   }
   const rows = on === 'test' ? test : requireShare(node, job)[on];
+  // The model `bowl` is a quadratic function, which is evaluated without rows.
   if (rows === null && model.name !== 'bowl') return planCheck(node, weights);
   return { task: 'learning/evaluate', input: { model, seed, weights, test: rows } };
 }
@@ -273,7 +281,7 @@ export const learningJobKinds = {
   fit: makeTrainingKind('fit'),
   merge: mergeKind,
   sum: sumKind,
-  draw: drawKind,
+  draw: initialWeightsKind,
   evaluate: evaluateKind,
   deliver: deliverKind,
 } as const;

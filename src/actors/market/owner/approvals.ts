@@ -1,4 +1,7 @@
-/** Under a policy that requires approval, each lease waits for the owner's user. */
+/**
+ * A data lease is a request to train on a data owner's product. If the owner's policy requires approval, each lease
+ * waits until the person who runs the owner's node approves it.
+ */
 import { isOpen, type DataLease } from '../../../protocols/market/data-leases/entries.ts';
 import type { InputOf } from '../../../protocols/market/home/operations.ts';
 import type { Own } from '../../chain/client/part.ts';
@@ -7,7 +10,7 @@ import { giveUpLease, isTurnEnding, provedLease, storeRun } from './runs.ts';
 import { answerWhenSaved, idsOf, runPrefix, tryBeginWork, type OwnerState } from './state.ts';
 
 const idDigitsMin = 8;
-/** A requester cannot find a second lease with so many equal digits. */
+/** The approval command shows this many digits of an id, too many for a requester to match with a second lease. */
 const idDigitsShown = 32;
 
 /** Whether the policy keeps a planned lease from going on. */
@@ -29,7 +32,10 @@ export function describeRequest({ runs }: OwnerState, { id, name, node, requeste
   return `${node} (account ${requester}) asks for ${terms}. Well before block ${deadline}, allow it with: ${command}`;
 }
 
-/** Tells the user once in each incarnation, and refuses the lease in time. */
+/**
+ * Asks the user for approval, once in each incarnation. Gives up the lease shortly before its deadline, because the
+ * ledger would otherwise blame the owner for the delay.
+ */
 export function awaitApproval(step: Step, own: Own<OwnerState>, lease: DataLease): void {
   if (isTurnEnding(step, lease)) return giveUpLease(step, own, lease.id, 'notApproved');
   if (!tryBeginWork(step, own, `approve ${lease.id}`)) return;

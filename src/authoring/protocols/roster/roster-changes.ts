@@ -53,9 +53,13 @@ export function withEntries(roster: SignedRoster, entries: readonly RosterEntry[
   return signRoster(signer, { ...roster, version: roster.version + 1, nodes: [...byId.values()] });
 }
 
-/** The ids for an invitation, its mates last: the next ones of a role, or those of an invitation to be replaced. */
+/**
+ * The ids that an invitation covers: the invited node, then its *mates*, which share its machine, such as its carrier.
+ * A role gets its next unused ids. The id of an unredeemed invitation gets the same ids again, to replace that
+ * invitation. With `isDirect`, the node joins without mates, and so without a carrier.
+ */
 export function idsToInvite(roster: SignedRoster, roleOrId: string, isDirect: boolean = false): NodeId[] {
-  if (isDirect) refuseDirect(roster, roleOrId);
+  if (isDirect) checkDirectInvitation(roster, roleOrId);
   const listed = findRosterEntry(roster, roleOrId);
   if (listed !== undefined) {
     const isOpen = listed.publicKey === undefined && listed.removed === undefined;
@@ -98,7 +102,7 @@ export function idsToInvite(roster: SignedRoster, roleOrId: string, isDirect: bo
   return ids.slice(-roles.length);
 }
 
-function refuseDirect(roster: SignedRoster, roleOrId: string): void {
+function checkDirectInvitation(roster: SignedRoster, roleOrId: string): void {
   const refusal = (reason: string): Error =>
     new OperationDeclined('needsCarrier', `${roleOrId} needs a carrier: ${reason}`);
   if (matesOf(roster, roleOrId).length > 0) throw refusal('it was invited with one. Remove it, and invite its role');
@@ -199,8 +203,8 @@ function whyNeeded(roster: SignedRoster, entry: RosterEntry, leaving: readonly R
 }
 
 /**
- * A roster that has all that either of two has. A registrar that was restored from a backup may have signed both. An id
- * that it gave to two keys, or put on two machines, is removed with its mates.
+ * Merges two rosters that have diverged, as when the registrar signed one before and one after a restore from a backup.
+ * An id that the registrar gave to two keys, or put on two machines, is removed with its mates.
  */
 export function reconcileRosters(own: SignedRoster, other: SignedRoster, signer: Signer): SignedRoster {
   const idsBeside = (roster: SignedRoster, entry: RosterEntry): NodeId[] =>

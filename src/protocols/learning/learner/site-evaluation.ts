@@ -45,7 +45,10 @@ export function judgeEvaluation(
   return { report: { test: { ...test, ...named } }, warnings: warnOfSmallCount(site, test.samples) };
 }
 
-/** Shows the site's owner all figures, also those that stay at the site. `owner` has the model, if not this site. */
+/**
+ * Shows the person who runs the site all figures, including those that may not leave it. `owner` is given only when the
+ * evaluated model is another site's own, and names that site.
+ */
 export const observeEvaluation = (round: number, report: SiteReport, owner?: NodeId): RecordCommand =>
   observation('site-evaluated', {
     round,

@@ -18,9 +18,12 @@ export const provenanceMetadataKeys = {
   /** The name of a built-in data set, or the `Encoding` of a user's. */
   dataset: 'orrery.dataset',
   encoding: 'orrery.encoding',
-  /** Present if the model has learned from enrolled rows or at sites, in this training or an earlier one. */
+  /**
+   * Present if the model has learned from real persons' data, in this training or an earlier one: from a site's data,
+   * or from *enrolled* rows, which `orrery privacy enrol` stores at a deployed worker.
+   */
   personal: 'orrery.personal',
-  /** See `termsText`. */
+  /** The privacy settings of the model's trainings, as `termsText` (private-training/terms.ts) writes them. */
   privacy: 'orrery.privacy',
 } as const;
 
@@ -32,7 +35,7 @@ export const deployedMetadataKeys = {
   unit: 'orrery.deployed.unit',
 } as const;
 
-/** The key `modelProvenance` of a prepared section, which actors do not get. */
+/** What preparing a scenario's training section finds out about the model's origin. Actors do not get this field. */
 export type SectionProvenance = {
   readonly encoding?: string;
   /** Why the data could not be matched to the model that the training starts from. */
