@@ -104,12 +104,12 @@ export const hasRoomToBypass = withDraft(bypassing.hasRoomToBypass);
 export const noteStrayHeartbeat = withDraft(bypassing.noteStrayHeartbeat);
 export const noteStrayRequest = withDraft(bypassing.noteStrayRequest);
 export const stepAside = withDraft(bypassing.stepAside);
-export const watchProbe = withDraft(bypassing.watchProbe);
+export const watchProbe = withDraft(bypassing.stepAsideIfProbeUnanswered);
 export const accuse = withDraft(removing.accuseOfEquivocation);
 export const askAgainForRemovals = withDraft(removing.askAgainForRemovals);
 export const askForRemoval = withDraft(removing.askForRemoval);
 export const compareClaims = withDraft(removing.compareClaims);
-export const compareStatements = withDraft(removing.compareStatements);
+export const compareStatements = withDraft(removing.accuseIfContradicted);
 
 export const askWhereAllStand = action(handlers.askWhereAllStand);
 export const beatAsLeader = action(handlers.beatAsLeader);

@@ -66,7 +66,7 @@ export const restore = withTurn(states.restorePeer);
 export const resume = withTurn(states.prepareOrProceed);
 export const saveIfLast = withTurn(states.saveIfLast);
 export const stepShares = withTurn(states.driveCheckpoints);
-export const keepIfLast = withTurn(states.keepIfLast);
+export const keepIfLast = withTurn(states.saveAndEvaluateIfLast);
 export const saveLastReports = withTurn(states.saveLastReports);
 
 export const catchUp = withTurn(transfers.catchUp);

@@ -10,7 +10,7 @@ import type { Input, StartInput } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { AdversaryActor, type AdversaryState } from './adversary.ts';
 import type { NodeSpecification } from './node-specification.ts';
-import { persistSnapshot, prepareMachine, reviveSnapshot, RoleSteps, stampedEvent } from './step.ts';
+import { persistSnapshot, limitMicrosteps, reviveSnapshot, RoleSteps, stampedEvent } from './step.ts';
 import type { ChartSnapshot, HostedCommand } from './stepper/stepper.ts';
 
 /** The state of an actor between two inputs. */
@@ -43,7 +43,7 @@ class ChartActor implements Actor {
   constructor(role: RoleDefinition) {
     this.#role = role;
     this.#steps = RoleSteps.of(role);
-    prepareMachine(role.machine);
+    limitMicrosteps(role.machine);
   }
 
   start(input: StartInput): ActorStep {

@@ -16,7 +16,7 @@ import { assert } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Input, InputEvent, StartInput } from '../kernel/contract.ts';
 import { expand, type Dice } from '../kernel/draws.ts';
-import { persistSnapshot, prepareMachine, reviveSnapshot, startStep, step, type ChartStepResult } from './step.ts';
+import { persistSnapshot, limitMicrosteps, reviveSnapshot, startStep, step, type ChartStepResult } from './step.ts';
 import type { ChartSnapshot, HostedCommand } from './stepper/stepper.ts';
 
 export interface AdversaryState {
@@ -46,7 +46,7 @@ export class AdversaryActor {
   constructor(role: RoleDefinition, wrapping: AdversaryWrapping) {
     this.#role = role;
     this.#wrapping = wrapping;
-    prepareMachine(role.machine);
+    limitMicrosteps(role.machine);
   }
 
   /** Every copy takes its first step. */

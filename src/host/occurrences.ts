@@ -43,7 +43,7 @@ export class KeyCounts {
   #old: Map<Key, number> | undefined;
   /** What is before the numbers that are kept in stretches: `round=`. */
   #field = '';
-  /** The last stretch of numbers, without its end; it ends at 0 while there is none. */
+  /** The last stretch of numbers is [`#from`, `#end`). `#end` is 0 while there is none. */
   #from = 0;
   #end = 0;
   /** Begin and end of each earlier stretch, growing. */
@@ -66,7 +66,7 @@ export class KeyCounts {
   /** Like `next`, for a key as a number. A number from 0 on is the key's own value, and a negative one is its hash. */
   nextOfNumber(key: number): number {
     if (key < 0) return this.#nextOfHash(key);
-    const number = (key | 0) === key ? key | 0 : key; // Hashes make the engine box every key.
+    const number = (key | 0) === key ? key | 0 : key; // V8 boxes `key`, as it may be a hash; `| 0` unboxes it.
     const end = this.#end;
     if (number < end) {
       return this.#nextOf(number) + (number >= this.#from || isWithin(this.#stretches ?? [], number) ? 1 : 0);
@@ -161,7 +161,7 @@ function isWithin(stretches: readonly number[], number: number): boolean {
   return false;
 }
 
-/** Counts how often a (peer, kind, key) was used by one incarnation. */
+/** Counts the uses of keys in named groups, such as the saves and the tasks of one incarnation. */
 export class OccurrenceCounter {
   readonly #groups = new Map<string, KeyCounts>();
 

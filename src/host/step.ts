@@ -47,12 +47,12 @@ export function useStepper(name: StepperName): void {
 listenToBuggify((point, fires) => output.passed(point, fires));
 
 /** Limits the microsteps of one step, so that a cycle of `always` transitions ends with an error. */
-export function prepareMachine(machine: AnyStateMachine): void {
+export function limitMicrosteps(machine: AnyStateMachine): void {
   (machine.options as { maxIterations?: number }).maxIterations = limits.microstepsPerStepMax;
 }
 
 /** Why a role's chart cannot be compiled, as the end of a sentence; undefined if it can. */
-export function reasonForReference({ machine }: RoleDefinition): string | undefined {
+export function whyNotCompiled({ machine }: RoleDefinition): string | undefined {
   return steppers.of(machine, 'compiled').reason;
 }
 

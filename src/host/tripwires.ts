@@ -129,7 +129,7 @@ export function installTripwires(further: readonly AmbientApi[] = []): void {
 /**
  * Returns the node whose step the watchdog terminated, and disarms the tripwires: termination skips `finally` blocks.
  */
-export function takeSubject(): StepSubject | undefined {
+export function disarmAfterTermination(): StepSubject | undefined {
   const last = subject === undefined ? undefined : { ...subject };
   subject = undefined;
   return last;

@@ -200,7 +200,7 @@ const acklamTailBegin = 0.02425;
 /**
  * Inverse of the standard normal distribution function, relative error below 1.2e-9
  * (P. J. Acklam, "An algorithm for computing the inverse normal cumulative distribution function").
- * Probabilities are kept away from 0 and 1 by 2^-54, so the result stays finite.
+ * Probabilities are kept about 2^-54 above 0 and 2^-53 below 1, so the result stays finite.
  */
 export function inverseNormal(probability: number): number {
   const p = Math.min(Math.max(probability, 5.5e-17), 1 - 1.1e-16);

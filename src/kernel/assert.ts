@@ -1,9 +1,8 @@
 /**
  * Assertions. A failed assertion is a programming error, never an operating error.
  *
- * An `InvariantViolation` is caught in one place only, run/execute, where it becomes the verdict
- * `crash` with seed and step. Conditions that occur in operation (a late message, a full disk) are
- * passed as data and never thrown from here.
+ * In a simulated run, run/execute turns an `InvariantViolation` into the verdict `crash` with seed and step. Conditions
+ * that occur in operation (a late message, a full disk) are passed as data and never thrown from here.
  */
 
 /** Thrown when the program contradicts itself; `context` names the node and the step at which it happened. */

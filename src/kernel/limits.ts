@@ -1,5 +1,5 @@
 /**
- * Every upper bound of Orrery, in one table.
+ * The upper bounds of the framework, in one table. Modules and systems keep further bounds of their own.
  *
  * Past a limit there is a named error and a counter, never silent growth. A limit that a scenario
  * may change is the default of an option of the same name; the others are hard.
@@ -30,7 +30,7 @@ export const limits = {
   liveBlobBytesReturnedAtOnce: 64 * 1024 * 1024,
   /** Resident blob bytes that are in use; past it the run ends as `crash`. */
   blobBytesResidentMax: 4 * 1024 * 1024 * 1024,
-  /** Where that is more, a world holds this many of its largest blob, and a disk of the default size that many. */
+  /** The limits of resident blobs and of a default disk grow to hold at least so many blobs of the largest size. */
   largestBlobsResident: 128,
   largestBlobsOnDisk: 16,
   /**

@@ -271,7 +271,7 @@ function markLost(value: unknown): void {
 }
 
 /** The first of these violations that is a lost failure. If all were only made in advance, `maker` gets a warning. */
-function findLost(unread: Unread, maker: string, countsRisk: boolean = false): PropertyOutcome | undefined {
+function findLostOrWarn(unread: Unread, maker: string, countsRisk: boolean = false): PropertyOutcome | undefined {
   for (const [violation, origin] of unread) {
     if (origin === 'lost' || isLostFailure(origin, countsRisk)) return violation;
   }
@@ -290,7 +290,7 @@ export function forgetStrayViolation(): void {
 
 /** Throws `UserMistake` if the function `what` has called `violated`, whose result nothing would judge. */
 export function refuseStrayViolation(what: string, remedy: string): void {
-  const lost = strayViolations && findLost(strayViolations, what);
+  const lost = strayViolations && findLostOrWarn(strayViolations, what);
   strayViolations = undefined;
   if (lost === undefined) return;
   const { because } = lost;
@@ -373,7 +373,11 @@ export function applyProperty(
 /** A violation is an object, so `every(…)` takes it for true. */
 function refuseDroppedViolation({ name }: Property, edition: number | undefined): void {
   if (unreadViolations === undefined) return;
-  const dropped = findLost(unreadViolations, `the expectation "${name}"`, isEnabled('riskedViolationsCrash', edition));
+  const dropped = findLostOrWarn(
+    unreadViolations,
+    `the expectation "${name}"`,
+    isEnabled('riskedViolationsCrash', edition),
+  );
   if (dropped === undefined) return;
   throw new PropertyFailed(
     `it called violated(${describeValue(dropped.because)}) and did not return that: ` +

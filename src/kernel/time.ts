@@ -34,7 +34,7 @@ export function toSecondsText(us: Micros): string {
 }
 
 /**
- * Integer that is `offset + elapsed · rate`, where `ratePpm` is a clock's rate error in parts per
+ * The whole microseconds that a clock counts while `elapsed` true time passes. `ratePpm` is its rate error in parts per
  * million: a drifting clock of +100 ppm gains 100 µs each second.
  */
 export function scaleByPpm(elapsed: Micros, ratePpm: number): Micros {

@@ -5,7 +5,7 @@
  * about 20 ms, so a slice that reaches this limit is stuck in one step.
  */
 import { Script } from 'node:vm';
-import { takeSubject } from '../host/tripwires.ts';
+import { disarmAfterTermination } from '../host/tripwires.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import { createAbort, RunAborted } from '../kernel/verdicts/aborts.ts';
 
@@ -68,7 +68,7 @@ export function watched<T>(run: () => T, secondsMax = stuckSecondsMax): T {
       largeTask = undefined;
       throw new RunAborted(abort);
     }
-    const { node, role, event } = takeSubject() ?? { node: '', role: '', event: '' };
+    const { node, role, event } = disarmAfterTermination() ?? { node: '', role: '', event: '' };
     const who = node === '' ? 'the loop itself' : `${node} (role ${role}) on the event ${event}`;
     const { explain } = stuckStep;
     stuckStep.explain = undefined;

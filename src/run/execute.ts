@@ -1,8 +1,8 @@
 /**
  * Executes a scenario in the simulator: scenario × seed → trace → findings.
  *
- * The only place that awaits between slices of the loop (for signals, progress, and results of
- * compute threads), and the only place that catches an `InvariantViolation`. It imports nothing of
+ * It is the only place that awaits between slices of the loop (for signals, progress, and results of
+ * compute threads), and it turns an `InvariantViolation` into the verdict `crash`. It imports nothing of
  * Node: clock, yielding, hashing, threads and folder are ports, so it runs in a browser too.
  */
 import { sha256Pure } from '../crypto/digest.ts';

@@ -160,7 +160,10 @@ export interface ViewDownEvent {
   readonly admitted: boolean;
 }
 
-/** What is due for a carriage: its next operation, after what the last one brought, or a time of one pair. */
+/**
+ * An event of a carriage (network/carriage.ts). `sending` and `receiving` call the carrier's next operation, after the
+ * carriage has taken the received pieces in `contents`. The others are timers of one pair of nodes.
+ */
 export type CarriageTurn =
   | { readonly what: 'sending' | 'receiving'; readonly contents: readonly Uint8Array[] }
   | { readonly what: 'wake'; readonly node: NodeId; readonly peer: NodeId }

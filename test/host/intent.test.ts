@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { watchRole } from '../../src/authoring/actors/chart/watched.ts';
 import type { RoleDefinition } from '../../src/authoring/actors/define.ts';
 import { IntentTally, IntentWatch, type IntentSeen } from '../../src/host/intent.ts';
-import { persistSnapshot, prepareMachine, startStep, step } from '../../src/host/step.ts';
+import { persistSnapshot, limitMicrosteps, startStep, step } from '../../src/host/step.ts';
 import type { ChartSnapshot } from '../../src/host/stepper/stepper.ts';
 import type { InputEvent } from '../../src/kernel/contract.ts';
 import { numberedKey, drawDice, seedKey, withBuggify } from '../../src/kernel/draws.ts';
@@ -20,7 +20,7 @@ const events: readonly InputEvent[] = [
 
 /** Steps a role through events of a list; gives everything that it asked for and became. */
 function course(role: RoleDefinition, places: readonly number[]): unknown[] {
-  prepareMachine(role.machine);
+  limitMicrosteps(role.machine);
   const dice = (index: number) => withBuggify(drawDice(numberedKey(seedKey(5, 0), index)), { run: 77, share: 1 });
   const first = startStep(role, { self: 'planted-00', incarnation: 0, config: {}, at: 0, mono: 0, dice: dice(0) });
   let snapshot: ChartSnapshot = first.snapshot;

@@ -2,7 +2,7 @@ import { Console } from 'node:console';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { chanceAdvice } from '../../src/host/ambient.ts';
 import { step } from '../../src/host/step.ts';
-import { runWithTripwires, installTripwires, takeSubject } from '../../src/host/tripwires.ts';
+import { runWithTripwires, installTripwires, disarmAfterTermination } from '../../src/host/tripwires.ts';
 import { InvariantViolation } from '../../src/kernel/assert.ts';
 import { inputOf, reactingRole, startedSnapshot } from '../support/actors/planted-role.ts';
 
@@ -190,11 +190,11 @@ describe('during a step', () => {
   it('a watchdog can take out who was stepped, which disarms the wires', () => {
     const who = { node: 'worker-00', role: 'worker', event: 'start' };
     const taken = runWithTripwires(who, () => {
-      const subject = takeSubject();
+      const subject = disarmAfterTermination();
       Math.random();
       return subject;
     });
     expect(taken).toEqual(who);
-    expect(takeSubject()).toBeUndefined();
+    expect(disarmAfterTermination()).toBeUndefined();
   });
 });

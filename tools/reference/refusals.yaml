@@ -112,6 +112,7 @@ FedBuff:
   tooStale: the update is staler than `stalenessMax`
 Swarms:
   checkpointNotCut shareNotSaved: the peer could not compute, or save, its share of a checkpoint
+  unreadableShare: a later release wrote the record of a share, which therefore stays as it is
   damagedShare forgedShare wrongShareLength: a share is damaged on the disk, or does not fit its manifest
   gossipNotNeighbour groupPeerUnknown notAHolder notAPeer: the sender is no neighbour, peer or holder
   groupInvalid groupRedirectionInvalid: a leader's list of members, or its redirection, breaks the rules

@@ -15,8 +15,8 @@ import { observeFinalModel } from '../../protocols/learning/learner/delivery.ts'
 import {
   finishEvaluation,
   handleLearnerEvent,
-  leaveFor,
-  releaseRefusal,
+  observeSiteLeft,
+  logRefusalRelease,
   requestEvaluation,
   type LearnerEvent,
   type LearnerRefusal,
@@ -89,9 +89,9 @@ export function countFailedTrainings(step: WorkerStep, event: EventOf<'computed'
   change(step, { failedTrainings });
   const { options, version, server } = step.state;
   if (hasFullResult(options) && failedTrainings > 0) {
-    releaseRefusal(step, { round: version + 1, to: server, reason: failingReason });
+    logRefusalRelease(step, { round: version + 1, to: server, reason: failingReason });
   }
-  if (failedTrainings >= failedTrainingsMax) leaveIfFinal(step, leaveFor(step, failedTrainingsReason));
+  if (failedTrainings >= failedTrainingsMax) leaveIfFinal(step, observeSiteLeft(step, failedTrainingsReason));
 }
 
 /** Evaluates one model at a time. The server sends a model again that was passed over. */

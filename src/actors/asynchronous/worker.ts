@@ -24,7 +24,7 @@ import {
   checkSiteFits,
   checkUpdate,
   ownShardOf,
-  releaseUpdate,
+  observeUpdateRelease,
   requestTraining,
   startLearner,
   type LocalState,
@@ -141,7 +141,7 @@ function submit(step: WorkerStep): void {
   const { state } = step;
   const { assignment, version, update, samples = 0 } = state.result!;
   step.set({ copies: state.copies + 1, questions: 0 });
-  releaseUpdate(step, { round: version + 1, to: state.server, update, samples });
+  observeUpdateRelease(step, { round: version + 1, to: state.server, update, samples });
   step.send(state.server, { kind: 'ResultSubmitted', assignment, version, update, ...countsOf(state.result!) });
 }
 

@@ -204,7 +204,7 @@ function firstContext(input: StartInput): ClientContext {
     ...afterAnAnswer,
     attempt: 0,
     sequence: 0,
-    // Only aggregators learn the columns and scaling of enrolled rows.
+    // A client cannot write a model of enrolled rows, because only aggregators learn their columns and scaling.
     ...('trainingRun' in input.config && options.consent?.rows !== 'enrolled' && { keepsModel: true }),
   };
 }

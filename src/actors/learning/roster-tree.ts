@@ -1,7 +1,8 @@
 /**
- * A table that may hold all nodes of a network: a persistent B-tree whose leaves are rosters.
+ * A table that may hold all nodes of a network: a persistent B-tree whose leaves are `NodeTable`s (roster.ts).
  *
- * Adding or replacing a row copies one path, where a roster copies all rows. A small tree is a roster.
+ * Adding or replacing a row copies one path, where a `NodeTable` copies all rows. A small tree is one `NodeTable`.
+ * "Roster" in these names means such a table, and not the network's signed list of members.
  */
 import { memoizeByIdentity } from '../../authoring/protocols/remembered.ts';
 import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';

@@ -1,6 +1,6 @@
 /** The market's tab in the explorer. */
 import type { ViewDefinition, ViewReader, ViewTable } from '../../authoring/actors/system-view.ts';
-import { readNumberField } from '../../authoring/actors/view-fields.ts';
+import { readIntegerField } from '../../authoring/actors/view-fields.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { chainOf, momentCell, valueText, type Chain } from '../chain/explorer/cells.ts';
 import { History } from '../chain/explorer/history.ts';
@@ -20,7 +20,7 @@ function eventsNaming(chain: Chain, id: string): ViewTable {
   const events = chain.events.filter(({ kind, data }) => !routineKinds.has(kind) && Object.values(data).includes(id));
   const rows = events.map((event) => {
     const details = Object.fromEntries(Object.entries(event.data).filter(([field, value]) => tells(field, value, id)));
-    return [readNumberField(event.data, 'height'), { text: event.kind }, valueText(chain, details), momentCell(event)];
+    return [readIntegerField(event.data, 'height'), { text: event.kind }, valueText(chain, details), momentCell(event)];
   });
   return { title: 'Events', columns: ['block', 'event', 'details', 'final'], rows };
 }

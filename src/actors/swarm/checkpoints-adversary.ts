@@ -14,7 +14,7 @@ import { cutTask, type Cut, type CutInput } from '../../protocols/swarm/shared-c
 type Memory = {
   readonly self: NodeId;
   readonly liars: readonly NodeId[];
-  /** The shares of the last checkpoint. Those of other holders have the right length. */
+  /** The shares of the last checkpoint. Another holder's share serves as a false one of the right length. */
   readonly shares: readonly BlobRef[];
   /** A sound checkpoint of a step far ahead, whose holders are the adversaries alone. */
   readonly forged: (Cut & { readonly step: number }) | null;

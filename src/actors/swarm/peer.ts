@@ -34,8 +34,8 @@ import { driveCheckpoints } from './peer/states.ts';
 import { phases, type Peer, type PeerEvent, type PeerStep } from './peer/step.ts';
 
 /**
- * Raises the number of peers that must vouch for a checkpoint above `byzantine`. By default, checkpoints withstand a
- * third of the peers, but in the worst case only one, and a forged checkpoint must not get round that option.
+ * Requires more than `byzantine` peers to vouch for a checkpoint, unless the scenario sets `vouchers` itself. The
+ * default can fall to two vouchers when peers are silent, so two Byzantine peers could then forge a checkpoint.
  */
 function withEnoughVouchers(options: CheckpointOptions, byzantine: number, peers: number): CheckpointOptions {
   return byzantine < 2 ? options : { vouchers: Math.max(byzantine, thirdOf(peers)) + 1, ...options };

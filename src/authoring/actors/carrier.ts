@@ -1,5 +1,6 @@
 /**
- * What a role promises if other nodes' frames may travel over it (`carry` in a scenario).
+ * What a role promises as a *carrier*: an overlay, such as a mixnet, over which the frames of other nodes on its
+ * machine, its *passengers*, may travel (`carry` in a scenario).
  *
  * A carrier moves *pieces* between its nodes, and may lose, repeat or reorder them: host/carriage repairs that. It
  * answers two operations, of which at most one each is under way:
@@ -26,7 +27,7 @@ export interface CarrierDefinition {
    * @internal A site can start only a built-in carrier.
    */
   readonly entrance?: string;
-  /** The roles that never pass on the pieces of other machines. Any other may have to outlast its own passengers. */
+  /** The roles that never relay for other machines. A node of any other role may keep its deployed machine running. */
   readonly leaves?: readonly string[];
   /** Why it cannot carry in a scenario with so many nodes of each role, and what to do. */
   readonly whyUnfit?: (

@@ -29,7 +29,7 @@ export function perhapsSooner(delayMs: number, dice: Dice, point: string): numbe
   return delayMs < neverMs && buggify(dice, point) ? delayMs / buggifiedFactor : delayMs;
 }
 
-/** A wait that is longer where the buggify point fires, but shorter than the time after which others give up. */
+/** A wait that is doubled where the buggify point fires. The caller must ensure that other nodes wait that long. */
 export function perhapsLater(delayMs: number, dice: Dice, point: string): number {
   return delayMs < neverMs && buggify(dice, point) ? delayMs * 2 : delayMs;
 }

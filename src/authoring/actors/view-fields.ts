@@ -4,7 +4,7 @@
  */
 import type { ValueMap } from '../../kernel/codec.ts';
 
-export const readNumberField = (data: ValueMap, field: string): number =>
+export const readIntegerField = (data: ValueMap, field: string): number =>
   Number.isSafeInteger(data[field]) ? Number(data[field]) : 0;
 export const readTextField = (data: ValueMap, field: string): string =>
   typeof data[field] === 'string' ? data[field] : '';

@@ -38,7 +38,7 @@ export type CallerReport = {
 /** What the driver of calls knows of an operation of a service. */
 export interface HttpTraits {
   readonly method: string;
-  /** Whether the service uses a key that gives callers sessions under any `draws`. */
+  /** Whether `http` has `cookies: true`, a login, `keep` or `share`. Callers then have sessions in every edition. */
   readonly hasSessions: boolean;
   readonly hasSignUp: boolean;
   readonly hasLogIn: boolean;

@@ -37,7 +37,12 @@ export interface SequenceDefinition {
 type StoredFact = { [Field in keyof Fact]: Fact[Field] };
 
 /** A node that has started from a backup. `owed` is the highest position that any node had decided by then. */
-type RecoveringNode = { readonly owed: number; readonly deadline: Micros | null; readonly fact: StoredFact; abstains: boolean };
+type RecoveringNode = {
+  readonly owed: number;
+  readonly deadline: Micros | null;
+  readonly fact: StoredFact;
+  abstains: boolean;
+};
 type Restores = { newest: number; behind: { [node: NodeId]: RecoveringNode } };
 
 function noteRestore(state: Restores, observation: Observation): void {
@@ -52,7 +57,10 @@ function noteRestore(state: Restores, observation: Observation): void {
   };
 }
 
-const firstBehind = ({ behind }: Restores, holds: (one: RecoveringNode) => boolean = () => true): RecoveringNode | undefined =>
+const firstBehind = (
+  { behind }: Restores,
+  holds: (one: RecoveringNode) => boolean = () => true,
+): RecoveringNode | undefined =>
   Object.keys(behind)
     .sort()
     .map((node) => behind[node]!)

@@ -144,7 +144,7 @@ type Keys = { owners: Record<string, NodeId>; leaked: Names };
 
 const keyKinds = ['key-owned', 'world-key-leaked'] as const;
 
-/** Whether the observation was about keys. */
+/** Records the owner or the leak of a key. Returns whether the observation was of one of those two kinds. */
 function noteKeys(
   { owners, leaked }: Keys,
   observation: ObservationOfKind<SecurityData>,
@@ -247,7 +247,10 @@ export const secret: Property = property({
   },
 });
 
-/** Both by responder: the initiator that dialled it and met a stranger, and whether it met a stranger itself. */
+/**
+ * Both maps are keyed by responder. `diverted` has the initiator that dialled the responder, but finished with a
+ * stranger's key or a leaked one. `reached` has the responders that finished with such a key themselves.
+ */
 type Ends = Keys & { diverted: Record<NodeId, NodeId>; reached: Names };
 
 /**

@@ -1,4 +1,4 @@
-/** The commonest phrase of a protocol: an observation was made. */
+/** Makes the commonest *phrase*, a property that a scenario asks for by name: some observation of a kind was made. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import { irrelevant, satisfied, type Property } from '../../kernel/properties.ts';
 

@@ -6,7 +6,7 @@
  * gives `Readings` instead.
  */
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
-import { prepareMachine, startStep, stepStamped } from '../../host/step.ts';
+import { limitMicrosteps, startStep, stepStamped } from '../../host/step.ts';
 import type { ChartSnapshot, HostedCommand } from '../../host/stepper/stepper.ts';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
@@ -55,7 +55,7 @@ export class ActorSteps {
     this.#role = role;
     this.#config = config;
     this.#uniforms = uniforms;
-    prepareMachine(role.machine);
+    limitMicrosteps(role.machine);
   }
 
   /** Opens an incarnation: the actor starts, and learns what its disk kept, in one go. */

@@ -9,8 +9,9 @@
  * The same code runs in all worlds, and has no clock. A world calls it, asks for the next piece whenever the carrier
  * has room, and takes its events.
  *
- * Each end of a link has a fresh token. A dial sends its token alone, and the answer has both. A piece with the token
- * that an end has not used yet opens the link there, and replaces the one before. So no replayed piece can open a link.
+ * Links open by a three-way handshake, in which each end has a fresh number, its *token*. A dial has the dialler's
+ * token, and the answer has both. An end opens the link, and drops its earlier one, only when a piece echoes its own
+ * unused token. So no replayed piece can open a link.
  */
 import type { CarrierFigures } from '../../authoring/actors/carrier.ts';
 import type { Value } from '../../kernel/codec.ts';

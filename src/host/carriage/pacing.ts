@@ -31,7 +31,7 @@ export const hasPacedRoom = (pacing: Pacing, loadBytes: number): boolean =>
 /** Takes the round trip of a piece, which brought the bytes under way to `loadBytes`. */
 export function adjustWindow(pacing: Pacing, roundTripUs: Micros, loadBytes: number): void {
   const baseUs = Math.min(pacing.baseUs ?? roundTripUs, roundTripUs);
-  // A delay that stays under the least load is that of a longer route.
+  // A delay that persists under the least load comes from a longer route, not from queues, so the base rises to it.
   const isLight = loadBytes <= pieceBytesMin;
   pacing.baseUs = isLight ? baseUs + Math.floor((roundTripUs - baseUs) / 16) : baseUs;
 

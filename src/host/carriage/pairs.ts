@@ -43,7 +43,7 @@ export type Pair = {
   /** The token of the next link, or of the one that this end dials. */
   unused: number;
   link: CarriedLink | null;
-  /** The token of a dial that awaits its answer. */
+  /** The peer's token, while this end owes an answer to the peer's dial. */
   caller: number | null;
   /** The end of a link, of which the peer is to be told. */
   farewell: { readonly mine: number; readonly yours: number; readonly ending: 'closed' | 'reset' } | null;

@@ -86,9 +86,10 @@ export class CompiledChart implements TransitionTables {
   };
 
   /**
-   * Configurations are told apart by all that their further steps depend on: the active states in the order in which
-   * regions answer an event, and the order in which innermost states are asked for transitions without one. Where the
-   * other states are in the list of a snapshot decides nothing, and would make ten configurations of one.
+   * Finds or makes the configuration of a snapshot. Its cache key has all that later steps depend on: the active
+   * states, in the order in which regions answer an event, and the order in which innermost states try their eventless
+   * transitions. The order of the other states in `_nodes` decides nothing, and would only multiply the cache's
+   * entries.
    */
   #found(snapshot: ChartSnapshot): StateConfiguration {
     const asked = snapshot._nodes.filter((node: AnyStateNode) => isInnermost(node) && hasAlways(node));

@@ -102,8 +102,8 @@ export class MicrostepRecorder {
   }
 
   /**
-   * Gives a state of the copy what its counterpart has, as notes; transitions without an event wait until they are
-   * chosen.
+   * Fills a state of the copy with the original's transitions, and with actions that only record their turn. Eventless
+   * transitions are kept out of the state, so that xstate takes them only when `take` chooses them.
    */
   #annotate(node: AnyStateNode, copy: AnyStateNode): void {
     copy.entry = node.entry.map(this.#makeActionNote);
@@ -162,7 +162,8 @@ export class MicrostepRecorder {
   }
 
   /**
-   * Answers xstate's question for the transitions of an event: ours at first, none for what the microstep has raised.
+   * Replaces xstate's selection of transitions. The first call gets those that `take` has chosen. Later calls are for
+   * events that the microstep has raised: they are recorded, and get no transition.
    */
   #choose(event: RaisedEvent): AnyTransitionDefinition[] {
     const chosen = this.#chosen;

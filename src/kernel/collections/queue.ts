@@ -2,8 +2,8 @@
  * The event queue: a 4-ary heap ordered by (at, tie, identity, sequence).
  *
  * `tie` is a keyed draw, so that seeds explore both orders of two events at one moment; the identity's key decides
- * between equal draws, and the sequence number between equal identities. Few events meet at one moment, so it is drawn
- * when two of them do.
+ * between equal draws, and the sequence number between equal identities. Few events meet at one moment, so `tie` is
+ * drawn only when two of them do.
  *
  * Times are in a typed array, in the order of the heap, so that most comparisons read no object;
  * the other data of an event stays in its slot while the heap moves numbers. Every slot knows its
@@ -181,7 +181,7 @@ export class EventQueue<T> {
     for (let first = place * 4 + 1; first < size; first = place * 4 + 1) {
       let least = -1;
       if (first + 3 < size) {
-        // Which child is the earliest cannot be predicted, so it is computed without a branch: 0.98 of the ring's time.
+        // The earliest child is unpredictable, so it is found without a branch, which saves 2 % in the ring benchmark.
         const a = times[first]!,
           b = times[first + 1]!,
           c = times[first + 2]!,

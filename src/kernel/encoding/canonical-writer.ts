@@ -47,9 +47,9 @@ const mapEncoders = new MapEncoders();
 const keyOrders = new KeyOrders(encodedText);
 
 /**
- * Methods that return the writer append to its `end`. Those that begin with `put` write at an offset of `numbers`, at
- * most `slackBytes` behind one that the writer gave, and return the next offset. They may move the value into other
- * `numbers`; the caller sets `end`.
+ * Methods that return the writer append at `end`. The `put` methods instead write at a given offset of the chunk
+ * `numbers`, and return the next offset; their caller sets `end`. That offset may lie at most `slackBytes` past one
+ * that the writer returned. A `put` may move the value to a new chunk, so the caller must read `numbers` again.
  */
 export class CanonicalWriter implements EncoderTarget {
   #buffer = new ArrayBuffer(chunkBytes);
@@ -259,8 +259,8 @@ const knownTextsMax = 1_024;
 const knownLengthMin = 8;
 
 /**
- * Only every so many unknown short texts are learned: one that recurs soon has its turn, and the ids of a large network
- * mostly do not.
+ * A short text enters the cache only at every seventh miss. A text that recurs often still gets in, while the many ids
+ * of a large network mostly stay out.
  */
 const missesPerText = 7;
 let misses = 0;

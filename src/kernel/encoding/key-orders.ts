@@ -71,7 +71,9 @@ export class KeyOrders<Encoded = Uint8Array> {
     return (step.order ??= this.#ordered(value));
   }
 
-  /** Large records are no tables: they come again with the same keys. */
+  /**
+   * Orders keys that are too many or too long for the trie. The last list of each length is cached, as records recur.
+   */
   #ofLong(written: readonly string[]): OrderedKeys<Encoded> {
     const last = this.#long[written.length];
     if (last?.written.every((key, index) => key === written[index]) === true) return last.order;

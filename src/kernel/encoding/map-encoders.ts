@@ -128,8 +128,8 @@ function fieldSource(name: string, key: string, sample: Value | undefined): stri
 const scratch = new DataView(new ArrayBuffer(nameBytesMax + 16));
 
 /**
- * Statements that write the first bytes of `scratch`, eight at a time. The last two of any eight are ASCII, so none is
- * a NaN.
+ * Source code that writes the first `bytes` of `scratch` as float64 literals. The two high bytes of each are ASCII, so
+ * no literal is a NaN, whose bits could change.
  */
 function copying(bytes: number): string {
   scratch.setFloat64(bytes, padding);

@@ -7,7 +7,7 @@ export function subnetOf(address: string): string {
 
 /**
  * The oldest connection of the network that has the most; `all` are in order of age. Spared ones are chosen only if
- * there are no others. A listener that refuses the newest connection instead belongs to the first caller that fills it.
+ * there are no others. Refusing the newest instead would let the first caller that fills a listener lock out the rest.
  */
 export function mostCrowded<Waiting>(
   all: readonly Waiting[],

@@ -17,7 +17,8 @@ export const computedTimerOf = ({ timer }: ValueMap): string | undefined =>
   typeof timer === 'string' ? timer : undefined;
 
 /**
- * What counts the generations of a timer. Computed names share their handler's count, so an ended one leaves nothing.
+ * The key of the counter of a timer's generations (`ArmCommand`). All computed names of one handler share a counter, so
+ * that no entry remains for a name whose timer has ended.
  */
 export const generationKeyOf = (timer: Armed): string => (isComputedTimer(timer) ? `${timer.event}/` : timer.id);
 

@@ -1,17 +1,18 @@
 /**
- * Tells why code has made a violation and not returned it. In `ensure(ok, violated(…))` it is made in advance and was
- * not needed. In `every((one) => ok || violated(…))` it is a lost failure.
+ * Tells whether a result of `violated` (kernel/properties.ts) that a user's code did not return hides a real failure.
+ * In `ensure(ok, violated(…))`, where `ensure` is a user's helper, it is made in advance and was not needed. In
+ * `every((one) => ok || violated(…))` the failure is lost, because a violation is an object and thus truthy.
  *
- * Both look the same at run time, because testing an object for truth calls none of its code. So this reads the source
- * around the calls that made it. A use that is not recognised counts as lost.
+ * Both look the same at run time, because testing an object for truth calls none of its code. So this file matches
+ * patterns in the source around each call of the violation's stack trace. An unrecognised use counts as lost.
  */
 
 let readSource: (file: string) => string | undefined = () => undefined;
 let isOwnFile: (file: string) => boolean = () => false;
 
 /**
- * Says how this thread reads a file that a stack names, and which files are Orrery's own. Without sources, only methods
- * of arrays are seen to lose.
+ * Says how this thread reads a file that a stack names, and which files are Orrery's own. Without sources, a violation
+ * counts as lost only if its stack has an array method such as `every`.
  */
 export function readSourcesWith(read: typeof readSource, isOwn: typeof isOwnFile = isOwnFile): void {
   readSource = read;
@@ -119,7 +120,8 @@ function losesFailure(frames: readonly string[], countsRisk: boolean): boolean {
   // A violation that is made in advance exists even if its condition holds, so `&&` only risks losing a failure.
   const isDecisive = countsRisk || !keepingPatterns.some((pattern) => pattern.test(first.before));
   if (isDecisive && isTakenForTrue(first)) return true;
-  // Orrery compares what a user's function answers, which says nothing about a violation that is not that answer.
+  // A caller that compares the result notices the violation. Orrery's own comparison does not count for this, since
+  // the user's function may have returned something else.
   const isCalledByOrrery = caller?.isOwn !== first.isOwn;
   if (isReturned && caller !== undefined && isCompared(caller) && !(isDecisive && isCalledByOrrery)) return false;
 
@@ -138,16 +140,16 @@ const judged = new Map<string, boolean>();
 const judgedMax = 1_000;
 
 /**
- * Whether a dropped violation was a failure. `origin` is an error that `violated` has made. With `countsRisk`, one that
- * was made in advance counts too, if the code around it would lose it.
+ * Whether a dropped violation was a failure. `origin` has the stack of the call of `violated`. With `countsRisk`, a
+ * violation that was made in advance counts too, if `&&` or `?` would take it for true once its condition fails.
  */
 export function isLostFailure(origin: Error, countsRisk: boolean = false): boolean {
   const { stack = '' } = origin;
   const key = `${countsRisk} ${stack}`;
   if (!judged.has(key)) {
     if (judged.size === judgedMax) judged.clear();
-    // The first lines are the message and `violated`. Frames from `outcomeOf` on are not the property's.
-    const [own = ''] = stack.split(/\n\s*at (?:\w+\.)?outcomeOf /u);
+    // The first lines are the message and `violated`. Frames from `applyProperty` on are not the property's.
+    const [own = ''] = stack.split(/\n\s*at (?:\w+\.)?applyProperty /u);
     judged.set(key, losesFailure(own.split('\n').slice(2), countsRisk));
   }
   return judged.get(key)!;

@@ -1,6 +1,6 @@
 /**
- * Programs: users' processes that tasks call, such as a trainer. These are their messages, and the call as a task sees
- * it.
+ * The messages and calls between a task and a user's external process, such as a Python trainer. "Program" here means
+ * that process, and not a Node program that runs as an actor (src/programs, and the program-*.ts files here).
  *
  * Tasks are synchronous and a program is not. A call without an answer therefore suspends its task, and the runner
  * (compute/program-runner) runs the task again from its beginning when the answer has come. A task is pure, so it makes

@@ -16,8 +16,8 @@ export function merged<Whole extends object>(before: Whole, changes: Partial<Who
 }
 
 /**
- * `merged` for one caller, which mostly meets one shape and changes the same keys (generated-code.ts): 0.95 of a hunt's
- * time.
+ * A faster `merged` for one caller, which mostly changes the same keys of one shape. After some uses it compiles a
+ * function for those keys (generated-code.ts), which saves 5 % of a hunt's time.
  */
 export class Merger {
   #merge: Merge = merged;

@@ -124,7 +124,7 @@ export function toPlain(rich: unknown): unknown {
   return plainAt(rich, 0);
 }
 
-/** What has no plain form, such as a Date, stays: `frozen` and the codec name its field. */
+/** What has no plain form, such as a Date, stays: `freezeDeep` and the codec name its field. */
 function plainAt(rich: unknown, depth: number): unknown {
   if (typeof rich === 'bigint') return plainBigInt(rich);
   if (typeof rich !== 'object' || rich === null || knownConstant(rich) !== undefined) return rich;

@@ -2,7 +2,7 @@
  * Notes: remarks for a run's report that are not part of its trace, so that a new remark changes no trace hash.
  *
  * A task puts them into its result under `notesKey`; an actor records them as observations whose kind begins with
- * `notePrefix`. An actor must do nothing else with them: a trace is folded without them.
+ * `notePrefix`. An actor must do nothing else with them, because a replay of the trace gives it results without notes.
  */
 import type { ValueMap } from '../codec.ts';
 import type { InputEvent } from '../contract.ts';

@@ -143,7 +143,7 @@ export const worldKinds: Readonly<Record<string, string>> = {
   'world-restart-decided':
     'a program has ended after `ranUs`, and its policy restarts it in `backOffUs`, which is null in a crash loop',
   'world-restored': 'an incarnation started, with the records restored from its disk',
-  'world-run-ended': 'the run is over: `complete` says whether it was cut short',
+  'world-run-ended': 'the run is over: `complete` is false if it was cut short',
   'world-save-acknowledged': 'a record is on a disk',
   'world-sent-to-removed': 'this node sent a frame of a `kind` `to` one that the registrar had removed',
   'world-settled': 'the system has had its time to settle, and the final calls to the `living` nodes begin',

@@ -61,7 +61,10 @@ export const trainingQueueOperations = {
     result: Schema.Struct({
       trainings: Schema.Array(Listed),
       nodes: Schema.Array(Schema.String),
-      /** Where some of them are carried: the keys that replace those of a submitted scenario, as JSON. */
+      /**
+       * If carriers relay some nodes' frames: the scenario keys that place the nodes, as JSON. They replace those of a
+       * submitted scenario.
+       */
       placing: Schema.optionalKey(Schema.String),
     }),
   },

@@ -88,7 +88,10 @@ export class SimCalls implements CallWorld, WorldExtension {
     return this.#parts.chance.root;
   }
 
-  /** The key outlasts reseeds, because a written call is queued earlier than the same call of a workload. */
+  /**
+   * The draw key does not depend on reseeds. A call that the scenario lists is queued earlier than the same call from a
+   * workload, perhaps before a reseed, and both must get the same key.
+   */
   schedule(at: Micros, moment: string): void {
     this.#parts.timeline.push(at, this.#parts.chance.standing(moment), { kind: 'call', moment });
   }

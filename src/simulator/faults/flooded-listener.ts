@@ -41,8 +41,8 @@ const oversizeCutCost = cost(300, limits.frameBytesMax, 0);
 const floodsWithoutKey: ReadonlySet<FloodKind> = new Set(['sybil', 'eclipse', 'slowloris', 'replay', 'dials']);
 
 /**
- * As in a live transport: how long the debt of streams may grow, and how much is read from peers before other inputs
- * get their turn.
+ * As in a live transport, a peer is disconnected once it has opened streams so far ahead of its rate limit. The other
+ * two limits bound the processor time and bytes that peers get before other inputs have their turn.
  */
 const streamDebtMsMax = 5_000;
 const turnUs = 5_000;

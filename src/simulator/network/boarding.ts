@@ -104,7 +104,7 @@ export class Boarding {
     this.#waiting.set(pair, [...(this.#waiting.get(pair) ?? []), waiting]);
   }
 
-  /** Removes and returns the entries of a pair that `goes` accepts. It sees those that stay before each. */
+  /** Removes and returns the frames of a pair that `goes` accepts. `staying` has the earlier entries that remain. */
   #take(pair: string, goes: (one: Waiting, staying: readonly Waiting[]) => boolean): Frame[] {
     const staying: Waiting[] = [];
     const going: Waiting[] = [];

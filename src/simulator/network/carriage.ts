@@ -140,7 +140,7 @@ export class SimCarriage implements WorldExtension {
     if (!this.#framesUnderWay.has(from)) this.#framesUnderWay.set(from, new Map());
     const pair = this.#framesUnderWay.get(from)!.get(to) ?? { frames: new Map<number, Frame>(), serial: 0 };
     this.#framesUnderWay.get(from)!.set(to, pair);
-    // The number of a cause depends on all other events, and would change the sizes of pieces.
+    // `cause` is zeroed because it is a trace number, whose encoded length would let unrelated events resize pieces.
     const parcel = parcelOf({ ...frame, cause: 0 }, this.#parts.blobs, (pair.serial += 1));
     this.#change(this.#dockOf(from, to), (carriage, now) => {
       const refusal = carriage.send(from, to, parcel, now);

@@ -40,7 +40,7 @@ export const carriedBlobsMax = 32;
 export interface Direction {
   sent: number;
   delivered: number;
-  /** The last order that may still be delivered; set when the connection breaks. */
+  /** The number (`FrameEvent.order`) of the last frame that may still be delivered; set when the connection breaks. */
   cut: number;
   /** No frame of the pair arrives before a lost one has been retransmitted. */
   lossUntil: Micros;

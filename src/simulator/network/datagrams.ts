@@ -8,7 +8,7 @@ import { warnOfSize } from '../../host/large-messages.ts';
 import { drawUniform, numberedKey, purposes } from '../../kernel/draws.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { FrameEvent } from '../timeline.ts';
-import { frameBranches, leaveSender, refuseFrame, type NetworkParts } from './network-parts.ts';
+import { frameBranches, queueAtSender, refuseFrame, type NetworkParts } from './network-parts.ts';
 
 /** How much later than its latency a frame comes, and by which fault; empty where the environment caused it. */
 interface Lateness {
@@ -137,7 +137,7 @@ export class Datagrams {
   /** Sends one copy off; one that chance reorders is overtaken by those behind it. Returns how late that made it. */
   #launch(frame: Frame, extraUs: Micros, mayReorder: boolean): Lateness {
     const { world, links } = this.#parts;
-    const { whole: left } = leaveSender(this.#parts, frame, frame.blobBytes);
+    const { whole: left } = queueAtSender(this.#parts, frame, frame.blobBytes);
     const latency = links.latency(frame.drawKey, frame.from, frame.to);
     const late = mayReorder ? this.#drawLateness(frame, latency) : inTime;
     world.push(left + latency + late.lateUs + extraUs, frame.drawKey, inFlight(frame, left));

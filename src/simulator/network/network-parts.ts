@@ -212,7 +212,7 @@ export function pairKey(chance: Chance, connection: SimConnection, what: string)
 /** The numbers by which further draw keys are derived from a frame's, for the events that the frame causes. */
 export const frameBranches = { copy: 1, noticeToSender: 2, noticeToReceiver: 3, refusal: 4, reset: 5 } as const;
 
-/** Tells one end about its connection, or about the dial of that number. */
+/** Gives one end a `linkUp` or `linkDown` about the pair's connection with this number. */
 export function informLink(
   parts: NetworkParts,
   connection: SimConnection,
@@ -241,7 +241,7 @@ export function linkDownOf(parts: NetworkParts, connection: SimConnection, node:
 }
 
 /** Queues a frame at its sender, with so many bytes of blobs; returns when its last bits have left. */
-export function leaveSender(
+export function queueAtSender(
   { world, environment, links }: NetworkParts,
   frame: Frame,
   blobBytes: number,

@@ -37,7 +37,11 @@ import { SimStreams } from './streams.ts';
  * Returns when a frame is through the receiver's ingress. It stays behind the earlier frames of its channel, whose
  * blobs may take longer.
  */
-function admitInTurn(connection: SimConnection, { from, protocol, urgent }: Frame, admission: Micros): Micros {
+function reserveAdmissionInOrder(
+  connection: SimConnection,
+  { from, protocol, urgent }: Frame,
+  admission: Micros,
+): Micros {
   if (urgent) return admission;
   const channel = channelOf(directionOf(connection, from), protocol);
   channel.lastAdmission = Math.max(admission, channel.lastAdmission + 1);
@@ -103,7 +107,7 @@ export class SimNetwork implements TransportPort {
     const { world } = this.#parts;
     if (world.floods !== undefined && !world.isLocal(frame)) world.floods.noteSent(frame);
     if (frame.receiver! < 0 || world.supervisor?.letOut(frame) === false) this.refuse(frame, 'unknownPeer');
-    else if (!takeRecorded(this.#parts, frame)) this.#carry(frame);
+    else if (!tryDeliverAsRecorded(this.#parts, frame)) this.#carry(frame);
     this.#taps.overhear(frame);
   }
 
@@ -181,7 +185,7 @@ export class SimNetwork implements TransportPort {
         ?.of(frame.receiver!)
         ?.carry(frame.sizeBytes - frame.blobBytes + event.blobBytes, 'receiveJoulesPerByte');
       const entered = (this.#radioNetworkOf(frame)?.links ?? links).enter(frame, event.blobBytes, now);
-      const at = connection === undefined ? entered : admitInTurn(connection, frame, entered);
+      const at = connection === undefined ? entered : reserveAdmissionInOrder(connection, frame, entered);
       if (at > now) return world.push(at, frame.drawKey, asAdmitted(event));
     }
     if (connection !== undefined) {
@@ -308,11 +312,11 @@ export class SimNetwork implements TransportPort {
 // Frames that a fault of the scenario concerns follow the network's own rules, and so do those behind them, since a
 // stream keeps its order.
 
-/** The number that stands for a connection where a recording brings a frame. */
+/** The value of `FrameEvent.connection` for a frame that arrives at its recorded time, without a connection. */
 export const byRecording = -2;
 
-/** Takes a frame that the recording brings, or has lost; false where the network has to carry it. */
-export function takeRecorded(parts: NetworkParts, frame: Frame): boolean {
+/** Queues a frame for its recorded arrival, or drops it if it was lost. Returns false if the network must carry it. */
+export function tryDeliverAsRecorded(parts: NetworkParts, frame: Frame): boolean {
   const { world } = parts;
   const arrival = world.recordedArrival(frame);
   if (arrival === undefined || isAffectedByFault(parts, frame)) return false;
@@ -341,7 +345,7 @@ function isAffectedByFault({ world }: NetworkParts, frame: Frame): boolean {
   return world.named.size > 0 && world.named.has(frameIdentityText(frame));
 }
 
-/** Whether no earlier frame would arrive after it; if so, it becomes the last frame. */
+/** Whether a frame can arrive at `at` without overtaking one on its channel. If so, the channel records that time. */
 function claimArrivalInOrder(
   { connections }: NetworkParts,
   { from, to, protocol, urgent }: Frame,

@@ -27,7 +27,7 @@ import {
   type SimConnection,
   type Direction,
 } from './connections.ts';
-import { leaveSender, refuseFrame, type NetworkParts } from './network-parts.ts';
+import { queueAtSender, refuseFrame, type NetworkParts } from './network-parts.ts';
 
 /**
  * The blobs that a frame names, divided into those that the connection has carried before and those that it has not.
@@ -146,8 +146,8 @@ export class SimStreams {
     direction.sent += 1;
     const { fresh, blobBytes, before } = frame.blobBytes === 0 ? noBlobs : blobsToCarry(direction, frame);
     if (blobBytes < frame.blobBytes) world.discountBytes(frame, frame.blobBytes - blobBytes);
-    const left = leaveSender(this.#parts, frame, blobBytes);
-    // A named frame that is late holds up what is behind it, as one that is retransmitted does.
+    const left = queueAtSender(this.#parts, frame, blobBytes);
+    // If a fault names this exact frame, its delay holds up the frames behind it, as a retransmission does.
     const wait = named ? delayUs : this.#retransmissionWait(frame, delayUs);
     const travel =
       links.latency(frame.drawKey, frame.from, frame.to, frame.sender, frame.receiver) + (named ? 0 : delayUs);
@@ -184,7 +184,7 @@ export class SimStreams {
     this.#parts.world.push(at, drawKey, { kind: 'giveUp', from, to, connection: number, order });
   }
 
-  /** The k-th retransmission waits rto · 2^k, so k losses in a row cost rto · (2^k − 1). */
+  /** The k-th retransmission waits rto · 2^(k − 1), so k losses in a row cost rto · (2^k − 1). */
   #retransmissionWait(frame: Frame, delayUs: Micros): Micros {
     const { world, environment } = this.#parts;
     const ofLink = world.isLocal(frame) ? 0 : environment.loss;
@@ -206,7 +206,7 @@ export class SimStreams {
     const { world } = this.#parts;
     const { frame, order } = event;
     const direction = directionOf(connection, frame.from);
-    // What it names may be on its way with a frame before it.
+    // The frame is lost if its blobs, which an earlier frame may carry, had not all left when the connection broke.
     const isHalf = frame.blobBytes > 0 && event.left > direction.severedAt;
     if (
       event.connection !== connection.number ||

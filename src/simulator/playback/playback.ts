@@ -43,7 +43,8 @@ export interface PlayedNode {
 }
 
 /**
- * When a frame arrives by the recording; a lost one never does. One that no node received there comes after its end.
+ * When a frame arrives according to the recording. `isHeard` is false for a frame that was still under way when the
+ * recording of its receiver ended. Such a frame arrives just after that end.
  */
 export type RecordedArrival =
   | {

@@ -1,4 +1,8 @@
-/** What the simulator's supervisor is made from, and how a system adds its own orders to it. */
+/**
+ * The types that describe a network with invitations to the simulator's supervisor (supervisor.ts), and the interface
+ * by which a system adds its own orders. The *registrar* is the node that signs the roster. A node's *mates* are the
+ * other nodes on its machine.
+ */
 import type { OperationDefinitions } from '../../authoring/actors/define.ts';
 import type { RoleTerms } from '../../authoring/protocols/roster/signed-roster.ts';
 import type { Primitives } from '../../crypto/primitives.ts';

@@ -111,7 +111,7 @@ export class Owners {
     return entry && membershipStatusOf(entry, this.#registrarsClockMs);
   }
 
-  /** A simulated proxy gets no work either, although it is no carrier. */
+  /** Sets `keepsScenario` for roles that get no submitted work. These are carriers and, in a simulation, proxies. */
   #termsOfRoles(): SignedRoster['roles'] {
     const { network, work, ids } = this.#supervisor;
     const terms = Object.entries(network.roles).map(([role, ofRole]) => {

@@ -99,7 +99,9 @@ export class SimSupervisor extends Lifecycle implements WorldExtension {
     this.parts = parts;
     this.ids = inIdOrder([...network.founders, ...network.sites.flatMap(({ node, mates }) => [node, ...mates])]);
     this.#nodeOfSteward = new Map(this.ids.map((id) => [stewardOf(id, network.registrar), id]));
-    for (const id of this.ids) this.#supervised.set(id, { ...stewardStoppedState, roster: null, end: null, assignmentIds: [] });
+    for (const id of this.ids) {
+      this.#supervised.set(id, { ...stewardStoppedState, roster: null, end: null, assignmentIds: [] });
+    }
     this.owners = new Owners(this);
     this.#watch = new RecoveryWatch(this);
     this.work = network.superviseWork?.(this);

@@ -55,11 +55,11 @@ export interface TraceSink {
    */
   open(kind: number, at: Micros, node: number, frame?: number): CanonicalWriter;
   /**
-   * `shares` lets the record refer to large parts of earlier ones. Only records that earlier versions could not write
-   * do so, and their traces keep their hashes.
+   * Ends the record. With `shares`, it may refer to large parts of earlier records instead of repeating them. That
+   * changes the trace's hash, so `shares` is set only where it leaves the hashes of released traces as they are.
    */
   close(shares?: boolean): void;
-  /** It only counts records, so those whose encoding cannot fail may stay empty. */
+  /** Set if the sink only counts records. The recorder then encodes only the values that may turn out to be invalid. */
   readonly discards?: boolean;
 }
 
@@ -157,7 +157,7 @@ export class Recorder {
   readonly #trace: TraceSink;
   readonly #witness: Witness | undefined;
   readonly #nodes = new Map<NodeId, RecordedNode>();
-  /** Ids by index, where the format names peers by them. */
+  /** The encoded node ids by index, for format 2. Undefined in format 3, which names peers by their indexes. */
   readonly #ids: readonly (EncodedText | undefined)[] | undefined;
   /** Whether the watcher wants inputs as objects too. */
   readonly #showsInputs: boolean;
@@ -321,8 +321,9 @@ export class Recorder {
   #writeOtherCommand(record: CanonicalWriter, command: HostedCommand, generation: number): void {
     const isShort = this.#ids === undefined;
     const { type } = command;
-    if (this.#discards && (type === 'arm' || type === 'cancel' || (type === 'save' && holdsOnlyConstants(command))))
+    if (this.#discards && (type === 'arm' || type === 'cancel' || (type === 'save' && holdsOnlyConstants(command)))) {
       return;
+    }
     if (type === 'arm') {
       const { id, delayUs, event } = command;
       const hasEvent = !isShort || event !== id;

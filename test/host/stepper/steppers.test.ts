@@ -3,7 +3,7 @@ import { describe, expect, it, test } from 'vitest';
 import { enqueueActions, fromCallback, log, setup, type AnyStateMachine } from 'xstate';
 import { builtinRoles } from '../../../src/actors/registry.ts';
 import { act } from '../../../src/authoring/actors/define.ts';
-import { reasonForReference } from '../../../src/host/step.ts';
+import { whyNotCompiled } from '../../../src/host/step.ts';
 import { limits } from '../../../src/kernel/limits.ts';
 import { factsOf, ListenedStepper } from '../../support/actors/listened-stepper.ts';
 import { roleOf } from '../../support/actors/planted-role.ts';
@@ -45,11 +45,11 @@ describe('a chart is left to the reference', () => {
     ['it gives parameters to an action', setup({ actions: { shout } as never }).createMachine(withParameters as never)],
     ['its guard "unknown" is not implemented', setup({}).createMachine({ on: { go: { guard: 'unknown' as never } } })],
   ])('because %s', (reason, machine) => {
-    expect(reasonForReference(roleOf(machine as AnyStateMachine))).toBe(reason);
+    expect(whyNotCompiled(roleOf(machine as AnyStateMachine))).toBe(reason);
   });
 
   it('and no role that ships is', () => {
-    expect(builtinRoles.map(reasonForReference)).toEqual(builtinRoles.map(() => undefined));
+    expect(builtinRoles.map(whyNotCompiled)).toEqual(builtinRoles.map(() => undefined));
   });
 });
 

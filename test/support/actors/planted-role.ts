@@ -7,7 +7,7 @@ import {
   type RoleDefinition,
   type RoleEvent,
 } from '../../../src/authoring/actors/define.ts';
-import { prepareMachine, startStep } from '../../../src/host/step.ts';
+import { limitMicrosteps, startStep } from '../../../src/host/step.ts';
 import type { ChartSnapshot } from '../../../src/host/stepper/stepper.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { Input, InputEvent, Stamp } from '../../../src/kernel/contract.ts';
@@ -49,6 +49,6 @@ export function reactingRole(
 
 /** The snapshot after the first step. */
 export function startedSnapshot(role: RoleDefinition, config: ValueMap = {}): ChartSnapshot {
-  prepareMachine(role.machine);
+  limitMicrosteps(role.machine);
   return startStep(role, { self: 'planted-00', incarnation: 0, config, ...stamp }).snapshot;
 }

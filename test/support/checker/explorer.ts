@@ -8,7 +8,7 @@
  * bytes; breadth first, so the path to a violation is the shortest one.
  */
 import type { NodeSpecification } from '../../../src/host/node.ts';
-import { persistSnapshot, prepareMachine, startStep, step, type ChartStepResult } from '../../../src/host/step.ts';
+import { persistSnapshot, limitMicrosteps, startStep, step, type ChartStepResult } from '../../../src/host/step.ts';
 import type { ChartSnapshot } from '../../../src/host/stepper/stepper.ts';
 import { assert, InvariantViolation, present } from '../../../src/kernel/assert.ts';
 import { encode, type Value, type ValueMap } from '../../../src/kernel/codec.ts';
@@ -92,7 +92,7 @@ class Explorer {
       properties,
     };
     return this.#nodes.reduce((state, { id, role, config }, index) => {
-      prepareMachine(role.machine);
+      limitMicrosteps(role.machine);
       return this.#after(state, index, startStep(role, { self: id, incarnation: 0, config, ...standstill }));
     }, begun);
   }

@@ -1,6 +1,6 @@
 /** The fate of each block of a run, and the tree of all of them: one column for each view. */
 import type { ViewBox, ViewGraph, ViewTone } from '../../../authoring/actors/system-view.ts';
-import { readNumberField } from '../../../authoring/actors/view-fields.ts';
+import { readIntegerField } from '../../../authoring/actors/view-fields.ts';
 import { viewKey, type FinalBlock, type History, type SeenBlock, type SeenView } from './history.ts';
 
 /**
@@ -64,7 +64,7 @@ export class BlockTree {
   }
 
   heightOf({ digest, proposal }: SeenBlock): number | undefined {
-    return this.#history.finals.get(digest)?.height ?? (proposal && readNumberField(proposal.data, 'height'));
+    return this.#history.finals.get(digest)?.height ?? (proposal && readIntegerField(proposal.data, 'height'));
   }
 
   graphAround(view: SeenView | undefined): ViewGraph {

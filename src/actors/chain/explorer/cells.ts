@@ -1,6 +1,6 @@
 /** A run's chain after its last observation, and the cells with which all pages name its parts. */
 import type { ViewCell, ViewObservation } from '../../../authoring/actors/system-view.ts';
-import { readNumberField, readTextField } from '../../../authoring/actors/view-fields.ts';
+import { readIntegerField, readTextField } from '../../../authoring/actors/view-fields.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { isUnsigned, toBigInt } from '../../../kernel/numbers/integers.ts';
@@ -20,8 +20,8 @@ export interface Chain {
 export function chainOf(history: History): Chain {
   const events = [...history.events.values()].toSorted(
     ({ data: a }, { data: b }) =>
-      readNumberField(a, 'height') - readNumberField(b, 'height') ||
-      readNumberField(a, 'index') - readNumberField(b, 'index'),
+      readIntegerField(a, 'height') - readIntegerField(b, 'height') ||
+      readIntegerField(a, 'index') - readIntegerField(b, 'index'),
   );
   const named = (kind: string, field: string) =>
     events

@@ -1,6 +1,6 @@
 /** The pages of the block tree, of one view with its votes, and of validator sets. */
 import type { ViewCell, ViewPage, ViewTable } from '../../../authoring/actors/system-view.ts';
-import { readNumberField, readTextField } from '../../../authoring/actors/view-fields.ts';
+import { readIntegerField, readTextField } from '../../../authoring/actors/view-fields.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { groupDigits } from '../../../kernel/text/plain-words.ts';
 import { voteKinds } from '../../../protocols/chain/simplex/votes.ts';
@@ -34,7 +34,7 @@ function blockRow(chain: Chain, view: SeenView, block: SeenBlock): ViewCell[] {
     digestCell(digest),
     nodeCell(chain, proposal?.node ?? view.entered?.leader ?? ''),
     parent > 0 ? viewCell({ epoch: view.epoch, view: parent }) : parent === 0 ? 'start of epoch' : '',
-    counted === undefined ? '' : readNumberField(counted.data, 'transactions'),
+    counted === undefined ? '' : readIntegerField(counted.data, 'transactions'),
     momentCell(proposal),
     momentCell(final?.first),
   ];
@@ -108,7 +108,7 @@ function votesTable(chain: Chain, { votes, certificates }: SeenView, members: re
 
 function doubleVotesTable(chain: Chain, only?: SeenView): ViewTable {
   const rows = [...chain.history.doubleVotes.values()].flatMap((found) => {
-    const view = { epoch: readNumberField(found.data, 'epoch'), view: readNumberField(found.data, 'view') };
+    const view = { epoch: readIntegerField(found.data, 'epoch'), view: readIntegerField(found.data, 'view') };
     if (only !== undefined && (only.epoch !== view.epoch || only.view !== view.view)) return [];
     return [[viewCell(view), nodeCell(chain, readTextField(found.data, 'accused')), found.node, momentCell(found)]];
   });
@@ -120,7 +120,7 @@ export function oneViewPage(chain: Chain, view: SeenView): ViewPage {
   const members = history.epochs.get(view.epoch)?.members ?? [];
   const blocks = [...view.blocks.values()];
   const final = blocks.map(({ digest }) => history.finals.get(digest)).find((one) => one?.view === view.view);
-  const events = chain.events.filter(({ data }) => readNumberField(data, 'height') === final?.height);
+  const events = chain.events.filter(({ data }) => readIntegerField(data, 'height') === final?.height);
   const certificates = view.certificates.map((certificate) => {
     const signers = certificate.signers.flatMap((index) => members[index] ?? []);
     return [
@@ -198,11 +198,11 @@ export function validatorsPage(chain: Chain): ViewPage {
   const slashings = events
     .filter(({ kind }) => kind === 'validator-slashed')
     .map(({ data, ...moment }) => [
-      heightCell(chain, readNumberField(data, 'height')),
+      heightCell(chain, readIntegerField(data, 'height')),
       nodeCell(chain, readTextField(data, 'node')),
       accountCell(chain, readTextField(data, 'account')),
       readTextField(data, 'offence'),
-      epochCell(readNumberField(data, 'epoch')),
+      epochCell(readIntegerField(data, 'epoch')),
       amountCell(data['amount']),
       momentCell(moment),
     ]);

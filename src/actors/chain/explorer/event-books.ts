@@ -1,6 +1,6 @@
 /** The jobs and balances that follow from the ledger's own events. A module books its events in addition. */
 import type { ViewObservation } from '../../../authoring/actors/system-view.ts';
-import { readNumberField, readTextField } from '../../../authoring/actors/view-fields.ts';
+import { readIntegerField, readTextField } from '../../../authoring/actors/view-fields.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { isUnsigned, toBigInt } from '../../../kernel/numbers/integers.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
@@ -18,7 +18,7 @@ export interface Fields {
 const fieldsOf = (data: ValueMap): Fields => ({
   has: (field) => (data[field] ?? null) !== null,
   text: (field) => printable(readTextField(data, field)),
-  count: (field) => readNumberField(data, field),
+  count: (field) => readIntegerField(data, field),
   tokens(field) {
     const amount = data[field];
     return isUnsigned(amount) ? toBigInt(amount) : 0n;

@@ -3,7 +3,7 @@
  * the wrong type reads as 0 or as empty text.
  */
 import type { ViewObservation } from '../../../authoring/actors/system-view.ts';
-import { readNumberField, readTextField } from '../../../authoring/actors/view-fields.ts';
+import { readIntegerField, readTextField } from '../../../authoring/actors/view-fields.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { eventWords } from '../../../protocols/chain/ledger/events.ts';
@@ -49,7 +49,7 @@ function membersIn(members: Value | undefined): SeenMember[] {
   const list = Array.isArray(members) ? (members as readonly (ValueMap | null)[]) : [];
   return list
     .slice(0, validatorsMax)
-    .map((member) => ({ node: readTextField(member ?? {}, 'node'), power: readNumberField(member ?? {}, 'power') }));
+    .map((member) => ({ node: readTextField(member ?? {}, 'node'), power: readIntegerField(member ?? {}, 'power') }));
 }
 
 export class History {
@@ -78,13 +78,13 @@ export class History {
 
   #observeHonest(observation: ViewObservation): void {
     const { kind, node, data, at, sequence } = observation;
-    const epoch = readNumberField(data, 'epoch');
-    const view = readNumberField(data, 'view');
-    const height = readNumberField(data, 'height');
+    const epoch = readIntegerField(data, 'epoch');
+    const view = readIntegerField(data, 'view');
+    const height = readIntegerField(data, 'height');
     if (kind === 'certificate-accepted') this.#certificate(observation);
-    else if (kind === 'view-entered')
+    else if (kind === 'view-entered') {
       this.#viewOf(data).entered ??= { at, sequence, leader: readTextField(data, 'leader') };
-    else if (kind === 'proposal-refused') this.#viewOf(data).refusals.push(observation);
+    } else if (kind === 'proposal-refused') this.#viewOf(data).refusals.push(observation);
     else if (kind === 'proof-verified' || kind === 'proof-refused' || kind === 'head-refused') {
       this.proofs.push(observation);
     } else if (kind === 'double-vote-found') {
@@ -106,13 +106,13 @@ export class History {
       const { blocks } = this.#viewOf(data);
       entryOf(blocks, digest, () => ({ digest, parent: -1 }));
     } else if (Object.hasOwn(eventWords, kind) && 'index' in data) {
-      entryOf(this.events, `${height}/${readNumberField(data, 'index')}`, () => observation);
+      entryOf(this.events, `${height}/${readIntegerField(data, 'index')}`, () => observation);
     }
   }
 
   #viewOf(data: ValueMap): SeenView {
-    const epoch = readNumberField(data, 'epoch');
-    const view = readNumberField(data, 'view');
+    const epoch = readIntegerField(data, 'epoch');
+    const view = readIntegerField(data, 'view');
     return entryOf(this.views, viewKey(epoch, view), () => ({
       epoch,
       view,
@@ -125,7 +125,7 @@ export class History {
 
   #blockOf(data: ValueMap): SeenBlock {
     const digest = readTextField(data, 'digest');
-    return entryOf(this.#viewOf(data).blocks, digest, () => ({ digest, parent: readNumberField(data, 'parent') }));
+    return entryOf(this.#viewOf(data).blocks, digest, () => ({ digest, parent: readIntegerField(data, 'parent') }));
   }
 
   #vote({ node, data, at, sequence }: ViewObservation): void {
@@ -144,7 +144,7 @@ export class History {
     const known = certificates.find((one) => one.vote === vote && one.digest === digest);
     if (known !== undefined) return void known.holders.add(node);
     // A quorum's word on the parent goes before that of a single voter.
-    if (block !== undefined) block.parent = readNumberField(data, 'parent');
+    if (block !== undefined) block.parent = readIntegerField(data, 'parent');
     const signers = bitmap instanceof Uint8Array ? signersOf(bitmap.subarray(0, validatorsMax / 8)) : [];
     certificates.push({ vote, digest, at, sequence, signers, holders: new Set([node]) });
   }

@@ -1,6 +1,6 @@
 /** The pages of accounts, transactions and other events of the ledger, and of the proofs that clients checked. */
 import type { ViewCell, ViewObservation, ViewPage, ViewTable } from '../../../authoring/actors/system-view.ts';
-import { readNumberField, readTextField } from '../../../authoring/actors/view-fields.ts';
+import { readIntegerField, readTextField } from '../../../authoring/actors/view-fields.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import {
@@ -22,11 +22,11 @@ export function transactionsTable(chain: Chain, events: Events): ViewTable {
   const rows = events
     .filter(({ kind }) => kind === 'transaction-finalized')
     .map(({ data, ...moment }) => [
-      heightCell(chain, readNumberField(data, 'height')),
+      heightCell(chain, readIntegerField(data, 'height')),
       digestCell(readTextField(data, 'id')),
       readTextField(data, 'type'),
       accountCell(chain, readTextField(data, 'from')),
-      readNumberField(data, 'nonce'),
+      readIntegerField(data, 'nonce'),
       accountCell(chain, readTextField(data, 'to')),
       amountCell(data['amount']),
       amountCell(data['fee']),
@@ -45,7 +45,7 @@ export function eventsTable(chain: Chain, events: Events): ViewTable {
     .map(({ kind, data, ...moment }) => {
       const { height: _, index: __, ...details } = data;
       return [
-        heightCell(chain, readNumberField(data, 'height')),
+        heightCell(chain, readIntegerField(data, 'height')),
         { text: kind },
         valueText(chain, details),
         momentCell(moment),
@@ -98,8 +98,8 @@ function holdingsIn(events: Events): Map<string, Holdings> {
     accounts.set(account, {
       balance: data['balance'] ?? balance,
       bonded: data['bonded'] ?? bonded,
-      sent: isSent ? readNumberField(data, 'nonce') + 1 : sent,
-      changed: readNumberField(data, 'height'),
+      sent: isSent ? readIntegerField(data, 'nonce') + 1 : sent,
+      changed: readIntegerField(data, 'height'),
     });
   }
   return accounts;
@@ -156,7 +156,7 @@ export function proofsPage(chain: Chain): ViewPage {
       node,
       nodeCell(chain, readTextField(data, 'from')),
       { text: names.join('/'), full: key },
-      heightCell(chain, readNumberField(data, 'height')),
+      heightCell(chain, readIntegerField(data, 'height')),
       digestCell(readTextField(data, 'root')),
       outcome,
     ];

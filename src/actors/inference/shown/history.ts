@@ -3,7 +3,7 @@
  * text.
  */
 import type { ViewChange, ViewObservation, ViewTone } from '../../../authoring/actors/system-view.ts';
-import { readNumberField, readTextField } from '../../../authoring/actors/view-fields.ts';
+import { readIntegerField, readTextField } from '../../../authoring/actors/view-fields.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
@@ -95,7 +95,7 @@ const troubles: ReadonlyMap<string, string> = new Map(
 );
 
 function spanIn(data: ValueMap): Span {
-  const within = (field: string): number => Math.max(0, Math.min(layersMax, readNumberField(data, field)));
+  const within = (field: string): number => Math.max(0, Math.min(layersMax, readIntegerField(data, field)));
   return { from: within('from'), to: within('to') };
 }
 
@@ -147,7 +147,7 @@ export class InferenceHistory {
       client: node,
       begun: { at, sequence },
       prompt: typeof data['prompt'] === 'string' ? data['prompt'] : null,
-      promptTokens: readNumberField(data, 'promptTokens'),
+      promptTokens: readIntegerField(data, 'promptTokens'),
       tokens: [],
       states: [{ at, text: 'waiting', tone: 'quiet' }],
       end: null,
@@ -182,7 +182,7 @@ export class InferenceHistory {
     } else if (kind === 'inference-text') {
       const texts = Array.isArray(data['texts']) ? data['texts'] : [];
       for (const [offset, text] of texts.entries()) {
-        const token = request.tokens[readNumberField(data, 'index') + offset];
+        const token = request.tokens[readIntegerField(data, 'index') + offset];
         if (token !== undefined && typeof text === 'string') token.text = text;
       }
     } else if (kind === 'inference-assigned') {
@@ -211,14 +211,14 @@ export class InferenceHistory {
       alert('deferred', `it went back into the queue, because the servers lack room`);
       setState(request.states, { at, text: 'waiting', tone: 'quiet' });
     } else if (kind === 'inference-disputed') {
-      const position = readNumberField(data, 'position');
+      const position = readIntegerField(data, 'position');
       alert('disputed', `results of ${spanWords(span)} differ at position ${position}`);
     } else if (kind === 'inference-convicted') {
       this.#server(server).isConvicted = true;
       setState(this.#server(server).states, { at, text: 'convicted', tone: 'bad' });
       interrupt('convicted', 'bad', server, `its result for ${spanWords(span)} was ${reason}`);
     } else if (kind === 'inference-rolled-back') {
-      alert('rolled back', `tokens dropped before their release: ${readNumberField(data, 'tokens')}`);
+      alert('rolled back', `tokens dropped before their release: ${readIntegerField(data, 'tokens')}`);
     } else if (kind === 'inference-ended') {
       const end = endings.get(readTextField(data, 'end')) ?? 'failed';
       if (end === 'failed') {
@@ -262,7 +262,7 @@ export class InferenceHistory {
     if (kind === 'layers-served') {
       const server = this.#server(node);
       const span = spanIn(data);
-      this.layers = Math.max(this.layers, Math.min(layersMax, readNumberField(data, 'layers')));
+      this.layers = Math.max(this.layers, Math.min(layersMax, readIntegerField(data, 'layers')));
       close(server.open, at, ({ what }) => what === 'holds');
       if (span.from < span.to) this.#open(server, 'holds', span, at);
       if (!server.isConvicted) {
@@ -270,15 +270,16 @@ export class InferenceHistory {
       }
     } else if (kind === 'weights-fetched') {
       const server = this.#server(node);
-      server.fetchedBytes += readNumberField(data, 'bytes');
+      server.fetchedBytes += readIntegerField(data, 'bytes');
       if (server.open.size === 0 && !server.isConvicted) {
         setState(server.states, { at, text: 'fetching', tone: 'quiet' });
       }
     } else if (troubles.has(kind)) {
       // Every server says the same of one trouble.
       const words = readTextField(data, 'words');
-      if (!this.#troubles.has(words))
+      if (!this.#troubles.has(words)) {
         this.#note(seen, troubles.get(kind)!, 'alert', readTextField(data, 'server'), words);
+      }
       this.#troubles.add(words);
     }
   }

@@ -65,7 +65,7 @@ export function attackByFile(
   };
 }
 
-/** For the workers of federated rounds, whose updates are hidden only by masks. */
+/** Runs a user's attack on workers of federated rounds. It overhears honest updates unless secure sums mask them. */
 export const attackWorkerByFile: FileAdversaryMaker = attackByFile(
   makeForgingAdversary,
   ({ training = {} }) => !sumsSecurely(training),

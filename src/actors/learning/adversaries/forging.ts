@@ -203,7 +203,10 @@ export function isSharedByColluders({ name, against }: ValueMap): boolean {
  * Converts the index of mimic's victim among all honest workers into its index among the overheard ones, which the task
  * needs.
  */
-export function attackOn({ attack, honest }: Pick<Memory, 'attack' | 'honest'>, sources: readonly NodeId[]): ValueMap {
+export function withVictimIndexAmong(
+  { attack, honest }: Pick<Memory, 'attack' | 'honest'>,
+  sources: readonly NodeId[],
+): ValueMap {
   const victim = typeof attack['victim'] === 'number' ? honest[attack['victim']] : undefined;
   return victim === undefined
     ? attack
@@ -235,7 +238,7 @@ function forge(memory: Memory): AdversaryReaction<Memory> {
     honest,
     ...counts,
     ...memory.form,
-    attack: attackOn(memory, sources),
+    attack: withVictimIndexAmong(memory, sources),
     ...(isSharedByColluders(memory.attack)
       ? { worker: memory.liars[0], own: null }
       : { worker, own: updateInResult(memory.trained!) }),

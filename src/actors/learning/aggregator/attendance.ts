@@ -2,7 +2,7 @@
  * Tracks which of an aggregator's workers have delivered in the open round.
  *
  * The chart queries this after every input. So that a heartbeat does not scan all workers, the tally is cached for the
- * newest roster and updated when one row changes. It depends only on the roster: any other roster is counted again.
+ * newest table of workers and updated when one row changes. It depends only on the table: any other is counted again.
  */
 import type { CountedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
 import {
@@ -22,7 +22,7 @@ interface Tally {
   allIn: readonly CountedUpdate[] | undefined;
 }
 
-/** The cached tallies. Their key is a roster's index `place`, which all rosters of the same workers share. */
+/** The cached tallies. Their key is a table's index `place`, which stays the same object when rows are replaced. */
 const tallies = new WeakMap<Workers['place'], Tally>();
 
 function tallyOf({ rows, place }: Workers): Tally {
@@ -34,7 +34,7 @@ function tallyOf({ rows, place }: Workers): Tally {
   return tally;
 }
 
-/** The roster with one worker's row replaced. Unlike `withRow`, this keeps the cached tally up to date. */
+/** The table with one worker's row replaced. Unlike `withRow`, this keeps the cached tally up to date. */
 export function withWorker(workers: Workers, row: ServedWorker): Workers {
   const next = withRow(workers, row);
   const tally = tallies.get(next.place);

@@ -38,15 +38,15 @@ const bypassedUsMin: Micros = 20_000_000;
 
 /** Notes the heartbeat of another member's worker, which names the newest round that it got. */
 export function noteStrayHeartbeat(step: AggregatorStep, worker: NodeId, round: number): void {
-  if (round < step.state.openRound && isSelected(step.state, worker)) noteStray(step, worker, round);
+  if (round < step.state.openRound && isSelected(step.state, worker)) trackAndReportStray(step, worker, round);
 }
 
 /** Notes a request of a worker or client that another member must answer. */
 export function noteStrayRequest(step: AggregatorStep, node: NodeId, attempt: number): void {
-  if (attempt > attemptsPerMember) noteStray(step, node, 0);
+  if (attempt > attemptsPerMember) trackAndReportStray(step, node, 0);
 }
 
-function noteStray(step: AggregatorStep, node: NodeId, round: number): void {
+function trackAndReportStray(step: AggregatorStep, node: NodeId, round: number): void {
   const context = step.state;
   const nowUs = step.mono;
   const { agreement, ledger, strays = makeNodeTable<Stray>([]) } = context;
@@ -83,7 +83,7 @@ function takeProbeAnswer(step: AggregatorStep, { from }: EventOf<'ReachConfirmed
   if (from === step.state.probe?.node) step.set({ probe: null });
 }
 
-export function watchProbe(step: AggregatorStep): void {
+export function stepAsideIfProbeUnanswered(step: AggregatorStep): void {
   const { probe } = step.state;
   if (!probe || step.mono - probe.sentUs < probeTimeoutUs) return;
   step.set({ probe: null });

@@ -93,7 +93,7 @@ export type MergeResult = ServerState & {
 };
 /** The secure sum that a leader is running (secure-sums.ts). */
 export type SecureSumState = {
-  /** The parts that are being unmasked, and their totals once they are. */
+  /** The parts that are being unmasked, and then their totals. `ruleWithout` explains `exposed`. */
   readonly parts: readonly OfferedPart[];
   readonly totals?: readonly UnmaskedTotal[];
   readonly exposed?: number;
@@ -189,7 +189,7 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   /** Only where lists are blobs: the checkpoints whose lists of workers are being written and read. */
   readonly writing?: ListedCheckpoint | null;
   readonly reading?: ListedCheckpoint | null;
-  /** Only where lists are blobs: these replace `claims` and `applicants`, which users' code reads as rosters. */
+  /** Only if `isLarge`: trees in place of `claims` and `applicants`, which stay flat because users' code reads them. */
   readonly manyClaims?: RosterTree<WitnessClaim>;
   readonly manyApplicants?: RosterTree<JoiningWorker>;
   /** Only with selection: the workers of the draw that was read last, and when its round's first draw was read. */

@@ -44,14 +44,14 @@ export function listRoundSites(
   return { sites: { counted, failed: parts.flatMap(({ failed }) => failed?.sites ?? []).slice(0, listedSitesMax) } };
 }
 
-/** Joins the spending of earlier rounds, of these parts, and of the updates that the leader has seen itself. */
+/** Joins the privacy spending of earlier rounds, of these parts, and of the updates that the leader has seen. */
 export function totalSpending(
   { ledger, options, spending }: AggregatorContext,
   parts: readonly OfferedPart[],
 ): PrivacySpending {
   const hasLearned = hasFullResult(options) ? ledger.lineage !== undefined : ledger.round > 0;
   const stating = parts.filter(({ counted, stepsCharged }) => counted.length > 0 || stepsCharged !== undefined);
-  // A skipped round teaches nothing, but may have been paid for.
+  // The ledger also counts if all rounds so far were skipped, because workers may have spent privacy budget on them.
   return joinSpending([hasLearned || ledger.stepsCharged !== undefined ? ledger : undefined, spending, ...stating]);
 }
 

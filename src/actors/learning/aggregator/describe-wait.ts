@@ -21,7 +21,10 @@ export function describeAggregatorWait(context: AggregatorContext): string | und
   return awaited && hasWorkersAhead(context) ? `${awaited}. ${lostRoundsAdvice}` : awaited;
 }
 
-/** A follower or a leader with an uncommitted entry may only lag behind its workers. */
+/**
+ * Whether a worker knows a later round than the open one, which shows that the committee has lost rounds. Only a leader
+ * that has applied its whole log can tell, because any other member may merely lag.
+ */
 function hasWorkersAhead(context: AggregatorContext): boolean {
   const { agreement, ledger, workers } = context;
   const isUpToDate = leads(context) && heldIndex(agreement) === ledger.index;

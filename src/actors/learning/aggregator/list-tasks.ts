@@ -54,8 +54,8 @@ export function readCheckpointList(step: AggregatorStep): void {
 }
 
 /**
- * Sets the clock of availability traces by the newest selection, and begins to read its list if the open round needs
- * it.
+ * Begins to read the list of the newest selection, if the open round needs it. Also estimates `firstSelectionUs` from
+ * that selection, so that a new leader reads the workers' availability traces on the same clock as the last one.
  */
 export function readCohort(step: AggregatorStep): void {
   const context = step.state;

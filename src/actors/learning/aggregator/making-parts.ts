@@ -47,7 +47,7 @@ import { listFailed } from './contributions.ts';
 import { stopIfQuorumIsLost, refuseUpdate } from './failures.ts';
 import { holdUpdate } from './fetching-updates.ts';
 import { redirectWorker, refuseSite, setWorker } from './joining.ts';
-import { compareStatements } from './removing.ts';
+import { accuseIfContradicted } from './removing.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 
 export const sumTaskName = 'learning/sum-updates';
@@ -77,7 +77,7 @@ function takeUpdate(step: AggregatorStep, { from, message, signed }: EventOf<'Up
   if (row !== undefined && isTaken(fault)) {
     countUpdate(step, withKnownRound(row, message.round, step.mono), message, frame);
   }
-  compareStatements(step, from, frame);
+  accuseIfContradicted(step, from, frame);
 }
 
 /** The round whose updates count; once the training is over, every update is late. */
@@ -208,8 +208,8 @@ function updatesOf({ workers }: AggregatorContext, counted: readonly NodeId[]): 
 }
 
 /**
- * Making a part failed. A device failure is retried; otherwise the part's updates are refused, so that the round
- * continues without them.
+ * Making a part failed. A device failure is retried; otherwise all updates that this member has taken in the open
+ * round are refused, so that the round continues without them.
  */
 function giveUpPart(step: AggregatorStep, { key, task, reason }: EventOf<'computeFailed'>): void {
   const { workers } = step.state;

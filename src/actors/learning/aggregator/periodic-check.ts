@@ -13,7 +13,7 @@ import { forgetUnverified, nextEntryToVerify } from '../../../protocols/learning
 import { logEntriesMax } from '../../../protocols/learning/round-commit/sizes.ts';
 import { mapRows } from '../roster.ts';
 import { cutMissingShards, openNextRound, reassignWorkers } from './assigning-workers.ts';
-import { watchProbe } from './bypassing-members.ts';
+import { stepAsideIfProbeUnanswered } from './bypassing-members.ts';
 import { isLarge, type AggregatorContext } from './context.ts';
 import { retryFetches, heldUpdates } from './fetching-updates.ts';
 import { dropRemovedWorkers } from './following-roster.ts';
@@ -57,7 +57,7 @@ function dropUnverifiable(step: AggregatorStep): void {
 /** Runs the periodic check. */
 export function lookAround(step: AggregatorStep): void {
   forgiveOwnPause(step);
-  watchProbe(step);
+  stepAsideIfProbeUnanswered(step);
   const hasHeartbeats = step.state.options.heartbeatEvery !== null;
   const [workers, silent] = suspectSilent(step, step.state.workers, (row) => hasHeartbeats && row.leaving === null);
   if (silent.length > 0) step.set({ workers });

@@ -1,6 +1,6 @@
 /**
  * Connects the aggregator to Raft (protocols/learning/round-commit): passes it messages, timers and saves, and acts on
- * the entries that it commits.
+ * the entries that it commits. An entry's `decree` is its command, and its `evidence` lets members recompute its model.
  *
  * An entry is applied in the step that commits it: the ledger advances, the next round opens, and a checkpoint is taken
  * if one is due.
@@ -40,7 +40,7 @@ import { hasLargeModel, isLarge, leads, seat, type AggregatorArguments, type Agg
 import { fetchUpdates, releaseOldUpdates } from './fetching-updates.ts';
 import { ledgerLags, storeListResult, readCheckpointList, readCohort, writeCheckpointList } from './list-tasks.ts';
 import { beginLeading, endLeading, followMembers, noteMemberReply, prepareNextRound } from './serving-members.ts';
-import { noteEvaluation, noteMissedUpdates, announceSiteRequest } from './site-requests.ts';
+import { noteEvaluation, warnOfMissedUpdates, announceSiteRequest } from './site-requests.ts';
 import { storeRaftOutcome, type AggregatorStep, type EventOf } from './step.ts';
 
 /** The sum of a round's updates stays in the log until the next checkpoint if it is smaller than this. */
@@ -142,7 +142,7 @@ function observeWorkerChanges(step: AggregatorStep, before: CheckpointState): vo
 
 /** After a round is committed, releases old updates, takes a checkpoint if due, and prepares the next round. */
 function finishRound(step: AggregatorStep): void {
-  noteMissedUpdates(step);
+  warnOfMissedUpdates(step);
   releaseOldUpdates(step);
   const { ledger, agreement, committee } = step.state;
   // The log holds the model of each round since the last checkpoint.

@@ -108,7 +108,7 @@ function takeClaim(step: AggregatorStep, { from, message, signed }: EventOf<'Upd
   const newest = step.state.ledger.round + 2;
   if (message.round > newest) return step.reject('futureClaim', { from, round: message.round });
   const frame = present(signed, 'the signed frame of a claim');
-  compareStatements(step, from, frame);
+  accuseIfContradicted(step, from, frame);
   const known = findRow(claimsOf(step.state), from);
   if (known !== undefined && known.round > message.round) return;
   const context = step.state;
@@ -119,7 +119,7 @@ function takeClaim(step: AggregatorStep, { from, message, signed }: EventOf<'Upd
 }
 
 /** Compares a worker's statement with all that it signed for this aggregator in this round and the previous one. */
-export function compareStatements(step: AggregatorStep, worker: NodeId, frame: SignedFrame): void {
+export function accuseIfContradicted(step: AggregatorStep, worker: NodeId, frame: SignedFrame): void {
   if (!takesPart(step.state.ledger, worker)) return;
   const row = rowOf(step.state.workers, worker);
   const taken = row === undefined || row.update === null || row.update === 'refused' ? undefined : row.update.frame;
@@ -132,7 +132,7 @@ export function compareStatements(step: AggregatorStep, worker: NodeId, frame: S
 function takeReport(step: AggregatorStep, { from, message }: EventOf<'ClaimReported'>): void {
   const { worker, claim } = message;
   if (!step.state.agreement.members.includes(from)) return step.reject('foreignMember', from);
-  if (claim.from === worker && statementOf(claim) !== undefined) compareStatements(step, worker, claim);
+  if (claim.from === worker && statementOf(claim) !== undefined) accuseIfContradicted(step, worker, claim);
   else step.reject('unprovenEquivocation', worker);
 }
 
@@ -145,14 +145,14 @@ function countedBy(evidence: MergeEvidence): readonly Counted[] {
 
 /** As a witness: checks that the digests which workers claimed match those in the evidence. */
 export function compareClaims(step: AggregatorStep, round: number, evidence: MergeEvidence): void {
-  for (const counted of countedBy(evidence)) compareClaim(step, round, counted);
+  for (const counted of countedBy(evidence)) reportClaimIfMismatched(step, round, counted);
 }
 
-function compareClaim(step: AggregatorStep, round: number, { worker, digest }: Counted): void {
+function reportClaimIfMismatched(step: AggregatorStep, round: number, { worker, digest }: Counted): void {
   const claim = findRow(claimsOf(step.state), worker);
   if (claim === undefined || claim.round !== round || claim.frame.message['digest'] === digest) return;
   const server = membersOfWorker(step.state, worker)?.server;
-  if (server === step.state.agreement.self) compareStatements(step, worker, claim.frame);
+  if (server === step.state.agreement.self) accuseIfContradicted(step, worker, claim.frame);
   else if (server !== undefined) {
     step.send(server, { kind: 'ClaimReported', worker, round, claim: claim.frame });
   }
@@ -176,7 +176,7 @@ function compareLateClaim(step: AggregatorStep, worker: NodeId, round: number): 
   const proposed = closingsIn(step.state.agreement.log).get(round);
   if (proposed === undefined || proposed.evidence === null) return;
   const counted = countedByWorker(proposed.evidence).get(worker);
-  if (counted !== undefined) compareClaim(step, round, counted);
+  if (counted !== undefined) reportClaimIfMismatched(step, round, counted);
 }
 
 export const removalHandlers = { takeRemoval, takeClaim, takeReport };

@@ -72,7 +72,7 @@ const updateSum = (step: AggregatorStep, fields: Partial<SecureSumState>): void 
 const poissonRateOf = ({ options: { privacy } }: AggregatorContext): number =>
   privacy?.mechanism === 'dp-fedavg' ? privacy.samplingRate : 1;
 
-/** Whether the open round needs keys, can be unmasked, or waits for no worker and cannot be. */
+/** Whether `beginSum` has work: to exchange keys, to unmask complete parts, or to give up parts without a quorum. */
 export const sumIsDue = (now: AggregatorArguments): boolean =>
   now.context.options.secureAggregation !== undefined && (roundIsComplete(now) || selectionIsDue(now));
 export const overdueSumIsDue = (now: AggregatorArguments): boolean =>
@@ -325,7 +325,7 @@ function abandonSum(step: AggregatorStep): void {
   if (serving === null && poissonRateOf(context) < 1) {
     return skipRound(step, 'the sample has fewer workers than the threshold', false);
   }
-  // The next round has other groups.
+  // Attempts that keep failing after the exchange of keys skip the round, because the next round has other groups.
   const isStuck = hadKeys && failedAttempts + 1 >= triesMax;
   if (isSampled || isStuck || openSelection(ledger) !== undefined) {
     return skipRound(step, whyTooFew(context, invited, failed));
@@ -346,7 +346,8 @@ function skipRound(step: AggregatorStep, reason: string, isFailure: boolean = tr
   if (isFailure && failedSums + 1 >= failuresMax) {
     return step.set({ stopReason: toShortText(`${failuresMax} rounds in a row failed: ${reason}`) });
   }
-  // Only a round with updates begins the lineage, which unlike `failedSums` outlasts a change of the leader.
+  // Whether every round so far was skipped. The ledger has a `lineage`, the record of contributing sites, only after a
+  // round with updates. Unlike `failedSums`, that record outlasts a change of the leader.
   const areAllEmpty = hasFullResult(options) ? ledger.lineage === undefined : isFailure && failedSums + 1 === round;
   if (options.sites !== undefined && round >= options.rounds && areAllEmpty) {
     return step.set({ stopReason: toShortText(`no site contributed: ${reason}`) });

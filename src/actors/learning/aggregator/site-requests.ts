@@ -149,7 +149,7 @@ function warnOfMissed(step: AggregatorStep, sites: readonly NodeId[], what: stri
 }
 
 /** After a round is committed, warns of the sites that were asked for an update and were not waited for. */
-export function noteMissedUpdates(step: AggregatorStep): void {
+export function warnOfMissedUpdates(step: AggregatorStep): void {
   const { options, workers, ledger } = step.state;
   if (options.sites === undefined) return;
   const missed = workers.rows.filter((row) => isAwaitedInRound(row) && row.opened?.round === ledger.round);

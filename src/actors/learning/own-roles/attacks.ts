@@ -17,7 +17,7 @@ import { backdoor } from '../adversaries/backdoor.ts';
 import { forgeryKinds } from '../adversaries/forgery-kinds.ts';
 import { labelFlip } from '../adversaries/label-flip.ts';
 import { staleReplay } from '../adversaries/stale-replay.ts';
-import { findAttack, makeForger, type AttackedMessage } from './forger.ts';
+import { findAttackedMessage, makeForger, type AttackedMessage } from './forger.ts';
 
 export type { AttackedMessage };
 
@@ -35,7 +35,7 @@ function makeStaleReplay(attacked: readonly AttackedMessage[]): AdversaryDefinit
     reads: staleReplay.reads,
     start: ({ options }) => ({ lag: options.lag ?? 1, sent: {} }),
     speak({ lag, sent }, command) {
-      const target = findAttack(attacked, command);
+      const target = findAttackedMessage(attacked, command);
       if (target === undefined || command.type !== 'send') return undefined;
       const key = `${target.kind} ${command.to}` as const;
       const vectors = [...(sent[key] ?? []), command.message[target.field] as Vector].slice(-lag - 1);
@@ -63,7 +63,8 @@ function makeSilence(attacked: readonly AttackedMessage[]): AdversaryDefinition 
     copies: 1,
     reads: {},
     start: () => null,
-    speak: (_, command) => findAttack(attacked, command) && { say: [{ type: 'act', what: 'kept an update back' }] },
+    speak: (_, command) =>
+      findAttackedMessage(attacked, command) && { say: [{ type: 'act', what: 'kept an update back' }] },
   });
 }
 

@@ -27,7 +27,7 @@ import { shortNameOf, type JobDone } from '../../../protocols/learning/own-roles
 import { drawNameOf, type PreparedTraining } from '../../../protocols/learning/own-roles/section.ts';
 import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';
 import {
-  attackOn,
+  withVictimIndexAmong,
   forgeTaskName,
   isSharedByColluders,
   knowsDefence,
@@ -53,7 +53,10 @@ export interface AttackedMessage {
 }
 
 /** The attacked kind of message that a command sends; undefined for any other command. */
-export function findAttack(attacked: readonly AttackedMessage[], command: IssuedCommand): AttackedMessage | undefined {
+export function findAttackedMessage(
+  attacked: readonly AttackedMessage[],
+  command: IssuedCommand,
+): AttackedMessage | undefined {
   return command.type === 'send' ? attacked.find(({ kind }) => kind === command.message.kind) : undefined;
 }
 
@@ -234,7 +237,7 @@ function beginForgery(memory: Memory, held: Held): AdversaryReaction<Memory> {
     model: training.model,
     seed: training.seed,
     round: round === 0 ? memory.count : round,
-    attack: attackOn(memory, sources),
+    attack: withVictimIndexAmong(memory, sources),
     honest: honest.map(({ vector }) => vector),
     workers: honest.length + liars.length,
     liars: liars.length,
@@ -310,7 +313,7 @@ export function makeForger(forgery: Forgery, attacked: readonly AttackedMessage[
     start: (start) => makeFirstMemory(forgery, start),
     hear: (memory, { event }) => noteReceived(memory, event, attacked),
     speak(memory, command) {
-      const target = findAttack(attacked, command);
+      const target = findAttackedMessage(attacked, command);
       return target && command.type === 'send' ? hold(memory, command, target) : followBase(memory, command);
     },
     notice: (memory, event) => (event.type === 'overheard' ? overhear(memory, event, attacked) : notice(memory, event)),

@@ -145,7 +145,12 @@ function findWeightsBefore(node: JobNode, { round, weights }: MergeJob): Vector 
 }
 
 type MergeRequest = Omit<MergeJob, 'updates'> & { readonly updates: readonly ValueMap[] };
-type MergeInput = { readonly from: NodeId; readonly vector: Vector; readonly isModel: boolean; readonly samples: number };
+type MergeInput = {
+  readonly from: NodeId;
+  readonly vector: Vector;
+  readonly isModel: boolean;
+  readonly samples: number;
+};
 
 function listParts({ updates }: MergeRequest): MergeInput[] {
   return updates.map(({ from, update, weights, samples = 1 }) => ({

@@ -79,11 +79,11 @@ export function hearNode(step: QueueStep, node: NodeId, given: LoadReport | null
   const ofPeer = { ...(result && { result: cleanResult(result) }), ...(absentMax !== undefined && { absentMax }) };
   const attendee = { heardAt: step.mono, number, waiting: shorten(waiting), ...ofPeer };
   step.set({ attendees: { ...attendees, [node]: attendee } });
-  if (report !== null) noteDecline(step, node, report.number, shorten(report.reason));
+  if (report !== null) saveDecline(step, node, report.number, shorten(report.reason));
 }
 
 /** A `reason` of null takes an earlier decline back. */
-function noteDecline(step: QueueStep, node: NodeId, number: number, reason: string | null): void {
+function saveDecline(step: QueueStep, node: NodeId, number: number, reason: string | null): void {
   const earlier = step.state.declines.find((decline) => decline.node === node && decline.number === number);
   if ((earlier?.reason ?? null) === reason) return;
 
@@ -95,7 +95,7 @@ function noteDecline(step: QueueStep, node: NodeId, number: number, reason: stri
 
 /** A merge of two lists has given this number to another training, so the reports about it no longer count. */
 export function forgetReports(step: QueueStep, number: number): void {
-  for (const { node } of declinesOf(step, number)) noteDecline(step, node, number, null);
+  for (const { node } of declinesOf(step, number)) saveDecline(step, node, number, null);
 
   const attendees = Object.entries(step.state.attendees).map(([node, heard]) => [node, { ...heard, number: null }]);
   const own = step.state.report?.number === number ? null : step.state.report;

@@ -41,7 +41,7 @@ export type ListProposal =
 
 export type ListChange = {
   readonly proposal: ListProposal;
-  /** Called when the change has ended, with the reason why it was `DeclinedProposal`, or null. */
+  /** Called when the change has ended, with a `DeclinedProposal` if the change was declined, and otherwise null. */
   readonly callback: Callback;
 };
 

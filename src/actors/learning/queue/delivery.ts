@@ -40,7 +40,8 @@ function advance(step: QueueStep): void {
 
   const training = list.trainings[number - 1]!;
   step.set({ delivery: { ...delivery, untried } });
-  // Peers may end with different models, and none gives up its own. The registrar serves the listed files to its owner.
+  // Peers may end with different models, and each keeps its own. Only the registrar always fetches the result that the
+  // list names, because its owner downloads that result from it.
   const own = !step.isRegistrar && ownResultOf(step, training) !== undefined && { keepsOwn: true as const };
   step.order('queue/deliver', { training, peers: trainingSourcesOf(step), ...own }, ['delivered', training]);
 }

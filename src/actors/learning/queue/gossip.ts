@@ -2,7 +2,8 @@
  * Spreads the list of trainings, and brings each node's report to the registrar.
  *
  * Every follower polls the registrar, so a site needs only outgoing connections. While the registrar is down, a
- * follower asks the other members. None of them can forge the list, but one could pass it on without the roster's version.
+ * follower asks the other members. They are only a fallback: none can forge the signed list, but one could omit the
+ * unsigned `rosterVersion` beside it, which makes the follower update its roster first (`takeList`).
  */
 import * as Schema from 'effect/Schema';
 import { compareWith } from '../../../authoring/actors/roster/gossip.ts';

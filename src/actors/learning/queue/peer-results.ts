@@ -16,7 +16,7 @@ const stragglersUsMax = 60_000_000;
 export const ownResultOf = ({ state: { ownResult } }: QueueStep, { id }: TrainingEntry): PlayResult | undefined =>
   ownResult?.id === id ? ownResult.result : undefined;
 
-/** Saves a result and then reports it. A peer that played again after a restart could replace the reported files. */
+/** Saves a result before reporting it. Otherwise a restarted peer could train again and replace the reported files. */
 export function saveResult(step: QueueStep, { id, number }: TrainingEntry, result: PlayResult): void {
   const ownResult = { id, result };
   step.set({ ownResult });

@@ -5,6 +5,10 @@
  * The queue extends that steward. One steward, the registrar, signs the list of trainings and decides when each begins
  * and ends (registrar.ts). The others follow the list (gossip.ts), and take their nodes through it (turn.ts).
  *
+ * In federated rounds, the registrar's node is the client, which asks a committee of aggregators for the model. In a
+ * network "without a client", `workingRoleOf` names the role that trains, and its nodes are the learners. A training is
+ * "among peers" if the registrar's node is itself a learner, as in a swarm (peer-results.ts).
+ *
  * A steward does no input or output itself. It gives orders to the node's supervisor with `step.order`, and names a
  * callback for the result. The names of callbacks are stored, so they may differ from those of their functions.
  */

@@ -50,7 +50,8 @@ function decide(
   { phase, refusal, end, failedDownloads }: TrainingTurn,
 ): void {
   const { state } = training;
-  // A training that has begun keeps its records, because its nodes may be mended.
+  // The registrar's own refusal fails only a training that has not begun. Failing a running one would make all nodes
+  // empty their records, although the refusing node may yet be repaired.
   if (refusal !== null && isIndispensable(step, training)) return fail(step, refusal);
 
   if (state === 'queued' && phase === 'entered') {
@@ -154,7 +155,10 @@ export function listAwaitedNodes(step: QueueStep): NodeId[] {
   return unheard.filter((node) => (awaitsMajority && committee.includes(node)) || !isOverdue(node));
 }
 
-/** Without a client, the learners are also told not to wait for the nodes that are silent, removed or yet to join. */
+/**
+ * The nodes that a beginning training must not wait for: those that have declined, and in a network without a client
+ * (queue.ts) also those that are silent, removed or yet to join.
+ */
 function listUncounted(
   { state: { roster, attendees, turn } }: QueueStep,
   decliners: readonly NodeId[],

@@ -23,7 +23,10 @@ export interface QueueState {
   polling: Polling;
   /** Requests for the list that this steward answers when the list changes, or after a while. */
   heldQuestions: readonly HeldQuestion[];
-  /** The first training that had not begun when the registrar first answered this incarnation. */
+  /**
+   * The first training that had not begun when the registrar first answered this incarnation; null until then. No
+   * earlier incarnation can have run it or a later one, so empty records are new and not lost (turn.ts).
+   */
   firstUnbegun: number | null;
   /** This node's progress with the current training. */
   turn: TrainingTurn | null;

@@ -159,7 +159,8 @@ function awaitOwner(step: QueueStep): void {
 function finishLoading(step: QueueStep, result: RosterOrderResult<QueueOrders['queue/load']>): void {
   if ('needsApproval' in result) return awaitOwner(step);
   if ('refusal' in result) {
-    // The registrar still has to begin the training, and does not know its nodes.
+    // Among peers, a registrar that refuses must still begin the training for the others. A refusal does not name the
+    // training's nodes, so the nodes of the roster stand in.
     const roster = step.state.roster!;
     if (isAmongPeers(roster)) updateTurn(step, { nodes: listedIdsOf(roster), loadedAt: step.mono });
     return declineTurn(step, result.refusal);

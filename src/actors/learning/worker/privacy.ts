@@ -132,7 +132,7 @@ const paidOf = ({ opened, round }: WorkerContext): Access['paid'] =>
 /** The calls that add this round to the vault's count; none if an earlier attempt has added it. */
 function countingCalls(context: WorkerContext): VaultCall[] {
   const { options, round } = context;
-  // Only sites are told of a training's end.
+  // Only sites are sent the finished model, so any other worker closes the vault's count with its last round.
   const isFinished = options.sites === undefined && round > 1 && round === options.rounds;
   return paidOf(context)
     ? []
@@ -144,7 +144,10 @@ function takeSpending(step: WorkerStep, event: VaultAnswer): void {
   if (event.type === 'vaultDone') step.set({ spending: event.results[0] as OwnSpending });
 }
 
-/** The spending that goes with an update. Earlier releases reject it, so it is left out if the round implies it. */
+/**
+ * The privacy spending that goes with an update. It is left out if it follows from the number of the round, because
+ * aggregators of earlier versions reject these fields.
+ */
 export function statedSpending({ spending, round, options }: WorkerContext): PrivacySpending {
   if (spending === undefined || spending.stepsCharged === 0) return {};
   const hasRepeated = spending.stepsCharged > round * options.privacy!.steps;

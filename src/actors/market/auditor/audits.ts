@@ -1,6 +1,10 @@
 /**
- * How an auditor judges a revealed lease. It checks the worker's openings of the sampled segments. If it gets none that
- * it can read, it trains the whole lease again. trials.ts has the sealed audits of rules 2.
+ * How an auditor judges a *lease*, the span of a job's training steps that one worker has taken. The worker's
+ * checkpoints divide the lease into *segments*, of which the random beacon samples some. The auditor checks the
+ * worker's *opening* of each: its first state and its matrix products (protocols/market/work-proof/audits.ts). If an
+ * opening is late or unreadable, the auditor trains the whole lease again.
+ *
+ * trials.ts has the sealed audits of *rules 2*, the second version of the market's rules (`ledger.market.rules`).
  */
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import {

@@ -103,7 +103,10 @@ function takeLease(step: Step, own: Own<State>, id: Digest, lease: DataLease | n
   else own.set({ audits: withoutEntry(own.state.audits, id) });
 }
 
-/** The auditor reads each id of its member's entry as a job. An id without a job may be that of a data lease. */
+/**
+ * The ledger lists an auditor's jobs and disputed data leases together, and the auditor first reads each id as a job.
+ * If the ledger has no such job, the auditor reads the id as a data lease.
+ */
 function takeProof(step: Step, own: Own<State>, key: string, value: Value): void {
   const id = key.slice(key.lastIndexOf('/') + 1);
   if (key === dataLeaseKey(id)) takeLease(step, own, id, value as DataLease | null);
@@ -124,7 +127,7 @@ function beginCheck(step: Step, own: Own<State>, from: NodeId, given: ResultGive
   if (audit?.lease.ownerNode !== from || training === undefined) return step.reject('notAsked', { from });
   if (!wantsFiles(step, audit)) return;
 
-  // The files of the round before must not pass for the disputed ones.
+  // The check also accepts the files of the confirmed round, which must not pass for those of the disputed round.
   const lease = { ...audit.lease, confirmed: null };
   const checking = { model, artifact, manifests };
   putAudit(own, { ...audit, checking });

@@ -1,5 +1,5 @@
 /** The overview of a market after the last event of a run. */
-import { readNumberField } from '../../../authoring/actors/view-fields.ts';
+import { readIntegerField } from '../../../authoring/actors/view-fields.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import type { OpenStatus } from '../../../protocols/market/data-leases/fields.ts';
 import type { Chain } from '../../chain/explorer/cells.ts';
@@ -227,7 +227,7 @@ export function overviewOfRun({ events, names, tree }: Chain): Overview {
   for (const [account, name] of names) books.names.set(account, printable(name));
   booked(books, bookings, events);
   return {
-    height: Math.max(tree.newest?.height ?? 0, readNumberField(events.at(-1)?.data ?? {}, 'height')),
+    height: Math.max(tree.newest?.height ?? 0, readIntegerField(events.at(-1)?.data ?? {}, 'height')),
     names: books.names,
     jobs: [...books.jobs.values()],
     workLeases: [...books.workLeases.values()].flat(),

@@ -1,4 +1,7 @@
-/** What a requester does under rules 4 when an owner records a round, and gives no files or wrong ones. */
+/**
+ * How a requester disputes a round that an owner has recorded on the ledger, but whose files are missing or wrong. Such
+ * disputes exist from version 4 of the market's rules on (*rules 4*), and auditor/deliveries.ts judges them.
+ */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { isLess, plus } from '../../../protocols/chain/ledger/amounts.ts';
 import { accountKey } from '../../../protocols/chain/ledger/entries.ts';
@@ -42,7 +45,8 @@ export function blameSource(
 ): boolean {
   if (kept.lease === null || source === undefined) return false;
 
-  // After a verdict no answer is merely late, and the owner must not keep the requester from checking an auditor's.
+  // Files that the ledger does not name may be a late answer, but not after a verdict. Then their source is dropped,
+  // or an owner could keep the requester too busy with such files to check those of an auditor.
   const isStalling = fault === 'unrecordedArtifact' && hasVerdict(kept.lease);
   if (!provableFaults.has(fault) && !isStalling) return false;
 

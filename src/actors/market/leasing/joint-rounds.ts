@@ -1,10 +1,11 @@
 /**
- * The rounds of a joint lease. The requester waits for a part from every member, merges them, stores the common model,
- * and only then gives it to the owners.
+ * The rounds of a joint lease. The requester waits for each member's *part*, which is the model that its owner has
+ * trained in this round. It merges the parts, stores the common model, and only then gives that model to the owners.
  *
- * No owner may expire while it waits for another. A confirmation starts its next turn, so the requester holds that back
- * until the merge, but for half a turn at most. Once half of that next turn has passed too, the late members are left
- * out. They have then had a whole turn more than the waiting owner needed.
+ * A *turn* is the `turnBlocks` that the ledger allows for each move in a lease. No owner may miss its deadline while it
+ * waits for another owner. Confirming a round starts the owner's next turn, so the requester holds the confirmation
+ * back until the merge, but for half a turn at most. Once half of that next turn has passed too, the late members are
+ * left out. They have then had a whole turn more than the waiting owner needed.
  */
 import { assert } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

@@ -1,4 +1,7 @@
-/** Before a joint lease locks any money, it asks the owners for their shapes, and leaves out those that do not fit. */
+/**
+ * Before a joint lease locks any money, the requester asks each owner for the *shape* of its data: the encoding of its
+ * columns. It then chooses one encoding for the common model, and leaves out the members that do not fit.
+ */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { ShapeGiven } from '../../../protocols/market/home/messages.ts';
 import { chooseEncodingTask, type Agreement, type Shapes } from '../../../protocols/market/joint-leases/encodings.ts';

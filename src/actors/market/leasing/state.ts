@@ -34,7 +34,7 @@ export type LeaseRecord = {
   readonly name?: string;
   readonly training: LeaseTraining;
   readonly start: BlobRef | null;
-  /** See `possessionOf`. */
+  /** The proof that the requester has the file `start`, and not just its hash (protocols/market/home/terms.ts). */
   readonly possession?: Digest;
   /** The newest entry that a proof has shown. */
   readonly lease: DataLease | null;

@@ -15,7 +15,7 @@ import type { Happened, Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { withoutEntry } from '../party/state.ts';
 import { storeCommonModel } from './joint.ts';
-import { answerLeaseRequest } from './requests.ts';
+import { prepareLeaseAcceptance } from './requests.ts';
 import { finishCheck, hasLostDelivery } from './results.ts';
 import { runRound, storeResult, refundInterruptedRound } from './rounds.ts';
 import { forgetLease, giveUpLease, provedLease, storeRun } from './runs.ts';
@@ -64,7 +64,7 @@ export function advanceLease(step: Step, own: Own<OwnerState>, id: Digest): DueC
   if (hasLostDelivery(own.state, entry)) giveUpLease(step, own, id, 'dataLost');
   else if (entry.status !== 'requested' && entry.status !== 'running') return undefined;
 
-  const work = entry.status === 'requested' ? answerLeaseRequest : runRound;
+  const work = entry.status === 'requested' ? prepareLeaseAcceptance : runRound;
   const call = id in own.state.stops ? undefined : work(step, own, entry);
 
   // The work itself may have given the lease up.

@@ -89,7 +89,7 @@ export function takeTraining(step: Step, own: Own<OwnerState>, from: NodeId, mes
 }
 
 /** Asks for the terms. Returns the acceptance once their plan is on the disk. */
-export function answerLeaseRequest(step: Step, own: Own<OwnerState>, lease: DataLease): DataCall | void {
+export function prepareLeaseAcceptance(step: Step, own: Own<OwnerState>, lease: DataLease): DataCall | void {
   const { id } = lease;
   const fault = checkLease(step, own.state, lease);
   if (fault !== undefined) return giveUpLease(step, own, id, fault);

@@ -19,7 +19,7 @@ export const noBond: Bond = { account: '', member: null, memberAt: 0 };
 /** An owner has none of the settings of workers and auditors. */
 const settings = { slots: 0, priceMin: 0, commitment: null } as const;
 
-/** The part of an owner's state on which the code of all members works. */
+/** A view of the owner's `bond`, its stake and standing, for the code that it shares with providers and auditors. */
 export const ownBond = (own: Own<OwnerState>): Own<Bond> => ({
   get state() {
     return own.state.bond!;

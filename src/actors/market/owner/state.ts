@@ -42,7 +42,7 @@ export type LeaseRun = {
   readonly common?: CommonStart;
   /** The results of the last two rounds. */
   readonly results: readonly RoundResult[];
-  /** Under rules 4: the artifact of the newest round that has passed the auditors' check. */
+  /** Under rules 4: the newest artifact on which the owner itself has run the auditors' check, with success. */
   readonly checked?: Digest;
 };
 

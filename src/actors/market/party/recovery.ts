@@ -11,7 +11,7 @@ export const partyRecovery = {
   amend: ({ records, vault }, { atUs, rewinds }) => ({
     // A rewound chain may lack the block that the party trusted.
     records: rewinds ? withoutPrefixes(records, checkpointRecords) : records,
-    // An order takes more than a microsecond, so no number is used twice.
+    // The wallet numbers its orders from the present time on. Each takes over a microsecond, so no number recurs.
     vault: { ...vault, [firstOrderHandle]: atUs },
   }),
 } satisfies RecoveryRule;

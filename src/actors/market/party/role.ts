@@ -265,8 +265,8 @@ function reconcile<State extends PartyState>(behaviour: PartyBehaviour<State>, s
     if (transaction.shownAt < endedAt) continue;
     const isBackingOff = (refused[transaction.name]?.until ?? 0) > step.context.ticks;
     if (isBackingOff) continue;
-    // No slot is pending here, so a remaining slot holds a withdrawn transaction. Replacing that transaction raises the
-    // fee, so the party does not sign the same call again in the same block.
+    // The wallet has a slot for each transaction whose nonce is unused. None is pending here, so a remaining one was
+    // withdrawn. Replacing it raises the fee, so the party does not sign the same call again in the same block.
     if (transaction.name === ordered && account.purse.slots.length > 0 && step.height === endedAt) continue;
     if (first === undefined || transaction.deadline < first.deadline) first = transaction;
   }

@@ -1,6 +1,6 @@
 /**
- * Follows each post to its end. The requester then obtains the final model, measures it, saves one record of the ended
- * job, and drops the job's folder.
+ * Follows each post (posts.ts) to its end. The requester then obtains the final model, measures it, saves one record of
+ * the ended job, and drops the job's folder. The end of a *piece* (sharded-posts.ts) is saved with its sharded job.
  */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -30,7 +30,7 @@ import {
   type Post,
 } from './posts.ts';
 import { isFiledPiece, isLostPiece, pieceLabel, shardedPlanIn, type PostedPiece } from './sharded-posts.ts';
-import { listShares, noteLease } from './shares.ts';
+import { listShares, saveSeenLease } from './shares.ts';
 import { jobNumberIn, numberLabel, type RequesterState } from './state.ts';
 
 /** Ended jobs stay on the disk with their models, under this prefix and their numbers modulo `endedKept`. */
@@ -288,15 +288,18 @@ function advanceUndrafted(step: Step, own: Own<RequesterState>, id: Digest, numb
   else dropFolder(step, own, id);
 }
 
-/** Offers the post's data to the job's workers. A draft without its post is never funded. */
-function unpack(step: Step, own: Own<RequesterState>, id: Digest): void {
+/**
+ * Puts the post's data and first model into the folder, from which workers are served. Drops a post whose number
+ * another job has taken on the ledger, and stops a draft that has no post, so that it is never funded.
+ */
+function reconcilePostData(step: Step, own: Own<RequesterState>, id: Digest): void {
   const folder = own.state.folders[id]!;
   const post = postIn(folder);
   const { job } = folder;
   // Another job has the number, such as a draft that had been given up.
   if (post && job && (job.consent !== post.consent || job.terms.contract !== post.terms.contract)) {
     dropItems(step, own, id, (label) => label === postLabel || label === bundleLabel);
-    return unpack(step, own, id);
+    return reconcilePostData(step, own, id);
   }
   if (post === undefined) {
     if (job?.status === 'draft') putItem(own, id, stopLabel, 0, 'postLost');
@@ -321,8 +324,8 @@ export function advancePost(step: Step, own: Own<RequesterState>, id: Digest): v
   const number = jobNumberIn(own.state, id)!;
   const { job, items } = folders[id]!;
   if (job === null && number >= sponsor.drafted) return advanceUndrafted(step, own, id, number);
-  unpack(step, own, id);
-  noteLease(step, own, id);
+  reconcilePostData(step, own, id);
+  saveSeenLease(step, own, id);
   if (deletedLabel in items || (job !== null && hasEnded(job.status))) return recordEnd(step, own, id, number);
   if (job === null || job.done === 0) return;
   // A lease may have been paid while the requester was away.

@@ -1,4 +1,8 @@
-/** Gives a post its number among the requester's ledger jobs. One post at a time may count on the next number. */
+/**
+ * Gives a post (posts.ts) its number among the requester's ledger jobs. Only one post at a time may count on the next
+ * number. A job is *lost* if the ledger has it but the requester's disk lacks its post, as after a backup was restored.
+ * A post that matches a lost job takes over that job's number, so that the work is not paid twice.
+ */
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { jobIdOf, type MarketJob } from '../../../protocols/market/entries.ts';
 import { outcomesPerSponsorMax } from '../../../protocols/market/jobs/outcomes.ts';

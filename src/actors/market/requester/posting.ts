@@ -82,7 +82,7 @@ function prepareScenarioJob(step: Step, own: Own<RequesterState>, number: number
 
   // A draft expires unless it is funded, so it waits for the base fee too.
   const isDraftNext = consent.standing !== 'unknown';
-  if (isDraftNext && !checkBaseFee(step, own, id)) return undefined;
+  if (isDraftNext && !checkBaseFeeOrDefer(step, own, id)) return undefined;
 
   const { steps, lifeBlocks } = workload;
   const reward = rewardOf(workload, terms.stepGas, parameters);
@@ -137,7 +137,7 @@ export function prepareFunding(drafted: JobScopeOf<RequesterState>): PendingTran
   if (isStopping(step, own.state, folder)) return jobTransaction(drafted, { type: 'cancel', job: job.id });
   // Until its sponsor's entry is proved, the requester cannot tell whether the draft is that of this post.
   if (own.state.sponsor === null && postIn(folder) !== undefined) return undefined;
-  if (!checkBaseFee(step, own, job.id)) return undefined;
+  if (!checkBaseFeeOrDefer(step, own, job.id)) return undefined;
   return jobTransaction(drafted, { type: 'fund', job: job.id, baseFeeMax: baseFeeMaxOf(own.state, job.id) });
 }
 
@@ -146,7 +146,7 @@ const baseFeeMaxOf = ({ folders, workload }: RequesterState, id: Digest): number
   (postIn(folders[id]!)?.order ?? workload).baseFeeMax;
 
 /** Whether the base fee is known and within a job's limit. Observes `funding-deferred` when it first is too high. */
-function checkBaseFee(step: Step, own: Own<RequesterState>, id: Digest): boolean {
+function checkBaseFeeOrDefer(step: Step, own: Own<RequesterState>, id: Digest): boolean {
   const { prices, folders } = own.state;
   if (prices === null) return false;
   const baseFeeMax = baseFeeMaxOf(own.state, id);

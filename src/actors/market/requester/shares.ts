@@ -19,7 +19,7 @@ const notedLeasesMax = 128;
 type SeenLease = Pick<Lease, 'number' | 'node' | 'first' | 'steps'> & Pick<MarketJob, 'holder'>;
 
 /** Saves the running lease of a job, under `requesters.result: full`. */
-export function noteLease(step: Step, own: Own<RequesterState>, id: Digest): void {
+export function saveSeenLease(step: Step, own: Own<RequesterState>, id: Digest): void {
   const { job } = own.state.folders[id]!;
   if (own.state.options.result !== 'full' || !job?.lease || job.lease.number > notedLeasesMax) return;
   const { number, node, first, steps } = job.lease;

@@ -25,7 +25,7 @@ export type RequesterState = PartyState &
     readonly sponsorAt: number;
     readonly prices: Prices | null;
     readonly pricesAt: number;
-    /** The consent of the next job, and those of open jobs that are being revoked. */
+    /** The proved status of consents, by hash: of the next job, of the owner's posts, and of jobs that are stopping. */
     readonly consents: {
       readonly [hash: Digest]: { readonly standing: 'unknown' | 'granted' | 'revoked'; readonly at: number };
     };

@@ -1,5 +1,5 @@
 /** A site that cannot train is *left out*: it tells the others why, joins no groups, and follows their state. */
-import { leaveFor, releaseRefusal } from '../../../protocols/learning/learner/local-learner.ts';
+import { observeSiteLeft, logRefusalRelease } from '../../../protocols/learning/learner/local-learner.ts';
 import { toShortText } from '../../../protocols/learning/training/messages.ts';
 import { sendStatus, othersOf } from './presence.ts';
 import { changeSite } from './site.ts';
@@ -12,12 +12,12 @@ export function leaveOut(step: PeerStep, reason: string): void {
   changeSite(step, { leftOut: { ...peer.site!.leftOut, [peer.self]: told } });
   step.set({ update: null, failures: 0 });
 
-  releaseRefusal(step, { round: (peer.held?.round ?? 0) + 1, to: othersOf(peer), reason: told });
+  logRefusalRelease(step, { round: (peer.held?.round ?? 0) + 1, to: othersOf(peer), reason: told });
   sendStatus(step, othersOf(peer));
 }
 
 /** `leaveOut` for a reason of which the local learner has not warned the owner. */
 export function warnAndLeaveOut(step: PeerStep, reason: string): void {
-  leaveFor(step, reason);
+  observeSiteLeft(step, reason);
   leaveOut(step, reason);
 }

@@ -5,7 +5,7 @@
 import { uniform } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
-import { releaseUpdate, requestTraining } from '../../../protocols/learning/learner/local-learner.ts';
+import { observeUpdateRelease, requestTraining } from '../../../protocols/learning/learner/local-learner.ts';
 import { roundOpened } from '../../../protocols/learning/learner/observations.ts';
 import { joinSpending } from '../../../protocols/learning/private-training/spending.ts';
 import type { WeighedSite } from '../../../protocols/learning/training/contributions.ts';
@@ -117,7 +117,7 @@ function beginReducing(step: PeerStep, group: Group): void {
   enterPhase(step, 'reducing');
 
   // Even a group of one releases its update, since any peer may take the state that follows from it.
-  releaseUpdate(step, { round: group.step, to: othersOf(peer), update: vector, samples: weight });
+  observeUpdateRelease(step, { round: group.step, to: othersOf(peer), update: vector, samples: weight });
   const hasGrace = beginGrace(step);
   driveAllReduce(step, {
     type: 'begin',

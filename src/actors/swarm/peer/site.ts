@@ -1,4 +1,7 @@
-/** What a peer with sites, consents or noise tells the others of its site, and knows of theirs. */
+/**
+ * What a peer tells the others of its site, and knows of theirs. Only runs with own data at each site, with consents or
+ * with differential privacy have this state. *Spending* is the used privacy budget, and *figures* are a site's metrics.
+ */
 import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
@@ -45,7 +48,7 @@ export function stoppedField({ site, held, options }: Peer): { readonly stopped?
   return typeof site?.stopped === 'string' && held!.round < options.rounds ? { stopped: site.stopped } : {};
 }
 
-/** Under `result: full`: what has made the state that the peer holds. */
+/** Under `result: full`: the sites that have contributed to the peer's model, and why others fail or are left out. */
 export function lineageField({ self, site, held }: Peer): { readonly lineage?: ModelLineage } {
   const { contributions, weights } = held!;
   if (contributions === undefined) return {};

@@ -87,12 +87,12 @@ export function driveCheckpoints(step: PeerStep, input: CheckpointInput): void {
 function holdState(step: PeerStep, held: Held, steps: number): void {
   step.set({ held, steps, update: null, unheard: [], strandedSince: null });
   serveStateRequests(step);
-  keepIfLast(step);
+  saveAndEvaluateIfLast(step);
   if (step.state.options.byzantine > 0) sendStatus(step);
 }
 
 /** A site evaluates its last state at once, so that the others have its figures before they leave. */
-export function keepIfLast(step: PeerStep): void {
+export function saveAndEvaluateIfLast(step: PeerStep): void {
   saveIfLast(step);
   if (step.state.options.sites !== undefined && holdsLastState(step.state)) evaluateHeldModel(step);
 }
@@ -116,8 +116,8 @@ export function saveLastReports(step: PeerStep): void {
 }
 
 /**
- * The others leave once all say that they have finished, so a peer gives a failing disk the time of one `linger` before
- * it says so.
+ * Takes the disk's answer to the save of the last state, and tells the others that this peer has finished. They may
+ * then leave, so a failed save is first retried until `linger` has passed once.
  */
 export function finishSaving(step: PeerStep, ticket: string, hasFailed: boolean): void {
   const peer = step.state;

@@ -3,6 +3,9 @@
  *
  * In this folder a *state* is what the peers agree on after a round: the weights, and the moments of their shared
  * optimiser (protocols/swarm/state). The peer's own context is `step.state`.
+ *
+ * A peer is `resting` after a failed task, `following` while it cannot train or awaits late sites, and `lingering`
+ * after the last round, while others may still need its state.
  */
 import { compute, type RoleEvent } from '../../../authoring/actors/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';

@@ -10,7 +10,7 @@ import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
 import { sendStatus } from './presence.ts';
 import { proceed } from './rounds.ts';
 import { ablePeersOf, areTooFewAble, changeSite } from './site.ts';
-import { keepIfLast, lastStateKey } from './states.ts';
+import { saveAndEvaluateIfLast, lastStateKey } from './states.ts';
 import { isIdle, type Peer, type PeerStep } from './step.ts';
 
 /** The default of `awaitSites`, in times of `linger`. */
@@ -44,7 +44,7 @@ function stop(step: PeerStep, remaining: readonly NodeId[]): void {
   changeSite(step, { stopped: reason });
   step.observe('swarm-stopped', { round, reason, warning: `the swarm stops after round ${round}: ${reason}` });
 
-  keepIfLast(step);
+  saveAndEvaluateIfLast(step);
   proceed(step);
 }
 

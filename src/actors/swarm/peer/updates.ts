@@ -2,7 +2,11 @@
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { failedTrainingsMax, failedTrainingsReason } from '../../../protocols/learning/learner/attendance.ts';
 import type { TrainedUpdate } from '../../../protocols/learning/learner/commands.ts';
-import { checkUpdate, releaseRefusal, type LearnerRefusal } from '../../../protocols/learning/learner/local-learner.ts';
+import {
+  checkUpdate,
+  logRefusalRelease,
+  type LearnerRefusal,
+} from '../../../protocols/learning/learner/local-learner.ts';
 import { costsBudget } from '../../../protocols/learning/learner/site.ts';
 import { failingReason } from '../../../protocols/learning/training/contributions.ts';
 import { hasFullResult } from '../../../protocols/learning/training/site-metrics.ts';
@@ -64,7 +68,7 @@ export function takeFailedTraining(step: PeerStep, reason: string): void {
   const chargedFailures = site!.chargedFailures + 1;
   changeSite(step, { chargedFailures });
   if (hasFullResult(options)) {
-    releaseRefusal(step, { round: held!.round + 1, to: othersOf(step.state), reason: failingReason });
+    logRefusalRelease(step, { round: held!.round + 1, to: othersOf(step.state), reason: failingReason });
   }
   const warning = `a training failed after its budget was charged (attempt ${chargedFailures} of ${failedTrainingsMax})`;
   if (costsBudget(options)) step.observe('swarm-charge-lost', { steps, warning });

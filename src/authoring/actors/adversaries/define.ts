@@ -30,7 +30,7 @@ import type { OptionName, OptionValues } from './options.ts';
  */
 export type Tap = 'own' | 'colluders' | 'allHonest' | 'traffic';
 
-/** What an adversary may do by itself. `act` counts as a hit of the wrapping that made the node an adversary. */
+/** What an adversary may do by itself. `act` only reports that it has misbehaved, so that the run is not vacuous. */
 export type AdversaryCommand =
   | IssuedCommand
   | { readonly type: 'arm'; readonly id: string; readonly delayUs: Micros; readonly event: string }

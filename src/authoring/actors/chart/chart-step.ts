@@ -15,7 +15,7 @@ import { readOnlyFromPlain } from '../../../kernel/values/read-only.ts';
 import { toPlain } from '../../../kernel/values/rich-values.ts';
 import { makeSpeaker, type RoleFacts } from '../handlers/context.ts';
 import { unknownName } from '../handlers/mistakes.ts';
-import { checkRecord, readDisk } from '../handlers/saves.ts';
+import { toCheckedRecord, readDisk } from '../handlers/saves.ts';
 import { jobStepKey, type JobContext, type JobStep } from '../jobs.ts';
 
 /** The context of the xstate machine. */
@@ -117,7 +117,7 @@ export class CheckedStep extends BaseStep<Readonly<Record<string, unknown>>> {
   }
 
   override save(key: string, value: unknown, ticket?: string): void {
-    super.save(...checkRecord(this.#facts, [key, value]), ticket);
+    super.save(...toCheckedRecord(this.#facts, [key, value]), ticket);
   }
 
   override compute(task: string, key: string, input: unknown): void {

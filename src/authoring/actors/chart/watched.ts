@@ -32,8 +32,8 @@ type PlainGuard = (given: GuardArguments, parameters: unknown) => boolean;
 type MadeGuard = { readonly check: (snapshot: unknown, given: GuardArguments, self: unknown) => boolean };
 
 /**
- * What the listener of a plain condition does, so that the compiled stepper can do it without the listener's three
- * calls.
+ * A watched guard's own function, and where its answers are marked. With these, host/stepper/guards.ts marks an answer
+ * itself, which is faster than calling the listener.
  */
 export interface GuardMarks {
   readonly condition: PlainGuard;

@@ -38,7 +38,10 @@ type CallState = { readonly memory: Value; readonly open: Record<string, ValueMa
 
 const { isKind } = observing<WorldData>();
 
-/** A property that watches calls too. `ask` runs a user's handler on an observation. */
+/**
+ * A property that watches calls too. `ask` runs a user's handler on an observation. If two handlers judge the same one,
+ * the call's outcome counts, unless the other has violated an `always`, or fulfilled a property of another kind.
+ */
 export function withCallChecks(
   property: Property,
   { operations, called = {}, answered = {} }: Handlers,

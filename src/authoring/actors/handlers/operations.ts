@@ -148,7 +148,8 @@ export function makeCallHandler({ serve = {}, on, operations = {} }: AnyParts): 
 }
 
 /**
- * After a handler of a typed role: drops the endings of calls that are not open, and abandons those that stay behind.
+ * After a handler of a typed role: drops each `answer` or `decline` of a call that is not open. Once the node has
+ * finished and no save is pending, it ends all open calls with `outcomeUnknown`.
  */
 export function settleCalls(step: HandlerStep): void {
   const { commands } = step;
@@ -161,8 +162,9 @@ export function settleCalls(step: HandlerStep): void {
 
   const { finished, saving, calls, olderCalls } = step.state;
   if (!finished || Object.keys(saving).length > 0) return;
-  for (const [call] of [...listLookupEntries(olderCalls), ...listLookupEntries(calls)])
+  for (const [call] of [...listLookupEntries(olderCalls), ...listLookupEntries(calls)]) {
     step.decline(call, outcomeUnknown);
+  }
   step.set({ calls: [] });
   delete step.state.olderCalls;
 }

@@ -22,7 +22,10 @@ type Ticket = `save-${number}`;
 export interface PendingSaves {
   readonly [ticket: Ticket]: AwaitedSave;
   readonly more?: Branch;
-  /** The number of saves without changes, and how many of the oldest of them wait for a save that has failed. */
+  /**
+   * A save without changes is a barrier: it waits for all earlier saves. `count` barriers are pending, and the oldest
+   * `failed` of them are behind a save that has failed, so their commands will be dropped.
+   */
   readonly empty?: { readonly count: number; readonly failed: number };
 }
 

@@ -19,7 +19,10 @@ import { escapedKey, inKeyOrder, isFixed, isRecords, findRecordsName, unescapedK
 
 export const diskEvents = ['saved', 'saveFailed'];
 
-/** A role without `records` keeps all pending saves in the table, as the snapshots in its stored journals do. */
+/**
+ * How many pending saves are fields of the table (pending-saves.ts). A role without `records` has no limit, so that a
+ * replay of its stored journals gives the same snapshots.
+ */
 const tableSizeOf = memoizeByIdentity((disk: object): number => (Object.values(disk).some(isRecords) ? 8 : Infinity));
 
 /** `node.save`, with a key and a value or with several changes. */
@@ -35,7 +38,7 @@ export function saveRecords(
     return beginSave(role, step, save(what, keep(plain, what)), { value: keep(plain, what), commands: [] });
   }
   const given = typeof what === 'string' ? [[what, value]] : pairsOf(what);
-  const command = saveAll(given.map((pair) => checkRecord(role, pair)));
+  const command = saveAll(given.map((pair) => toCheckedRecord(role, pair)));
   if (Object.keys(disk).length === 0) throw new Error(`${owner} calls save(): declare its records under \`disk\``);
   return beginSave(role, step, command, { value: null, changes: listRecordChanges(command), commands: [] });
 }
@@ -57,7 +60,7 @@ function pairsOf(changes: unknown): readonly unknown[] {
 type DiskFacts = Pick<RoleFacts, 'owner' | 'disk' | 'keep' | 'jobs'>;
 
 /** A key and a value as a disk stores them. Throws for a key that the role's `disk` does not declare. */
-export function checkRecord({ owner, disk, keep }: DiskFacts, pair: unknown): RecordChange {
+export function toCheckedRecord({ owner, disk, keep }: DiskFacts, pair: unknown): RecordChange {
   const [key, value]: readonly unknown[] = Array.isArray(pair) ? pair : [];
   if (typeof key !== 'string') throw new Error(usage);
   if (isFixed(disk, key)) return [key, keep(toPlain(value), key)];

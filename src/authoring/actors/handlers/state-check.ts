@@ -105,7 +105,7 @@ export function withStateCheck(
     const bound: BoundCheck = { property, check, groups: names.map(([key, role]) => [key, idsOf(role)]) };
     // Otherwise "all nodes agree" would be fulfilled by the first node that starts.
     const awaited = all.filter(({ role, isLate }) => isLate !== true && watches.includes(stateKindOf(role)));
-    // A guided hunt gives the same past to the judge of each branch.
+    // Outcomes are cached, because a guided hunt gives the same earlier observations to the judge of each branch.
     const outcomes = needsHistory ? undefined : new WeakMap<Observation, PropertyOutcome>();
 
     const observe = (run: RunState, observation: Observation): PropertyOutcome => {

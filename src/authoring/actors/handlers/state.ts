@@ -38,7 +38,7 @@ function stored(state: object): object {
   return state;
 }
 
-/** A look at the fields mostly saves freezing what the last draft has made. */
+/** Whether a state has tags other than those of BigInts. Its top fields mostly tell, which saves a deep freeze. */
 function needsViews(state: ValueMap): boolean {
   if (Object.isFrozen(state)) return holdsCollections(state);
   for (const key in state) {
@@ -169,7 +169,7 @@ export const stateKey = Symbol('state');
 export type WithState = { readonly [stateKey]: StepState };
 
 /**
- * All nodes share one getter. One of its own would make each node a dictionary, which is slow to build and to collect.
+ * The getter of `node.state`. All nodes share it, since a getter for each would put them in V8's slow dictionary mode.
  */
 export const stateField: PropertyDescriptor = {
   enumerable: true,

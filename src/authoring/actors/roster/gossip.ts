@@ -14,7 +14,7 @@ import { leaveNetwork, proposeRosterChange } from './changes.ts';
 import { answerGuest } from './registrar.ts';
 import type { Asker, StewardReply, StewardPart, StewardStep } from './step.ts';
 
-/** The upstream node, or a member that is connected or has asked. */
+/** The node that this steward follows (`upstream` of its configuration), or a member that is connected or has asked. */
 export type GossipContact = {
   readonly peer: NodeId;
   /** The signature of this steward's roster when the two last compared; null if they have to again. */
@@ -65,7 +65,8 @@ export function otherMembers({ state }: StewardStep): NodeId[] {
 
 function advance(step: StewardStep): void {
   const { upstream, registrar } = step.state.config;
-  // A mate gets its first roster from the node that has redeemed the invitation.
+  // A node that follows the registrar gets its first roster by joining (joining.ts). A carrier on the same machine
+  // follows that node instead, and so must ask before it has joined.
   if (!step.hasJoined && upstream === registrar) return;
   if (!step.isRegistrar && contactOf(step, upstream) === undefined) compareWith(step, upstream);
 
@@ -110,9 +111,9 @@ function summaryAnswered(step: StewardStep, { peer, body, failure }: StewardRepl
   if (failure !== null || !hasSignature(body)) return retryComparison(step, peer);
 
   const theirs = { peer, signature: body.signature };
-  if (hasRoster(body))
+  if (hasRoster(body)) {
     proposeRosterChange(step, { kind: 'offer', peer, text: body.roster }, ['offerOwnRoster', theirs]);
-  else offerOwnRoster(step, {}, theirs);
+  } else offerOwnRoster(step, {}, theirs);
 }
 
 type Theirs = { readonly peer: NodeId; readonly signature: string };

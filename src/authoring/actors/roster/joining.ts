@@ -1,5 +1,6 @@
 /**
- * A site's side of joining: it asks the registrar with the key of its invitation, and has its own key signed in.
+ * A site's side of joining: with the key of its invitation, it asks the registrar to add the site's own key to the
+ * signed roster.
  *
  * From then on the registrar refuses the invitation's key, so a site that repeats this asks with its own.
  */
@@ -84,7 +85,7 @@ function advance(step: StewardStep): void {
   else step.ask(config.registrar, 'roster', { ...invitation.keys, ...site }, ['applicationAnswered'], invitation.key);
 }
 
-/** A member that claims to have no roster gets one. */
+/** Tests whether the site is a member already: it claims version 0, so the registrar sends a member the roster. */
 function askWithOwnKey(step: StewardStep): void {
   step.ask(step.state.config.registrar, 'roster', { version: 0, signature: '' }, ['ownKeyAnswered']);
 }

@@ -1,4 +1,4 @@
-/** The roles `registrar` and `ROLE-follower` (authoring/protocols/roster/supervision.ts): hands each input to one of their parts. */
+/** Defines the roles of stewards (step.ts), `registrar` and `ROLE-follower`, and hands each input to their parts. */
 import type { AnyAct } from '../../../crypto/acts.ts';
 import { assert, present } from '../../../kernel/assert.ts';
 import type { Stamp, StartInput } from '../../../kernel/contract.ts';

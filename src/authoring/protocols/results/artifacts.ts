@@ -1,9 +1,12 @@
-/** How a protocol makes and describes the document that states what holds for a run's final model. */
+/**
+ * How a protocol makes and describes an *artifact*: a JSON document that states what holds for a run's final model,
+ * such as its differential privacy.
+ */
 import type { ValueMap } from '../../../kernel/codec.ts';
 
-/** What the sites behind an update or a model have paid for it. */
+/** The differential-privacy budget that the sites behind an update or a model have spent on it. */
 export type PrivacySpending = {
-  /** The most noisy steps of one site. Federated rounds leave it out where the round's number bounds it. */
+  /** The highest count of noisy training steps at any site. Left out where the round's number bounds that count. */
   readonly stepsCharged?: number;
   /** Set if all steps of all these sites protect whole persons. */
   readonly isByPerson?: true;

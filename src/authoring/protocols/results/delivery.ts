@@ -12,6 +12,6 @@ export interface DeliveryDefinition {
   readonly isFor: (role: string, section: ValueMap) => boolean;
   /** How many rounds may have had updates of one node, from the data of that observation. */
   readonly roundsBegun: (data: ValueMap, section: ValueMap) => number;
-  /** The content of metrics.json, from the data of that observation. In a listed training, all nodes have the same. */
+  /** The content of metrics.json, from that observation's data. In a queued training, it is equal on all nodes. */
   readonly metrics: (data: ValueMap, section: ValueMap) => object;
 }

@@ -20,7 +20,7 @@ export interface DeliveredResult {
   readonly modelFile?: Uint8Array;
   /** The run's measures, of which those of a model describe the delivered one. */
   readonly measures: Measures;
-  /** For an earlier scenario, the values that its studies and tests have always read. */
+  /** Values that studies read in place of `measures`, so that existing scenarios keep their results. */
   readonly legacyMeasures?: Measures;
   /** For a measure that was observed but is left out of `measures`: why, and what to do. */
   readonly whyOmitted?: Readonly<Record<string, string>>;

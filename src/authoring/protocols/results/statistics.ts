@@ -10,7 +10,7 @@ export interface StatisticsSection {
   /** Lines of YAML for a scenario. */
   readonly block: readonly string[];
   readonly charts: readonly {
-    /** Of a specification in reports/charts, which calls its data `values`. */
+    /** The file of the chart's specification in reports/charts. The specification calls its data `values`. */
     readonly file: string;
     readonly title: string;
     readonly caption: string;
@@ -30,7 +30,9 @@ export interface StatisticsDefinition {
   readonly isWanted: (section: ValueMap) => boolean;
   /** The protocol's measures that only a model has. */
   readonly absentMeasures: readonly string[];
-  /** The phrase that a scenario expects if it has only bounds on those. */
+  /**
+   * The property that a scenario expects in place of its bounds on `absentMeasures`, if it expects no other progress.
+   */
   readonly finished: string;
   /** From the blob of the last round; undefined if no round has a result. It must be equal on all nodes. */
   readonly make: (section: ValueMap, blob: Uint8Array, stepsCharged?: number) => RunStatistics | undefined;

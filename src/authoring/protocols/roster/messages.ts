@@ -67,7 +67,7 @@ export function nodeOfSteward(steward: NodeId, registrar: NodeId): NodeId {
   return steward === registrarSteward ? registrar : makeNodeId(role.slice(0, -followerSuffix.length), index);
 }
 
-// The bodies of the topic `roster`. A site that joins sends an `JoinApplication` of roster-changes.ts.
+// The bodies of the topic `roster`. A site that joins sends a `JoinApplication` of roster-changes.ts.
 
 export const isSummary = Schema.is(Schema.Struct({ version: Schema.Int, signature: Schema.String }));
 export const hasSignature = Schema.is(Schema.Struct({ signature: Schema.String }));

@@ -1,4 +1,7 @@
-/** What follows from a scenario's `machines` and `carry` in a network with invitations. All worlds decide it here. */
+/**
+ * Extends a scenario's `machines` and `carry`, its *placing*, to the nodes that join by invitation. All worlds share
+ * this code. host/carriage/carriage.ts defines passengers and carriers.
+ */
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { CarryRule, MachineNodes, Placing, MachineRoutes } from '../../../kernel/network/machines.ts';
 import type { SignedRoster } from './signed-roster.ts';
@@ -9,8 +12,8 @@ type FullPlacing = { readonly machines: MachineNodes[]; readonly carry: CarryRul
 type Site = { readonly node: NodeId; readonly mate: NodeId };
 
 /**
- * The scenario places the founders, and the roster all invited nodes. Invitations may come in another order than the
- * scenario has them.
+ * The placing under a roster. Founders, which needed no invitation, stay where the scenario puts them. Invited nodes
+ * are placed as the roster says, because invitations may come in another order than the scenario has them.
  */
 export function placingUnder({ nodes }: SignedRoster, placing: Placing): FullPlacing {
   const founders = new Set(nodes.filter(({ invitation }) => invitation === undefined).map(({ id }) => id));
@@ -20,7 +23,10 @@ export function placingUnder({ nodes }: SignedRoster, placing: Placing): FullPla
   return addSitesToPlacing(placing, sites, (node) => founders.has(node));
 }
 
-/** The machines and passengers that are kept, and these sites. All rules of a network with invitations name one carrier. */
+/**
+ * Keeps the machines, passengers and carriers that pass `isKept`, and adds a machine for each site. The `carry` rules
+ * are merged into one, because all rules of a network with invitations name the same carrier.
+ */
 export function addSitesToPlacing(
   { machines = [], carry = [] }: Placing,
   sites: readonly Site[],
@@ -40,7 +46,10 @@ export function addSitesToPlacing(
   };
 }
 
-/** The node whose steward that of `node` follows. Beside a passenger, only the passenger asks the registrar. */
+/**
+ * The node whose steward gives the roster to the steward of `node`. That is the registrar, unless `node` shares its
+ * machine with a passenger that reaches the registrar over a carrier: then it is that passenger.
+ */
 export function upstreamOf(node: NodeId, registrar: NodeId, ways: MachineRoutes): NodeId {
   const { kind } = ways.between(node, registrar);
   if (kind === 'local' || kind === 'carried') return registrar;

@@ -1,8 +1,8 @@
 /**
  * A check of a struct that is generated from its schema (see kernel/compiling/generated-code).
  *
- * It accepts only valid values, but not all of them: acceptance.ts decides about the rest. A training takes 0.93 of the
- * time.
+ * It accepts only valid values, but not all of them: acceptance.ts decides about the rest. This fast path saves 7 % of
+ * the time of a training run.
  */
 import * as SchemaAST from 'effect/SchemaAST';
 import { compileFunction, isPlainIdentifier } from '../../../kernel/compiling/generated-code.ts';

@@ -23,7 +23,7 @@ export const constraintsOf: (ast: SchemaAST.AST) => ValueConstraints = memoizeBy
   return merged;
 });
 
-/** The single checks; a group is replaced by its members, unless it has constraints of its own. */
+/** Flattens the checks. A group stays in the list before its members, because it may have constraints of its own. */
 function leafChecks(checks: readonly SchemaAST.Check<unknown>[]): readonly SchemaAST.Check<unknown>[] {
   return checks.flatMap((check) => (check._tag === 'FilterGroup' ? [check, ...leafChecks(check.checks)] : [check]));
 }

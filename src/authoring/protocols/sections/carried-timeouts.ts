@@ -1,4 +1,7 @@
-/** How a section declares the time-outs that follow from a line or a carrier (scenario/machines/carrier-timeouts.ts). */
+/**
+ * How a section declares the time-outs whose defaults scenario/machines/carrier-timeouts.ts raises on a slow *line*
+ * (the network link between machines) or over a carrier (host/carriage/carriage.ts).
+ */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Micros } from '../../../kernel/time.ts';
 
@@ -50,7 +53,7 @@ export interface CarriedTimeout {
   readonly transfer?: (input: TransferInput) => TimedTransfer;
   /** How many times the default allows that transfer; 3 if left out. */
   readonly transfers?: number;
-  /** Set where the awaited messages are sent ahead of `transfer`. They wait for it only in a carrier's long queues. */
+  /** Set where the awaited messages overtake `transfer`, which then counts only if the carrier has no `queueUsMax`. */
   readonly overtakes?: boolean;
   /** Set where the default allows for the latency of `slowestLine` if the line is unknown. */
   readonly allowsFarLine?: boolean;
@@ -65,6 +68,6 @@ export interface CarriedTimeout {
   readonly graceKey?: string;
   /** Another key of the section. Where a scenario states that one, this entry does not apply. */
   readonly unlessStated?: string;
-  /** What a stated value gets that is shorter than one round trip and the transfer. A mere period gets nothing. */
+  /** How a scenario is answered that states less than one round trip plus the transfer. Left out for a period. */
   readonly ifTooShort?: 'refusal' | 'warning';
 }

@@ -22,10 +22,12 @@ export interface PlacedInput {
 /** Fills in the keys whose defaults follow from where nodes run. It may throw `SectionRefused`. */
 export type PlaceSection = (section: ValueMap, input: PlacedInput) => ValueMap;
 
-/** Nodes that only a run has. They play what a deployment finds outside Orrery, such as a path through the internet. */
+/**
+ * Nodes that only a simulation has. They stand in for what lies outside Orrery, such as a path through the internet.
+ */
 export interface StandIns {
   readonly nodes: readonly NodeId[];
-  /** The section that names them. Casting it again adds no further node. */
+  /** The section with these nodes. `CastStandIns` adds no further node when it is given this section. */
   readonly inRun: ValueMap;
   /** The section without them. */
   readonly deployed: ValueMap;
@@ -33,7 +35,7 @@ export interface StandIns {
   readonly notes: readonly string[];
 }
 
-/** `nodes` has the indices of each role, as the file names them. It may throw `SectionRefused`. */
+/** Adds stand-ins to a section. `nodes` has each role's indices, as the file names them. May throw `SectionRefused`. */
 export type CastStandIns = (
   section: ValueMap,
   nodes: Readonly<Record<string, readonly number[]>>,

@@ -1,4 +1,10 @@
-/** What a section takes from outside beside its files: a program, the summary or shares of a deployment, or strangers. */
+/**
+ * What a section (a protocol's block of a scenario) may use beside its data files: a user's program, a summary, and
+ * nodes outside the roster.
+ *
+ * A *summary* is a file of prepared sections, the results of `SectionDefinition.prepare`. `orrery deploy` writes it for
+ * nodes that do not read the data (live/service/data/data-summary.ts). With *shares*, each node gets its own summary.
+ */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { KeptAnswers, ProgramRequest } from '../../../kernel/user-code/programs.ts';
 
@@ -14,7 +20,7 @@ export interface SummaryUse {
   readonly isBinding?: boolean;
   /** The options of the prepared section whose blobs it reads. */
   readonly blobsUnder: readonly string[];
-  /** A key of the section that a summary from another party does not keep. Throws `SectionRefused`. */
+  /** The key of the section whose value another party's summary contradicts, if any. Throws `SectionRefused`. */
   readonly contradictedKey?: (prepared: ValueMap, counts: Readonly<Record<string, number>>) => string | undefined;
 }
 

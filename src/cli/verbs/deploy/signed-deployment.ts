@@ -214,8 +214,9 @@ function first(request: Request, listed: readonly RosterEntry[]): SignedDeployme
       keepFolderOutOfGit(folder);
       for (const invitation of invitations) {
         const file = fileOf(invitation.node);
-        if (contentOf(file) === undefined)
+        if (contentOf(file) === undefined) {
           createFile(file, formatRosterInvitation(invitation), { mode: 0o600, flush: true });
+        }
       }
     },
   };

@@ -1,6 +1,6 @@
 /** `orrery run SCENARIO`: loads and executes a scenario, and prints its verdict. */
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
-import { reasonForReference } from '../../../host/step.ts';
+import { whyNotCompiled } from '../../../host/step.ts';
 import { BackendUnavailable } from '../../../kernel/node/tasks.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
@@ -210,7 +210,7 @@ function describeNodes({ nodes, sections }: ResolvedScenario, { systems }: Loade
 /** Reports the roles whose charts run more slowly than others, with the reason. */
 function notesOfCharts({ nodes }: LoadedScenario['scenario'], { roles }: LoadedScenario['registry']): string[] {
   return Object.keys(nodes).flatMap((name) => {
-    const reason = reasonForReference(roles.get(name)!);
+    const reason = whyNotCompiled(roles.get(name)!);
     return reason === undefined ? [] : [`The chart of ${name} is interpreted, which is slower, because ${reason}.`];
   });
 }

@@ -9,7 +9,7 @@ import { fewOf } from '../../../ml/data/own-samples.ts';
 import { toShortText, ShortTextSchema } from '../training/messages.ts';
 import { declinersOf } from '../training/options.ts';
 import { hasFullResult } from '../training/site-metrics.ts';
-import { releaseRefusal, type LocalStep } from './local-learner.ts';
+import { logRefusalRelease, type LocalStep } from './local-learner.ts';
 import { observation } from './observations.ts';
 import { learnersOf, type LearnerOptions } from './options.ts';
 import { whyNoUpdate } from './releases.ts';
@@ -62,12 +62,12 @@ export const failedTrainingsMax = 3;
 /** What others hear of that. The task's own reason may quote rows. */
 export const failedTrainingsReason = `its training failed ${failedTrainingsMax} times in a row (its own log says why)`;
 
-type Leaving = Parameters<typeof releaseRefusal>[1] & { readonly hasTrained: boolean };
+type Leaving = Parameters<typeof logRefusalRelease>[1] & { readonly hasTrained: boolean };
 
 /** Enters the reason into the owner's log, and gives what the site tells the others. */
 export function leaveTraining(step: LocalStep, { hasTrained, ...refusal }: Leaving): LeftOutReason {
   const { options, local } = step.state;
-  releaseRefusal(step, refusal);
+  logRefusalRelease(step, refusal);
   const hasTakenPart = hasTrained || (local?.stepsCharged ?? 0) > 0;
   const evaluates = hasFullResult(options) && refusal.reason === failedTrainingsReason;
   const wantsModel = hasTakenPart && whyNoUpdate(options) === undefined;

@@ -33,8 +33,9 @@ export type FinalModel = Omit<FinishedModel, 'best'>;
 type Receiver = Pick<LocalStep['state'], 'options' | 'local'>;
 
 /**
- * The observation `model-received`; none without sites, noise or consents. The node must hold the weights. The count
- * of steps is at least the node's own. With `mayOthersGoOn`, as after a stop, a reset keeps that count.
+ * The observation `model-received`; none without sites, noise or consents. The node must hold the weights. The reported
+ * count of noisy steps is at least the node's own. The vault also marks that count as finished, so that it may restart
+ * after `orrery privacy reset` (step-count.ts), unless the training was stopped or `mayOthersGoOn`.
  */
 export function observeFinalModel({ options, local }: Receiver, model: FinalModel, mayOthersGoOn: boolean = false) {
   if (!guardsRows(options)) return [];

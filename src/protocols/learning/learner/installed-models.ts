@@ -93,7 +93,7 @@ type Order = {
 };
 
 /**
- * Fits a model that the node has to samples like `data`, within a task. Only a trainer gives first weights. Throws
+ * Builds the ordered model for samples shaped like `data`, within a task. Only a trainer gives first weights. Throws
  * `ModelRefused`, `SectionRefused` and `TaskRefused`.
  */
 export function buildModel(

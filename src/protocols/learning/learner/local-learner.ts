@@ -1,12 +1,12 @@
 /**
- * The local learner as a protocol of local steps calls it: it takes weights and an order, and gives an update or a
- * refusal. Nothing that derives from rows may leave a site by another way.
+ * The local learner: the part of a node that trains on its own rows, as FedBuff, gossip and swarms call it. It takes
+ * weights and an order, and gives an update or a refusal. Nothing that derives from rows may leave a site otherwise.
  *
- * Every training is charged on disk before it begins, and gets fresh noise. So work that a crash interrupts is paid
- * again, while one update can be sent any number of times.
+ * Every training is charged to the privacy budget on disk before it begins, and gets fresh noise. So work that a crash
+ * interrupts is paid again, while one update can be sent any number of times.
  *
  * The worker of federated rounds keeps the learner's state in its chart, and enters at `beginAccess` of row-access.ts.
- * Every way, with leases and peers' work, opens enrolled rows in persons.ts and trains in training.ts.
+ * All ways of training, data leases and peers' work too, open enrolled rows in persons.ts and train in training.ts.
  */
 import { assert, present } from '../../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
@@ -47,7 +47,10 @@ export type LocalState = Pick<TrainingNode, 'host' | 'sealedRows'> & {
   /** The noisy steps that this site has paid for in this training, also before a restart. */
   readonly stepsCharged: number;
   readonly isByPerson?: true;
-  /** The persons' training that has given no result yet. An erasure is no failure: it is repeated at no cost. */
+  /**
+   * Under `consent`: the training that persons have paid for and that has no result yet. If the erasure of a person's
+   * rows interrupts it, it is repeated without a second charge.
+   */
   readonly unfinished?: { readonly paid: Paid; readonly steps: number; readonly isInterrupted: boolean } | null;
 };
 
@@ -71,7 +74,7 @@ export interface LocalTrainingOrder extends Omit<LocalSteps, 'worker'> {
   >;
   /** Further input of the task, such as `strategy` and `kept`. */
   readonly input?: ValueMap;
-  /** The furthest round of any site. It shows a reset site in round 1 that the training has not begun again. */
+  /** The highest round of any site. After a privacy reset, it tells the vault whether the training is a new one. */
   readonly furthestRound?: number;
 }
 
@@ -110,7 +113,7 @@ export function ownShardOf(options: CommonTrainingOptions): OwnShard | null {
 }
 
 /** Observes that the site trains no more. Every final refusal comes from here. */
-export function leaveFor({ commands }: LocalStep, reason: string): LearnerRefusal {
+export function observeSiteLeft({ commands }: LocalStep, reason: string): LearnerRefusal {
   commands.push(observation('site-left', { reason, warning: `this site trains no more, because ${reason}` }));
   return { reason, isFinal: true };
 }
@@ -118,7 +121,7 @@ export function leaveFor({ commands }: LocalStep, reason: string): LearnerRefusa
 /** Checks the site's data and policy against the scenario. Call it once at each start: it observes a refusal. */
 export function checkSiteFits(step: LocalStep): LearnerRefusal | undefined {
   const reason = whyNoUpdate(step.state.options);
-  return reason === undefined ? undefined : leaveFor(step, reason);
+  return reason === undefined ? undefined : observeSiteLeft(step, reason);
 }
 
 /**
@@ -232,7 +235,7 @@ function takeVaultRefusal(step: LocalStep, event: Extract<VaultEvent, { type: 'v
   const reason = describeActRefusal(event.reason);
   const hasDiskFailed = event.call < 0;
   step.commands.push(observation('release-refused', { round, reason }));
-  return hasDiskFailed ? { key, reason, isFinal: false } : { key, ...leaveFor(step, reason) };
+  return hasDiskFailed ? { key, reason, isFinal: false } : { key, ...observeSiteLeft(step, reason) };
 }
 
 /** Checks a training's count of rows against the site's policy. With a refusal, the update must be dropped. */
@@ -240,14 +243,17 @@ export function checkUpdate(step: LocalStep, { samples }: Pick<TrainedUpdate, 's
   if (step.state.local?.unfinished) changeState(step, { unfinished: null });
   step.commands.push(...warnOfSmallCount(step.state, samples));
   const reason = whyNoUpdate(step.state.options, samples);
-  return reason === undefined ? undefined : leaveFor(step, reason);
+  return reason === undefined ? undefined : observeSiteLeft(step, reason);
 }
 
 /** Where something goes, for the owner's log. */
 type Destination = { readonly round: number; readonly to: NodeId | readonly NodeId[] };
 
 /** Observes that an update, or what is computed from it, leaves the site. One training has one `update`. */
-export function releaseUpdate(step: LocalStep, release: Destination & Pick<TrainedUpdate, 'update' | 'samples'>): void {
+export function observeUpdateRelease(
+  step: LocalStep,
+  release: Destination & Pick<TrainedUpdate, 'update' | 'samples'>,
+): void {
   const { options, local } = step.state;
   if (local === undefined) return;
   const { round, update, to } = release;
@@ -256,7 +262,7 @@ export function releaseUpdate(step: LocalStep, release: Destination & Pick<Train
 }
 
 /** Observes that other nodes are told the reason of a refusal. */
-export function releaseRefusal(
+export function logRefusalRelease(
   step: LocalStep,
   { round, to, reason }: Destination & Pick<LearnerRefusal, 'reason'>,
 ): void {

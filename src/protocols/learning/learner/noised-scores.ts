@@ -14,7 +14,7 @@ import type { Charge } from '../../personal-data/budget.ts';
 import type { ModelFigures } from '../result/file-result.ts';
 import type { joinPersons } from './persons.ts';
 
-/** Noisy sums over persons, of each one's mean over their rows. A count of rows would show a person's. */
+/** Noisy sums over persons of each one's mean scores. Rows are not counted, as that would reveal a person's count. */
 export type NoisedScores = typeof NoisedScores.Type;
 export const NoisedScores = Schema.Struct({
   persons: between(1, samplesMax),
@@ -25,11 +25,11 @@ export const NoisedScores = Schema.Struct({
   variance: Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0)),
 });
 
-/** Keeps most of the norm for the accuracy. */
+/** Scales the one-hot class in a row's score vector, so that most of the clipping norm is left for the accuracy. */
 const classWeight = 0.75;
-/** No row of a classifier is longer. In a regression, a person with longer sums gets less weight. */
+/** Clipping norms. A classifier's score vector never exceeds √(1 + 0.75²). A regression's may, and is scaled down. */
 const clips = { classes: 1.25, perTarget: 4 } as const;
-/** The integer that stands for a clip. */
+/** Scores are summed in fixed point, and this integer stands for the clipping norm. */
 const gridUnits = 65_536;
 /** Bounds the time. Fewer steps cost less than was charged. */
 const stepsMax = 10_000;
@@ -79,7 +79,7 @@ export function scorePrivately(
   const { samplingRate, noiseMultiplier } = charge;
   const steps = Math.min(stepsMax, charge.steps);
   const draws = steps * samplingRate;
-  // As for statistics, a large ε does not undo `groupMin`.
+  // Even under a large ε, the noise of each sum has a deviation of at least `groupMin` persons, to hide small groups.
   const multiplier = Math.max(noiseMultiplier, (policy.groupMin * draws) / (clip * Math.sqrt(steps)));
   // The further sums describe the labels. Without them, a regression has no score.
   const sums = new Float64Array(allows(policy.metrics, 'trivial') ? vectors[0]!.length : 1);

@@ -161,7 +161,7 @@ export function learnerSection<Raw extends RawLearnerOptions>(definition: Learne
   function prepare(raw: Raw, input: PrepareInput): object {
     if (isLocal) refuseWhatCannotWork(raw);
     const { prepared, rowsPerWorker } = prepareLearner(raw, way, input);
-    const common = { ...withoutShape(raw, isLocal), ...prepared };
+    const common = { ...withoutSitesKey(raw, isLocal), ...prepared };
     const options = { ...common, ...definition.prepare?.(common, input) };
     if (!isLocal) return options;
 
@@ -223,7 +223,7 @@ export function learnerSection<Raw extends RawLearnerOptions>(definition: Learne
 }
 
 /** Prepared options have the key `sites` only if there are sites, and then not as it was written. */
-function withoutShape<Raw extends RawLocalOptions>(raw: Raw, isLocal: boolean): Raw {
+function withoutSitesKey<Raw extends RawLocalOptions>(raw: Raw, isLocal: boolean): Raw {
   const { sites: _, ...rest } = raw;
   return isLocal ? (rest as Raw) : raw;
 }

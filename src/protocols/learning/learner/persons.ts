@@ -1,6 +1,6 @@
 /**
- * The learner's one entry to enrolled rows, within its vault. A training takes all persons who can pay, and a
- * data lease all of its cohort or none.
+ * Opens enrolled rows inside the vault: the rows that `orrery privacy enrol` has stored, encrypted for each person. A
+ * training takes all persons whose consent and privacy budget allow it, and a data lease all of its cohort or none.
  */
 import type { ActContext } from '../../../crypto/acts.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

@@ -16,7 +16,10 @@ import { faultOfCount, policyOf, siteDataOf } from '../training/site-options.ts'
 import { observation } from './observations.ts';
 import type { CommonTrainingOptions, TrainingNode } from './site.ts';
 
-/** The trainers of tests often return a token count. A simulated site without a policy.yaml only warns of it. */
+/**
+ * The fewest samples from which a site releases anything. A simulated site without a policy.yaml whose trainer reads
+ * the data needs only 1, because trainers in tests often report a dummy count. `warnOfSmallCount` warns instead.
+ */
 function samplesMinOf(options: CommonTrainingOptions): number {
   const isRehearsed = options.policy === undefined && options.sites?.format === null;
   return isRehearsed ? 1 : policyOf(options).personsMin;

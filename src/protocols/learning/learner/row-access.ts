@@ -125,7 +125,7 @@ export interface Access {
   readonly ticketOf: (stage: RowAccessStage) => Value;
 }
 
-/** What the vault has opened for a round. A revocation leaves only who has `paid`. */
+/** What the vault has opened for a round. A revocation drops `rows`, and keeps in `paid` who was charged already. */
 export type OpenedForRound = { readonly round: number; readonly rows: OpenedRows; readonly paid?: Paid };
 
 function chargeAndOpen(access: Access): VaultCommand {

@@ -46,7 +46,10 @@ export function requestSpending(site: Pick<TrainingNode, 'options' | 'host'>, is
   return calls.length === 0 ? [] : [{ type: 'vault', ticket: countingTicket, calls }];
 }
 
-/** No deployable scenario gives such options, but a site gets them ready-made from its coordinator. */
+/**
+ * Whether a training with `privacy` would still release something without noise or without a charge. No deployable
+ * scenario gives such options, but a site gets them ready-made from its coordinator, and so checks them itself.
+ */
 function bypassesNoise(options: Options): boolean {
   const { privacy, secureAggregation, consent } = options;
   if (privacy === undefined) return false;

@@ -1,6 +1,6 @@
 /**
- * The learner's one entry within a task: weights and an order go in, and an update or `TaskRefused` comes out. The
- * tasks of rounds, leases and peers only map their released names and inputs to it.
+ * Local training inside a task, with or without DP-SGD: weights and an order go in, and an update or `TaskRefused`
+ * comes out. The tasks of rounds, data leases and peers keep their published names and inputs, and all call this file.
  */
 import { primitivesPure } from '../../../crypto/primitives-pure.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
@@ -38,7 +38,10 @@ export type TrainingOrder = typeof TrainInput.Type & {
   readonly givesWeights?: true;
 };
 
-/** A trainer's metrics and untrained tensors have no noise, and are dropped. Its count is public. */
+/**
+ * DP-SGD in a user's trainer process. Its metrics and its changes to untrained tensors have no noise, and are dropped.
+ * Its count of samples is public.
+ */
 function trainInProcess({ model, privacy }: NoisedTraining, begun: BegunTraining, seed: Uint8Array): TrainingResult {
   const { clip, noiseMultiplier, samplingRate, steps, rowsOfPersons = [] } = privacy;
   // A trainer that knows only rows will not confirm `persons`.
@@ -97,7 +100,7 @@ export function trainOnOrder(order: TrainingOrder, context: TaskContext): TrainR
   const owners = isAtSite ? begun.data?.owners : undefined;
   const persons = owners && { rowsOfPersons: [...countRowsByPerson(owners).values()] };
   const samples = (privacy.countsPersons === true ? privacy : persons)?.rowsOfPersons?.length ?? begun.samples;
-  // A site's refusal would tell the coordinator of one row, at no cost of budget.
+  // A site skips gradients that are not finite: a refusal would reveal, without noise, that one of its rows has one.
   const trained = trainByDpSgd({ model, privacy: { skipsUnfit: isAtSite, ...privacy, ...persons } }, begun, seed);
   if (order.givesWeights) return { update: context.write(bytesOfFloats(trained.weights)), samples, loss: 0 };
   return finishTraining(order, { ...begun, samples }, trained, context);

@@ -42,7 +42,7 @@ function counted({ held }: Agreement, nowUs: Micros): readonly string[] {
 }
 
 /** Notes whether those that count agree now. */
-function compare(state: Agreement, nowUs: Micros): void {
+function updateDisagreement(state: Agreement, nowUs: Micros): void {
   const views = counted(state, nowUs).map((node) => state.held[node]!);
   const agree = views.every(({ digest }) => digest === views[0]!.digest);
   state.differSinceUs = agree ? null : (state.differSinceUs ?? nowUs);
@@ -83,7 +83,7 @@ export const bootstrapsAgree: Property<Agreement> = property({
   observe(state, observation) {
     if (observation.kind === 'view-held') take(state, observation);
     if (observation.kind === 'world-killed') delete state.held[observation.node];
-    compare(state, observation.at);
+    updateDisagreement(state, observation.at);
     return observation.kind === 'world-run-ended' ? conclude(state, observation.at) : irrelevant;
   },
 });

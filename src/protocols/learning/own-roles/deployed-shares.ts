@@ -13,7 +13,7 @@ type Section = ValueMap &
 /** Every node reads the blobs under these options. Only a learner has a `share`, which is its own. */
 const readByAll = ['model', 'start', 'firstWeights', 'share'];
 
-/** The rule names the root rows of FLTrust. */
+/** Testers also read the test rows, and the trusted root rows of FLTrust, which the option `aggregate` names. */
 const readByTesters = [...readByAll, 'test', 'aggregate'];
 
 function describeRows({ learners, testers, testSamples, aggregate, ofNodes }: Section): string[] {

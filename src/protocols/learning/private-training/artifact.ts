@@ -1,4 +1,7 @@
-/** The artifact of a private training: which model, which mechanism, and which ε against whom. Versions are frozen. */
+/**
+ * The artifact of a private training: a JSON document beside the model that says which mechanism protects it, and which
+ * ε holds against whom. The published versions of its schema never change.
+ */
 import * as Schema from 'effect/Schema';
 import {
   CountSchema,
@@ -250,10 +253,14 @@ export function artifactOf(options: PrivateTraining, finished: FinishedTraining)
 
 type PayingTerms = Pick<PrivateTerms, 'isAtSites' | 'countsSteps'> & { readonly privacy: PrivacyOptions };
 
-/** A count beyond so many whole budgets is taken for a lie. */
+/** A reported count of steps is capped at so many whole budgets, because a Byzantine node may have made it up. */
 const resetsMax = 100;
 
-/** The rounds that were paid, and the budget that bounds them. Each `privacy reset` lets a site pay its budget again. */
+/**
+ * The number of rounds for which an artifact accounts, and the ε that it states as `budget`. `stepsCharged` is the
+ * count of noisy steps that nodes have reported. The budget is the scenario's, unless that count costs more at sites:
+ * each `orrery privacy reset` lets a site spend its budget again, so the cost of the rounds then takes its place.
+ */
 export function accountForPaid(terms: PayingTerms, roundsBegun: number, stepsCharged: number = 0) {
   const { privacy, isAtSites } = terms;
   const claimed = Math.ceil(stepsCharged / privacy.steps);

@@ -16,7 +16,7 @@ const enrolledDeltaMax = 1e-4;
 /** No built-in data set has more training rows, so none is loaded for a δ that suits so many. */
 const builtInRowsMax = 60_000;
 
-export function largeDelta(
+export function adviseOnLargeDelta(
   delta: number,
   count: number,
   unit: 'person' | 'worker',
@@ -37,7 +37,7 @@ const rowsPerPersonOf = ({ privacy, consent }: RawOptions): number | undefined =
 export function deltaAdvice(raw: RawOptions, workers: number): string[] {
   if (raw.privacy === undefined) return [];
   const { delta, mechanism } = raw.privacy;
-  const ofWorkers = mechanism === 'dp-fedavg' ? largeDelta(delta, workers, 'worker') : [];
+  const ofWorkers = mechanism === 'dp-fedavg' ? adviseOnLargeDelta(delta, workers, 'worker') : [];
   if (ofWorkers.length > 0) return ofWorkers;
   if (isAtSites(raw)) {
     const found = `training.privacy.delta ${delta} is too large if the sites have ${Math.ceil(1 / delta)} or more rows`;
@@ -49,7 +49,7 @@ export function deltaAdvice(raw: RawOptions, workers: number): string[] {
   }
   const rowsPerPerson = rowsPerPersonOf(raw);
   if (raw.model !== 'bowl' || rowsPerPerson === undefined) return [];
-  return largeDelta(delta, workers * Math.ceil(quadraticSamplesPerWorker / rowsPerPerson), 'person');
+  return adviseOnLargeDelta(delta, workers * Math.ceil(quadraticSamplesPerWorker / rowsPerPerson), 'person');
 }
 
 /** What follows from the number of dealt rows. */
@@ -63,7 +63,7 @@ export function notesOnDelta(raw: RawOptions, input: Pick<PrepareInput, 'files' 
   if (ownName(dataset) === undefined && privacy.delta < 1 / builtInRowsMax) return [];
   try {
     const persons = Math.ceil(loadTrainAndTest(raw, input).train.labels.length / rowsPerPerson);
-    return largeDelta(privacy.delta, persons, 'person').map((sentence) => `warning: ${sentence}`);
+    return adviseOnLargeDelta(privacy.delta, persons, 'person').map((sentence) => `warning: ${sentence}`);
   } catch (error) {
     if (error instanceof SectionRefused) return []; // Preparing the section reports it.
     throw error;

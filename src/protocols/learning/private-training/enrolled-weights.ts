@@ -1,8 +1,8 @@
 /**
- * The weights of updates from enrolled rows: their worker's rows. Under DP-SGD, read persons for rows in this file.
+ * How much an update from enrolled rows weighs in a merge: its worker's number of rows, or of persons under DP-SGD.
  *
- * Aggregators cannot count those rows, and a round weighs less than `mergedSamplesMax`. So each worker has a limit:
- * the rows that the scenario declares for it, or else an equal part of what a round can weigh.
+ * Aggregators cannot check that number, and the weights of a round must add up to less than `mergedSamplesMax`. So each
+ * worker has a limit: the rows that the scenario declares for it, or else an equal part of that total.
  */
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';

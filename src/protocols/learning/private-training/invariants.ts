@@ -27,7 +27,10 @@ function ofRound<Item>(rounds: ByRound<Item>, round: number): { [worker: NodeId]
   return (rounds[`r${round}`] ??= {});
 }
 
-/** It counts what all workers gave together, and allows not one share of the other kind. */
+/**
+ * Secure aggregation reveals shares of a survivor's own mask, or of a dropout's pairwise key. Both together would
+ * unmask that worker's update, so one share of the other kind, from any worker, is a violation.
+ */
 export const neverBothShares: Property<ByRound<{ readonly survived: boolean; readonly fact: Fact }>> = property({
   name: 'no aggregator gets both kinds of shares of one worker',
   kind: 'always',

@@ -308,7 +308,7 @@ function prepareConsent(
   return rowsPerPerson === undefined ? consent : { ...consent, rowsPerPerson };
 }
 
-/** Every run of a hunt asks for the same one. 0 if there is none. */
+/** `noiseFor` with its arguments as JSON; 0 if no noise suffices. It is cached, since each run of a hunt asks again. */
 export const leastNoise = memoizeByText(
   64,
   (text) => noiseFor(...(JSON.parse(text) as Parameters<typeof noiseFor>)) ?? 0,

@@ -235,8 +235,8 @@ function screenFile(
 
 /**
  * Throws `DatasetRefused`. Nothing is left out in silence: a row that does not fit refuses the whole file, unless its
- * subject `isExcluded` or does not consent by the file itself. A row without a subject is asked for as ''. The ends of
- * consents in the file are judged by `time`.
+ * subject `isExcluded` or does not consent by the file itself. `isExcluded` gets '' for a row without a subject.
+ * `time` is the moment against which the file's own expiry dates of consent are checked.
  */
 export function readPersonalRows(
   file: NamedFile,

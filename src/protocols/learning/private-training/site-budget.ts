@@ -97,7 +97,7 @@ export function chargedSiteAccount(vault: Entries, use: SiteUse): SiteAccount {
   }
   if (lastRestoreIn(vault) !== account.acceptedRestore) throw new ActRefused('restoredAccount');
   if (use.training < account.training) throw new ActRefused('earlierTraining');
-  // A row is one of several at its site.
+  // A site holds more than one person, and `chargeOf` gives the same charge for any count above 1.
   const charge = chargeOf(noise, 2);
   // The coordinator has prepared these numbers, and negative steps would be a refund.
   if (!Schema.is(Charge)(charge) || !Schema.is(Limit)(noise)) throw new ActRefused('unfitNoise');

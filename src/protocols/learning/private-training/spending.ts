@@ -1,8 +1,8 @@
 /**
  * What the sites have spent in one private training, for its artifacts.
  *
- * A site's vault counts in one command with each charge (step-count.ts). The count travels in the message of each
- * update, and is saved and delivered with each model. So no kill, lost message or carrier parts a model from its cost.
+ * A site's vault counts its noisy steps in the same command that charges them (step-count.ts). The count travels with
+ * each update, and is saved and delivered with each model, so no crash or lost message separates a model from its cost.
  */
 import * as Schema from 'effect/Schema';
 import { CountSchema } from '../../../authoring/protocols/define.ts';
@@ -26,7 +26,10 @@ export function replaceSpending<Holder extends PrivacySpending>(holder: Holder, 
   return { ...others, ...spending } as Holder;
 }
 
-/** Gives the highest count, and the weakest unit of those who have paid. A part without a count is one of them. */
+/**
+ * Gives the highest count. `isByPerson` holds only if all parts that have paid protect whole persons, not just rows. A
+ * part without a count is taken to have paid.
+ */
 export function joinSpending(parts: readonly (PrivacySpending | undefined)[]): PrivacySpending {
   const paying = parts.filter((part) => part !== undefined).filter(({ stepsCharged }) => stepsCharged !== 0);
   const counts = parts.flatMap((part) => part?.stepsCharged ?? []);

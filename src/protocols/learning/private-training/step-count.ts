@@ -1,4 +1,8 @@
-/** How a site's vault counts the noisy steps of one training, across kills, resets and restores. */
+/**
+ * Counts in a site's vault the noisy steps that one training has charged, so that its artifacts can state its ε. The
+ * count outlives a kill, a *reset* (`orrery privacy reset`) and a *restore* from a backup. Where the true number is
+ * unknown, the count errs on the high side.
+ */
 import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
 import { defineAct, type ActContext } from '../../../crypto/acts.ts';
 import type { PrivacyOptions } from './options.ts';
@@ -18,7 +22,10 @@ export type StepCount = {
   readonly isFinished?: boolean;
 };
 
-/** `isReset` lasts until the next charge, and `spansReset` as long as the count. `restoredAt` is counted already. */
+/**
+ * `isReset` is set by a reset, and cleared by the next charge. `spansReset` stays set once the count has gone on across
+ * a reset or restore. `restoredAt` is the time of the last restore whose lost steps have been added.
+ */
 type StoredCount = StepCount & {
   readonly isReset?: boolean;
   readonly spansReset?: boolean;
@@ -32,8 +39,9 @@ type Charging = StepCount & { readonly privacy?: PrivacyOptions };
 export type OwnSpending = PrivacySpending & { readonly stepsCharged: number; readonly spansReset: boolean };
 
 /**
- * Finds the count to which a charge adds. After a reset a site cannot tell which training it has joined. So it counts
- * on, unless all had finished the former one or it had other noise, and the rounds have begun again.
+ * Finds the count to which a charge adds. After a reset, a site cannot tell a new training from the former one with the
+ * same number. So it keeps the count, unless the rounds have begun again and the former training had finished or had
+ * another noise multiplier.
  */
 function findCount(vault: ActContext, { training, round = 1, noiseMultiplier }: StepCount): StoredCount | undefined {
   const stored = vault.get(stepCountHandle) as StoredCount | undefined;
@@ -69,7 +77,7 @@ export const countSpending = defineAct('privacy/count-spending', (charging: Char
   return { stepsCharged: steps, ...(isByPerson && { isByPerson }), spansReset };
 });
 
-/** Counts steps alone, as released traces of simulated learners do. */
+/** `countSpending` without restores and `isByPerson`, for simulated learners whose pinned traces contain this act. */
 export const countSteps = defineAct('privacy/count-steps', (charge: StepCount, vault): number => {
   const steps = charge.steps + (findCount(vault, charge)?.steps ?? 0);
   if (charge.steps > 0) vault.put(stepCountHandle, { ...charge, steps }, 'disk');
@@ -77,7 +85,7 @@ export const countSteps = defineAct('privacy/count-steps', (charge: StepCount, v
 });
 
 /** Notes `orrery privacy reset`. Gives the steps of an unfinished training, which the next one will count too. */
-export function resetSpending(vault: ActContext): number {
+export function markCountAsReset(vault: ActContext): number {
   const stored = vault.get(stepCountHandle) as StoredCount | undefined;
   if (stored === undefined) return 0;
   vault.put(stepCountHandle, { ...stored, isReset: true }, 'disk');

@@ -42,7 +42,7 @@ const PrivateTrainInput = Schema.Struct({
     steps: integer(1, 100_000_000),
     /** Left out at a site, whose shard names its persons if it has any. */
     rowsOfPersons: Schema.optionalKey(Schema.Array(integer(1, 10_000_000))),
-    /** Whether the result counts those persons, and so hides their rows. Made-up persons have nothing to hide. */
+    /** Whether the result's samples count persons, which hides the number of rows. Made-up persons need no hiding. */
     countsPersons: Schema.optionalKey(Schema.Boolean),
     entropy: Blob,
   }),

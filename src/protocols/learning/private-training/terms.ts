@@ -90,7 +90,10 @@ export function trainingTermsOf(options: TrainingOptions): TrainingTerms {
   };
 }
 
-/** Terms without noise support no claim. Leaving them out makes the file of a resumed run equal that of a whole one. */
+/**
+ * What a model file states in place of terms without noise. Such terms support no privacy claim, and leaving them out
+ * gives a resumed run the same file as an uninterrupted one.
+ */
 export const withoutNoise = 'none';
 
 export const termsText = (all: readonly RecordedTerms[]): string =>

@@ -142,8 +142,9 @@ const withdrawing = defineAct('privacy/withdraw', (input: Holding & { readonly r
 });
 
 /**
- * Carries out the scenario's withdrawals up to a round, and deletes rows whose retention has ended. Gives those that
- * are new. Made-up persons end no tasks, which would change released traces.
+ * Carries out the scenario's withdrawals up to a round, and deletes rows whose retention has ended. Gives the persons
+ * who are newly revoked or deleted. Deleting a real person also clears the node's tasks, which may hold their rows.
+ * Deleting a made-up person does not, because that would change pinned traces.
  */
 export const applyWithdrawals: typeof withdrawing = {
   ...withdrawing,
@@ -151,7 +152,7 @@ export const applyWithdrawals: typeof withdrawing = {
     hasRealPersons((input as Holding).consent) && (result as Withdrawn).deleted.length > 0,
 };
 
-/** Who has paid for a training. */
+/** The persons whose budgets were charged for a worker's local training in one round. */
 export type Paid = Pick<OpenedShard, 'persons'>;
 
 /** With `paid`, a training that gave no result is repeated at no cost, by those of its persons who still consent. */
@@ -209,7 +210,7 @@ export const openShard = defineAct('privacy/open-shard', (input: Opening, vault)
   if (usable[0]!.rows.length === 0) return { ...common, shard: null, rowsOfPersons: usable.map(() => 1) };
   return refusing('unfitRows', () => {
     const { data, rowsOfPersons } = joinPersons(usable.map(({ rows }) => rows));
-    // Journals keep its digest, also after a deletion.
+    // Journals keep the shard's digest even after a deletion, so a secret salt stops anyone from testing guessed rows.
     const salt = vault.primitives.mac('SHA256', entropy, saltLabel);
     const shard = vault.blobs.write(withSalt(encodeDataset(data), salt));
     return { ...common, shard, rowsOfPersons };
@@ -242,8 +243,14 @@ export const chargeSite = defineAct('privacy/charge-site', (use: SiteUse, vault)
 /** A round, and the digests of what the worker was sent to train on. */
 export type TrainingBasis = { readonly round: number; readonly model: string; readonly broadcast: string };
 
-/** A server that gave each worker another model could make all updates but one zero (Pasquini et al., CCS 2022). */
-function sumOf({ round, model, broadcast }: TrainingBasis, vault: ActContext): ReturnType<typeof requireMaskableSum> {
+/**
+ * Refuses a sum that was opened for another model than the worker has trained on. A server that gave each worker
+ * another model could make all updates but one zero (Pasquini et al., CCS 2022).
+ */
+function requireSumOfBasis(
+  { round, model, broadcast }: TrainingBasis,
+  vault: ActContext,
+): ReturnType<typeof requireMaskableSum> {
   const awaiting = requireMaskableSum(vault, round);
   if (awaiting.sum.about['model'] !== model || awaiting.sum.about['broadcast'] !== broadcast) {
     throw new ActRefused('otherModel');
@@ -253,7 +260,7 @@ function sumOf({ round, model, broadcast }: TrainingBasis, vault: ActContext): R
 
 /** Refuses if an update could not be masked, so that no budget is charged for it. */
 export const checkSum = defineAct('privacy/check-sum', (basis: TrainingBasis, vault): null => {
-  sumOf(basis, vault);
+  requireSumOfBasis(basis, vault);
   return null;
 });
 
@@ -292,7 +299,7 @@ type Masking = TrainingBasis & {
 /** Under DP-FedAvg, the fewest honest workers that any unmasked sum can have add the whole noise together. */
 export const maskUpdate = defineAct('privacy/mask-update', (input: Masking, vault): BlobRef => {
   const { round, update, samples, privacy, unreleased = [] } = input;
-  const { sum, group } = sumOf(input, vault);
+  const { sum, group } = requireSumOfBasis(input, vault);
   if (update.bytes !== 4 * (sum.length - 1)) throw new ActRefused('unfitUpdate');
   const delta = floatsOfBytes(vault.blobs.read(update));
   const contribution = refusing('unfitUpdate', () =>

@@ -15,7 +15,10 @@ const TrainingEntry = Schema.Struct({
   id: Schema.String,
   scenario: TrainingFile,
   summary: Schema.NullOr(TrainingFile),
-  /** While it runs: the nodes that decline it; without a client, those not ready when it began. None is awaited. */
+  /**
+   * The nodes that a running training does not wait for: those that decline it and, in a network without a client,
+   * those that were not ready when it began.
+   */
   decliners: Schema.Array(Schema.String),
 });
 export type TrainingEntry = typeof TrainingEntry.Type;
@@ -100,11 +103,11 @@ export function freeName(name: string, number: number, taken: readonly string[])
 }
 
 /**
- * Trainings that continue both of two lists, which a registrar has signed before and after it was restored.
+ * Merges two lists that have diverged, because the registrar signed one before and one after a restore from a backup.
  *
- * If it gave one number to two trainings, the one that has come further keeps it. The other moves to the end of the
- * list, and fails unless it has ended. If that one may have been played, the number ends too, so that no node trains
- * twice under it.
+ * If both gave one number to different trainings, the training that has come further keeps it. The other moves to the
+ * end of the list, and fails unless it has ended. If the moved training may have been played, the one that keeps the
+ * number fails too, unless it has ended, so that no node trains twice under one number.
  */
 export function mergeTrainings(own: Trainings, other: Trainings): TrainingEntry[] {
   const all = [...other, ...own];

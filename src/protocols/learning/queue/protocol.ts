@@ -1,4 +1,7 @@
-/** The protocol by which a network with invitations runs one training after another. */
+/**
+ * The protocol by which a network with invitations runs one training after another. A node *plays* a training while its
+ * actor runs in it. roster/supervision.ts in authoring/protocols defines stewards, the registrar and followers.
+ */
 import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import { defineTopic } from '../../../authoring/protocols/roster/messages.ts';
 import { queueInvariants } from './invariants.ts';

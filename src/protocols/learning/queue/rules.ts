@@ -28,8 +28,8 @@ export const invitedTooLateReason =
   'it was invited after this training was submitted, and takes part from the next one';
 
 /**
- * The result that the list names: the registrar's own, or else the first with the model that most peers have. One that
- * has stopped early is passed over if at least half have not.
+ * The peers' result that enters the signed list: the registrar's own, or else the first with the most common model.
+ * Results of peers that stopped early are ignored if at least half of the peers have finished.
  */
 export function chooseResult(results: ReadonlyMap<NodeId, PlayResult>, registrar: NodeId): PlayResult | undefined {
   const finished = new Map([...results].filter(([, { how }]) => how === 'finished'));
@@ -88,7 +88,7 @@ export function shortageWithout(
   const commitIndex = Math.max(...[...views.values()].map((view) => view.commitIndex));
   const newest = [...views.values()].filter((view) => view.commitIndex === commitIndex);
   for (const { members, quorum } of newest.flatMap((view) => view.configurations)) {
-    // The leader may make a running learner a member before it hears of the removal.
+    // A leaving node that answers counts as a voter: Raft's leader may still promote it before hearing of the removal.
     const voters = [...new Set([...members, ...leaving.filter((node) => views.has(node))])];
     const needed = Math.max(quorum, Math.floor(voters.length / 2) + 1);
     const staying = voters.filter((node) => !leaving.includes(node) && views.has(node));

@@ -70,8 +70,9 @@ export interface QueueOrders extends RosterOrders {
   /** At the registrar: checks that the inputs are still there, and makes the summary if there is none. */
   'queue/summarize'(input: OfTraining): Pick<TrainingEntry, 'summary'> | LoadRefusal;
   /**
-   * Interrupts all loading and playing. Records of an earlier training are replaced by none, and the vault stays. Gives
-   * the number of the training that the records belong to, which is higher if the list is behind.
+   * Moves the node to training `number`: interrupts all loading and playing, and deletes the records of an earlier
+   * training, but not the vault. Gives the number of the training that the records belong to, which is higher than
+   * `number` if the steward's list is out of date.
    */
   'queue/enter'(input: { readonly number: number; readonly hasNeverRun: boolean }): number;
   /** Gets the missing inputs from the first of the `peers` that has them. Gives whether all are there. */

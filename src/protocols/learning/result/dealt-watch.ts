@@ -62,7 +62,7 @@ export class DealtWatch implements ResultWatch {
   #noteFinishedRound({ node, role, data }: Observation): void {
     if (this.#failing.delete(node)) return;
     this.#hasLearned = true;
-    // Under noise or consents, a node observes each update that it releases.
+    // With privacy or consent, `ObservedRounds` has already counted this round from `update-released`.
     const isCounted = (this.#section['privacy'] ?? this.#section['consent']) !== undefined;
     if (role === 'gossip-learner' && this.#listsWorkers && !isCounted) this.#rounds.add(node, Number(data['round']));
   }
@@ -82,7 +82,7 @@ export class DealtWatch implements ResultWatch {
 
   end(model: string | null, latest: Measures, read: BlobReader): DeliveredResult {
     const described = model === null ? { measures: latest } : this.#describe(model, latest, read);
-    // An earlier scenario may rehearse a training that visibly ends without a model.
+    // Scenarios of earlier editions may expect a training to end without a model, so that alone does not fail them.
     const isJudged = model !== null || isEnabled('failedTrainingsDoNotPass', this.#edition);
     if (this.#hasLearned || this.#firstFailure === undefined || !isJudged) return described;
     return { ...described, whyFruitless: `no worker contributed to the training (${this.#firstFailure})` };
@@ -132,7 +132,7 @@ function weighByRows(rows: ReadonlyMap<NodeId, number>, { batch, privacy }: Valu
   };
 }
 
-/** Replaces the figures of whichever model was evaluated last. */
+/** Puts the delivered model's `scores` in place of those in `latest`, which may be of another model. */
 export function replaceScores(latest: Measures, scores: TestScores | undefined): DeliveredResult {
   const { accuracy: observed, loss: _, ...others } = latest;
   if (observed === undefined) return { measures: latest };

@@ -1,4 +1,7 @@
-/** The result of a training in any way: the figures of the delivered model, and the sites that it has learned from. */
+/**
+ * The result of a training (metrics.json): the figures of the delivered model, and the sites that it has learned from.
+ * It serves every *way* of training: federated rounds, swarms, FedBuff and gossip (training/site-options.ts).
+ */
 import * as Schema from 'effect/Schema';
 import { assert } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -115,7 +118,7 @@ export function readReceived(data: unknown): Received {
 
 /** What the result must know of a way of training. */
 export interface ResultWay {
-  /** That of its section. */
+  /** The key of the way's section in a scenario, such as `training`. */
   readonly key: string;
   /** Whether its sites end with different models. */
   readonly hasOwnModels?: (section: ValueMap) => boolean;
@@ -152,7 +155,10 @@ function selectsSites({ selection, privacy }: ValueMap): boolean {
   return !selectsAll || (mechanism === 'dp-fedavg' && Number(samplingRate) < 1);
 }
 
-/** The figures which, under `result: brief`, are means that describe no model on all rows. */
+/**
+ * The figures that must be renamed (`siteMeanNames`) under `result: brief`. They are means of the sites' R² or of the
+ * sites' own models' scores, and so are not the score of one model on all rows.
+ */
 export function listMisnamed(section: ValueMap, way: ResultWay): (keyof typeof siteMeanNames)[] {
   if (hasFullResult(section) || section['sites'] === undefined) return [];
   if (way.hasOwnModels?.(section) === true) return ['accuracy', 'loss'];

@@ -23,7 +23,7 @@ type Measures = DeliveredResult['measures'];
 
 const fruitless = 'no site contributed to the training';
 
-/** Replaces the figures of whichever model was evaluated last. */
+/** Puts the delivered model's figures in place of those in `latest`, which may be of another model. */
 function replaceFigures(latest: Measures, { accuracy, loss, metrics = {} }: Partial<ResultFigures> = {}): Measures {
   const others = Object.entries(latest).filter(([name]) => !(name in siteMeanNames) && !name.startsWith('metrics.'));
   const named = Object.entries(metrics).map(([name, mean]) => [`metrics.${name}`, mean] as const);
@@ -81,7 +81,8 @@ class SitesWatch implements ResultWatch {
     const whyFruitless = this.#firstFailure === undefined ? fruitless : `${fruitless} (${this.#firstFailure})`;
     const receipt = this.#receipts.get(model);
     if (receipt === undefined) {
-      // An earlier scenario may rehearse a training that visibly ends without a model.
+      // Scenarios without `result: full` may expect a training to end without a model, so that alone does not fail
+      // them.
       const isJudged = hasFullResult(this.#section) || this.#rounds.hasHiddenFailures;
       const hasFailed = isJudged && model === null && this.#firstFailure !== undefined;
       return { measures: this.#renameMeans(latest), ...(hasFailed && { whyFruitless }) };

@@ -121,7 +121,8 @@ function indexOf(rows: Workers): WorkerIndex {
 /** Admits workers that are new, or that left; the latter keep their positions in the order of admission. */
 function admit(before: Workers, workers: readonly NodeId[], among: number): Workers {
   const index = indexOf(before);
-  // Another list may have been made from this one already, as under a checker.
+  // `places` is extended in place, so it is rebuilt if another list has extended it, as when the model checker
+  // branches.
   const places = index.places.size === before.length ? index.places : placesOf(before);
   const rows = before.slice();
   let admitted = 0;

@@ -140,7 +140,7 @@ export const AdmittedWorkerSchema = Schema.Struct({
   removed: Schema.String.check(Schema.isMaxLength(32)),
 });
 
-/** The part of a mean that one member collected, in one incarnation, as listed in the evidence of a round. */
+/** The part of a mean that one member collected in its incarnation `life`, as listed in the evidence of a round. */
 export type CollectedPart = typeof CollectedPartSchema.Type;
 const CollectedPartSchema = Schema.Struct({
   member: NodeIdSchema,
@@ -215,7 +215,7 @@ const checkpointFields = {
   earlyEnd: Schema.optionalKey(EarlyEndSchema),
 };
 
-/** A log entry as it is sent. */
+/** A log entry as it is sent. Its `decree` is the command that the committee applies to its state (ledger.ts). */
 export type SentEntry = RaftEntry & { readonly decree: LogCommand };
 export type EntriesAppended = RaftEntriesAppended<SentEntry> & {
   /** Evidence of entries of this frame, by their index. */

@@ -15,7 +15,8 @@ import type { Scheme } from './scheme.ts';
 import { addWords, applyMask, bytesOfWords, subtractWords, wordBytes, viewAsWords } from './words.ts';
 
 /**
- * `width` ring elements side by side, as `prime` rows of coefficients. Adding one row to all rows does not change them.
+ * `width` ring elements side by side, as `prime` rows of coefficients. Adding the same vector to every row leaves the
+ * elements as they are, because 1 + x + … + x^(p−1) is zero in the ring.
  */
 type Symbols = BigUint64Array;
 

@@ -6,7 +6,7 @@ import { sharesMax } from '../../../crypto/shamir.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { wordBytes } from './words.ts';
 
-/** Their names must fit into one frame. */
+/** The most clients of one sum. Their node ids must fit into one frame. */
 export const sumClientsMax = 1024;
 export const shareHoldersMax = sharesMax;
 

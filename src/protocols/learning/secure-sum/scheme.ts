@@ -1,6 +1,7 @@
 /**
- * What differs between the protocols: how masks are made, shared and removed. Keys, encryption and all guards are
- * common.
+ * What differs between the protocols of a secure sum: how masks are made, shared and removed. Keys, encryption and all
+ * guards are common. A *dealer* is a client that splits its secrets into shares, a *holder* keeps one such share, and a
+ * *survivor* is a client whose masked vector is in the sum. rules.ts defines seats.
  */
 import type { ActContext } from '../../../crypto/acts.ts';
 import type { Primitives } from '../../../crypto/primitives.ts';
@@ -27,7 +28,7 @@ export interface Unmasking {
 
 export interface Scheme {
   shareBytes(group: SumGroup): number;
-  /** One share for each of `holdersOf(group, seat)`. */
+  /** One share for each of `shareHoldersOf(group, seat)`. */
   deal(
     vault: Pick<ActContext, 'primitives' | 'random'>,
     group: SumGroup,

@@ -126,7 +126,7 @@ interface Training extends LocalOptions {
 
 type Input = PrepareInput & { readonly read: (written: BlobRef) => Uint8Array };
 
-/** Scenarios may use these at any size, as long as no step comes before them (docs/compatibility.md). */
+/** These rules are exempt from the limit on work (`excessOf`), unless `preAggregate` is set (docs/compatibility.md). */
 const unlimited: ReadonlySet<string> = new Set([
   'median',
   'trimmed-mean',
@@ -149,8 +149,8 @@ export function prepareAggregation(
   const excess = excessOf(rule, updates, parameterCount(model));
   if (excess !== undefined) throw new SectionRefused(excess, ['aggregate']);
   if (rule.name === 'monna') refuseUntrustable(rule, input.counts['worker'] ?? 0);
-  if (rule.name === 'fltrust') return { ...rule, seed, root: rootTrainingOf(raw, training, input) };
-  return { ...(rule.name === 'file' ? loaded(rule, model, updates, input) : rule), seed };
+  if (rule.name === 'fltrust') return { ...rule, seed, root: writeRootTraining(raw, training, input) };
+  return { ...(rule.name === 'file' ? importAndTryRule(rule, model, updates, input) : rule), seed };
 }
 
 function refuseUntrustable(rule: Extract<RobustRule, { name: 'monna' }>, workers: number): void {
@@ -172,7 +172,7 @@ function refuseUntrustable(rule: Extract<RobustRule, { name: 'monna' }>, workers
 /**
  * Draws the root data set from the training data. As in the paper, the committee takes about as many steps as a worker.
  */
-function rootTrainingOf(
+function writeRootTraining(
   { rootSamples }: RawAggregationOptions,
   training: Training,
   { counts, read, write }: Input,
@@ -209,7 +209,12 @@ function rootTrainingOf(
 }
 
 /** Imports a user's rule and tries it, so that its mistakes show before the run. */
-function loaded(named: Extract<RobustRule, { name: 'file' }>, model: Model, updates: number, input: Input): RobustRule {
+function importAndTryRule(
+  named: Extract<RobustRule, { name: 'file' }>,
+  model: Model,
+  updates: number,
+  input: Input,
+): RobustRule {
   const { id, exports } = input.module(named.file);
   try {
     const rule = { ...named, module: id, least: leastOfOwnRule(named, exports) };

@@ -38,7 +38,7 @@ export const flowerStrategyName = (raw: RawStrategyOptions): string | undefined 
 export const commandOfTrainer = (trainer: string): string =>
   codeForm.test(trainer) ? `exec "\${ORRERY_PYTHON:-python3}" -m orrery_trainer.flower ${trainer}` : trainer;
 
-/** What a Flower strategy gets: the aggregate of a round, each update, or each with the metrics of its client. */
+/** What a Flower strategy gets: a round's `aggregate`, all `updates`, or (`notes`) each with its client's metrics. */
 function givenToStrategy(raw: RawFlowerOptions): NonNullable<Strategy['process']> {
   const { aggregate, preAggregate, secureAggregation, privacy, siteMetrics } = raw;
   if (aggregate !== 'mean' || (preAggregate ?? secureAggregation ?? privacy) !== undefined) return 'aggregate';

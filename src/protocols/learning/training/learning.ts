@@ -111,12 +111,12 @@ export function prepareLearning(
   if (train !== undefined) checkData?.(train);
   if (raw.model !== 'bowl' && 'trainer' in raw) {
     const { model, weights } = modelOfTrainer(input, train ?? {}, raw);
-    const start = startOf(raw, model, options, input) ?? input.write(bytesOfFloats(weights));
+    const start = writeStartWeights(raw, model, options, input) ?? input.write(bytesOfFloats(weights));
     return { ...options, model, rate: rateOf(raw), start };
   }
   const model: Model = train === undefined ? { name: 'bowl', dimensions: raw.dimensions } : modelFor(raw, train, input);
   const weight = train === undefined ? quadraticWeight(input) : {};
-  return { ...options, model, rate: rateOf(raw), start: startOf(raw, model, options, input), ...weight };
+  return { ...options, model, rate: rateOf(raw), start: writeStartWeights(raw, model, options, input), ...weight };
 }
 
 /** Many workers of the quadratic model claim fewer samples each, so that a round can weigh them all. */
@@ -125,7 +125,7 @@ function quadraticWeight({ counts }: PrepareInput): Pick<LearningOptions, 'sampl
   return samplesEach < quadraticSamplesPerWorker ? { samplesEach } : {};
 }
 
-function startOf(
+function writeStartWeights(
   { start }: RawLearningOptions,
   model: Model,
   data: DataOptions,

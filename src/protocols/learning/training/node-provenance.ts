@@ -1,6 +1,7 @@
 /**
- * The provenance of a running node. Each site has its own copy of the scenario, and workers add the noise,
- * so an aggregator records the terms that its peers state. This guards against mistakes, not against Byzantine nodes.
+ * The provenance of a running node: the *terms* (private-training/terms.ts) under which its model was trained, kept as
+ * *periods* (stored-provenance.ts). Each site has its own copy of the scenario, and workers add the noise, so an
+ * aggregator records the terms that its peers state. This guards against mistakes, not against Byzantine nodes.
  */
 import * as Schema from 'effect/Schema';
 import type { Hearing, NodeProvenance } from '../../../authoring/protocols/results/provenance.ts';
@@ -111,13 +112,16 @@ export class TrainingProvenance implements NodeProvenance {
     }
     const added = (statement?.periods ?? [unrecorded]).filter(({ terms, since }) => {
       if (peerRole === 'aggregator') return this.#add({ terms, since });
-      // A worker has no say in the first weights, and owes nothing to the model so far.
+      // A worker's terms take this node's origin, and count only for models after the latest, which it has not changed.
       return this.#add({ terms: terms && { ...terms, origin: own.origin }, since: this.#latest.model });
     });
     return { isAccepted: true, warnings, isNews: added.length > 0 && own.privacy !== null };
   }
 
-  /** Returns whether the terms are new. Terms with two beginnings apply to every model. */
+  /**
+   * Returns whether the terms are new. Known terms with another `since` get an empty one, so that they count for every
+   * model.
+   */
   #add(period: TermsPeriod): boolean {
     const { terms, since } = period;
     const place = this.#periods.findIndex((known) => areEqual(known.terms, terms));

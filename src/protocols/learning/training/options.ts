@@ -262,7 +262,8 @@ function prepareTraining(given: ValueMap, input: PrepareInput): ValueMap {
     ...input,
     read,
   });
-  // Under any rule but the mean, members exchange the updates themselves.
+  // The strategy needs each update. Under `mean` members exchange only sums, but under `average` the updates
+  // themselves.
   if (takesEachUpdate(strategy.strategy)) learning.aggregate = { name: 'average', byzantine: 0 };
   const indices = input.indices?.['worker'];
   const { compression: _, sites: __, ...rest } = withoutSiteDate(section);
@@ -302,7 +303,8 @@ export const trainingSection: SectionDefinition = {
   ...siteHooks(federatedRounds, sharedFiles),
   takesSiteRules: (section) => hasSites(section as unknown as RawOptions) && section['statistics'] !== 'columns',
   optionalFiles: (section) => [...resumeFiles(section), ...policyFiles(section as unknown as RawOptions)],
-  // Aggregators send the shares and the models. A worker that resumes reads its own state from the checkpoint.
+  // Which nodes can start from a summary of the prepared section, without the data files. With dealt data, aggregators
+  // cannot, since they send the shards, nor can workers that resume, since they read their state from the checkpoint.
   summaryFor(section, node) {
     const role = parseNodeId(node)?.role;
     const check: Pick<SummaryUse, 'contradictedKey'> = {

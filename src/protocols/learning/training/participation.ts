@@ -55,7 +55,7 @@ export function workersPerRound({ selection }: RawOptions | ParticipationOptions
 export const participationFiles = ({ selection }: RawOptions): readonly string[] =>
   selection?.availability === undefined ? [] : [selection.availability];
 
-function refuseIdleKeys({
+function refuseUnfitSelection({
   fraction,
   workers,
   by,
@@ -83,7 +83,7 @@ function refuseIdleKeys({
 /** Reads the traces into a blob. Throws `SectionRefused`. */
 export function prepareParticipation({ selection }: RawOptions, input: PrepareInput): ParticipationOptions {
   if (selection === undefined) return {};
-  refuseIdleKeys(selection);
+  refuseUnfitSelection(selection);
   const { availability: name, ...rest } = selection;
   if (name === undefined) return { selection: rest };
   const bytes = present(input.files.get(name), 'the file of availability traces');

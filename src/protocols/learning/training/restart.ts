@@ -1,4 +1,7 @@
-/** Compares the scenario of a deployed node with the provenance of its records, and adapts its data to them. */
+/**
+ * At the start of a deployed node, checks that its scenario can continue the training in its records, and recodes the
+ * data to the stored model's encoding. node-provenance.ts says where terms and periods are defined.
+ */
 import * as Schema from 'effect/Schema';
 import type { NodeAtStart, OpenProvenance } from '../../../authoring/protocols/results/provenance.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
@@ -77,7 +80,11 @@ function whyOtherModel(
 }
 
 /** The section with its data in the encoding of the records, or why they cannot be brought into it. */
-function inEncoding({ section, shared }: NodeAtStart, text: string | undefined, warnings: string[]): ValueMap | string {
+function recodeSection(
+  { section, shared }: NodeAtStart,
+  text: string | undefined,
+  warnings: string[],
+): ValueMap | string {
   const { modelProvenance, consent } = asTrainedSection(section);
   const own = parseEncoding(modelProvenance?.encoding);
   const earlier = parseEncoding(text);
@@ -114,7 +121,7 @@ function continuedSection(
     if (before !== now) warnings.push(`this training began with ${before}, and continues with ${now}`);
   }
   try {
-    return inEncoding(node, earlier?.marks[provenanceMetadataKeys.encoding], warnings);
+    return recodeSection(node, earlier?.marks[provenanceMetadataKeys.encoding], warnings);
   } catch (error) {
     if (error instanceof DatasetRefused) return error.message;
     throw error;
@@ -128,7 +135,7 @@ function enrolledEncoding({ section, records, blobs }: NodeAtStart): string | un
   return consent?.rows === 'enrolled' && rows ? readRowEncodings(blobs.get(rows)).get(consent.dataProduct) : undefined;
 }
 
-/** The terms of this start, and before them those that the records owe something to. */
+/** The terms of this start, and all periods: first the earlier terms under which the stored state was trained. */
 function periodsOf(
   { role, section, records }: NodeAtStart,
   earlier: StoredProvenance | undefined,
@@ -168,7 +175,10 @@ function lastingTermsOf({ section }: NodeAtStart): {
   return { terms, periods: [{ terms, since: '' }] };
 }
 
-/** Any record counts here, because a share of a checkpoint or a compressed update is smaller than the model. */
+/**
+ * Refuses other terms than those that the training began with. Any record shows that it has begun, also one without
+ * whole weights, such as a share of a checkpoint or a compressed update.
+ */
 function whyOtherTerms(
   node: NodeAtStart,
   stored: StoredProvenance | undefined,

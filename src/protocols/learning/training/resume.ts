@@ -84,7 +84,7 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
   if (typeof read === 'string') refuse(`${name} ${read}; ${instead}`);
   const { round, weights, modelBefore, carried, strategy, bestModel } = read.checkpoint;
   const workers = keepUsableState(read.checkpoint.workers, options);
-  const start = weightsOf(name, read.modelFile, options, input);
+  const start = writeWeightsOfFile(name, read.modelFile, options, input);
   // Copies, because floats are read in place and must be aligned.
   if (start.blob !== weights || read.blobs.some((blob) => input.write(new Uint8Array(blob.bytes)).blob !== blob.name)) {
     refuse(`${name} is damaged: its content does not match its checksums; ${instead}`);
@@ -145,10 +145,18 @@ function fromModel(folder: string, options: TrainingOptions, input: PrepareInput
   if (round === 0) {
     refuse(`${names.measures} is missing or names no round; training.start takes a model without its round`);
   }
-  return { start: weightsOf(names.model, model, options, input), resumed: { round, modelBefore: null, carried: {} } };
+  return {
+    start: writeWeightsOfFile(names.model, model, options, input),
+    resumed: { round, modelBefore: null, carried: {} },
+  };
 }
 
-function weightsOf(name: string, file: Uint8Array, options: TrainingOptions, { write }: PrepareInput): BlobRef {
+function writeWeightsOfFile(
+  name: string,
+  file: Uint8Array,
+  options: TrainingOptions,
+  { write }: PrepareInput,
+): BlobRef {
   try {
     return write(bytesOfFloats(parametersOfFile(options.model, file)));
   } catch (error) {

@@ -61,7 +61,7 @@ export function siteMetricsAdvice(raw: RawOptions, rules: SiteRules = 'protected
   return [...(rules === 'protected' ? heldOutAdvice(raw) : []), ...sharingAdvice(raw)];
 }
 
-/** A warning for a scenario that asks sites with a policy for a share. */
+/** Warns that `sites.heldOut` has no effect on sites that follow a policy. */
 export function heldOutAdvice({ sites: { heldOut = 0 } = {} }: Pick<RawOptions, 'sites'>): string[] {
   if (heldOut === 0) return [];
   return [

@@ -63,7 +63,7 @@ export type SiteOptions = {
   readonly sites?: Sites;
   /** Only in the configuration of that site's worker. */
   readonly site?: SiteData | SiteRefusal;
-  /** Also only there. A deployed site always has one, and a simulated site if it has a policy.yaml. */
+  /** Only at that site's worker. A deployed site always has a policy, and a simulated site if it has a policy.yaml. */
   readonly policy?: SitePolicy;
   /** Only at a deployed site, for its account: whether its policy has `person`. */
   readonly namesPersons?: boolean;

@@ -236,7 +236,10 @@ interface SimulatedSite {
   readonly ifDeployed?: readonly string[];
 }
 
-/** Policies, other ways of training, statistics of columns and `missing: fill` never had other rules than `protected`. */
+/**
+ * The scenario's `siteRules` apply only to what Orrery 0.1 could run. Policies, other ways of training, statistics of
+ * columns and `missing: fill` always get `protected`.
+ */
 function rulesOf(raw: RawOptions, { files, way = federatedRounds, siteRules = 'protected' }: Files): SiteRules {
   const hasPolicies = files.has(policiesFileOf(folderOf(raw)));
   const isYounger = way.key !== federatedRounds.key || raw.statistics === 'columns' || raw.missing === 'fill';
@@ -302,8 +305,11 @@ function simulatedSites(
   return sites;
 }
 
-/** `plannedRows` are those behind one update. A deployed site does not rely on its coordinator for them. */
-function written(
+/**
+ * Writes a site's data as blobs, and gives its option `site`. `rowsMin` is left out if `plannedRows`, the rows behind
+ * one update, reach it. A deployed site passes no `plannedRows`, because it does not trust its coordinator's plan.
+ */
+function writeSiteData(
   raw: RawOptions,
   parts: ReadSite | SiteRefused,
   write: PrepareInput['write'],
@@ -346,13 +352,13 @@ export function dealSites(
     }
     const { policy, parts, ifDeployed } = site;
     const protection = { ...(policy && { policy }), ...(ifDeployed && { siteRules }) };
-    const data = parts && { site: written(raw, parts, input.write, plannedRows) };
+    const data = parts && { site: writeSiteData(raw, parts, input.write, plannedRows) };
     return [worker, { ...data, ...protection }] as const;
   });
   return { ofNodes: Object.fromEntries(entries) };
 }
 
-/** Goes on from "has". */
+/** Describes the data of a site, in words that continue "This site has". */
 function describeParts(parts: ReadSite, raw: RawOptions, policy: SitePolicy): string {
   if ('packed' in parts) return parts.description;
   const { train, test, notes } = parts;
@@ -443,7 +449,9 @@ export function notesOnSites(raw: RawOptions, input: Files): readonly string[] {
   return [...notesOnRules(raw, input), ...notesOnDate(raw), ...ofSites, ...ofModel].map((note) => printable(note));
 }
 
-/** With a policy, the refusal enters the owner's log. */
+/**
+ * The options of a site that declines. They include a policy, because only then does the owner's log get the refusal.
+ */
 const refusing = (refused: string): ValueMap => ({ site: { refused }, policy: defaultPolicy });
 
 /** The parts of a section that give each site its data. `sharedFiles` names the files that are not a site's own. */
@@ -482,7 +490,7 @@ function siteOfNode(raw: RawOptions, node: string, way: TrainingWay): SiteDefini
     if (parts instanceof SiteRefused) return { refused: parts.message, notes: [parts.detail] };
     const warnings = parts.warnings.map((warning) => `warning: ${site.name}: ${warning}`);
     const notes = [`This site has ${describeParts(parts, raw, policy)}`, ...warnings];
-    return { options: { site: written(raw, parts, write) }, notes };
+    return { options: { site: writeSiteData(raw, parts, write) }, notes };
   };
   return { ...common, data: { fileOf: (name) => packedName(raw, name, 'site')!, read } };
 }

@@ -243,8 +243,8 @@ export function withStatistics(raw: RawOptions, learning: LearningOptions, input
 }
 
 /**
- * Whether the last round has added the last sum of statistics, which begin with the zeros of `start`. A skipped round
- * leaves the model as it is, and so is made up for.
+ * Whether the statistics are complete: the last round changed the sums and, where two sums are needed, an earlier round
+ * had changed the zeros of `start`. A skipped round changes nothing, so another round follows it.
  */
 export function hasAllSums(
   { start, rounds }: Pick<LearningOptions, 'start'> & { readonly rounds: number },

@@ -1,4 +1,8 @@
-/** The provenance among the records of a deployed node that trains, and the model that those records hold. */
+/**
+ * The record in which a deployed node keeps the *provenance* of its model: the architecture, the metadata, and the
+ * *terms* (privacy and data settings, private-training/terms.ts) under which it was trained. With this record, the
+ * weights on a node's disk can be written as a model file.
+ */
 import * as Schema from 'effect/Schema';
 import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
@@ -18,7 +22,10 @@ export const periodsMax = 64;
 /** Terms that were in force at a node or one of its peers. */
 export const TermsPeriod = Schema.Struct({
   terms: RecordedTerms,
-  /** The digest of the model or worker's state at their beginning, which owes nothing to them. It may be empty. */
+  /**
+   * The digest of the model, or of the worker's state, when these terms came into force. That model was not trained
+   * under them. The digest may be empty.
+   */
   since: Schema.String.check(Schema.isMaxLength(64)),
 });
 

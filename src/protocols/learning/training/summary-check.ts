@@ -1,8 +1,8 @@
 /**
- * Compares a training that the coordinator has prepared with its scenario.
+ * Checks a training's *summary*, the prepared options that a node gets from the coordinator, against its scenario.
  *
- * A node judges the scenario, but acts on the prepared options. So those that protect its data or name code must be
- * the ones that follow from the scenario.
+ * A node accepts a training by the scenario as it is written, but runs the prepared options. So the prepared options
+ * that protect the node's data, or that name code to run, must be the ones that follow from the scenario.
  */
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
@@ -30,8 +30,8 @@ type RawOptions = Pick<TrainingOptions, 'workerMomentum'> &
 const isSame = (a: unknown, b: unknown): boolean =>
   equalBytes(encode((a ?? null) as Value), encode((b ?? null) as Value));
 
-/** The time-out of a secure sum grows with the model. */
-const masksOf = ({ secureAggregation }: PrivateOptions) =>
+/** The options of secure aggregation without `stepTimeout`, which timeouts.ts stretches and so is not compared. */
+const secureAggregationWithoutTimeout = ({ secureAggregation }: PrivateOptions) =>
   secureAggregation && { ...secureAggregation, stepTimeout: 0 };
 
 function expectedProtection(raw: RawOptions, prepared: TrainingOptions, workers: number): PrivateOptions {
@@ -63,8 +63,8 @@ const firstUnkept = (isKept: Readonly<Record<string, boolean>>): string | undefi
   Object.entries(isKept).find(([, kept]) => !kept)?.[0];
 
 /**
- * In any way of training, the first key that protects a site and that the prepared section does not keep. `prepare`
- * gives the protection that follows from the options as they are written. Throws `SectionRefused`.
+ * The first option that protects a site's data and in which `prepared` contradicts the written options, `raw`. It also
+ * serves trainings without a committee. `prepare` derives the expected options from `raw`. Throws `SectionRefused`.
  */
 export function contradictedProtection<Written extends RawPrivateOptions & Parameters<typeof sharesMetrics>[0]>(
   raw: Written,
@@ -77,19 +77,20 @@ export function contradictedProtection<Written extends RawPrivateOptions & Param
   const { noiseMultiplier = 1 } = prepared.privacy ?? {};
   if (noiseMultiplier < noiseRange[0] || noiseMultiplier > noiseRange[1]) return 'privacy';
 
-  // Finding the least noise takes seconds, and a site's budget is charged for whichever it adds.
+  // Calibrating the noise takes seconds, so the coordinator's multiplier is used unless the scenario states one. That
+  // is safe, because a site's privacy budget is charged for the noise that the site really adds.
   const noise = prepared.privacy && { noiseMultiplier };
   const expected = prepare({ ...raw, ...(raw.privacy && { privacy: { ...noise, ...raw.privacy } }) });
   return firstUnkept({
     privacy: isSame(prepared.privacy, expected.privacy),
-    secureAggregation: isSame(masksOf(prepared), masksOf(expected)),
+    secureAggregation: isSame(secureAggregationWithoutTimeout(prepared), secureAggregationWithoutTimeout(expected)),
     consent: prepared.consent === undefined,
     siteMetrics: sharesMetrics(prepared) === sharesMetrics(raw),
     result: hasFullResult(prepared) === hasFullResult(raw),
   });
 }
 
-/** The first key that the prepared training does not keep. Throws `SectionRefused`. */
+/** The first option in which the prepared training contradicts the written one. Throws `SectionRefused`. */
 export function contradictedKey(raw: RawOptions, prepared: TrainingOptions, workers: number): string | undefined {
   const ofProtection = contradictedProtection(raw, prepared, (own) => expectedProtection(own, prepared, workers));
   if (ofProtection !== undefined || !isAtSites(raw)) return ofProtection;

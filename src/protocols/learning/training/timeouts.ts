@@ -23,7 +23,7 @@ import type { TrainingOptions } from './options.ts';
 import { workersPerRound } from './participation.ts';
 import type { TransferPace } from './transfers.ts';
 
-/** The keys above each time-out. */
+/** For each time-out, the path of the scenario's section in which it is written. */
 const places = {
   roundTimeout: ['training'],
   joinTimeout: ['training'],
@@ -177,7 +177,7 @@ const sparing = { ...withWorkers, sparesLine: true, allowsFarLine: true };
 // Scenarios that state `roundTimeout` keep their traces.
 const besideRound = { ...withWorkers, unlessStated: 'roundTimeout' };
 
-/** What a carrier or a slow line raises, after the time-outs have been stretched. */
+/** The time-outs that a carrier or a slow line raises after stretching. `CarriedTimeout` explains the fields. */
 export const carriedTrainingTimeouts: readonly CarriedTimeout[] = [
   {
     ...withWorkers,

@@ -87,7 +87,7 @@ function adviceOnKinds({ privacy }: RawTrainerOptions, tensors: unknown): readon
   return [`training.privacy keeps the first values of untrained tensors without a kind: ${fewOf(names)}. ${remedy}`];
 }
 
-/** From so many untrained weights on, a base is worth its line. */
+/** From so many untrained weights on, the user is advised to keep them in the trainer, as a frozen *base* model. */
 const travellingWeightsMax = 1_000_000;
 
 function adviceOnBase(tensors: unknown): readonly string[] {
@@ -102,7 +102,10 @@ function adviceOnBase(tensors: unknown): readonly string[] {
 const ownAdvice = (advice: unknown): readonly string[] =>
   Schema.is(Schema.Array(Schema.String))(advice) ? advice.slice(0, 30).map((line) => line.slice(0, 500)) : [];
 
-/** A site has the `prepared` plan, and only checks its client: it loads no code that the plan names. */
+/**
+ * The first request to a Flower trainer. A site already has the coordinator's plan in `prepared`, so its request only
+ * checks the site's own Flower client, and loads no code that the plan names.
+ */
 function flowerRequest(
   raw: RawTrainerOptions,
   { files, counts }: Parameters<ProgramDefinition['opening']>[0],

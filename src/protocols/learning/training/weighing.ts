@@ -1,5 +1,6 @@
 /**
- * How a training weighs updates whose samples the aggregators did not deal, and what its strategy is told about them.
+ * How updates are weighted where workers bring their own data (sites, or enrolled rows), so that aggregators cannot
+ * count the samples. It also tells the strategy the total weight, or the share of workers in a round instead.
  */
 import type { PrepareInput } from '../../../authoring/protocols/define.ts';
 import { builtInStrategies } from '../../../ml/strategies/built-in.ts';
@@ -49,7 +50,8 @@ export function withShareOfRound<Options extends StrategyOptions>(
   if (isDpFedAvg(raw)) return { ...options, strategy: { ...strategy, share: raw.privacy?.samplingRate ?? asked } };
   if (hasSites(raw)) return { ...options, strategy: { ...strategy, share: asked } };
   if (enrolledWeights === undefined) return options;
-  // Under DP-SGD persons weigh, and a file for an earlier Orrery declares rows.
+  // Under DP-SGD an update's weight counts persons, but a scenario's `consent.rowsAt` may count rows. So the sum of
+  // `rowsAt` is not used as the total weight there.
   const samples = raw.privacy === undefined ? totalWeightOf(enrolledWeights) : undefined;
   return { ...options, strategy: { ...strategy, ...(samples === undefined ? { share: asked } : { samples }) } };
 }

@@ -21,7 +21,7 @@ import type { WorkSharingData } from './observations.ts';
 const { isKind, property } = observing<WorkSharingData>();
 
 type Cohort = WorkSharingData['workers-selected'];
-/** The newest draws, where workers are selected. */
+/** The newest selections of workers. A round's selections are numbered by `draw`, and later ones add replacements. */
 type Cohorts = { cohorts?: readonly Cohort[] };
 
 /** A leader that was cut off may propose a round that the others closed a while ago. */

@@ -26,7 +26,7 @@ import {
 } from '../../learning/learner/commands.ts';
 import {
   ownShardOf,
-  releaseUpdate,
+  observeUpdateRelease,
   requestEvaluation,
   requestTraining,
   type LocalState,
@@ -183,7 +183,7 @@ function publish(step: GossipStep): void {
     ...siteFieldsOf(step.state),
   } as const;
   const release = { round, to: links.map(({ node }) => node), samples: site?.samples ?? 0 };
-  if (update !== null) releaseUpdate(step, { ...release, update });
+  if (update !== null) observeUpdateRelease(step, { ...release, update });
   for (const { node, wantsWhole } of links) {
     step.send(node, { ...common, whole: wantsWhole || difference === null ? copy : null, difference });
   }

@@ -21,7 +21,7 @@ import {
   checkUpdate,
   finishEvaluation,
   handleLearnerEvent,
-  leaveFor,
+  observeSiteLeft,
   requestEvaluation,
   requestTraining,
   type LearnerEvent,
@@ -124,9 +124,10 @@ function leave(step: GossipStep, { reason }: LearnerRefusal): void {
 function restOrLeave(step: GossipStep): void {
   const failures = step.state.failures + 1;
   step.set({ phase: 'rest', failures });
-  if (siteOf(step.state).failedTrainings >= failedTrainingsMax) leave(step, leaveFor(step, failedTrainingsReason));
-  else if (failures >= failuresMax) {
-    leave(step, leaveFor(step, `its device or disk failed ${failures} times in a row`));
+  if (siteOf(step.state).failedTrainings >= failedTrainingsMax) {
+    leave(step, observeSiteLeft(step, failedTrainingsReason));
+  } else if (failures >= failuresMax) {
+    leave(step, observeSiteLeft(step, `its device or disk failed ${failures} times in a row`));
   }
 }
 

@@ -17,7 +17,7 @@ import { deliver, fit, learning } from 'orrery/ml';
 import { runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { listChartPlaces } from '../../../../src/authoring/actors/chart/places.ts';
-import { reasonForReference } from '../../../../src/host/step.ts';
+import { whyNotCompiled } from '../../../../src/host/step.ts';
 import { dataOf, runFlat } from '../../../actors/learning/own-roles/runs.ts';
 import { capturePrinted } from '../../../support/printed.ts';
 
@@ -78,7 +78,7 @@ test('actions and guards see typed arrays, Maps and Sets, and options and delays
 });
 
 test('it is an xstate machine that the fast stepper takes, and its guards keep their names', () => {
-  expect(reasonForReference(adder)).toBeUndefined();
+  expect(whyNotCompiled(adder)).toBeUndefined();
   expect(listChartPlaces(adder.machine).transitions.map(({ name }) => name)).toContain('adding on Model if isLarge');
 });
 

@@ -3,7 +3,7 @@ import { Count, Duration, protocol, replica, role, Schema, withDefault, type Rol
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { ping, pinger } from '../../../../examples/ping/ping.ts';
 import { listChartPlaces } from '../../../../src/authoring/actors/chart/places.ts';
-import { reasonForReference, useStepper } from '../../../../src/host/step.ts';
+import { whyNotCompiled, useStepper } from '../../../../src/host/step.ts';
 import { actorHarness } from '../../../../src/testing/actor-harness.ts';
 
 const keeper = role('keeper', {
@@ -86,7 +86,7 @@ describe.each(['compiled', 'reference'] as const)('under the %s stepper', (stepp
 });
 
 test('the chart is compiled, and has one transition for each handler', () => {
-  expect(reasonForReference(keeper)).toBeUndefined();
+  expect(whyNotCompiled(keeper)).toBeUndefined();
   const { transitions, timers } = listChartPlaces(pinger.machine);
   expect(transitions.map(({ name }) => name)).toEqual([
     'starting → running on restored',

@@ -13,7 +13,7 @@ import { resetSiteAccount } from '../../../../src/protocols/learning/private-tra
 import { spendingOf } from '../../../../src/protocols/learning/private-training/spending.ts';
 import {
   countSpending,
-  resetSpending,
+  markCountAsReset,
   stepCountHandle,
   type StepCount,
 } from '../../../../src/protocols/learning/private-training/step-count.ts';
@@ -111,7 +111,7 @@ function makeArtifact({ role, own }: Way, data: ValueMap): Artifact {
   return artifact!.make(section, { ...run, ...counts, spent: spendingOf(data) }).document as Artifact;
 }
 
-async function checkArtifacts(way: Way, story: Story, reset: (vault: ActContext) => unknown = resetSpending) {
+async function checkArtifacts(way: Way, story: Story, reset: (vault: ActContext) => unknown = markCountAsReset) {
   const project = new SiteProject(tableSites, [80, 80, 80].map(visits));
   for (const site of story.hasRowSite ? [0, 1] : [0, 1, 2]) {
     project.write(`sites/site-${site}/policy.yaml`, 'person: patient');
@@ -178,7 +178,7 @@ test.each([
   const scenario = { ...scenarioOf(way, quiet), faults, limits: { virtualTime: '30m' } };
   const { folder } = new SiteProject(tableSites, [80, 80, 80].map(visits));
   const hiding = hideRecords();
-  const roles = [resettingAtStart(way.role, resetSpending)];
+  const roles = [resettingAtStart(way.role, markCountAsReset)];
   const { observations } = await runScenario(scenario, { folder, roles }).finally(() => hiding.mockRestore());
 
   const peer = observations.find(({ kind }) => kind === 'model-received')!.node;

@@ -11,7 +11,7 @@ import {
   type SiteAccount,
 } from '../../../../src/protocols/learning/private-training/site-budget.ts';
 import { joinSpending } from '../../../../src/protocols/learning/private-training/spending.ts';
-import { countSpending, resetSpending } from '../../../../src/protocols/learning/private-training/step-count.ts';
+import { countSpending, markCountAsReset } from '../../../../src/protocols/learning/private-training/step-count.ts';
 import { entriesAfterRestore } from '../../../../src/protocols/personal-data/store.ts';
 
 test.each([
@@ -31,7 +31,7 @@ test.each([
   const charge = { training: 1, steps: 2, noiseMultiplier: 3 };
   for (const round of [1, 2, 3]) countSpending.run({ ...charge, round }, vault);
   countSpending.run({ ...charge, steps: 0, isFinished }, vault);
-  expect(resetSpending(vault)).toBe(isFinished ? 0 : 6);
+  expect(markCountAsReset(vault)).toBe(isFinished ? 0 : 6);
 
   // What it released for single rows stays in the model.
   const others = stepsCharged === 2 ? { isByPerson: true, spansReset: false } : { spansReset: true };
@@ -58,7 +58,7 @@ function countAfterRestore(backedUp: number[], lost: number[], later: number[]):
   lost.forEach(charge);
   expect(() => charge(9)).toThrow('spentBudget');
   entries = new Map([...backup, ...Object.entries(entriesAfterRestore('2030-01-01T00:00:00Z'))]);
-  resetSpending(vault);
+  markCountAsReset(vault);
   resetSiteAccount(vault);
   return later.map(charge);
 }

@@ -13,7 +13,7 @@ import { fewOf } from '../../../../ml/data/own-samples.ts';
 import { checkSpellings, makeSpellingFinder } from '../../../../ml/data/persons/spelling.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
-import { largeDelta } from '../../../../protocols/learning/private-training/delta-advice.ts';
+import { adviseOnLargeDelta } from '../../../../protocols/learning/private-training/delta-advice.ts';
 import { rowsMaxOf } from '../../../../protocols/learning/private-training/enrolled-weights.ts';
 import { readPersonalRows, type RowForm } from '../../../../protocols/learning/private-training/personal-rows.ts';
 import type { TrainingOptions } from '../../../../protocols/learning/training/options.ts';
@@ -335,7 +335,10 @@ function remarksOn(accounts: readonly Account[], { limit, use, consents }: Enrol
   };
   const faults = limit === null ? [] : (['missingBudget', 'damagedBudget', 'foreignBudget'] as const);
   const subjects = accounts.filter(({ dataProduct }) => dataProduct === use.dataProduct).map(({ subject }) => subject);
-  const warnings = [...checkSpellings(subjects), ...largeDelta(limit?.delta ?? 0, subjects.length, 'person', key)];
+  const warnings = [
+    ...checkSpellings(subjects),
+    ...adviseOnLargeDelta(limit?.delta ?? 0, subjects.length, 'person', key),
+  ];
   return [
     ...warnings.map((sentence) => `warning: ${sentence}`),
     ...remark(consentFaults.notYetValid, ({ consent }) => consent === 'notYetValid'),

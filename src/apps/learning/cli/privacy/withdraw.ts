@@ -5,7 +5,7 @@ import { isVaultLost } from '../../../../live/node/storage/vault-mark.ts';
 import { fewOf } from '../../../../ml/data/own-samples.ts';
 import { makeSpellingFinder } from '../../../../ml/data/persons/spelling.ts';
 import { resetSiteAccount } from '../../../../protocols/learning/private-training/site-budget.ts';
-import { resetSpending } from '../../../../protocols/learning/private-training/step-count.ts';
+import { markCountAsReset } from '../../../../protocols/learning/private-training/step-count.ts';
 import { forgetRounds } from '../../../../protocols/learning/secure-sum/client.ts';
 import {
   applyRevocation,
@@ -255,7 +255,7 @@ export async function reset(given: string, { terminal }: Surroundings): Promise<
   const id = workerOf(folder, undefined);
   const worker = new StoppedWorker(folder);
   try {
-    const steps = worker.change(resetSpending);
+    const steps = worker.change(markCountAsReset);
     if (steps > 0) {
       const effect = `artifacts of the next one with the same noise count its ${counted(steps, 'noisy step')} too`;
       terminal.words(`warning: ${id} has not seen all sites finish its training, so ${effect}.`);

@@ -6,11 +6,11 @@
 import { isObject } from '../../../../kernel/user-code/user-calls.ts';
 import { statePart, statePartOf } from '../../../../kernel/values/rich-values.ts';
 import { DraftCursor, exhausted } from './cursor.ts';
-import { ValueDraft, findValueDraft, shownAs, type DraftAccess, type SlotChanges } from './draft.ts';
+import { ValueDraft, findValueDraft, addInspectHook, type DraftAccess, type SlotChanges } from './draft.ts';
 import { fieldWith } from './object-draft.ts';
 import { editedList, elementAt, countListElements, type StoredList } from './stored-lists.ts';
 
-const target = shownAs<unknown[]>([], (proxy: unknown[]) => [...proxy]);
+const target = addInspectHook<unknown[]>([], (proxy: unknown[]) => [...proxy]);
 
 /** The index that a key spells, or −1. */
 function indexIn(key: string | symbol): number {
@@ -93,7 +93,10 @@ export class ArrayDraft extends ValueDraft<number, StoredList> implements ProxyH
     return removed;
   }
 
-  /** The item that a search for a value means: the draft of a part of a message or of `node.state`. */
+  /**
+   * What `includes` and `indexOf` must look for. Items are read as proxies, so an object from a message or from
+   * `node.state` is replaced by the item that was opened from it. Any other value stays as it is.
+   */
   standInFor(wanted: unknown): unknown {
     const { scope } = this.access;
     if (scope === undefined || !isObject(wanted)) return wanted;

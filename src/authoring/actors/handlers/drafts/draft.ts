@@ -1,9 +1,10 @@
 /**
  * What the drafts of objects, arrays, Maps and Sets share.
  *
- * A draft is the handler of a proxy. It reads from a stored value, which never changes, and holds beside it what the
- * step has assigned or opened. `stored` folds that into a new value, at a cost that follows the changes and not the
- * size. A *slot* is a field, a position or a key.
+ * A draft is the handler of a copy-on-write proxy, as in Immer. It reads from a *stored* value (views.ts), which never
+ * changes. To *open* a part of that value is to make a draft of the part. A draft holds what the step has assigned or
+ * opened, and `stored()` folds that into a new value, at a cost that follows the changes and not the size. A *slot* is
+ * a field, a position or a key.
  *
  * An object that a handler assigns stays that very object, as in plain JavaScript. Nothing reports a change to it, so
  * its slot stays pending, and each `stored` looks at it again.
@@ -16,7 +17,7 @@ import { isSameValue } from './same-value.ts';
 /** What the drafts of one step share. Read-only views are drafts without one. */
 export interface Scope {
   readonly isOpen: boolean;
-  /** Rises whenever `store` or `isUnchanged` meets something that may still change. */
+  /** Rises when `store` or `isUnchanged` meets a value that could change unnoticed. Its slot must then stay pending. */
   readonly mutablesSeen: number;
   /** The stored form of a handler's value. `field` names it in errors. */
   store(value: unknown, field: string): Value;
@@ -24,7 +25,7 @@ export interface Scope {
   isUnchanged(value: unknown, stored: Value): boolean;
   /** The stored form of a value that is read-only in depth; undefined for others. */
   storeIfReadOnly(value: object, field: string): Value | undefined;
-  /** Is told where a handler changes or looks for an object, which goes wrong if that has a second place. */
+  /** Notes that a handler changes or looks for an object, to warn if the state holds that object twice (aliases.ts). */
   noteRelianceOnIdentity(stored: Value, draft: ValueDraft): void;
 }
 
@@ -43,7 +44,7 @@ export function findValueDraft(value: unknown): ValueDraft | undefined {
 }
 
 /** Gives the target of proxies a form for `console.log`, which calls no trap. */
-export function shownAs<Target extends object>(target: Target, copyOf: (proxy: never) => unknown): Target {
+export function addInspectHook<Target extends object>(target: Target, copyOf: (proxy: never) => unknown): Target {
   return Object.defineProperty(target, Symbol.for('nodejs.util.inspect.custom'), {
     configurable: true,
     value(this: never): unknown {
@@ -158,7 +159,7 @@ export abstract class ValueDraft<Slot = unknown, Stored extends Value = Value> i
     this.markDirty();
   }
 
-  /** A change of a part is one of all that hold it. */
+  /** Reports this draft and its ancestors as changed, because the state may hold any of them twice (aliases.ts). */
   private reportChange(scope: Scope): void {
     if (this.parent === undefined) return;
     scope.noteRelianceOnIdentity(this.first, this);

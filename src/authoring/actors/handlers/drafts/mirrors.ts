@@ -1,8 +1,8 @@
 /**
  * A real Map or Set that a handler has put into its draft, and goes on filling.
  *
- * Each read of `node.state` would have to convert all of it again. So it repeats its changes on a draft, its mirror,
- * until the step ends.
+ * Each read of `node.state` would have to convert the whole collection again. So until the step ends, the collection
+ * gets a prototype whose methods repeat each change on a draft, its *mirror*, which converts only what has changed.
  */
 import type { DraftAccess } from './draft.ts';
 import { makeStoredTable } from './stored-tables.ts';

@@ -2,7 +2,7 @@
 import type { Value, ValueMap } from '../../../../kernel/codec.ts';
 import { isList } from '../../../../kernel/collections/sparse-tree.ts';
 import { escaped, statePart } from '../../../../kernel/values/rich-values.ts';
-import { ValueDraft, shownAs, type DraftAccess, type SlotChanges } from './draft.ts';
+import { ValueDraft, addInspectHook, type DraftAccess, type SlotChanges } from './draft.ts';
 
 /** The fields of a stored object, which is escaped if one of them looks like a tag. */
 export function unescapeFields(stored: ValueMap): ValueMap {
@@ -26,7 +26,7 @@ export function checkFieldName(name: string): void {
   if (name === '__proto__') throw new Error('an object cannot have the field "__proto__": use a Map for free keys');
 }
 
-const target = shownAs({}, (proxy: object) => ({ ...proxy }));
+const target = addInspectHook({}, (proxy: object) => ({ ...proxy }));
 
 /** Stands in a field whose value is in `held`. */
 const placeholder: Value = {};

@@ -1,4 +1,8 @@
-/** The draft of a role's whole state, for one step: it opens stored values as drafts, and stores a handler's values. */
+/**
+ * The draft of a role's whole state, for one step. It opens stored values as drafts (draft.ts), and *stores* a
+ * handler's values: it converts them to the plain form of a snapshot. To *place* an object is to remember its stored
+ * form, so that a second reference to that object in the state is noticed (aliases.ts).
+ */
 import type { Value, ValueMap } from '../../../../kernel/codec.ts';
 import { isList } from '../../../../kernel/collections/sparse-tree.ts';
 import { isObject, warnOnce } from '../../../../kernel/user-code/user-calls.ts';
@@ -240,7 +244,7 @@ export class StateDraft implements Scope, DraftAccess {
     return storedTypedArray(array);
   }
 
-  /** A draft reports its changes only to the place from which it was opened. */
+  /** Stores a draft that was assigned to another slot. It reports no changes to that slot, so it counts as mutable. */
   #storeMoved(draft: ValueDraft): Value {
     this.mutablesSeen += 1;
     const stored = this.#placedBefore(draft) ?? this.#place(draft, draft.stored());

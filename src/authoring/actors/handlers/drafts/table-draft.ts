@@ -6,7 +6,7 @@
  */
 import { statePart } from '../../../../kernel/values/rich-values.ts';
 import { DraftCursor, exhausted } from './cursor.ts';
-import { ValueDraft, shownAs, type DraftAccess, type SlotChanges } from './draft.ts';
+import { ValueDraft, addInspectHook, type DraftAccess, type SlotChanges } from './draft.ts';
 import {
   checkTableKey,
   editedTable,
@@ -22,8 +22,8 @@ import {
 } from './stored-tables.ts';
 
 const targets: Readonly<Record<TableKind, object>> = {
-  Map: shownAs(Object.create(Map.prototype), (proxy: Map<unknown, unknown>) => new Map(proxy)),
-  Set: shownAs(Object.create(Set.prototype), (proxy: Set<unknown>) => new Set(proxy)),
+  Map: addInspectHook(Object.create(Map.prototype), (proxy: Map<unknown, unknown>) => new Map(proxy)),
+  Set: addInspectHook(Object.create(Set.prototype), (proxy: Set<unknown>) => new Set(proxy)),
 };
 
 export class TableDraft extends ValueDraft<unknown, StoredTable> implements ProxyHandler<object> {

@@ -5,7 +5,7 @@ import { limits } from '../../../../../kernel/limits.ts';
 import { decodeText } from '../../../../../kernel/text/text-encoding.ts';
 import { fewOf } from '../../../../../ml/data/own-samples.ts';
 import { checkSpellings } from '../../../../../ml/data/persons/spelling.ts';
-import { largeDelta } from '../../../../../protocols/learning/private-training/delta-advice.ts';
+import { adviseOnLargeDelta } from '../../../../../protocols/learning/private-training/delta-advice.ts';
 import type { RowForm } from '../../../../../protocols/learning/private-training/personal-rows.ts';
 import { budgetDefaults, ownerAdvice, type InputOf } from '../../../../../protocols/market/home/operations.ts';
 import { ProductShape, readingOf } from '../../../../../protocols/market/home/shape.ts';
@@ -134,7 +134,7 @@ export function readEnrolment(
   if (consents.size > personsMax) throw new CommandRefused(ownerAdvice.tooManyPersons);
   const table = readTable(flags, new Set(consents.keys()), say, screening);
   screening.dropLeftOut(consents);
-  const warnings = [...checkSpellings(consents.keys()), ...largeDelta(delta, consents.size, 'person')];
+  const warnings = [...checkSpellings(consents.keys()), ...adviseOnLargeDelta(delta, consents.size, 'person')];
   for (const sentence of warnings) say(`warning: ${sentence}`);
   const batches = groupsOf(consents.values(), table).map((group) => ({
     product,
