@@ -32,3 +32,13 @@ test('a stored metrics.json keeps its backdoor', () => {
     `With the backdoor's trigger (d = 8), 0.143 of 28 held-out rows of other classes become "fly".`,
   );
 });
+
+test("a stored checkpoint continues with its workers' momenta", async () => {
+  const train = async (more: object) => {
+    const training = { model: 'quadratic', dimensions: 4, rounds: 3, workerMomentum: 0.5, quorum: '100%', ...more };
+    const nodes = { bootstrap: 1, aggregator: 1, worker: 2, client: 1 };
+    const scenario = { name: 'momentum', edition: 5, nodes, training, expect: [{ eventually: 'training finished' }] };
+    return (await runScenario(scenario)).measures['loss'];
+  };
+  expect(await train({ resume: stored('momentum') })).toBe(await train({}));
+});
