@@ -38,7 +38,7 @@ test("a stored checkpoint continues with its workers' momenta", async () => {
     const training = { model: 'quadratic', dimensions: 4, rounds: 3, workerMomentum: 0.5, quorum: '100%', ...more };
     const nodes = { bootstrap: 1, aggregator: 1, worker: 2, client: 1 };
     const scenario = { name: 'momentum', edition: 5, nodes, training, expect: [{ eventually: 'training finished' }] };
-    return (await runScenario(scenario)).measures['loss'];
+    return (await runScenario(scenario, { folder: stored('.') })).measures['loss'];
   };
-  expect(await train({ resume: stored('momentum') })).toBe(await train({}));
+  expect(await train({ resume: 'momentum' })).toBe(await train({}));
 });

@@ -21,7 +21,7 @@
  *
  * Traces contain the names of guards and actions, so these cannot change. In them, `Share` means the shard, `Server` the
  * aggregator that serves this worker, and `Sum` a secure sum. `turnTo` follows a redirect, and `tryAnew` resets the
- * count of redirects.
+ * count of redirects. `Residual` is what compression has left out of earlier updates, and adds to the next one.
  */
 import { defineRole, raise } from '../../authoring/actors/define.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
@@ -122,6 +122,7 @@ const joining = {
       vaultDone: { guard: 'isSealing', actions: 'saveSealed' },
       vaultRefused: [
         { guard: 'diskRefused', target: 'storingDelayed' },
+        // The vault has refused to seal the rows, so the worker saves the record of its shard without any rows.
         { guard: 'isSealing', actions: ['noteRefusal', 'saveSealed'] },
       ],
     },
@@ -176,6 +177,7 @@ const submittingAgain = [
 
 const refusedByVault = { target: 'resting', actions: ['noteRefusal', 'giveUpRound'] } as const;
 
+// A round may open during the trial. `train` then does nothing, so `training` runs it again when the trial ends.
 const endingTrial = { guard: 'isTrial', actions: 'endTrial' } as const;
 const trainingAfterTrial = { guard: 'isTrial', actions: ['endTrial', 'train'] } as const;
 
@@ -269,6 +271,7 @@ const working = {
     },
   },
   savingDelayed: { on: whileInRound, after: { tryAgain: { target: 'saving' } } },
+  /** The vault's answer is always the next input, so no message can come in this state. */
   masking: {
     entry: 'mask',
     on: {

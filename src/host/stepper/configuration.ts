@@ -36,7 +36,10 @@ export interface TransitionTables {
   microstepOf(states: ChartSnapshot, transitions: readonly AnyTransitionDefinition[]): Microstep;
 }
 
-/** The transitions that were chosen so far in a configuration. Each such list is made once, and keeps its microstep. */
+/**
+ * A list of the transitions chosen so far for one microstep. The lists form a prefix tree that starts at `emptyChoice`,
+ * so choosing the same transitions again leads to the same object, which caches their microstep.
+ */
 export class TransitionChoice {
   readonly transitions: readonly AnyTransitionDefinition[];
   microstep: Microstep | undefined;
@@ -81,7 +84,8 @@ export class StateConfiguration {
   #isForgotten = false;
 
   constructor(states: ChartSnapshot, tables: TransitionTables) {
-    // A list of its own, which all its snapshots share and which leads back here; no copy or comparison sees the link.
+    // `_nodes` is xstate's list of active states. All snapshots of this configuration share one copy of it, which links
+    // back here for `configurationBehind`. The link is not enumerable, so copies and comparisons ignore it.
     const _nodes = Object.defineProperty([...states._nodes], backLink, { value: this });
     this.states = withContext({ ...states, _nodes } as ChartSnapshot, states.context as object);
     this.isActive = states.status === 'active';
@@ -128,14 +132,15 @@ export class StateConfiguration {
       .map(([key, within]) => this.#findHandlers(node.states[key] as AnyStateNode, within, type))
       .filter((one) => one.inside.length > 0 || one.candidates.length > 0);
     const candidates = this.#tables.candidatesOn(node, type);
-    // One state inside that holds no regions of its own is asked first, which is the same as one longer list.
+    // If only one child handles the event, and its handlers are a flat list, the two lists are joined. The child's
+    // candidates come first, because inner states have priority.
     const [only] = inside;
     if (inside.length !== 1 || only!.inside.length > 0) return { inside, candidates };
     return { inside: [], candidates: [...only!.candidates, ...candidates] };
   }
 }
 
-/** A snapshot as xstate 5.33.3 makes it. Its fields are written out, because a spread is a call into the engine. */
+/** Copies a snapshot with a new context. It lists the fields of xstate 5.33.3, because a spread would be slower. */
 function withContext(states: ChartSnapshot, context: object): ChartSnapshot {
   const {
     status,

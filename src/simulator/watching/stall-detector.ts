@@ -70,7 +70,10 @@ class SeenHashes {
   }
 }
 
-/** The first types of input get one bit for each node, which spares most inputs a look-up in the node's set. */
+/**
+ * The first 64 types of input that occur are numbered, and each node has one bit in `#seenTypes` for each number. A set
+ * bit means that the node has had that type, which saves a look-up in `#inputs`.
+ */
 const typesWithBitsMax = 64;
 
 const kindHash = new ShortHash();
@@ -193,6 +196,7 @@ export class StallDetector implements WorldExtension {
   #nextAwaitedAt(): Micros | undefined {
     const longUs = this.#limitUs * (1 - 1 / checksPerLimit);
     const isAwaited = ({ at, sequence, value }: ReturnType<Timeline['entries']>[number]): boolean => {
+      // `isThrottled` marks the end of a task that heat has delayed. It was queued again, so its wait may look short.
       if (changesOfTheWorld.has(value.kind) || 'isThrottled' in value) return true;
       const queued = this.#queueSamples.find((sample) => sample.sequence >= sequence)!;
       return at - queued.at >= longUs;

@@ -60,7 +60,10 @@ export function findAttackedMessage(
   return command.type === 'send' ? attacked.find(({ kind }) => kind === command.message.kind) : undefined;
 }
 
-/** The weights with which the node began the work that it will send, those of its work before, and its round. */
+/**
+ * `weights` is the model from which the node began the work that it will send next, and `round` is the latest round of
+ * that work. `before` is the base of an earlier round, if any. Attacks that know the defence get both models.
+ */
 type Base = { readonly round: number; readonly weights: Vector; readonly before: Vector | null };
 
 /** A message that waits for its forgery. */
@@ -153,7 +156,8 @@ function noteReceived(
 
 /**
  * Follows the weights that the node trains or merges. Its work begins anew after it has sent a result, and when it takes
- * up weights that it has received. So an edge that merges several rounds for one message forges all of them.
+ * up weights that it has received. So if an intermediate aggregator merges several rounds before it sends one model,
+ * the forgery replaces the change of all those rounds.
  *
  * A message that is still held when the next round begins has missed its own round.
  */
@@ -236,6 +240,7 @@ function beginForgery(memory: Memory, held: Held): AdversaryReaction<Memory> {
   const input = {
     model: training.model,
     seed: training.seed,
+    // The round seeds the attack's random draws. In a protocol without rounds, the count of messages varies them.
     round: round === 0 ? memory.count : round,
     attack: withVictimIndexAmong(memory, sources),
     honest: honest.map(({ vector }) => vector),
@@ -271,7 +276,8 @@ function sendForgery(
   // The forgery takes the place of the node's own vector in the lineage of the model.
   const terms = [[shortNameOf((command.message[field] as Vector).blob), 1, memory.self] as const];
   const done: JobDone = { job: 'forge', round, made: [{ name: shortNameOf(update.blob), terms, isTrained: false }] };
-  // Mimic stays with the victim that it has found first.
+  // The attack `mimic` copies one honest node, and keeps the first victim that it finds. The task returns an index into
+  // `sources`, which differs between messages, so the memory keeps the index into `honest`.
   const found = victim === undefined ? -1 : memory.honest.indexOf(sources![victim]!);
   const attack = memory.attack['victim'] === null && found >= 0 ? { ...memory.attack, victim: found } : memory.attack;
   return {
@@ -285,6 +291,7 @@ function sendForgery(
   };
 }
 
+/** Handles the timer or the task of a held message. Its `id` is the timer's event type, and the task's key. */
 function notice(memory: Memory, event: InputEvent): AdversaryReaction<Memory> {
   const held = memory.held.find(({ id }) => id === (event['key'] ?? event.type));
   if (held === undefined) return {};

@@ -1,4 +1,4 @@
-/** What the jobs of `orrery/ml` take, and the events with which they end. */
+/** These types describe what the jobs of `orrery/ml` take, and the events that end them. jobs.ts explains each job. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { TrainingOptions } from '../../../protocols/learning/own-roles/section.ts';
 import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';
@@ -48,7 +48,7 @@ export type MergeJob = JobLabel & {
 /** The second argument of `sum`. */
 export type SumJob = JobLabel & { readonly terms: Iterable<readonly [factor: number, vector: Vector]> };
 
-/** The second argument of `draw`. The index 0 gives the first weights of the scenario. */
+/** The second argument of `draw`. It draws initial weights, and the index 0 gives the scenario's first weights. */
 export type DrawJob = { readonly index: number };
 
 /** The second argument of `evaluate`. `train` and `heldOut` are the two parts of the node's own share. */

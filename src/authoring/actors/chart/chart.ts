@@ -91,7 +91,11 @@ class Translator {
     };
   }
 
-  /** A state's own transition on `computed`, or on every event, must not take an answer that belongs to a job. */
+  /**
+   * Adds the transitions of jobs (../jobs.ts) to a state's `on`. Those in `first` precede the state's own, so that its
+   * `computed` or `*` cannot take an answer that belongs to a job. Those in `last` stand only at the root, and take the
+   * end of a job that no state handles.
+   */
   #addJobs(on: Record<string, unknown>, isRoot: boolean): Config {
     const { first = {}, last = {} } = this.#ofJobs ?? {};
     const all = { ...on };
@@ -130,6 +134,7 @@ class Translator {
   #translateActions(actions: unknown, where: string): unknown[] {
     return listOf(actions).map((action) => {
       checkHandlers(where, { action });
+      // xstate's built-in actions, and those that `act` makes, are functions with a property `resolve`.
       if ('resolve' in (action as object)) {
         throw new Error(`an action of ${where} comes from act or from xstate: write a function (step, event) => …`);
       }

@@ -38,6 +38,7 @@ export function makeDeployedShares(learners: string, testers: readonly string[])
     useOf(node) {
       const role = parseNodeId(node)?.role ?? '';
       const isTester = testers.includes(role);
+      // Only a node that trains or evaluates needs the scenario's program, if the scenario has one.
       return { callsProgram: isTester || role === learners, blobsUnder: isTester ? readByTesters : readByAll };
     },
     describe: (prepared) => describeRows(prepared as Section),

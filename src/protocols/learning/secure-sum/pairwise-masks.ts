@@ -44,6 +44,7 @@ function sharesByDealer(
 ): ReadonlyMap<number, Map<number, Uint8Array>> {
   const shares = new Map([...dealers.keys()].map((dealer) => [dealer, new Map<number, Uint8Array>()]));
   for (const [holder, bytes] of revealed) {
+    // Neighbourhood is mutual, so the holders of this seat's shares are also the dealers whose shares it holds.
     const held = shareHoldersOf(group, holder)
       .filter((dealer) => dealers.has(dealer))
       .sort((a, b) => a - b);

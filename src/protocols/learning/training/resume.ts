@@ -85,7 +85,8 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
   const { round, weights, modelBefore, carried, strategy, bestModel } = read.checkpoint;
   const workers = keepUsableState(read.checkpoint.workers, options);
   const start = writeWeightsOfFile(name, read.modelFile, options, input);
-  // Copies, because floats are read in place and must be aligned.
+  // `write` stores a blob and returns its hash, which must match the name in the checkpoint. It gets a copy of the
+  // bytes, because floats are read in place and must be aligned.
   if (start.blob !== weights || read.blobs.some((blob) => input.write(new Uint8Array(blob.bytes)).blob !== blob.name)) {
     refuse(`${name} is damaged: its content does not match its checksums; ${instead}`);
   }
@@ -96,9 +97,12 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
       `${name} holds the state of ${printable(strategy.slice(0, 300))}, and the scenario has ${wanted}; ${instead}`,
     );
   }
-  // Without a selection, live members refuse a blob as large as this history.
+  // `history` is what Oort's selection knows of the workers. It is dropped unless this training uses Oort too, because
+  // live aggregators without a selection refuse so large a blob.
   const { history: _, ...withoutHistory } = carried;
   const resumed = { round, modelBefore, carried: options.selection?.by === 'oort' ? carried : withoutHistory };
+  // Early stopping's best model is kept if it has the size of this model, so that later checkpoints can include it.
+  // With sites and early stopping, it also goes into `resumed`: the sites receive it unless a later round is better.
   const best = bestModel?.bytes === start.bytes && { modelProvenance: { ...options.modelProvenance, bestModel } };
   const bestRound = options.sites && options.earlyStopping && (carried as CarriedState).best?.round;
   const forSites = best && bestRound !== undefined && { best: { round: bestRound, weights: bestModel } };
@@ -138,6 +142,7 @@ function fromModel(folder: string, options: TrainingOptions, input: PrepareInput
         'name a run that finished a round; orrery run --resume takes any folder',
     );
   }
+  // Each row of the measures, a CSV file, begins with its round. The highest is taken as the round of the model.
   let round = 0;
   for (const [, number] of new TextDecoder().decode(measures).matchAll(/^(\d{1,7}),/gmu)) {
     round = Math.max(round, Number(number));
