@@ -55,7 +55,7 @@ export const cases: SystemCases = {
       trainerConfig trainerTimeout trainerProcesses
       seed rounds quorum roundTimeout joinTimeout selection earlyStopping resume
       aggregate byzantine clippingRadius clippingIterations smoothing smoothingIterations preAggregate bucketSize
-      clippingNorm
+      clippingNorm localSteps workerMomentum
       dncFilter dncCoordinates dncIterations trustedWorker rootSamples aggregateOptions localEpochs batch momentum
       strategy strategies serverRate serverRateSchedule rateSchedule optimizer weightDecay personal averagePersonal
       clientMetrics clientTest compression secureAggregation privacy consent heartbeatEvery suspectAt deviationMin
