@@ -37,6 +37,9 @@ const keepsClustersApart = always('a cluster averages only the devices that chos
   },
 });
 
+/** A message or a disk need not keep the order of an object's keys, so the roles go through the clusters by name. */
+const listClusters = (models: Record<string, Vector>) => Object.entries(models).sort(([a], [b]) => (a < b ? -1 : 1));
+
 export const device = role('device', {
   protocol: ifca,
   knows: ['server'],
@@ -44,7 +47,7 @@ export const device = role('device', {
   on: {
     Train({ round, models }, node) {
       node.set({ round, scores: new Map() });
-      for (const [tag, weights] of Object.entries(models)) evaluate(node, { round, tag, weights, on: 'train' });
+      for (const [tag, weights] of listClusters(models)) evaluate(node, { round, tag, weights, on: 'train' });
     },
     evaluated({ round, tag, weights, loss }, node) {
       if (round !== node.state.round) return;
@@ -111,7 +114,7 @@ export const server = role('server', {
     close(node) {
       const { round, models, updates } = node.state;
       node.set({ pending: node.options.clusters });
-      for (const [tag, weights] of Object.entries(models)) {
+      for (const [tag, weights] of listClusters(models)) {
         const members = [...updates.values()].filter(({ cluster }) => cluster === tag);
         merge(node, { round, tag, weights, updates: members.map(({ from, update }) => ({ from, update })) });
       }

@@ -34,6 +34,19 @@ export function withOneEdition(root: SourceNode, registry: Sections): SourceNode
   return { ...root, entries: new Map(others.map((entry) => (entry[0] === first[0] ? latest : entry))) };
 }
 
+/**
+ * Spells the key as `draws`, for the digests under which hunts store their runs, corpora and finds. Both spellings then
+ * have the digest that earlier releases gave to the scenario.
+ */
+export function withEditionAsDraws(root: SourceNode, registry: Sections): SourceNode {
+  if (root.kind !== 'map') return root;
+  const [key, otherKey] = editionKeys(registry);
+  return {
+    ...root,
+    entries: new Map([...root.entries].map(([name, entry]) => [name === key ? otherKey : name, entry])),
+  };
+}
+
 /** The edition in a scenario's decoded words. Reports two spellings that disagree. */
 export function readEdition(
   words: Readonly<Record<string, unknown>>,

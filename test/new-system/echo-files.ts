@@ -2,9 +2,9 @@
 export const echoFiles: Readonly<Record<string, string>> = {
   'src/actors/echo/echoer.ts': `/** Each node calls the others again and again, and answers their calls. */
 import { described, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
-import { Count } from '../handlers/fields.ts';
-import { protocol } from '../handlers/protocol.ts';
-import { role } from '../handlers/role.ts';
+import { Count } from '../../authoring/actors/handlers/fields.ts';
+import { protocol } from '../../authoring/actors/handlers/protocol.ts';
+import { role } from '../../authoring/actors/handlers/role.ts';
 
 const echoProtocol = protocol('echo', {
   messages: { EchoCall: { word: Count }, EchoReply: { word: Count } },
@@ -25,13 +25,13 @@ export const echoer = role('echoer', {
 `,
 
   'src/actors/echo/outline.ts': `/** What the framework knows of the system without loading its roles. */
-import type { SystemOutline } from '../system.ts';
+import type { SystemOutline } from '../../authoring/actors/system.ts';
 
 export const echoOutline: SystemOutline = { name: 'echo', about: 'Nodes answer each other.' };
 `,
 
   'src/actors/echo/system.ts': `/** Nodes that answer each other. */
-import type { SystemDefinition } from '../system.ts';
+import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { echoer } from './echoer.ts';
 import { echoOutline } from './outline.ts';
 

@@ -17,7 +17,7 @@ import { sha256Node } from '../../platform/sha256.ts';
 import { findLearner, isDecided } from '../../run/baseline.ts';
 import { chaosKindsDefault } from '../../scenario/chaos/words.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
-import { namesEdition, withOneEdition } from '../../scenario/edition-key.ts';
+import { namesEdition, withEditionAsDraws, withOneEdition } from '../../scenario/edition-key.ts';
 import { faultKind } from '../../scenario/faults/fault-kinds.ts';
 import { codeId } from '../../scenario/identity.ts';
 import { loadScenario, readScenarioText, type Loaded, type LoadRequest } from '../../scenario/load.ts';
@@ -221,6 +221,8 @@ export async function planScenario(
   const keyedAssumed = assumeForProject(written.root, kind, request.runSeconds, keyedCallShare);
   const keyedOverrides = overrides.toSpliced(request.overrides.length, assumed.length, ...keyedAssumed);
   const keyed = kind && openScenario(wholeText, file, keyedOverrides);
+  const keyedRoot =
+    keyed?.kind === 'opened' ? withProjectDefaults(withOneEdition(keyed.root, registry), registry) : root;
   const digests = Object.fromEntries([...data.files].map(([name, bytes]) => [name, toHex(sha256Node(bytes))]));
   const roleFiles = roleFilesOf(scenario, file);
   return {
@@ -231,13 +233,13 @@ export async function planScenario(
       text: wholeText,
       overrides,
       roleFiles,
-      digest: digestOf(root, registry, roleFiles, digests),
+      digest: digestOf(withEditionAsDraws(root, registry), registry, roleFiles, digests),
       data: digests,
       faultKinds: kindsOf(loaded),
       namesSeed: nodeAt(opened.root, ['seed']) !== undefined,
       ...(kind && { isProject: true }),
     },
-    keyedRoot: keyed?.kind === 'opened' ? withProjectDefaults(withOneEdition(keyed.root, registry), registry) : root,
+    keyedRoot: withEditionAsDraws(keyedRoot, registry),
     writtenRoot: written.root,
     subject: { root, registry, files: data.files, scenario },
     notes: [...loaded.notes, ...data.notes],
