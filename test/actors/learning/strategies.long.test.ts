@@ -69,7 +69,8 @@ it.each([
       `training: { model: bowl, strategy: scaffold, aggregate: median, byzantine: 1 }\nwrap: { worker: { count: 1, as: ${attack} } }`,
   ),
 ])('passes: %s', async (words) => {
-  const set = ['training.rounds=2', 'training.hidden=8', 'training.localEpochs=1'];
+  const shortWork = words.includes('localSteps') ? [] : ['training.localEpochs=1'];
+  const set = ['training.rounds=2', 'training.hidden=8', ...shortWork];
   const file = relative(root, join(project(words, example), 'own.yaml'));
   expect(await verdictOf(file, 1, 'trained', { set })).toMatchObject({ verdict: 'pass' });
 });
