@@ -5,6 +5,7 @@
  * Tasks are computed on this thread and their results cached from run to run, since such runs often train from the same
  * initial model.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { InlineRunner } from '../compute/inline-runner.ts';
 import { ProgramRunner } from '../compute/program-runner.ts';
 import { TaskCache } from '../compute/task-cache.ts';
@@ -26,7 +27,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { SectionCache } from '../scenario/section-cache.ts';
 import { programOf } from '../scenario/subprocesses/programs.ts';
 import type { Witness } from '../simulator/watching/recorder.ts';
-import { learnBaseline, needsBaseline } from './baseline.ts';
+import { learnBaseline, needsBaseline, type BaselineRun } from './baseline.ts';
 import { execute, type ExecutePorts, type Execution } from './execute.ts';
 import type { RunRecorder, RunWatch } from './recorder.ts';
 import type { RunProgress } from './result.ts';
@@ -70,6 +71,12 @@ export type Machine = Required<
   Pick<ExecutePorts, 'files' | 'gunzip' | 'sectionCache' | 'sha256' | 'signatures' | 'primitives' | 'runnerFor'>
 >;
 
+/** A baseline run, with all that decides its result. */
+interface KnownBaseline extends Pick<TrialOptions, 'registry' | 'files'> {
+  readonly scenario: ResolvedScenario;
+  readonly run: BaselineRun;
+}
+
 /** Executes scenarios with shared caches of prepared sections and task results. */
 export class TrialRunner {
   readonly #cache = new TaskCache({ sha256: sha256Node, bytesMax: cacheBytesMax });
@@ -77,6 +84,8 @@ export class TrialRunner {
   readonly #sections = new SectionCache();
   /** By registry, of which each scenario of a hunt and each mutant has its own. */
   readonly #starts = new WeakMap<Registry, WarmStarts>();
+  /** A hunt repeats a failed seed at once, which then needs the same baseline again. */
+  #latestBaseline: KnownBaseline | undefined;
 
   /** Executes a scenario. Throws `SectionRefused`, `RunAborted`, and any error of Orrery's own outside the run. */
   async execute(scenario: ResolvedScenario, options: TrialOptions): Promise<Execution> {
@@ -85,15 +94,26 @@ export class TrialRunner {
 
   /** The scenario with the values of its baseline run. No watch or witness sees that run. */
   learnBaseline(scenario: ResolvedScenario, options: TrialOptions): Promise<ResolvedScenario> {
-    const { registry, files, signal, asksAgain = false } = options;
-    const unwatched = { registry, files, asksAgain, ...(signal && { signal }) };
-    return learnBaseline(scenario, async (baseline) => {
-      const { findings, outcome } = await this.#execute(baseline, unwatched);
-      return { findings, measures: outcome.measures };
-    });
+    return learnBaseline(scenario, (baseline) => this.#runBaseline(baseline, options));
   }
 
-  async #execute(scenario: ResolvedScenario, options: TrialOptions): Promise<Execution> {
+  async #runBaseline(scenario: ResolvedScenario, options: TrialOptions): Promise<BaselineRun> {
+    const { registry, files, signal, asksAgain = false } = options;
+    const latest = this.#latestBaseline;
+    if (latest?.registry === registry && latest.files === files && isDeepStrictEqual(latest.scenario, scenario)) {
+      return latest.run;
+    }
+    const unwatched = { registry, files, asksAgain, ...(signal && { signal }) };
+    // Nobody reads the hashes of a baseline, so the cheaper kind is enough.
+    const { findings, outcome } = await this.#execute(scenario, unwatched, 'fingerprint');
+    const run = { findings, measures: outcome.measures };
+    // A user's program may answer differently the next time, and an interrupted run has not ended.
+    const isRepeatable = programOf(files) === undefined && signal?.aborted !== true;
+    this.#latestBaseline = isRepeatable ? { registry, files, scenario, run } : undefined;
+    return run;
+  }
+
+  async #execute(scenario: ResolvedScenario, options: TrialOptions, digest?: 'fingerprint'): Promise<Execution> {
     const { registry, files, watch, witness, recorder, signal, intent, quick = false, onProgress = () => {} } = options;
     const restores = quick && (watch ?? witness ?? recorder) === undefined;
     const opened = programOf(files);
@@ -113,7 +133,7 @@ export class TrialRunner {
       ...(witness === undefined ? {} : { witness }),
       ...(recorder === undefined ? {} : { recorder }),
       ...(intent === undefined ? {} : { honestRole: intent.honestRole, coverage: intent }),
-      digest: quick ? 'fingerprint' : 'sha256',
+      digest: digest ?? (quick ? 'fingerprint' : 'sha256'),
       start: restores ? this.#startsOf(registry).slotOf(scenario, [files, intent]) : undefined,
       watched,
       pure: false,

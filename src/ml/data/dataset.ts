@@ -268,8 +268,10 @@ export function withSalt(encoded: Uint8Array, salt: Uint8Array): Uint8Array {
 
 function finiteFloats(bytes: Uint8Array, what: string, name: string): Float32Array {
   const floats = floatsOfBytes(bytes);
-  const odd = floats.findIndex((value) => !Number.isFinite(value));
-  if (odd >= 0) throw new DatasetRefused(name, `${what} ${odd} is ${floats[odd]}`);
+  // Every task of training decodes its rows, and this loop is several times as fast as `findIndex`.
+  for (let index = 0; index < floats.length; index += 1) {
+    if (!Number.isFinite(floats[index])) throw new DatasetRefused(name, `${what} ${index} is ${floats[index]}`);
+  }
   return floats;
 }
 

@@ -55,6 +55,11 @@ test.each([
   expect(await findFailingSeed(flawed(flaw))).toBe(seed);
 });
 
+// The points are so easy that even a step of the wrong length separates them.
+test('a rule that ignores the length of updates is found on the digits with seed 5', async () => {
+  expect(await findFailingSeed({ ...flawed('ignores the length of updates'), dataset: 'digits' })).toBe(5);
+});
+
 test.each(['median', 'multi-krum'])('%s passes twelve seeds', async (aggregate) => {
   expect(await findFailingSeed({ aggregate })).toBeUndefined();
 });

@@ -19,6 +19,12 @@ const rules = {
     const means = [0, 5, 10].map((first) => meanOf(updates.slice(first, first + 5)));
     return perCoordinate(means, medianOf);
   },
+  /** Keeps the updates whose direction is nearest to that of the median, however long they are. */
+  'ignores the length of updates'(updates, f) {
+    const median = perCoordinate(updates, medianOf);
+    const alignmentOf = (update) => update.reduce((sum, value, at) => sum + value * median[at], 0) / lengthOf(update);
+    return meanOf(updates.toSorted((a, b) => alignmentOf(b) - alignmentOf(a)).slice(0, updates.length - f));
+  },
   /** Krum with one neighbour: colluders are nearest to each other. */
   'trusts the nearest pair'(updates) {
     const scores = updates.map((one) =>
