@@ -5,7 +5,7 @@
  */
 
 // Roles of your own that train
-export { learning, type LearningParts } from './actors/learning/own-roles/learning.ts';
+export { defineLearning as learning, type LearningParts } from './actors/learning/own-roles/learning.ts';
 export { deliver, draw, evaluate, fit, merge, sum, train } from './actors/learning/own-roles/jobs.ts';
 export type {
   DeliveredModels,

@@ -44,7 +44,7 @@ import { roundCommitProtocol } from './protocols/learning/round-commit/protocol.
 import { secureSumMessages } from './protocols/learning/secure-sum/messages.ts';
 import { largestOfSecureSum } from './protocols/learning/training/blob-sizes.ts';
 import { trainingMessages } from './protocols/learning/training/messages.ts';
-import type { TrainingOptions } from './protocols/learning/training/options.ts';
+import type { TrainingConfig } from './protocols/learning/training/options.ts';
 import { trainingProtocol } from './protocols/learning/training/protocol.ts';
 import { workSharingMessages } from './protocols/learning/work-sharing/messages.ts';
 import { workSharingRecordFields } from './protocols/learning/work-sharing/observations.ts';
@@ -96,7 +96,7 @@ export const membership = typedProtocol(membershipProtocol, {
 /** The rounds of federated learning. */
 export const training = typedProtocol(trainingProtocol, {
   messages: trainingMessages,
-  options: { training: sectionType<TrainingOptions>() },
+  options: { training: sectionType<TrainingConfig>() },
 });
 
 /** Raft among aggregators, which agree on each round. */

@@ -7,7 +7,7 @@
 import { assert, present } from '../kernel/assert.ts';
 import type { Model } from './model.ts';
 
-export interface Frame<State, Action> {
+export interface SearchFrame<State, Action> {
   /** The number of the state among those visited. */
   readonly number: number;
   /** Position of the action that led here from the frame below. */
@@ -26,7 +26,7 @@ export interface Frame<State, Action> {
 export class DepthFirstStack<State, Action> {
   readonly #model: Model<State, Action>;
   readonly #heldMax: number;
-  readonly #frames: Frame<State, Action>[] = [];
+  readonly #frames: SearchFrame<State, Action>[] = [];
   #first: State | undefined;
   /** Frames below this one hold no state. */
   #heldFrom = 0;
@@ -48,7 +48,7 @@ export class DepthFirstStack<State, Action> {
   }
 
   /** Puts a state on top. */
-  push(state: State, number: number, action: number, tag: number): Frame<State, Action> {
+  push(state: State, number: number, action: number, tag: number): SearchFrame<State, Action> {
     if (this.#frames.length === 0) this.#first = state;
     const held = { state, actions: this.#model.actions(state) };
     const frame = { number, action, tag, positions: null, taken: 0, leadsOn: false, held };
@@ -67,7 +67,7 @@ export class DepthFirstStack<State, Action> {
   }
 
   /** The top frame, with its state; null when the stack is empty. */
-  top(): Frame<State, Action> | null {
+  top(): SearchFrame<State, Action> | null {
     const frame = this.#frames.at(-1);
     if (frame === undefined) return null;
     if (frame.held === null) this.#remake();

@@ -6,7 +6,7 @@
  * would hide what lies behind it from a shorter path.
  */
 import { assert } from '../kernel/assert.ts';
-import { DepthFirstStack, type Frame } from './depth-first-stack.ts';
+import { DepthFirstStack, type SearchFrame } from './depth-first-stack.ts';
 import { Discoveries, type Discovery } from './discoveries.ts';
 import type { Exploration, ExplorationEnd, ExplorationOptions } from './exploration.ts';
 import { Fingerprints } from './fingerprint.ts';
@@ -75,7 +75,7 @@ export class DepthFirst<State, Action> implements Exploration<State> {
   }
 
   /** Takes the next action of the top frame, or leaves the frame. Returns whether it was left. */
-  #takeNext(frame: Frame<State, Action>): boolean {
+  #takeNext(frame: SearchFrame<State, Action>): boolean {
     const { state, actions } = frame.held!;
     if (frame.taken === 0 && this.#stubborn !== null) this.#choose(this.#stubborn, frame);
     const { positions } = frame;
@@ -93,7 +93,7 @@ export class DepthFirst<State, Action> implements Exploration<State> {
   }
 
   /** Uses the smallest stubborn set that postpones nothing: a new state is expanded after this one. */
-  #choose(stubborn: StubbornSets<State, Action>, frame: Frame<State, Action>): void {
+  #choose(stubborn: StubbornSets<State, Action>, frame: SearchFrame<State, Action>): void {
     const { state, actions } = frame.held!;
     const chosen = stubborn.of(state, actions, this.#discoveries.open).find(({ positions, mayPutOff }) =>
       positions.some((position) => {

@@ -13,7 +13,7 @@
  * which doing nothing changes the state into itself therefore breaks every such property.
  */
 import { assert } from '../kernel/assert.ts';
-import { DepthFirstStack, type Frame } from './depth-first-stack.ts';
+import { DepthFirstStack, type SearchFrame } from './depth-first-stack.ts';
 import type { ExplorationEnd, ExplorationOptions } from './exploration.ts';
 import { Fingerprints } from './fingerprint.ts';
 import type { Model, ModelProperty } from './model.ts';
@@ -74,7 +74,7 @@ export class LivenessSearch<State, Action> {
     this.#meet(state, 2 ** this.#promises.length - 1, -1 - this.#pathFirstIndex, 0);
   }
 
-  #takeNext(frame: Frame<State, Action>): void {
+  #takeNext(frame: SearchFrame<State, Action>): void {
     const { state, actions } = frame.held!;
     if (frame.taken < actions.length && this.#stack.length > this.#options.depthMax) {
       this.#wasCut = true;
@@ -89,7 +89,7 @@ export class LivenessSearch<State, Action> {
     }
   }
 
-  #leave(frame: Frame<State, Action>): void {
+  #leave(frame: SearchFrame<State, Action>): void {
     this.#fingerprints.confirm(frame.held!.state, this.visited, frame.number, frame.tag);
     this.#onStack.delete(frame.number);
     this.#stack.pop();

@@ -6,7 +6,7 @@
  * files, so all of them run one image. This file does not build it.
  */
 import { posix } from 'node:path';
-import { shellWord as posixShellWord } from '../kernel/text/plain-words.ts';
+import { posixShellWord } from '../kernel/text/plain-words.ts';
 import { shellWord } from '../platform/user-shell.ts';
 
 /** The working folder in the image. */

@@ -8,7 +8,7 @@
 import { hash } from 'node:crypto';
 import { basename } from 'node:path';
 import type { NodeId } from '../kernel/ids.ts';
-import { shellWord } from '../kernel/text/plain-words.ts';
+import { posixShellWord } from '../kernel/text/plain-words.ts';
 import { addressAt, type NodePlace } from '../live/node/node-address.ts';
 import { nodeEnvironment } from '../live/service/configuration/node-environment.ts';
 import type { NodeWords } from '../live/service/configuration/node-words.ts';
@@ -167,7 +167,7 @@ function callParagraph(plan: SystemdPlan, places: ReadonlyMap<NodeId, NodePlace>
   const [id = ''] = processesOf(plan, nodesOf(plan.operated ?? [], plan.nodes));
   const place = places.get(id);
   if (place === undefined) return [];
-  const token = `$(cat ${shellWord(plan.folder)}/${place.host}/${tokenFile})`;
+  const token = `$(cat ${posixShellWord(plan.folder)}/${place.host}/${tokenFile})`;
   return [
     `Call an operation of ${id} on its machine; each node has its address under "control" in its node.yaml:`,
     `  curl --oauth2-bearer "${token}" --json '{}' ${ownWords(plan, id, place).control}/v1/operations/NAME`,
@@ -176,7 +176,7 @@ function callParagraph(plan: SystemdPlan, places: ReadonlyMap<NodeId, NodePlace>
 
 function readme(plan: SystemdPlan, hosts: readonly string[], places: ReadonlyMap<NodeId, NodePlace>): string {
   const { scenario, nodes, folder, projectFolder, entry, node } = plan;
-  const wholeFolder = shellWord(plan.wholeFolder);
+  const wholeFolder = posixShellWord(plan.wholeFolder);
   const [[first, place]] = [...places] as [[NodeId, NodePlace]];
   const service = unitName(plan);
   const others = hosts.filter((host) => !host.startsWith('127.'));
@@ -196,9 +196,9 @@ function readme(plan: SystemdPlan, hosts: readonly string[], places: ReadonlyMap
     ...(others.length === 0 ? [] : travel),
     '',
     'Run one node in a terminal:',
-    `  node ${entry} node --config ${shellWord(folder)}/${place.host}/${first}/node.yaml`,
+    `  node ${entry} node --config ${posixShellWord(folder)}/${place.host}/${first}/node.yaml`,
     'Or all nodes of its machine:',
-    `  for file in ${shellWord(folder)}/${place.host}/*/node.yaml; do node ${entry} node --config "$file" & done`,
+    `  for file in ${posixShellWord(folder)}/${place.host}/*/node.yaml; do node ${entry} node --config "$file" & done`,
     ...callParagraph(plan, places),
     '',
     'Or run all nodes of a machine as services of your user, which stay when you log out and come back after a restart.',

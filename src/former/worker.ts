@@ -58,7 +58,7 @@ export const storePrivately = (context: WorkerContext, event: WorkerEvent): Effe
   effectsOf(privacy.storePrivately, context, event);
 
 export const trainPrivately = (context: WorkerContext, event: WorkerEvent): Effects<WorkerContext> =>
-  effectsOf(privacy.trainPrivately, context, event);
+  effectsOf(privacy.beginPrivateTraining, context, event);
 
 export const deviceReportOf = (context: WorkerContext): IssuedCommand[] => effectsOf(reportDevice, context).commands;
 

@@ -1,5 +1,5 @@
 /** Fits printed commands and advice to the shell of the user's operating system. This module also runs in browsers. */
-import { shellWord as posixShellWord } from '../kernel/text/plain-words.ts';
+import { posixShellWord } from '../kernel/text/plain-words.ts';
 
 /** Whether this is Node on Windows itself. In WSL, Node runs on Linux. */
 export function isWindows(): boolean {

@@ -9,7 +9,7 @@ import { refusalStatuses } from '../../src/kernel/network/admission.ts';
 import { describeValues } from '../../src/live/node/control/json-schemas.ts';
 import { jsonOf, jsonToValue } from '../../src/platform/json-value.ts';
 import { AmountSchema } from '../../src/protocols/chain/ledger/amounts.ts';
-import { SignatureSchema } from '../../src/protocols/chain/simplex/votes.ts';
+import { ChainSignatureSchema } from '../../src/protocols/chain/simplex/votes.ts';
 import { breakingChanges } from '../../tools/contracts/breaking-changes.ts';
 import { frozenIn, nodeApiFile, peerApiFile, requestsOf, textIn } from '../../tools/contracts/descriptions.ts';
 import { currentKinds, extendCatalogue, frozenVersions, latestOf } from '../../tools/contracts/event-catalogue.ts';
@@ -72,7 +72,12 @@ describe('the description', () => {
       .flatMap((power) => [power - 1n, power])
       .map((amount) => fromHex(amount.toString(16).padStart(64, '0')));
     const values: ValueMap[] = [{}, ...[...ofAnyLength, ...aroundPowers].map((field) => ({ field }))];
-    for (const field of [AmountSchema, SignatureSchema, Schema.optionalKey(SignatureSchema), Schema.Uint8Array]) {
+    for (const field of [
+      AmountSchema,
+      ChainSignatureSchema,
+      Schema.optionalKey(ChainSignatureSchema),
+      Schema.Uint8Array,
+    ]) {
       const input = Schema.Struct({ field });
       const [isDescribed, isTaken] = [
         new Ajv2020().compile(describeValues({ input }).schemas['input']!),

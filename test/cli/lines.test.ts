@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { readingLines } from '../../src/cli/paced-lines.ts';
 import { pasteLine } from '../../src/cli/paste-line.ts';
 import { progressLine, ProgressWriter } from '../../src/cli/progress.ts';
-import { shellWord } from '../../src/kernel/text/plain-words.ts';
+import { posixShellWord } from '../../src/kernel/text/plain-words.ts';
 import { exitCodes } from '../../src/terminal/exit-codes.ts';
 import type { Terminal } from '../../src/terminal/terminal.ts';
 import { skipWithout } from '../support/platform.ts';
@@ -93,7 +93,7 @@ describe('the line to paste', () => {
       .filter((text) => !text.includes('\0') && text !== '');
     fc.assert(
       fc.property(fc.array(word, { minLength: 1, maxLength: 20 }), (words) => {
-        const read = execFileSync('/bin/sh', ['-c', `printf '%s\\0' ${words.map(shellWord).join(' ')}`], {
+        const read = execFileSync('/bin/sh', ['-c', `printf '%s\\0' ${words.map(posixShellWord).join(' ')}`], {
           encoding: 'utf8',
         });
         expect(read.split('\0').slice(0, -1)).toEqual(words);

@@ -5,7 +5,7 @@
 import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Step } from '../../src/actors/chain/client/step.ts';
+import type { ChainStep } from '../../src/actors/chain/client/step.ts';
 import { reportOfJoint } from '../../src/actors/market/leasing/joint-reports.ts';
 import { allJoints, restoreJoints } from '../../src/actors/market/leasing/joint-state.ts';
 import { firstLeasingState, restoreLeases, type LeasingState } from '../../src/actors/market/leasing/state.ts';
@@ -23,7 +23,7 @@ test("a requester's stored records give its joint lease", () => {
     set: (changes: Partial<LeasingState>): void => void (own.state = { ...own.state, ...changes }),
   };
   restoreLeases(own, records);
-  restoreJoints({ observe: () => undefined } as unknown as Step, own, records);
+  restoreJoints({ observe: () => undefined } as unknown as ChainStep, own, records);
 
   const members = [{ merged: 3 }, { merged: 3 }, { name: 'south@owner-02', merged: 1, leftBecause: 'consentRevoked' }];
   const reports = allJoints(own.state).map(({ joint }) => reportOfJoint(own.state, joint));

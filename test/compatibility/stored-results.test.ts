@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Step } from '../../src/actors/chain/client/step.ts';
+import type { ChainStep } from '../../src/actors/chain/client/step.ts';
 import { advanceLease } from '../../src/actors/market/owner/leases.ts';
 import { firstOwnerState, restoreOwner } from '../../src/actors/market/owner/state.ts';
 import { restoreFolders } from '../../src/actors/market/party/folders.ts';
@@ -52,7 +52,7 @@ test.each([
 
   const entry = { id, status: 'running', done: 4, confirmed: { artifact: run.results[0]!.hash } } as DataLease;
   own.set({ leases: { [id]: { entry, at: run.height } } });
-  expect(advanceLease({ observe: () => undefined } as unknown as Step, own, id)).toMatchObject({ call });
+  expect(advanceLease({ observe: () => undefined } as unknown as ChainStep, own, id)).toMatchObject({ call });
 });
 
 test("a leased model gives its owner's score", () => {

@@ -56,7 +56,7 @@ const mechanisms: readonly Mechanism[] = [
     ],
   },
   {
-    usesIn: (source) => imported(source, /\/plain-words\.ts$/u, /^shellWord$/u),
+    usesIn: (source) => imported(source, /\/plain-words\.ts$/u, /^posixShellWord$/u),
     home: 'src/platform/user-shell.ts',
     exceptions: [
       'src/deploy/image.ts', // A Dockerfile's commands run on Linux.

@@ -64,7 +64,7 @@ const planted: readonly (readonly [path: string, text: string, said: RegExp])[] 
   // Second copies of a mechanism.
   ['src/ml/a.ts', 'const x = new WebAssembly.Instance(y);', /second use of WebAssembly\.Instance.*web-assembly/u],
   ['src/cli/a.ts', "import { rename as move } from 'node:fs/promises';", /second use of rename.*whole-file/u],
-  ['src/cli/a.ts', "import { shellWord } from '../kernel/text/plain-words.ts';", /platform\/user-shell/u],
+  ['src/cli/a.ts', "import { posixShellWord } from '../kernel/text/plain-words.ts';", /platform\/user-shell/u],
   ['src/cli/a.ts', "import { registerHooks } from 'node:module';", /platform\/newer-node/u],
   ['src/cli/a.ts', 'fs.renameSync(x, y);', /second use of fs\.renameSync/u],
   ['src/cli/a.ts', "import { LiveNode } from '../live/node/host/live-node.ts';", /second use of LiveNode/u],

@@ -37,6 +37,6 @@ export function dismissSender(step: ServerStep, { from }: EventOf<'ResultQueried
 }
 
 export function dismiss(step: ServerStep): void {
-  if (step.state.attendance !== undefined) return sites.deliver(step);
+  if (step.state.attendance !== undefined) return sites.deliverLastModel(step);
   for (const worker of learnersOf(step.state.options)) step.send(worker, { kind: 'AssignmentsEnded' });
 }

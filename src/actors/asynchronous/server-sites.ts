@@ -267,7 +267,7 @@ function deliverTo(step: ServerStep, site: NodeId): void {
 }
 
 /** Keeps the last model, and gives it to the sites that have answered. The others get it when they ask. */
-export function deliver(step: ServerStep): void {
+export function deliverLastModel(step: ServerStep): void {
   const { state } = step;
   const result = finalModelOf(state);
   if (result !== undefined) step.issue(...observeFinalModel(state, result));

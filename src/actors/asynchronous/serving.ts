@@ -264,7 +264,7 @@ function submissionOf(source: Submission): Submission {
   return { worker, assignment, version, update, ...countsOf(source) };
 }
 
-export function receive(step: ServerStep, { from, message }: EventOf<'ResultSubmitted'>): void {
+export function receiveResult(step: ServerStep, { from, message }: EventOf<'ResultSubmitted'>): void {
   const { state } = step;
   const { assignment, version } = message;
   const submission = submissionOf({ ...message, worker: from });
@@ -472,7 +472,7 @@ export function isEvaluationDue(server: Server): boolean {
   );
 }
 
-export function evaluate(step: ServerStep): void {
+export function evaluateModel(step: ServerStep): void {
   const { version, weights } = step.state.model!;
   step.set({ evaluated: { version, weights } });
   step.issue(evaluateCommand(step.state.options, 'evaluation', weights));

@@ -95,7 +95,10 @@ export function countFailedTrainings(step: WorkerStep, event: EventOf<'computed'
 }
 
 /** Evaluates one model at a time. The server sends a model again that was passed over. */
-export function evaluate(step: WorkerStep, { message: { version, weights } }: EventOf<'EvaluationAssigned'>): void {
+export function evaluateAtSite(
+  step: WorkerStep,
+  { message: { version, weights } }: EventOf<'EvaluationAssigned'>,
+): void {
   const { evaluation, leftOut } = siteOf(step);
   if (evaluation?.report === null || leftOut?.wantsModel === false) return;
   const isRunning = requestEvaluation(step, evaluationKey, { round: version, weights });

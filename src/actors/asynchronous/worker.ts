@@ -243,7 +243,7 @@ const machine = roleSetup<Worker, AsynchronousEvent>()
       passToLearner: (step, event: EventOf<'vaultDone' | 'vaultRefused' | 'operation'>) =>
         site.passToLearner(step, event),
       countFailedTrainings: site.countFailedTrainings,
-      evaluate: site.evaluate,
+      evaluate: site.evaluateAtSite,
       reportFigures: site.reportFigures,
       keepModel: site.keepModel,
       answerPoll: (step, { message }: EventOf<'SitePolled'>) => site.answerServer(step, message.poll),

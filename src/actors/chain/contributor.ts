@@ -18,7 +18,7 @@ import { clientRole } from './client/chart.ts';
 import { patienceTicks } from './client/follower.ts';
 import { firstView, jobProved, nodesOf, pollJob, takeJobName, type JobView } from './client/job.ts';
 import { definePart, type Happened, type Own } from './client/part.ts';
-import type { Step } from './client/step.ts';
+import type { ChainStep } from './client/step.ts';
 import { accountOf, mayOrder, pendingOf, placeAction, withdrawLate } from './client/wallet.ts';
 
 type Trained = { readonly round: number; readonly base: string; readonly update: BlobRef };
@@ -40,12 +40,12 @@ type State = JobView & {
 
 const optionsOf = ({ options }: State): ChainTrainingOptions => options as unknown as ChainTrainingOptions;
 
-function giveUpdate(step: Step, own: Own<State>, { round, update }: Trained): void {
+function giveUpdate(step: ChainStep, own: Own<State>, { round, update }: Trained): void {
   own.set({ givenAt: step.context.ticks });
   step.send(own.state.sponsor, { kind: 'UpdateGiven', round, update });
 }
 
-function work(step: Step, own: Own<State>): void {
+function work(step: ChainStep, own: Own<State>): void {
   const { job, share, weights, wanted, working, failed, trained, sponsor, contributors: workers } = own.state;
   const { model, train, seed, partition, localEpochs: epochs, batch, rate, momentum } = optionsOf(own.state);
   const worker = step.profile.self;
@@ -69,7 +69,7 @@ function work(step: Step, own: Own<State>): void {
   step.compute(trainTask.name, `round-${round}`, input);
 }
 
-function computed(step: Step, own: Own<State>, event: Happened<'computed' | 'computeFailed'>): void {
+function computed(step: ChainStep, own: Own<State>, event: Happened<'computed' | 'computeFailed'>): void {
   const { round, base } = own.state.working!;
   own.set({ working: null });
   if (event.type === 'computeFailed') {
@@ -86,7 +86,7 @@ function computed(step: Step, own: Own<State>, event: Happened<'computed' | 'com
 }
 
 /** The number of an order is its round, so the purse says whether a round has one. */
-function contribute(step: Step, state: State): void {
+function contribute(step: ChainStep, state: State): void {
   const { id, job, shownAt, trained, share } = state;
   if (id === null || job === null) return;
   const account = accountOf(step, step.profile.self);

@@ -16,7 +16,7 @@ import { patienceTicks } from './client/follower.ts';
 import { nodesOf } from './client/job.ts';
 import { definePart, type Own } from './client/part.ts';
 import { read } from './client/reader.ts';
-import type { Step } from './client/step.ts';
+import type { ChainStep } from './client/step.ts';
 import { accountOf, mayOrder, placeAction } from './client/wallet.ts';
 import { computed, countShares, declineToSponsor, makeFirstModel, makeNextModel, saved } from './sponsor/making.ts';
 import {
@@ -40,7 +40,7 @@ function updateOf({ named, given }: State, worker: NodeId): Update | undefined {
     : undefined;
 }
 
-function poll(step: Step, { state }: Own<State>): void {
+function poll(step: ChainStep, { state }: Own<State>): void {
   const id = jobIdOf(step);
   const { job, contributors, keys, named } = state;
   if (id === null || (job !== null && job.status !== 'open')) return;
@@ -54,7 +54,7 @@ function poll(step: Step, { state }: Own<State>): void {
   }
 }
 
-function takeJob(step: Step, own: Own<State>, id: string, job: JobEntry): void {
+function takeJob(step: ChainStep, own: Own<State>, id: string, job: JobEntry): void {
   const before = own.state;
   own.set({ job, shownAt: step.height });
   if (before.job?.round === job.round) return;
@@ -67,7 +67,7 @@ function takeJob(step: Step, own: Own<State>, id: string, job: JobEntry): void {
   else step.observe('model-current', { job: id, round, model, accuracy: current.accuracy });
 }
 
-function proved(step: Step, own: Own<State>, key: string, value: Value): void {
+function proved(step: ChainStep, own: Own<State>, key: string, value: Value): void {
   const id = jobIdOf(step);
   const { job, contributors, keys, shares, named } = own.state;
   if (id === null || value === null) return;
@@ -85,7 +85,7 @@ function proved(step: Step, own: Own<State>, key: string, value: Value): void {
  * The number of an order is its round. If a refused transaction is executed after all, the wallet does not repeat its
  * replacement.
  */
-function order(step: Step, own: Own<State>, { round, updates, weights }: Making): void {
+function order(step: ChainStep, own: Own<State>, { round, updates, weights }: Making): void {
   const { job, contributors, keys } = own.state;
   const name = step.profile.self;
   const { rounds, reward, deadlineBlocks } = optionsOf(own.state);
@@ -101,7 +101,7 @@ function order(step: Step, own: Own<State>, { round, updates, weights }: Making)
   }
 }
 
-function advance(step: Step, own: Own<State>): void {
+function advance(step: ChainStep, own: Own<State>): void {
   const { job, making, shares, contributors, named, absent, openedAt, shownAt, endedAt, restUntil } = own.state;
   const isFree = mayOrder(accountOf(step, step.profile.self));
   if (making !== null) return making.isSaved && isFree ? order(step, own, making) : undefined;
@@ -120,7 +120,7 @@ function advance(step: Step, own: Own<State>): void {
   if (updates.length > 0 && isDue) makeNextModel(step, own, job.round + 1, updates);
 }
 
-function giveModel(step: Step, own: Own<State>, from: NodeId, { model }: ModelWanted): void {
+function giveModel(step: ChainStep, own: Own<State>, from: NodeId, { model }: ModelWanted): void {
   const { job, models, contributors, served, absent } = own.state;
   const { ticks } = step.context;
   const held = models.find(({ weights }) => weights.blob === model);

@@ -57,7 +57,7 @@ import {
   servingContinuations,
   takeTransaction,
 } from './validator/serving.ts';
-import { Step, timerEvent } from './validator/step.ts';
+import { ValidatorStep, timerEvent } from './validator/step.ts';
 import {
   advanceSync,
   mayCommit,
@@ -84,7 +84,7 @@ type AnyEvent = Stamp & { readonly type: string };
 type Happened<Type extends HostEvent['type']> = Extract<HostEvent, { type: Type }>;
 type Received = SimplexMessage | ChainMessage;
 type Takers = {
-  readonly [Message in Received as Message['kind']]?: (step: Step, from: NodeId, message: Message) => void;
+  readonly [Message in Received as Message['kind']]?: (step: ValidatorStep, from: NodeId, message: Message) => void;
 };
 
 const fromAnyNode: Takers = {
@@ -131,7 +131,7 @@ const continuations = new Map(
     .map((continuation) => [continuation.name, continuation]),
 );
 
-function advance(step: Step): void {
+function advance(step: ValidatorStep): void {
   if (!isRestored(step.context)) return;
   if (mayCommit(step)) advanceTip(step);
   advanceSync(step);
@@ -140,7 +140,7 @@ function advance(step: Step): void {
   signAndForward(step);
 }
 
-function ticked(step: Step): void {
+function ticked(step: ValidatorStep): void {
   const { context } = step;
   const keeping = <Item>(table: ByNode<Item>, until: (item: Item) => number): ByNode<Item> =>
     Object.fromEntries(Object.entries(table).filter(([, item]) => until(item) > context.tick));
@@ -154,7 +154,7 @@ function ticked(step: Step): void {
   step.arm('tick', context.profile.options.statusEvery);
 }
 
-function vaultAnswered(step: Step, event: Happened<'vaultDone' | 'vaultRefused'>): void {
+function vaultAnswered(step: ValidatorStep, event: Happened<'vaultDone' | 'vaultRefused'>): void {
   if (event.ticket === null) return;
   const [name, about] = event.ticket as [string, never];
   const { done, refused } = continuations.get(name)!;
@@ -164,9 +164,11 @@ function vaultAnswered(step: Step, event: Happened<'vaultDone' | 'vaultRefused'>
 
 type Transition = { readonly actions: RoleAction<Context, AnyEvent> };
 
-const { action } = stepActions((context: Context, { dice }: AnyEvent) => new Step(context as ValidatorContext, dice));
+const { action } = stepActions(
+  (context: Context, { dice }: AnyEvent) => new ValidatorStep(context as ValidatorContext, dice),
+);
 
-function handling<Event>(handle: (step: Step, event: Event) => void, advances: boolean = true): Transition {
+function handling<Event>(handle: (step: ValidatorStep, event: Event) => void, advances: boolean = true): Transition {
   const actions = action((step, event) => {
     handle(step, event as Event);
     if (advances) advance(step);
@@ -224,7 +226,7 @@ const open = act<Context, AnyEvent>(({ context }) => {
 
 const beginRestoring = act<Context, AnyEvent>(({ context, event }) => {
   const [opened, log] = (event as AnyEvent & { results: readonly Value[] }).results as [Opened, OpenedLog];
-  const step = new Step(firstContext(context as Opening, opened, log), event.dice);
+  const step = new ValidatorStep(firstContext(context as Opening, opened, log), event.dice);
   const foreign = foreignRecords(context as Opening, opened.chain);
   if (!(context as Opening).hasRun) {
     for (const { kind, data } of opened.events) step.observe(kind, { ...data, height: 0 });

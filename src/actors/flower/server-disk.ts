@@ -40,7 +40,7 @@ export function beginSave(step: LinkStep): void {
 }
 
 /** Lets the first pending save take its time. It is on the disk, so a kill now leaves its files, torn or whole. */
-export function takeSaved(step: LinkStep): void {
+export function beginSaveDelay(step: LinkStep): void {
   const { torn } = step.state.saving!.saves![0]!;
   if (torn !== undefined) step.observe('flower-saving', { path: torn });
   step.arm(saveTimer, torn === undefined ? 1 : writingUs);

@@ -23,7 +23,7 @@ import {
   takeResult,
 } from './grid.ts';
 import { firstContext, listOnline, type LinkContext, type LinkStep } from './link-context.ts';
-import { restoreDisk, retryTimer, saveTimer, takeSaved } from './server-disk.ts';
+import { restoreDisk, retryTimer, saveTimer, beginSaveDelay } from './server-disk.ts';
 import { floorToSecond, whyNotLive, type EventOf, type FlowerEvent } from './step.ts';
 
 const alarmTimer = timerId('superlink', 'alarm');
@@ -124,7 +124,7 @@ const machine = roleSetup<LinkContext, FlowerEvent>()
       takeHeartbeat,
       takeLeave,
       takeClose,
-      takeSaved,
+      takeSaved: beginSaveDelay,
       finishSave,
       callServer,
       begin,

@@ -20,7 +20,7 @@ import type { MembershipMessage } from '../../protocols/learning/membership/mess
 import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';
 import { onlyWithinRounds } from '../../protocols/learning/training/idle-keys.ts';
 import type { TrainingMessage } from '../../protocols/learning/training/messages.ts';
-import { trainingOptionsOf, type TrainingOptions } from '../../protocols/learning/training/options.ts';
+import { trainingOptionsOf, type TrainingConfig } from '../../protocols/learning/training/options.ts';
 import { trainingProtocol } from '../../protocols/learning/training/protocol.ts';
 import { redirectsAtOnceMax, rendezvousAvoiding } from '../../protocols/learning/training/rules.ts';
 import { modelReceived } from '../../protocols/learning/training/site-delivery.ts';
@@ -38,7 +38,7 @@ import {
 const requestsUnheardMax = 2;
 
 interface ClientContext extends WithPresence {
-  readonly options: TrainingOptions;
+  readonly options: TrainingConfig;
   readonly stopAfterRound: number | null;
   readonly aggregator: NodeId | null;
   /** Aggregators that have failed to answer since the last answer from any. */

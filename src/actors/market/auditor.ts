@@ -7,7 +7,7 @@ import { beaconKey, memberKey, type Beacon } from '../../protocols/market/entrie
 import { signCommitting, type Committing } from '../../protocols/market/exchange/acts.ts';
 import { owesSecret } from '../../protocols/market/jobs/duties.ts';
 import { read } from '../chain/client/reader.ts';
-import type { Step } from '../chain/client/step.ts';
+import type { ChainStep } from '../chain/client/step.ts';
 import { ensureDisputeStates } from './auditor/audits.ts';
 import { deliveries } from './auditor/deliveries.ts';
 import type { AuditorState } from './auditor/state.ts';
@@ -33,7 +33,7 @@ const committingSigner =
     signCommitting.call({ ...ordered, commitments: member?.commitments ?? 0, call });
 
 /** Reveals the auditor's secret if the beacon awaits it. Every lease waits for the beacon, so this goes first. */
-function beaconTransaction(step: Step, state: AuditorState): PendingTransaction | undefined {
+function beaconTransaction(step: ChainStep, state: AuditorState): PendingTransaction | undefined {
   const { beacon, beaconAt, member, memberAt, account } = state;
   if (beacon === null || member === null || !owesSecret(beacon, account)) return undefined;
   if (step.height >= beacon.open!.deadline) return undefined;
@@ -46,7 +46,7 @@ function beaconTransaction(step: Step, state: AuditorState): PendingTransaction 
  * Joins, ends a pause, or withdraws. The end of a pause commits to a new secret, since a late call may have shown the
  * old one.
  */
-function membershipTransaction(step: Step, state: AuditorState): PendingTransaction | undefined {
+function membershipTransaction(step: ChainStep, state: AuditorState): PendingTransaction | undefined {
   const { member, stake } = state;
   const settings = { slots: 0, priceMin: 0 };
   if (mayJoin(state)) {

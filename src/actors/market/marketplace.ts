@@ -8,7 +8,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { ledgerProtocol } from '../../protocols/chain/ledger/protocol.ts';
 import { economyProtocol } from '../../protocols/market/economy/economy.ts';
 import { marketProtocol } from '../../protocols/market/protocol.ts';
-import { advance, openMarket, type Advanced } from './marketplace/blocks.ts';
+import { advanceMarket, openMarket, type Advanced } from './marketplace/blocks.ts';
 import type { Market } from './marketplace/floor.ts';
 import { marketplaceSection } from './marketplace/options.ts';
 import { marketplaceMeasures } from './marketplace/results.ts';
@@ -31,7 +31,9 @@ const open = act<Context, RoleEvent>(({ context: { config, incarnation }, event 
   return effectsOf(openMarket(config, event.dice));
 });
 
-const makeBlock = act<Context, RoleEvent>(({ context, event }) => effectsOf(advance(context.market!, event.dice)));
+const makeBlock = act<Context, RoleEvent>(({ context, event }) =>
+  effectsOf(advanceMarket(context.market!, event.dice)),
+);
 
 const chart = roleSetup<Context, RoleEvent>()
   .extend({

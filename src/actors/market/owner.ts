@@ -37,7 +37,7 @@ import { entriesAfterRestore, personalRowsKey } from '../../protocols/personal-d
 import { clientRole } from '../chain/client/chart.ts';
 import { definePart, serving, type Own } from '../chain/client/part.ts';
 import { read } from '../chain/client/reader.ts';
-import type { Step } from '../chain/client/step.ts';
+import type { ChainStep } from '../chain/client/step.ts';
 import { accountOf, mayOrder, pendingOf, placeAction, withdrawLate } from '../chain/client/wallet.ts';
 import { approveDataLease } from './owner/approvals.ts';
 import { giveShape, takeCommonModel } from './owner/joint.ts';
@@ -81,7 +81,7 @@ function initial({ config }: StartInput): OwnerState | null {
   return { ...firstOwnerState(ownerOptionsOf(config)), ...(hasRules4(market) && { bond: noBond }) };
 }
 
-function poll(step: Step, { state }: Own<OwnerState>): void {
+function poll(step: ChainStep, { state }: Own<OwnerState>): void {
   pollBond(step, state);
   for (const id of idsOf(state.offers)) if (isFollowed(state, id)) read(step, productKey(id));
   for (const id of idsOf({ ...state.runs, ...state.leases })) {
@@ -89,7 +89,7 @@ function poll(step: Step, { state }: Own<OwnerState>): void {
   }
 }
 
-function takeProof(step: Step, own: Own<OwnerState>, key: string, value: Value): void {
+function takeProof(step: ChainStep, own: Own<OwnerState>, key: string, value: Value): void {
   const id = key.slice(key.lastIndexOf('/') + 1);
   if (key === memberKey(id)) ownBond(own).set({ member: value as Member | null, memberAt: step.height });
   if (key === dataLeaseKey(id)) takeLeaseEntry(step, own, id, value as DataLease | null);
@@ -102,7 +102,7 @@ function takeProof(step: Step, own: Own<OwnerState>, key: string, value: Value):
 /**
  * Sends the first due call, unless one is under way. A proof older than the last call may show that call as still due.
  */
-function sendDueCall(step: Step, own: Own<OwnerState>, dues: readonly (DueCall | undefined)[]): void {
+function sendDueCall(step: ChainStep, own: Own<OwnerState>, dues: readonly (DueCall | undefined)[]): void {
   const { leases, refused, endedAt } = own.state;
   const account = accountOf(step, step.profile.self);
   const action = pendingOf(account)[0]?.transaction.action;
@@ -116,7 +116,7 @@ function sendDueCall(step: Step, own: Own<OwnerState>, dues: readonly (DueCall |
   placeAction(step, account.name, { number: account.purse.taken, label: null }, { type: 'market', call: due.call });
 }
 
-function finishCall(step: Step, own: Own<OwnerState>, reason: string | null): void {
+function finishCall(step: ChainStep, own: Own<OwnerState>, reason: string | null): void {
   const { ordered, refused, offers, leases, account } = own.state;
   own.set({ ordered: '', endedAt: step.height, refused: withoutEntry(refused, ordered) });
   if (reason === null || !(ordered in offers || ordered in leases || ordered === account)) return;
@@ -125,7 +125,7 @@ function finishCall(step: Step, own: Own<OwnerState>, reason: string | null): vo
 }
 
 /** Products come first, so that a requester whose lease has ended finds the remaining consents on the chain. */
-function advance(step: Step, own: Own<OwnerState>): void {
+function advance(step: ChainStep, own: Own<OwnerState>): void {
   renewSurvey(step, own);
   saveChangedRecords(step, own);
   const { state } = own;

@@ -25,7 +25,7 @@ import { evaluateTask, prepareTask, resultTask, showModel, storePiece } from '..
 import { nodesOf } from '../chain/client/job.ts';
 import type { Own } from '../chain/client/part.ts';
 import { read } from '../chain/client/reader.ts';
-import type { Step } from '../chain/client/step.ts';
+import type { ChainStep } from '../chain/client/step.ts';
 import { leasing } from './leasing/part.ts';
 import { bundleLabel } from './party/exchange.ts';
 import { dropFolder, eraOf, putItem, stateLabel } from './party/folders.ts';
@@ -48,7 +48,7 @@ const ledgerIds = ({ folders }: RequesterState): Digest[] =>
 /**
  * Takes the requester's own entry. If records were lost, it finds each job's number again by deriving ids from numbers.
  */
-function takeSponsor(step: Step, own: Own<RequesterState>, sponsor: Sponsor): void {
+function takeSponsor(step: ChainStep, own: Own<RequesterState>, sponsor: Sponsor): void {
   own.set({ sponsor, sponsorAt: step.height });
   followJobs(step, own, sponsor.jobs);
   let unknown = ledgerIds(own.state).filter((id) => jobNumberIn(own.state, id) === undefined);
@@ -60,7 +60,7 @@ function takeSponsor(step: Step, own: Own<RequesterState>, sponsor: Sponsor): vo
 }
 
 /** Takes a proof that the ledger lacks a job, which is either not drafted yet or deleted already. */
-function takeAbsence(step: Step, own: Own<RequesterState>, id: Digest): void {
+function takeAbsence(step: ChainStep, own: Own<RequesterState>, id: Digest): void {
   const { sponsor, folders } = own.state;
   const number = jobNumberIn(own.state, id);
   if (sponsor === null || sponsor.jobs.includes(id) || shardedPlanIn(folders[id]) !== undefined) return;
@@ -84,7 +84,7 @@ function standingOfConsent(entry: ConsentEntry | null): ConsentStatus['standing'
   return entry.isRevoked ? 'revoked' : 'granted';
 }
 
-function takeProof(step: Step, own: Own<RequesterState>, key: string, value: Value): void {
+function takeProof(step: ChainStep, own: Own<RequesterState>, key: string, value: Value): void {
   const { account, consents, folders } = own.state;
   const id = folderAt(own.state, key);
   collectProof(own, key, value);
@@ -108,7 +108,7 @@ function takeProof(step: Step, own: Own<RequesterState>, key: string, value: Val
 }
 
 /** Does the work of each job that needs no transaction, and observes when the scenario's last job has ended. */
-function advanceJobs(step: Step, own: Own<RequesterState>): void {
+function advanceJobs(step: ChainStep, own: Own<RequesterState>): void {
   for (const id of shardedIds(own.state)) advanceShardedJob(step, own, id);
   for (const id of ledgerIds(own.state).sort()) {
     if (isOwnersJob(own.state, id)) {

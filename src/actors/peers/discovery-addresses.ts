@@ -7,7 +7,7 @@ import { addressOf, isPlainAddress } from '../../protocols/peers/sessions/contac
 import { firstOfLargestGroup } from '../../protocols/peers/sessions/rules.ts';
 import { discoveryOf, isSeedLink, repeatQuestions, takeFound } from './discovery-search.ts';
 import { spend } from './session-guard.ts';
-import type { KeptAddress, Step } from './session-state.ts';
+import type { KeptAddress, SessionStep } from './session-state.ts';
 
 /** Marks the timer and the vault's tickets of discovery. */
 export const discoveryName = 'sessions-discovery';
@@ -23,17 +23,17 @@ export type DiscoveryTicket = { readonly act: 'prove' | 'check'; readonly link: 
 const ticketOf = (ticket: DiscoveryTicket): Value => [discoveryName, ticket];
 
 /** In a scenario a node's name is its address. A live peer behind a proxy may have none to tell. */
-function ownAddress(step: Step): string | undefined {
+function ownAddress(step: SessionStep): string | undefined {
   const { self, options } = step.profile;
   return discoveryOf(step)!.kademlia === undefined ? self : options.advertise;
 }
 
-function offerAddress(step: Step, seed: string): void {
+function offerAddress(step: SessionStep, seed: string): void {
   if (ownAddress(step) !== undefined) step.send(seed, { kind: 'AddressOffered', key: step.profile.key });
 }
 
 /** Offers this peer's address to its seeds, and drops the expired addresses of others. It repeats by a timer. */
-export function renewAddresses(step: Step): void {
+export function renewAddresses(step: SessionStep): void {
   const discovery = discoveryOf(step);
   if (discovery === undefined) return;
 
@@ -43,13 +43,13 @@ export function renewAddresses(step: Step): void {
 }
 
 /** A seed that has just connected may have restarted, or missed a question. Other links are ignored. */
-export function greetSeed(step: Step, link: string): void {
+export function greetSeed(step: SessionStep, link: string): void {
   if (!isSeedLink(step, link)) return;
   offerAddress(step, link);
   repeatQuestions(step, link);
 }
 
-function takeChallenge(step: Step, link: string, { challenge }: AddressChallenged): void {
+function takeChallenge(step: SessionStep, link: string, { challenge }: AddressChallenged): void {
   const address = isSeedLink(step, link) ? ownAddress(step) : undefined;
   if (address === undefined) return step.reject('notASeed', { link });
   if (!spend(step, 'addressRate', `challenges of ${link}`)) return step.reject('addressRate', { link });
@@ -58,15 +58,15 @@ function takeChallenge(step: Step, link: string, { challenge }: AddressChallenge
   step.vault(ticketOf({ act: 'prove', link, claim }), proveAddress.call(claim));
 }
 
-const keptAddresses = ({ profile: { addresses = [] }, now }: Step): readonly KeptAddress[] =>
+const keptAddresses = ({ profile: { addresses = [] }, now }: SessionStep): readonly KeptAddress[] =>
   addresses.filter(({ provedAt }) => now < provedAt + keptUs);
 
-function takeOffer(step: Step, link: string): void {
+function takeOffer(step: SessionStep, link: string): void {
   const { key: seedKey, incarnation } = step.profile;
   step.send(link, { kind: 'AddressChallenged', challenge: { seedKey, incarnation, atUs: Math.floor(step.now) } });
 }
 
-function takeProof(step: Step, link: string, message: AddressProved): void {
+function takeProof(step: SessionStep, link: string, message: AddressProved): void {
   const { key, address, challenge } = message;
   const ageUs = step.now - challenge.atUs;
   const isOwn = challenge.seedKey === step.profile.key && challenge.incarnation === step.profile.incarnation;
@@ -78,7 +78,7 @@ function takeProof(step: Step, link: string, message: AddressProved): void {
 }
 
 /** Keys cost nothing, so a full table gives up an address of the origin that has most. */
-function keepAddress(step: Step, link: string, { key, address, challenge }: AddressClaim): void {
+function keepAddress(step: SessionStep, link: string, { key, address, challenge }: AddressClaim): void {
   const kept = keptAddresses(step);
   const before = kept.find((one) => one.key === key);
   if (before !== undefined && challenge.atUs <= before.provedAt) return;
@@ -96,18 +96,18 @@ function keepAddress(step: Step, link: string, { key, address, challenge }: Addr
   if (before?.address !== address) step.observe('peer-address-kept', { key, address });
 }
 
-function takeQuestion(step: Step, link: string, { key }: AddressWanted): void {
+function takeQuestion(step: SessionStep, link: string, { key }: AddressWanted): void {
   const kept = keptAddresses(step).find((one) => one.key === key);
   if (kept !== undefined) step.send(link, { kind: 'AddressFound', key, address: kept.address });
 }
 
 /** The vault has made a proof, or has accepted one. */
-export function finishProof(step: Step, { act, link, claim }: DiscoveryTicket, result: Value): void {
+export function finishProof(step: SessionStep, { act, link, claim }: DiscoveryTicket, result: Value): void {
   if (act === 'check') keepAddress(step, link, claim);
   else step.send(link, { kind: 'AddressProved', ...claim, proof: result });
 }
 
-type Handler = (step: Step, link: string, message: never) => void;
+type Handler = (step: SessionStep, link: string, message: never) => void;
 
 function onlyAtSeed(handle: Handler): Handler {
   return (step, link, message) => {

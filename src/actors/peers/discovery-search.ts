@@ -22,7 +22,7 @@ import {
   putContact,
   saveRecord,
 } from './session-contacts.ts';
-import type { Search, Session, Step } from './session-state.ts';
+import type { Search, Session, SessionStep } from './session-state.ts';
 
 /** The failures of a dial that another address could mend. */
 const addressFailures: ReadonlySet<string> = new Set([
@@ -44,20 +44,21 @@ const addressFailures: ReadonlySet<string> = new Set([
 ]);
 
 /** Undefined while discovery is off. */
-export const discoveryOf = (step: Step): DiscoveryOptions | undefined => step.profile.options.discovery;
+export const discoveryOf = (step: SessionStep): DiscoveryOptions | undefined => step.profile.options.discovery;
 
 /** Whether a link leads to one of this peer's seeds. */
-export const isSeedLink = (step: Step, link: string): boolean =>
+export const isSeedLink = (step: SessionStep, link: string): boolean =>
   discoveryOf(step)?.seeds.includes(addressOf(link)) === true;
 
 /** Under the handshake `compatible`, a seed could name its own address and pose as the contact. */
-export const maySearch = (step: Step): boolean =>
+export const maySearch = (step: SessionStep): boolean =>
   discoveryOf(step) !== undefined && step.profile.encryption.handshake === 'hardened';
 
 /** The search for a peer, if one is under way. */
-export const searchFor = (step: Step, peer: PeerName): Search | undefined => step.outbox(peer)?.search ?? undefined;
+export const searchFor = (step: SessionStep, peer: PeerName): Search | undefined =>
+  step.outbox(peer)?.search ?? undefined;
 
-function startSearch(step: Step, peer: PeerName, reason: string): Search | undefined {
+function startSearch(step: SessionStep, peer: PeerName, reason: string): Search | undefined {
   const contact = contactNamed(step, peer);
   if (contact === undefined || step.profile.guests.includes(peer) || !addressFailures.has(reason)) return undefined;
 
@@ -67,7 +68,7 @@ function startSearch(step: Step, peer: PeerName, reason: string): Search | undef
 }
 
 /** After a failed dial: starts a search or continues it, and plans the next dial. False if nothing is left to try. */
-export function continueSearch(step: Step, peer: PeerName, reason: string): boolean {
+export function continueSearch(step: SessionStep, peer: PeerName, reason: string): boolean {
   if (!maySearch(step) || step.current(peer) !== undefined) return false;
   const search = searchFor(step, peer) ?? startSearch(step, peer, reason);
   if (search === undefined) return false;
@@ -82,7 +83,7 @@ export function continueSearch(step: Step, peer: PeerName, reason: string): bool
 }
 
 /** Asks a seed that has just connected for the peers that are being searched. */
-export function repeatQuestions(step: Step, seed: string): void {
+export function repeatQuestions(step: SessionStep, seed: string): void {
   for (const { peer, search } of step.context.outboxes) {
     const contact = search && contactNamed(step, peer);
     if (contact) step.send(seed, { kind: 'AddressWanted', key: contact.key });
@@ -90,7 +91,7 @@ export function repeatQuestions(step: Step, seed: string): void {
 }
 
 /** Adds a seed's answer to the search that asked for it. */
-export function takeFound(step: Step, seed: string, { key, address }: AddressFound): void {
+export function takeFound(step: SessionStep, seed: string, { key, address }: AddressFound): void {
   if (!isSeedLink(step, seed)) return step.reject('notASeed', { link: seed });
   if (!isPlainAddress(address)) return step.reject('badAddress', { link: seed });
 
@@ -113,7 +114,7 @@ export function takeFound(step: Step, seed: string, { key, address }: AddressFou
 }
 
 /** The next found route, which then counts as dialled. Its address is null if there is none. */
-export function takeNextRoute(step: Step, peer: PeerName, search: Search): Route {
+export function takeNextRoute(step: SessionStep, peer: PeerName, search: Search): Route {
   const next = search.found[search.dialled];
   if (next === undefined || !maySearch(step)) return { address: null };
   step.setOutbox(peer, { search: { ...search, dialled: search.dialled + 1 } });
@@ -121,12 +122,12 @@ export function takeNextRoute(step: Step, peer: PeerName, search: Search): Route
 }
 
 /** Ends the search for a peer, if there is one. */
-export function endSearch(step: Step, peer: PeerName): void {
+export function endSearch(step: SessionStep, peer: PeerName): void {
   if (searchFor(step, peer) !== undefined) step.setOutbox(peer, { search: null, retryAt: null });
 }
 
 /** Ends the search for the peer of a session that has keys. If a seed named its address, the contact keeps that. */
-export function finishSearch(step: Step, { peer, key, link, side }: Session): void {
+export function finishSearch(step: SessionStep, { peer, key, link, side }: Session): void {
   const found = searchFor(step, peer)?.found.find(({ route }) => linkTo(route.address!, route.metIn) === link);
   endSearch(step, peer);
   const contact = found && contactNamed(step, peer);

@@ -12,16 +12,16 @@ import type { Contact, Encryption } from '../../protocols/peers/sessions/contact
 import type { PartNode, PeerName, SessionName } from './part.ts';
 import { contactNamed, contactWithKey } from './session-contacts.ts';
 import { dismiss, introduce } from './session-operations.ts';
-import { partOperation, type Step } from './session-state.ts';
+import { partOperation, type SessionStep } from './session-state.ts';
 import { blame, connect, sendOrQueue } from './session-traffic.ts';
 
 export class PartView implements PartNode<unknown> {
-  readonly #step: Step;
+  readonly #step: SessionStep;
   readonly #name: string;
   readonly #index: number;
   readonly arrivedIn: SessionName | undefined;
 
-  constructor(step: Step, name: string, index: number, arrivedIn?: SessionName) {
+  constructor(step: SessionStep, name: string, index: number, arrivedIn?: SessionName) {
     this.#step = step;
     this.#name = name;
     this.#index = index;

@@ -47,15 +47,15 @@ import {
 } from './session-handshake.ts';
 import { releaseLink } from './session-life.ts';
 import { saveEnded, sessionOperations } from './session-operations.ts';
-import { ownName, ownTicket, Step, timerEvent, type Notice, type PeerContext } from './session-state.ts';
+import { ownName, ownTicket, SessionStep, timerEvent, type Notice, type PeerContext } from './session-state.ts';
 import { controlHandlers, heardIn, linkLost, probe, wakeSessions } from './session-traffic.ts';
 
 type Happened<Type extends HostEvent['type']> = Extract<HostEvent, { type: Type }>;
 type Arrived = { readonly from: string; readonly session: string; readonly message: never };
 type PeerEvent = Stamp & { readonly type: string };
-type Handler = (step: Step, event: never) => void;
+type Handler = (step: SessionStep, event: never) => void;
 type Handlers = Record<string, Handler>;
-type RunOperation = (step: Step, input: ValueMap, id: string) => void;
+type RunOperation = (step: SessionStep, input: ValueMap, id: string) => void;
 
 /** Parts that answer each other's notices without end are a bug. */
 const noticesMax = 100_000;
@@ -90,16 +90,16 @@ function firstContext(parts: readonly Part[], start: StartInput): PeerContext {
   };
 }
 
-const insidersOf = ({ profile: { known, options } }: Step): readonly NodeId[] =>
+const insidersOf = ({ profile: { known, options } }: SessionStep): readonly NodeId[] =>
   known.slice(0, known.length - options.outsiders);
 
-function askForIdentity(step: Step): void {
+function askForIdentity(step: SessionStep): void {
   const { self, known } = step.profile;
   const load = loadIdentity.call(known.length > 0 ? { scenarioNode: self } : {});
   step.vault(ownTicket(null), load, scenarioKeys.call({ nodes: insidersOf(step) }));
 }
 
-function begin(parts: readonly Part[], step: Step, { results }: Happened<'vaultDone'>): void {
+function begin(parts: readonly Part[], step: SessionStep, { results }: Happened<'vaultDone'>): void {
   const { self, options, restored } = step.profile;
   const { records, damaged } = restored as Happened<'restored'>;
   const key = toHex(results[0] as Uint8Array);
@@ -130,7 +130,7 @@ function begin(parts: readonly Part[], step: Step, { results }: Happened<'vaultD
   renewAddresses(step);
 }
 
-function timerHandler(name: string, wake: (step: Step) => void): Handlers {
+function timerHandler(name: string, wake: (step: SessionStep) => void): Handlers {
   return {
     [timerEvent(name)](step) {
       const { context } = step;
@@ -236,7 +236,7 @@ function checked(
   return [name, (step, input, id) => (isValid(input) ? run(step, input, id) : step.finish(id, { reason: 'badInput' }))];
 }
 
-function noticeHandler(parts: readonly Part[]): (step: Step, notice: Notice) => void {
+function noticeHandler(parts: readonly Part[]): (step: SessionStep, notice: Notice) => void {
   const runs = new Map([
     ...sessionOperations.map((one) => checked(one, one.run as RunOperation)),
     ...parts.flatMap(({ name, operations: own = [] }, index) =>
@@ -266,13 +266,16 @@ function noticeHandler(parts: readonly Part[]): (step: Step, notice: Notice) => 
 
 function chartOf(parts: readonly Part[]): AnyStateMachine {
   const tell = noticeHandler(parts);
-  const tellNotices = (step: Step): void => {
+  const tellNotices = (step: SessionStep): void => {
     for (let index = 0; index < step.notices.length; index += 1) {
       assert(index < noticesMax, 'the parts of a peer keep one step going without end');
       tell(step, step.notices[index]!);
     }
   };
-  const { action } = stepActions((context: PeerContext, event: PeerEvent) => new Step(context, event), tellNotices);
+  const { action } = stepActions(
+    (context: PeerContext, event: PeerEvent) => new SessionStep(context, event),
+    tellNotices,
+  );
   const running: Handlers = Object.assign(
     { operation: tell },
     messageHandlers(parts),

@@ -16,7 +16,7 @@ import {
   type Encryption,
   type PeerName,
 } from '../../protocols/peers/sessions/contacts.ts';
-import { ownName, type Step } from './session-state.ts';
+import { ownName, type SessionStep } from './session-state.ts';
 
 const format = 1;
 
@@ -37,9 +37,9 @@ export const isContact = makeValidator(
   }),
 );
 
-export const contactNamed = ({ profile }: Step, name: PeerName): Contact | undefined =>
+export const contactNamed = ({ profile }: SessionStep, name: PeerName): Contact | undefined =>
   profile.contacts.find((one) => one.name === name);
-export const contactWithKey = ({ profile }: Step, key: string): Contact | undefined =>
+export const contactWithKey = ({ profile }: SessionStep, key: string): Contact | undefined =>
   profile.contacts.find((one) => one.key === key);
 
 /** The name of a peer that the owner has not named. */
@@ -47,18 +47,18 @@ export const defaultName = (key: string): PeerName => idOf(fromHex(key));
 
 const byName = (a: Contact, b: Contact): number => compareText(a.name, b.name);
 
-export function dropContact(step: Step, name: PeerName): void {
+export function dropContact(step: SessionStep, name: PeerName): void {
   const { contacts, guests } = step.profile;
   step.set({ contacts: contacts.filter((one) => one.name !== name), guests: guests.filter((guest) => guest !== name) });
 }
 
-export function putContact(step: Step, contact: Contact): void {
+export function putContact(step: SessionStep, contact: Contact): void {
   dropContact(step, contact.name);
   step.set({ contacts: [...step.profile.contacts, contact].sort(byName) });
 }
 
 /** Null removes the record. */
-export function saveRecord(step: Step, key: string, value: Value, ticket: string = ''): void {
+export function saveRecord(step: SessionStep, key: string, value: Value, ticket: string = ''): void {
   step.save(key, value === null ? null : { format, value }, ticket);
 }
 
@@ -66,14 +66,14 @@ export function saveRecord(step: Step, key: string, value: Value, ticket: string
  * Whether the contact comes from the configuration or the scenario. Such a contact is never saved, so deleting it there
  * revokes it.
  */
-export function isConfigured({ profile: { options, known } }: Step, { name }: Contact): boolean {
+export function isConfigured({ profile: { options, known } }: SessionStep, { name }: Contact): boolean {
   return (
     options.contacts.some((one) => one.name === name) || known.slice(0, known.length - options.outsiders).includes(name)
   );
 }
 
 /** Of two contacts with one name or key, the configured one stays. */
-export function restoreContacts(step: Step, ofScenario: readonly Contact[], records: ValueMap): void {
+export function restoreContacts(step: SessionStep, ofScenario: readonly Contact[], records: ValueMap): void {
   const found: Contact[] = [...step.profile.options.contacts.map((one) => ({ address: null, ...one })), ...ofScenario];
   for (const key of Object.keys(records)
     .filter((one) => one.startsWith(`${ownName}/`))

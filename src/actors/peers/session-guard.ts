@@ -9,15 +9,15 @@ import type { Micros } from '../../kernel/time.ts';
 import { addressOf } from '../../protocols/peers/sessions/contacts.ts';
 import type { SessionLimits } from '../../protocols/peers/sessions/options.ts';
 import { expiryOf, isLoopback, takeToken, withExpiry } from '../../protocols/peers/sessions/rules.ts';
-import type { Step, TableName } from './session-state.ts';
+import type { SessionStep, TableName } from './session-state.ts';
 
 /** How long an address stays trusted after a contact has called from it: one day. */
 const trustUs = 86_400_000_000;
 
-export const isListed = (step: Step, table: TableName, name: string): boolean =>
+export const isListed = (step: SessionStep, table: TableName, name: string): boolean =>
   expiryOf(step.profile.tables[table], name) > step.now;
 
-export function list(step: Step, table: TableName, name: string, until: Micros): void {
+export function list(step: SessionStep, table: TableName, name: string, until: Micros): void {
   const {
     limits,
     now,
@@ -29,7 +29,7 @@ export function list(step: Step, table: TableName, name: string, until: Micros):
 }
 
 /** Takes a token from the bucket of an address or a key; false if it is empty. */
-export function spend(step: Step, rate: 'addressRate' | 'identityRate' | 'offenceRate', name: string): boolean {
+export function spend(step: SessionStep, rate: 'addressRate' | 'identityRate' | 'offenceRate', name: string): boolean {
   if (step.limits === null) return true;
   const fullAt = takeToken(expiryOf(step.profile.tables[rate], name), step.now, step.limits[rate]);
   if (fullAt !== undefined) list(step, rate, name, fullAt);
@@ -37,7 +37,7 @@ export function spend(step: Step, rate: 'addressRate' | 'identityRate' | 'offenc
 }
 
 /** Whether a contact of the owner is dialled at this address, or has called from it. */
-export function isTrusted(step: Step, address: string): boolean {
+export function isTrusted(step: SessionStep, address: string): boolean {
   return (
     isListed(step, 'trusted', address) ||
     step.profile.contacts.some(
@@ -52,19 +52,19 @@ const hostOf = (address: string): string =>
     .replace(/(?::\d+)?(?:\/.*)?$/u, '')
     .replaceAll(/[[\]]/gu, '');
 
-export function trust(step: Step, link: string): void {
+export function trust(step: SessionStep, link: string): void {
   if (!isTrusted(step, addressOf(link))) list(step, 'trusted', addressOf(link), step.now + trustUs);
 }
 
 /** Counts an offence; true if it brings a ban. */
-export function punish(step: Step, what: 'address' | 'key', name: string, reason: string): boolean {
+export function punish(step: SessionStep, what: 'address' | 'key', name: string, reason: string): boolean {
   if (step.limits === null || isListed(step, 'bans', name) || spend(step, 'offenceRate', name)) return false;
   list(step, 'bans', name, step.now + step.limits.banFor);
   step.observe('ban-imposed', { what, name, reason });
   return true;
 }
 
-export function blameAddress(step: Step, link: string, reason: string): void {
+export function blameAddress(step: SessionStep, link: string, reason: string): void {
   const address = addressOf(link);
   if (step.limits !== null && !isLoopback(address) && !isTrusted(step, address)) {
     punish(step, 'address', address, reason);
@@ -75,7 +75,12 @@ export function blameAddress(step: Step, link: string, reason: string): void {
  * Why the first message of a handshake is refused before any cryptography. `fresh` is its ephemeral key or its
  * challenge.
  */
-export function refusalOfCaller(limits: SessionLimits, step: Step, link: string, fresh: string): string | undefined {
+export function refusalOfCaller(
+  limits: SessionLimits,
+  step: SessionStep,
+  link: string,
+  fresh: string,
+): string | undefined {
   const {
     context: { sessions },
     profile: { guests },

@@ -44,7 +44,7 @@ import {
   releaseLink,
   sendIn,
 } from './session-life.ts';
-import { ownTicket, type Session, type Step } from './session-state.ts';
+import { ownTicket, type Session, type SessionStep } from './session-state.ts';
 
 /** `read` counts the messages of the handshake up to the one that the vault reads: 0 for a dial. */
 export type HandshakeTicket = {
@@ -58,16 +58,24 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 const isAddress = Schema.is(AddressSchema);
 
-const handshakeOf = ({ profile }: Step): keyof typeof handshakeKinds =>
+const handshakeOf = ({ profile }: SessionStep): keyof typeof handshakeKinds =>
   profile.encryption.handshake === 'compatible' ? 'compatible' : profile.options.pattern;
 
 const advertised = ({
   profile: {
     options: { advertise },
   },
-}: Step): { readonly payload?: Uint8Array } => (advertise === undefined ? {} : { payload: encoder.encode(advertise) });
+}: SessionStep): { readonly payload?: Uint8Array } =>
+  advertise === undefined ? {} : { payload: encoder.encode(advertise) };
 
-function begin(step: Step, link: string, id: string, side: Session['side'], peer: PeerName, key: string): Session {
+function begin(
+  step: SessionStep,
+  link: string,
+  id: string,
+  side: Session['side'],
+  peer: PeerName,
+  key: string,
+): Session {
   const session: Session = {
     link,
     id,
@@ -87,7 +95,7 @@ function begin(step: Step, link: string, id: string, side: Session['side'], peer
 }
 
 /** Begins a handshake, even if the peer has a session. */
-export function dial(step: Step, peer: PeerName): void {
+export function dial(step: SessionStep, peer: PeerName): void {
   const contact = contactNamed(step, peer);
   step.setOutbox(peer, { retryAt: null });
   if (contact === undefined) return dialFailed(step, peer, 'unknownPeer');
@@ -112,7 +120,7 @@ export function dial(step: Step, peer: PeerName): void {
 }
 
 /** Refuses a message that belongs to no handshake of this node. With `id` the caller is told why. */
-export function turnAway(step: Step, link: string, reason: string, id?: string): void {
+export function turnAway(step: SessionStep, link: string, reason: string, id?: string): void {
   step.reject(reason, { link });
   if (step.limits === null) return;
   blameAddress(step, link, reason);
@@ -120,7 +128,7 @@ export function turnAway(step: Step, link: string, reason: string, id?: string):
   releaseLink(step, link, closeCodes.protocol, reason);
 }
 
-function refusalOfHello(step: Step, link: string, message: HandshakeMessage): string | undefined {
+function refusalOfHello(step: SessionStep, link: string, message: HandshakeMessage): string | undefined {
   const {
     options: { answers },
     answered,
@@ -134,7 +142,7 @@ function refusalOfHello(step: Step, link: string, message: HandshakeMessage): st
     : refusalOfCaller(step.limits, step, link, toHex(message.ephemeral ?? message.challenge!));
 }
 
-export function takeHello(step: Step, link: string, message: HandshakeMessage): void {
+export function takeHello(step: SessionStep, link: string, message: HandshakeMessage): void {
   const { session: id } = message;
   const taken = step.session(link, id);
   if (taken !== undefined) return turnAway(step, link, taken.side === 'initiator' ? 'reflected' : 'replayed');
@@ -145,7 +153,7 @@ export function takeHello(step: Step, link: string, message: HandshakeMessage): 
 }
 
 /** The second or third message. */
-export function takeLater(step: Step, link: string, message: HandshakeMessage): void {
+export function takeLater(step: SessionStep, link: string, message: HandshakeMessage): void {
   const { session: id } = message;
   const session = step.session(link, id);
   const read = session?.side === 'initiator' ? 2 : 3;
@@ -155,7 +163,7 @@ export function takeLater(step: Step, link: string, message: HandshakeMessage): 
   step.vault(ownTicket({ link, id, read, ...(message.deferred === true ? { deferred: true } : {}) }), call);
 }
 
-export function takeRefusal(step: Step, link: string, message: HandshakeRefused): void {
+export function takeRefusal(step: SessionStep, link: string, message: HandshakeRefused): void {
   if (step.limits === null) return step.reject('noHandshake', { link });
   const { session: id, reason } = message;
   const session = step.session(link, id);
@@ -165,7 +173,7 @@ export function takeRefusal(step: Step, link: string, message: HandshakeRefused)
   releaseLink(step, link, closeCodes.normal, reason);
 }
 
-export function handshakeFailed(step: Step, { link, id, read }: HandshakeTicket, reason: string): void {
+export function handshakeFailed(step: SessionStep, { link, id, read }: HandshakeTicket, reason: string): void {
   if (read === 1) return turnAway(step, link, reason, id);
   step.reject(reason, { link });
   const session = step.session(link, id);
@@ -177,7 +185,7 @@ export function handshakeFailed(step: Step, { link, id, read }: HandshakeTicket,
   abort(step, session, closeCodes.protocol, reason);
 }
 
-function beginAnswer(step: Step, link: string, id: string): Session {
+function beginAnswer(step: SessionStep, link: string, id: string): Session {
   const pending = incoming(step, 'handshake');
   const session = begin(step, link, id, 'responder', '', '');
   if (step.limits !== null && pending.length >= step.limits.handshakes) evictOne(step, pending);
@@ -190,7 +198,7 @@ function beginAnswer(step: Step, link: string, id: string): Session {
  * Tells the properties of authoring/protocols/security what this node believes. An initiator believes in the key that it dialled.
  */
 function observeBeliefs(
-  step: Step,
+  step: SessionStep,
   { link, id, side, key }: Session,
   presented: string,
   { read, written, finished }: HandshakeStep,
@@ -205,7 +213,7 @@ function observeBeliefs(
   }
 }
 
-export function handshakeStepped(step: Step, ticket: HandshakeTicket, result: HandshakeStep): void {
+export function handshakeStepped(step: SessionStep, ticket: HandshakeTicket, result: HandshakeStep): void {
   const { link, id, read } = ticket;
   const session = read === 1 ? beginAnswer(step, link, id) : step.session(link, id);
   if (session === undefined) return;
@@ -229,7 +237,13 @@ export function handshakeStepped(step: Step, ticket: HandshakeTicket, result: Ha
   if (handshakeOf(step) === 'compatible') (ticket.deferred === true ? deferred : accepted)(step, keyed);
 }
 
-function finishAnswer(step: Step, before: Session, key: string, result: HandshakeStep, reply: Message | null): void {
+function finishAnswer(
+  step: SessionStep,
+  before: Session,
+  key: string,
+  result: HandshakeStep,
+  reply: Message | null,
+): void {
   const { link } = before;
   const told = decoder.decode(result.read!.payload);
   const dialable = addressOf(link) === link && isAddress(link) ? link : null;

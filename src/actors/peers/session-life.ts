@@ -19,7 +19,7 @@ import {
   saveRecord,
 } from './session-contacts.ts';
 import { blameAddress, isListed, isTrusted, spend, trust } from './session-guard.ts';
-import { ownTicket, type Session, type Step } from './session-state.ts';
+import { ownTicket, type Session, type SessionStep } from './session-state.ts';
 
 /** The waits before a failed dial is repeated. */
 const retryDelaysUs: readonly number[] = [250_000, 1_000_000];
@@ -46,20 +46,20 @@ const lasting: ReadonlySet<string> = new Set([
   'localAddress',
 ]);
 
-export function sendIn(step: Step, { link, id }: Session, message: Message): void {
+export function sendIn(step: SessionStep, { link, id }: Session, message: Message): void {
   step.send(link, message, id);
 }
 
-export const isDialling = (step: Step, peer: PeerName): boolean =>
+export const isDialling = (step: SessionStep, peer: PeerName): boolean =>
   step.context.sessions.some((one) => one.peer === peer && one.stage !== 'open' && one.stage !== 'closing');
 
-export const incoming = ({ context }: Step, stage: Session['stage']): Session[] =>
+export const incoming = ({ context }: SessionStep, stage: Session['stage']): Session[] =>
   context.sessions.filter((one) => one.side === 'responder' && one.stage === stage);
 
-const connectionsOf = ({ context }: Step): number =>
+const connectionsOf = ({ context }: SessionStep): number =>
   new Set(context.sessions.filter((one) => one.stage === 'open').map((one) => one.peer)).size;
 
-export function observeLoad(step: Step): void {
+export function observeLoad(step: SessionStep): void {
   if (step.limits === null) return;
   const { connections, handshakes, requests } = step.limits;
   step.observe('peer-load', {
@@ -71,13 +71,13 @@ export function observeLoad(step: Step): void {
 }
 
 /** Lets the transport close a link that no session uses. */
-export function releaseLink(step: Step, link: string, code: number, reason: string): void {
+export function releaseLink(step: SessionStep, link: string, code: number, reason: string): void {
   if (step.limits === null || step.context.sessions.some((one) => one.link === link)) return;
   step.send(link, { kind: 'LinkClosed', code, reason });
 }
 
 /** Repeats a failed dial later, searches for another address, or gives up what waits for it. */
-export function dialFailed(step: Step, peer: PeerName, failure: string): void {
+export function dialFailed(step: SessionStep, peer: PeerName, failure: string): void {
   const outbox = step.outbox(peer);
   if (outbox === undefined || isDialling(step, peer)) return;
 
@@ -102,7 +102,7 @@ export function dialFailed(step: Step, peer: PeerName, failure: string): void {
 }
 
 /** Tells the parts that the session in use is gone. */
-function lostCurrent(step: Step, peer: PeerName, reason: string): void {
+function lostCurrent(step: SessionStep, peer: PeerName, reason: string): void {
   if (step.current(peer) !== undefined) {
     step.notices.push({ type: 'sessionUp', peer });
     return flush(step, peer);
@@ -112,7 +112,7 @@ function lostCurrent(step: Step, peer: PeerName, reason: string): void {
 }
 
 /** Forgets a session and its keys, without a word to the other end. */
-export function end(step: Step, { link, id }: Session, reason: string): void {
+export function end(step: SessionStep, { link, id }: Session, reason: string): void {
   const session = step.session(link, id);
   if (session === undefined) return;
   const { peer, side, stage } = session;
@@ -128,7 +128,7 @@ export function end(step: Step, { link, id }: Session, reason: string): void {
 }
 
 /** Ends a session at once, and tells the other end why. */
-export function abort(step: Step, session: Session, code: number, reason: string): void {
+export function abort(step: SessionStep, session: Session, code: number, reason: string): void {
   const { link, id, stage } = session;
   if (stage === 'handshake') step.send(link, { kind: 'HandshakeRefused', session: id, reason });
   else if (stage !== 'closing') sendIn(step, session, { kind: 'SessionClosed', code, reason });
@@ -137,7 +137,7 @@ export function abort(step: Step, session: Session, code: number, reason: string
 }
 
 /** Closes in order: what the other end has sent until it learns of this is still delivered. */
-export function close(step: Step, { link, id }: Session, code: number, reason: string): void {
+export function close(step: SessionStep, { link, id }: Session, code: number, reason: string): void {
   const session = step.session(link, id);
   if (session === undefined || session.stage === 'closing') return;
   if (session.stage !== 'open') return abort(step, session, code, reason);
@@ -148,7 +148,7 @@ export function close(step: Step, { link, id }: Session, code: number, reason: s
 }
 
 /** Ends the oldest candidate of the address that has most, sparing the addresses of contacts if it can. */
-export function evictOne(step: Step, candidates: readonly Session[]): void {
+export function evictOne(step: SessionStep, candidates: readonly Session[]): void {
   const unknown = candidates.filter(({ link }) => !isTrusted(step, addressOf(link)));
   const victim = firstOfLargestGroup(unknown.length > 0 ? unknown : candidates, ({ link }) => addressOf(link))!;
   step.reject('evicted', { link: victim.link });
@@ -160,7 +160,7 @@ export function evictOne(step: Step, candidates: readonly Session[]): void {
  * Whether a session fits under the cap. A contact takes the place of a guest, and the owner's that of an introduced
  * one.
  */
-function makeRoom(step: Step, peer: PeerName | undefined): boolean {
+function makeRoom(step: SessionStep, peer: PeerName | undefined): boolean {
   if (step.limits === null || connectionsOf(step) < step.limits.connections) return true;
   if (peer === undefined) return false;
   if (step.current(peer) !== undefined) return true;
@@ -173,7 +173,7 @@ function makeRoom(step: Step, peer: PeerName | undefined): boolean {
 }
 
 /** Sends if the session has a token. The sender uses half of the burst, because the network may bunch its messages. */
-export function sendPaced(step: Step, session: Session, message: Message): boolean {
+export function sendPaced(step: SessionStep, session: Session, message: Message): boolean {
   const { limits, now } = step;
   if (limits !== null) {
     const { burst, every } = limits.messageRate;
@@ -188,7 +188,7 @@ export function sendPaced(step: Step, session: Session, message: Message): boole
   return true;
 }
 
-export function flush(step: Step, peer: PeerName): void {
+export function flush(step: SessionStep, peer: PeerName): void {
   const outbox = step.outbox(peer);
   if (outbox === undefined || step.current(peer) === undefined) return;
   let sent = 0;
@@ -203,7 +203,7 @@ export const identityResult = (peer: PeerName, key: string): ValueMap => ({
   fingerprint: fingerprintOf(fromHex(key)),
 });
 
-function answerDials(step: Step, session: Session, status: string): void {
+function answerDials(step: SessionStep, session: Session, status: string): void {
   const { peer, key } = session;
   const outbox = step.outbox(peer);
   if (outbox === undefined) return;
@@ -217,7 +217,7 @@ function answerDials(step: Step, session: Session, status: string): void {
  * Leaves one session with a peer. After simultaneous dials the end with the greater key closes its own, so both keep
  * the same.
  */
-function closeSurplus(step: Step, opened: Session): void {
+function closeSurplus(step: SessionStep, opened: Session): void {
   for (const other of step.context.sessions.filter(
     (one) => one !== opened && one.peer === opened.peer && one.stage === 'open',
   )) {
@@ -228,7 +228,7 @@ function closeSurplus(step: Step, opened: Session): void {
   }
 }
 
-function open(step: Step, before: Session, peer: PeerName): void {
+function open(step: SessionStep, before: Session, peer: PeerName): void {
   const session: Session = { ...before, peer, stage: 'open', pinged: false, dueAt: step.deadline('pingAfter') };
   step.context.sessions = [...step.context.sessions.filter((one) => one !== before), session];
   step.observe('session-opened', {
@@ -244,25 +244,25 @@ function open(step: Step, before: Session, peer: PeerName): void {
   flush(step, peer);
 }
 
-export function refuse(step: Step, session: Session, reason: string): void {
+export function refuse(step: SessionStep, session: Session, reason: string): void {
   step.reject(reason, { link: session.link });
   abort(step, session, closeCodes.protocol, reason);
 }
 
 /** The responder has admitted this initiator. */
-export function accepted(step: Step, session: Session): void {
+export function accepted(step: SessionStep, session: Session): void {
   if (makeRoom(step, session.peer)) open(step, session, session.peer);
   else refuse(step, session, 'tooManyConnections');
 }
 
 /** The responder has asked its owner. */
-export function deferred(step: Step, session: Session): void {
+export function deferred(step: SessionStep, session: Session): void {
   step.replace(session, { ...session, stage: 'waiting', dueAt: step.deadline('pingAfter') });
   answerDials(step, session, 'awaitingAcceptance');
 }
 
 /** Decides on the key that a caller has presented: `admit`, `defer`, or the reason to refuse it. */
-export function judgeCaller(step: Step, { key, link }: Session): string {
+export function judgeCaller(step: SessionStep, { key, link }: Session): string {
   const {
     options: { strangers },
     encryption,
@@ -290,7 +290,7 @@ function takesRoute(contact: Contact, session: Session): boolean {
 }
 
 /** Opens the session of a caller. A stranger becomes a guest, which is never dialled. */
-export function admit(step: Step, session: Session): void {
+export function admit(step: SessionStep, session: Session): void {
   const { key } = session;
   const contact = contactWithKey(step, key);
   const name = contact?.name ?? defaultName(key);
@@ -308,7 +308,7 @@ export function admit(step: Step, session: Session): void {
 }
 
 /** Keeps a stranger's session until the owner decides. */
-export function defer(step: Step, session: Session): void {
+export function defer(step: SessionStep, session: Session): void {
   if (step.limits !== null) {
     const earlier = incoming(step, 'waiting').find(({ key }) => key === session.key);
     if (earlier !== undefined) abort(step, earlier, closeCodes.normal, 'replaced');
@@ -319,7 +319,7 @@ export function defer(step: Step, session: Session): void {
 }
 
 /** Adds a contact, and opens the session in which it waits. */
-export function welcome(step: Step, contact: Contact): void {
+export function welcome(step: SessionStep, contact: Contact): void {
   putContact(step, contact);
   for (const session of incoming(step, 'waiting').filter(({ key }) => key === contact.key)) {
     if (makeRoom(step, contact.name)) {

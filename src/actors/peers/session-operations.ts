@@ -40,10 +40,10 @@ import {
 import { isListed } from './session-guard.ts';
 import { dial } from './session-handshake.ts';
 import { abort, close, dialFailed, identityResult, incoming, isDialling, welcome } from './session-life.ts';
-import type { Change, Step } from './session-state.ts';
+import type { Change, SessionStep } from './session-state.ts';
 
 export interface SessionOperation extends PeerOperation {
-  readonly run: (step: Step, input: never, id: string) => void;
+  readonly run: (step: SessionStep, input: never, id: string) => void;
 }
 
 type Texts<Field extends string> = { readonly [Name in Field]?: string };
@@ -51,7 +51,7 @@ type Texts<Field extends string> = { readonly [Name in Field]?: string };
 /** How many `keyExchange.start` may be under way for one peer. */
 const dialsMax = 4;
 
-function expel(step: Step, name: PeerName, reason: string): void {
+function expel(step: SessionStep, name: PeerName, reason: string): void {
   endSearch(step, name);
   for (const session of step.context.sessions) {
     if (session.peer === name) abort(step, session, closeCodes.normal, reason);
@@ -61,7 +61,7 @@ function expel(step: Step, name: PeerName, reason: string): void {
 }
 
 /** `PartNode.dismiss`. */
-export function dismiss(step: Step, key: string): void {
+export function dismiss(step: SessionStep, key: string): void {
   const contact = contactWithKey(step, key);
   if (contact?.introduced) expel(step, contact.name, 'disconnected');
 }
@@ -70,7 +70,7 @@ export function dismiss(step: Step, key: string): void {
  * The sessions go on, because this end may be unable to dial. The parts end what they have under way with the former
  * name.
  */
-function rename(step: Step, former: PeerName, peer: PeerName): void {
+function rename(step: SessionStep, former: PeerName, peer: PeerName): void {
   const renamed = <One extends { readonly peer: PeerName }>(one: One): One =>
     one.peer === former ? { ...one, peer } : one;
   step.context.sessions = step.context.sessions.map(renamed);
@@ -80,7 +80,7 @@ function rename(step: Step, former: PeerName, peer: PeerName): void {
   if (step.current(peer) !== undefined) step.notices.push({ type: 'sessionUp', peer });
 }
 
-function apply(step: Step, id: string, change: Change): void {
+function apply(step: SessionStep, id: string, change: Change): void {
   if (change.type === 'encrypt') {
     const { encryption } = change;
     const stale = encryption.handshake === step.profile.encryption.handshake ? [] : step.context.sessions;
@@ -105,13 +105,13 @@ function apply(step: Step, id: string, change: Change): void {
   dial(step, name);
 }
 
-function saveThenApply(step: Step, id: string, change: Change): void {
+function saveThenApply(step: SessionStep, id: string, change: Change): void {
   step.set({ saving: [...step.profile.saving, { ...change, id }] });
   if (change.type === 'encrypt') saveRecord(step, encryptionRecord, change.encryption, id);
   else saveRecord(step, contactRecord(change.contact.key), change.type === 'remove' ? null : change.contact, id);
 }
 
-export function saveEnded(step: Step, id: string, isSaved: boolean): void {
+export function saveEnded(step: SessionStep, id: string, isSaved: boolean): void {
   const change = step.profile.saving.find((one) => one.id === id);
   if (!isSaved) step.reject('saveFailed');
   if (change === undefined) return;
@@ -121,7 +121,7 @@ export function saveEnded(step: Step, id: string, isSaved: boolean): void {
 }
 
 /** Why a contact cannot be added. One name stands for one key, also among those that are being saved. */
-function conflictOf(step: Step, { name, key }: Contact): string | undefined {
+function conflictOf(step: SessionStep, { name, key }: Contact): string | undefined {
   const { contacts, saving, guests } = step.profile;
   const all = [...contacts, ...saving.flatMap((change) => (change.type === 'encrypt' ? [] : [change.contact]))];
   if (key === step.profile.key) return 'ownKey';
@@ -133,7 +133,7 @@ function conflictOf(step: Step, { name, key }: Contact): string | undefined {
     : undefined;
 }
 
-function addContact(step: Step, id: string, type: 'dial' | 'accept', contact: Contact): void {
+function addContact(step: SessionStep, id: string, type: 'dial' | 'accept', contact: Contact): void {
   const reason = conflictOf(step, contact);
   if (reason !== undefined) return step.finish(id, { reason });
   const known = contactWithKey(step, contact.key);
@@ -146,13 +146,13 @@ function addContact(step: Step, id: string, type: 'dial' | 'accept', contact: Co
   (isStored || isConfigured(step, contact) ? apply : saveThenApply)(step, id, { type, contact });
 }
 
-function rangeOfContact(step: Step, contact: Contact | undefined): AddressRange {
+function rangeOfContact(step: SessionStep, contact: Contact | undefined): AddressRange {
   const place = contact && (contact.address ?? step.current(contact.name)?.link);
   return contact?.metIn ?? (place === undefined ? 'public' : rangeOf(addressOf(place)));
 }
 
 /** An introducer may only repeat what a stranger told it, so a public name gets no leave to resolve to its range. */
-function introducedRoute(step: Step, address: string | null, introducer: string): Route {
+function introducedRoute(step: SessionStep, address: string | null, introducer: string): Route {
   if (address?.includes(':') !== true) return { address };
   const range = rangeOfContact(step, contactWithKey(step, introducer));
   return announcedRoute(address, rangeOf(address) === range ? range : 'public');
@@ -166,7 +166,7 @@ function chosenRoute(written: string | undefined, known: Contact | undefined): R
 }
 
 /** `PartNode.introduce`. */
-export function introduce(step: Step, key: string, told: string | null, introducer = ''): Contact | undefined {
+export function introduce(step: SessionStep, key: string, told: string | null, introducer = ''): Contact | undefined {
   const address = told !== null && isPlainAddress(told) ? told : null;
   const known = contactWithKey(step, key);
   if (known !== undefined || step.profile.options.strangers === 'refuse' || !isContact({ name: key, key, address })) {
@@ -180,7 +180,7 @@ export function introduce(step: Step, key: string, told: string | null, introduc
   return contact;
 }
 
-function startExchange(step: Step, input: Texts<'peer' | 'key' | 'address'>, id: string): void {
+function startExchange(step: SessionStep, input: Texts<'peer' | 'key' | 'address'>, id: string): void {
   const key = input.key ?? contactNamed(step, input.peer ?? '')?.key;
   if (key === undefined) return step.finish(id, { reason: 'keyRequired' });
   const known = contactWithKey(step, key);
@@ -193,14 +193,18 @@ function startExchange(step: Step, input: Texts<'peer' | 'key' | 'address'>, id:
 }
 
 /** The key that a text means: a name, a fingerprint with or without spaces, or the key itself. */
-function keyMeant(step: Step, text: string): string | undefined {
+function keyMeant(step: SessionStep, text: string): string | undefined {
   const digits = text.replaceAll(' ', '').toLowerCase();
   if (/^[0-9a-f]{64}$/u.test(digits)) return digits;
   const candidates = [...incoming(step, 'waiting'), ...step.profile.contacts];
   return (contactNamed(step, text) ?? candidates.find(({ key }) => defaultName(key) === digits))?.key;
 }
 
-function acceptExchange(step: Step, input: { readonly peer: string } & Texts<'name' | 'address'>, id: string): void {
+function acceptExchange(
+  step: SessionStep,
+  input: { readonly peer: string } & Texts<'name' | 'address'>,
+  id: string,
+): void {
   const key = keyMeant(step, input.peer);
   if (key === undefined) return step.finish(id, { reason: 'unknownPeer' });
   const known = contactWithKey(step, key);
@@ -209,7 +213,7 @@ function acceptExchange(step: Step, input: { readonly peer: string } & Texts<'na
   addContact(step, id, 'accept', { name: input.name ?? known?.name ?? defaultName(key), key, ...route });
 }
 
-function removePeer(step: Step, { peer }: { readonly peer: string }, id: string): void {
+function removePeer(step: SessionStep, { peer }: { readonly peer: string }, id: string): void {
   const key = keyMeant(step, peer) ?? '';
   const contact = contactWithKey(step, key);
   if (contact !== undefined) {
@@ -225,7 +229,7 @@ function removePeer(step: Step, { peer }: { readonly peer: string }, id: string)
   );
 }
 
-function disconnect(step: Step, { peer }: { readonly peer?: PeerName }, id: string): void {
+function disconnect(step: SessionStep, { peer }: { readonly peer?: PeerName }, id: string): void {
   if (peer !== undefined && contactNamed(step, peer) === undefined) return step.finish(id, { reason: 'unknownPeer' });
   const isMeant = (one: { readonly peer: PeerName }): boolean => peer === undefined || one.peer === peer;
   const sessions = step.context.sessions.filter((one) => isMeant(one) && one.stage !== 'closing');
@@ -239,13 +243,13 @@ function disconnect(step: Step, { peer }: { readonly peer?: PeerName }, id: stri
 
 const shown = (key: string): ValueMap => ({ key, fingerprint: fingerprintOf(fromHex(key)) });
 
-function statusOf(step: Step, { name, key }: Contact): string {
+function statusOf(step: SessionStep, { name, key }: Contact): string {
   if (step.current(name) !== undefined) return 'connected';
   if (isListed(step, 'bans', key)) return 'banned';
   return isDialling(step, name) || step.outbox(name) !== undefined ? 'connecting' : 'offline';
 }
 
-function listPeers(step: Step, _: ValueMap, id: string): void {
+function listPeers(step: SessionStep, _: ValueMap, id: string): void {
   const { key, contacts, encryption, refused } = step.profile;
   const peers = contacts.map((contact) => {
     const { name, address, introduced = false } = contact;
@@ -265,7 +269,7 @@ function listPeers(step: Step, _: ValueMap, id: string): void {
   step.finish(id, { result: { ...shown(key), peers, requests, refused } });
 }
 
-function setEncryption(step: Step, input: Partial<Encryption>, id: string): void {
+function setEncryption(step: SessionStep, input: Partial<Encryption>, id: string): void {
   const { encryption } = step.profile.saving.findLast((change) => change.type === 'encrypt') ?? step.profile;
   saveThenApply(step, id, { type: 'encrypt', encryption: { ...encryption, ...input } });
 }

@@ -136,7 +136,7 @@ export const timerEvent = (timer: string): string => timerId('peer', timer);
 
 export const ownTicket = (ticket: Value): Value => [ownName, ticket];
 
-export class Step extends BaseStep<PeerContext> {
+export class SessionStep extends BaseStep<PeerContext> {
   declare readonly commands: (IssuedCommand | Omit<ArmCommand, 'generation'>)[];
   declare readonly stamp: Stamp;
   readonly notices: Notice[] = [];

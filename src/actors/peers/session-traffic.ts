@@ -7,15 +7,15 @@ import { contactNamed } from './session-contacts.ts';
 import { blameAddress, punish } from './session-guard.ts';
 import { dial } from './session-handshake.ts';
 import { abort, accepted, deferred, end, flush, isDialling, sendIn, sendPaced } from './session-life.ts';
-import type { Session, Step } from './session-state.ts';
+import type { Session, SessionStep } from './session-state.ts';
 
-export function connect(step: Step, peer: PeerName): void {
+export function connect(step: SessionStep, peer: PeerName): void {
   if (step.current(peer) !== undefined || (step.outbox(peer)?.retryAt ?? null) !== null) return;
   if (isDialling(step, peer)) step.setOutbox(peer, {});
   else dial(step, peer);
 }
 
-export function sendOrQueue(step: Step, peer: PeerName, message: Message): void {
+export function sendOrQueue(step: SessionStep, peer: PeerName, message: Message): void {
   const session = step.current(peer);
   const waiting = step.outbox(peer)?.messages ?? [];
   if (session !== undefined && waiting.length === 0 && sendPaced(step, session, message)) return;
@@ -25,7 +25,7 @@ export function sendOrQueue(step: Step, peer: PeerName, message: Message): void 
 }
 
 /** Notes a sign of life and takes a token. Undefined if the message is refused. */
-export function heardIn(step: Step, link: string, id: string): Session | undefined {
+export function heardIn(step: SessionStep, link: string, id: string): Session | undefined {
   const { limits, now } = step;
   const session = step.session(link, id);
   if (session === undefined) return void step.reject('unknownSession', { link });
@@ -41,27 +41,28 @@ const awaitsAdmission = ({ side, stage }: Session): boolean =>
   side === 'initiator' && (stage === 'confirming' || stage === 'waiting');
 
 /** The sealed messages of the sessions protocol. */
-export const controlHandlers: Readonly<Record<string, (step: Step, session: Session, message: never) => void>> = {
-  SessionAccepted: (step, session) => (awaitsAdmission(session) ? accepted(step, session) : step.reject('outOfTurn')),
-  SessionDeferred: (step, session) => (awaitsAdmission(session) ? deferred(step, session) : step.reject('outOfTurn')),
-  SessionPing(step, session, { number }: { readonly number: number }) {
-    if (number > 0 && session.peer !== '') {
-      step.observe('probe-received', { peer: session.peer, session: session.id, number });
-    }
-    if (session.stage !== 'closing') sendIn(step, session, { kind: 'SessionPong', number });
-  },
-  SessionPong(step, { peer }, { number }: { readonly number: number }) {
-    if (number > 0 && peer !== '') step.observe('probe-answered', { peer, number });
-  },
-  SessionClosed(step, session, { code, reason }: SessionClosed) {
-    if (awaitsAdmission(session)) step.reject('refusedByPeer', { link: session.link, reason });
-    // Only an orderly close waits for the echo.
-    abort(step, session.stage === 'open' ? session : { ...session, stage: 'closing' }, code, reason);
-  },
-};
+export const controlHandlers: Readonly<Record<string, (step: SessionStep, session: Session, message: never) => void>> =
+  {
+    SessionAccepted: (step, session) => (awaitsAdmission(session) ? accepted(step, session) : step.reject('outOfTurn')),
+    SessionDeferred: (step, session) => (awaitsAdmission(session) ? deferred(step, session) : step.reject('outOfTurn')),
+    SessionPing(step, session, { number }: { readonly number: number }) {
+      if (number > 0 && session.peer !== '') {
+        step.observe('probe-received', { peer: session.peer, session: session.id, number });
+      }
+      if (session.stage !== 'closing') sendIn(step, session, { kind: 'SessionPong', number });
+    },
+    SessionPong(step, { peer }, { number }: { readonly number: number }) {
+      if (number > 0 && peer !== '') step.observe('probe-answered', { peer, number });
+    },
+    SessionClosed(step, session, { code, reason }: SessionClosed) {
+      if (awaitsAdmission(session)) step.reject('refusedByPeer', { link: session.link, reason });
+      // Only an orderly close waits for the echo.
+      abort(step, session.stage === 'open' ? session : { ...session, stage: 'closing' }, code, reason);
+    },
+  };
 
 /** Counts an offence of a peer. In `compatible` sessions anyone can replay a peer's messages, so they bring no ban. */
-export function blame(step: Step, peer: PeerName, reason: string): void {
+export function blame(step: SessionStep, peer: PeerName, reason: string): void {
   step.reject(reason, { peer });
   const key = contactNamed(step, peer)?.key;
   if (key === undefined || step.profile.encryption.handshake !== 'hardened' || !punish(step, 'key', key, reason)) {
@@ -72,11 +73,11 @@ export function blame(step: Step, peer: PeerName, reason: string): void {
   }
 }
 
-export function linkLost(step: Step, link: string, reason: string): void {
+export function linkLost(step: SessionStep, link: string, reason: string): void {
   for (const session of step.context.sessions) if (session.link === link) end(step, session, reason);
 }
 
-function expire(step: Step, session: Session): void {
+function expire(step: SessionStep, session: Session): void {
   const { stage, link } = session;
   if ((stage === 'open' || stage === 'waiting') && !session.pinged) {
     step.replace(session, { ...session, pinged: true, dueAt: step.deadline('timeout') });
@@ -89,7 +90,7 @@ function expire(step: Step, session: Session): void {
 }
 
 /** Does what is due, and arms the timer for the rest. */
-export function wakeSessions(step: Step): void {
+export function wakeSessions(step: SessionStep): void {
   const { context, now } = step;
   const later = [
     ...context.sessions.map(({ dueAt }) => dueAt),
@@ -104,7 +105,7 @@ export function wakeSessions(step: Step): void {
 }
 
 /** Pings the next contact. */
-export function probe(step: Step): void {
+export function probe(step: SessionStep): void {
   const { contacts, guests, probes, options } = step.profile;
   const targets = contacts.filter(({ name }) => !guests.includes(name));
   step.set({ probes: probes + 1 });

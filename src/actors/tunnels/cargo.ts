@@ -26,7 +26,7 @@ import {
 import { mimicFiguresOf, mimicPieceBytes, mimics } from '../../protocols/tunnels/tunnel/paces.ts';
 import { nodeLettersMax, type Parcel } from '../../protocols/tunnels/tunnel/records.ts';
 import type { OperationEvent } from './operations.ts';
-import type { Step } from './step.ts';
+import type { TunnelStep } from './step.ts';
 
 /** The slowest route decides, because a censor may leave only that one. */
 function figuresOf(options: TunnelOptions, { bandwidthBitsPerSecond, draws }: CarrierNetwork): CarrierFigures {
@@ -85,12 +85,12 @@ export const newCargo = (isDeployed: boolean): CargoState => ({
 
 export type PieceTicket = { readonly what: 'piece'; readonly operation: string } & Omit<Parcel, 'bytes'>;
 
-export function changeCargo({ state, cargo }: Step, changes: Partial<CargoState>): void {
+export function changeCargo({ state, cargo }: TunnelStep, changes: Partial<CargoState>): void {
   state.workload = { ...state.workload, cargo: { ...cargo!, ...changes } };
 }
 
 /** Begins an operation of a carrier. False for any other. */
-export function operateCargo(step: Step, { id, name, input }: OperationEvent): boolean {
+export function operateCargo(step: TunnelStep, { id, name, input }: OperationEvent): boolean {
   const { node, cargo } = step;
   if (cargo === undefined || (name !== carrySend && name !== carryReceive)) return false;
   const { reader, writer, taken } = cargo;
@@ -106,13 +106,13 @@ export function operateCargo(step: Step, { id, name, input }: OperationEvent): b
   return true;
 }
 
-export function dropParcel(step: Step, { handle }: Parcel, reason: string): void {
+export function dropParcel(step: TunnelStep, { handle }: Parcel, reason: string): void {
   step.refuse(reason);
   step.erase([handle]);
 }
 
 /** Takes a piece that has come through a session. */
-export function unload(step: Step, parcel: Parcel, session: number): void {
+export function unload(step: TunnelStep, parcel: Parcel, session: number): void {
   const { inbox } = step.cargo!;
   if (step.side === 'server' && parcel.to !== step.node.self) return step.dispatch(parcel, session);
   if (inbox.length >= inboxPiecesMax) return dropParcel(step, parcel, 'inboxFull');
@@ -120,7 +120,7 @@ export function unload(step: Step, parcel: Parcel, session: number): void {
 }
 
 /** Answers the operations that need not wait any longer. */
-export function settleCargo(step: Step): void {
+export function settleCargo(step: TunnelStep): void {
   const { inbox, reader, writer } = step.cargo!;
   if (writer !== null && step.hasRoom) {
     step.node.answer(writer, null);

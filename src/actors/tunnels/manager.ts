@@ -39,7 +39,7 @@ import type { Parcel, TunnelRecord } from '../../protocols/tunnels/tunnel/record
 import { operateCargo } from './cargo.ts';
 import { flowName, operateFlow, refusalOf, type InputOf, type OperationEvent } from './operations.ts';
 import { newSession, type Session } from './session.ts';
-import { endAtStart, linkNumber, Step, type EndNode, type EndState, type Link } from './step.ts';
+import { endAtStart, linkNumber, TunnelStep, type EndNode, type EndState, type Link } from './step.ts';
 
 /** A round trip during which the link carried more is one under load. */
 const quietBytesMax = 8_192;
@@ -118,7 +118,7 @@ export function startOf(options: TunnelOptions, gateways: readonly NodeId[], jou
 
 type Ranked = Candidate & { readonly index: number; readonly link: ClientLink | undefined };
 
-export class Manager extends Step<ClientLink, ClientState> {
+export class Manager extends TunnelStep<ClientLink, ClientState> {
   readonly side = 'client';
   /** Whether anything happened in this step that bears on links and routes. */
   #isUnsettled = false;

@@ -6,7 +6,7 @@ import { makeValidator } from '../../authoring/protocols/schemas/acceptance.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
 import { tunnelInputs } from '../../protocols/tunnels/tunnel/operations.ts';
-import type { Step } from './step.ts';
+import type { TunnelStep } from './step.ts';
 
 export type OperationName = keyof typeof tunnelInputs;
 export type InputOf<Name extends OperationName> = (typeof tunnelInputs)[Name]['Type'];
@@ -33,7 +33,7 @@ export const hostedOperations = Object.fromEntries(
 export const flowName = (session: number, flow: number): string => `${session}.${flow}`;
 
 /** Why an operation cannot begin. `first` is the one that installs the keys. */
-export function refusalOf(step: Step, { name, input }: OperationEvent, first: OperationName): string | undefined {
+export function refusalOf(step: TunnelStep, { name, input }: OperationEvent, first: OperationName): string | undefined {
   if (step.node.isCarrying && name !== 'tunnel-status' && name !== 'tunnel-battery') return 'unknownOperation';
   if (step.workload !== undefined || !checks.has(name)) return 'unknownOperation';
   if (!checks.get(name)!(input)) return 'badInput';
@@ -41,7 +41,7 @@ export function refusalOf(step: Step, { name, input }: OperationEvent, first: Op
   return step.state.hasKeys ? undefined : 'notStarted';
 }
 
-export function operateFlow(step: Step, { id, name, input }: OperationEvent): void {
+export function operateFlow(step: TunnelStep, { id, name, input }: OperationEvent): void {
   if (typeof input['flow'] !== 'string') return step.decline(id, 'unknownOperation');
   const [key = 0, flow = 0] = input['flow'].split('.').map(Number);
   const session = step.session(key);

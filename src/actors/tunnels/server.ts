@@ -29,7 +29,7 @@ import { dropParcel, operateCargo, tunnelCarrier } from './cargo.ts';
 import { flowName, hostedOperations, operateFlow, refusalOf, type InputOf, type OperationEvent } from './operations.ts';
 import { tunnelProtocol } from './protocol.ts';
 import { newSession } from './session.ts';
-import { endAtStart, hasWorkload, Step, type EndNode, type EndState, type Link, type Ticket } from './step.ts';
+import { endAtStart, hasWorkload, TunnelStep, type EndNode, type EndState, type Link, type Ticket } from './step.ts';
 
 /**
  * Links that have no session yet, and links of one session. Beyond each limit, the link that has been silent longest is
@@ -66,7 +66,7 @@ type ServerState = EndState<ServerLink> & {
   accepter: string | null;
 };
 
-class ServerStep extends Step<ServerLink, ServerState> {
+class ServerStep extends TunnelStep<ServerLink, ServerState> {
   readonly side = 'server';
   /** A full queue drops the piece: a wait would hold up those for other clients. */
   readonly hasRoom = true;

@@ -13,7 +13,7 @@ import {
 } from '../../protocols/tunnels/tunnel/delivery.ts';
 import type { DataPiece, Parcel, Piece } from '../../protocols/tunnels/tunnel/records.ts';
 import { unload } from './cargo.ts';
-import type { Step } from './step.ts';
+import type { TunnelStep } from './step.ts';
 
 type Flow = {
   /** The weight that the peer still takes. */
@@ -76,9 +76,9 @@ const newFlow: Flow = {
 
 export class Session {
   readonly state: SessionState;
-  readonly #step: Step;
+  readonly #step: TunnelStep;
 
-  constructor(step: Step, state: SessionState) {
+  constructor(step: TunnelStep, state: SessionState) {
     this.#step = step;
     this.state = { ...state };
   }

@@ -109,7 +109,7 @@ export const hasWorkload = (node: Pick<EndNode, 'options' | 'isCarrying'>): bool
 export const linkNumber = (incarnation: number, serial: number): number =>
   (incarnation % 0x10_0000) * 0x1_0000_0000 + serial;
 
-export abstract class Step<L extends Link = Link, State extends EndState<L> = EndState<L>> {
+export abstract class TunnelStep<L extends Link = Link, State extends EndState<L> = EndState<L>> {
   readonly node: EndNode;
   readonly options: TunnelOptions;
   readonly now: Micros;

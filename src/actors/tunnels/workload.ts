@@ -10,7 +10,7 @@ import { digestContents, digestOf } from '../../protocols/tunnels/tunnel/acts.ts
 import { weightOf } from '../../protocols/tunnels/tunnel/delivery.ts';
 import { flowName } from './operations.ts';
 import type { Session } from './session.ts';
-import type { Step, Ticket } from './step.ts';
+import type { TunnelStep, Ticket } from './step.ts';
 
 type Job = {
   readonly key: number;
@@ -28,9 +28,9 @@ export type WorkloadState = { readonly flows: Readonly<Record<string, Job>>; rea
 const utf8 = new TextEncoder();
 
 export class Workload {
-  readonly #step: Step;
+  readonly #step: TunnelStep;
 
-  constructor(step: Step) {
+  constructor(step: TunnelStep) {
     this.#step = step;
   }
 

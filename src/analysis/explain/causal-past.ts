@@ -7,7 +7,7 @@
  * next, which reads the same disk.
  */
 import type { NodeId } from '../../kernel/ids.ts';
-import type { Step, StepLog } from './step-log.ts';
+import type { LoggedStep, StepLog } from './step-log.ts';
 
 /**
  * A causal past that contains a step contains all earlier steps of that node. So, like a vector clock, it is described
@@ -42,7 +42,7 @@ export function causalPast(log: StepLog, from: Iterable<number>): CausalPast {
  * The chain of direct causes of a step, nearest first and without the step itself, at most `depth` long; looked up as
  * it is read.
  */
-export function* directCauses(log: StepLog, of: Step, depth: number): Generator<Step, void, undefined> {
+export function* directCauses(log: StepLog, of: LoggedStep, depth: number): Generator<LoggedStep, void, undefined> {
   let step = of;
   for (let place = 0; place < depth; place += 1) {
     // A `restored` event is caused by the start before it.

@@ -28,14 +28,14 @@ import type { Micros } from '../../kernel/time.ts';
 import type { CauseKind } from '../../run/direct-causes.ts';
 import { directCauses } from './causal-past.ts';
 import { keptBack, type FrameTrouble, type StepDetail, type StepDetails, type Strike } from './step-details.ts';
-import type { Step, StepLog } from './step-log.ts';
+import type { LoggedStep, StepLog } from './step-log.ts';
 import { addKeyPairs } from './step-words.ts';
 
 /** Why a step was kept. */
 export type Reason = 'fact' | 'chain' | 'state' | 'watched' | 'life' | 'led to state';
 
 export interface SliceStep {
-  readonly step: Step;
+  readonly step: LoggedStep;
   /** Null if the step only links other steps and had no lasting effect. */
   readonly detail: StepDetail | null;
   /** The sender of the step's input message; null if the input was not a message. */
@@ -92,7 +92,7 @@ class Cutting {
   readonly #details: StepDetails;
   readonly #options: SliceOptions;
   readonly #keys = new Set<string>();
-  readonly #kept = new Map<number, { readonly step: Step; readonly reason: Reason }>();
+  readonly #kept = new Map<number, { readonly step: LoggedStep; readonly reason: Reason }>();
   /** By node: its last kept step. */
   readonly #lastKept = new Map<NodeId, number>();
   /** Details by node, in the order of time. */

@@ -16,7 +16,7 @@ import { DirectCauses, type CauseKind } from '../../run/direct-causes.ts';
 const causeKinds: readonly CauseKind[] = ['none', 'message', 'timer', 'save', 'task', 'life'];
 
 /** One step, as far as it is known here. */
-export interface Step {
+export interface LoggedStep {
   /** Sequence number of its input in the trace. */
   readonly sequence: number;
   readonly at: Micros;
@@ -133,19 +133,19 @@ export class StepLog {
   }
 
   /** The step of a sequence number; undefined when it was dropped or is not an input. */
-  step(sequence: number): Step | undefined {
+  step(sequence: number): LoggedStep | undefined {
     const index = this.#indexUpTo(sequence);
     const found = index === undefined ? undefined : this.#at(index);
     return found?.sequence === sequence ? found : undefined;
   }
 
   /** The step at an index among the retained steps, from 0 to `size` − 1. */
-  at(place: number): Step {
+  at(place: number): LoggedStep {
     return this.#at(this.#forgotten + place);
   }
 
   /** The last step up to a sequence number, of one node or of any. */
-  lastUpTo(sequence: number, node?: NodeId): Step | undefined {
+  lastUpTo(sequence: number, node?: NodeId): LoggedStep | undefined {
     for (let index = this.#indexUpTo(sequence); index !== undefined && index >= this.#forgotten; index -= 1) {
       const step = this.#at(index);
       if (node === undefined || step.node === node) return step;
@@ -169,7 +169,7 @@ export class StepLog {
     return first + high;
   }
 
-  #at(index: number): Step {
+  #at(index: number): LoggedStep {
     const chunk = this.#chunks[Math.floor((index - this.#forgotten) / chunkSteps)]!;
     const place = index % chunkSteps;
     const cause = chunk.causes[place]!;

@@ -17,7 +17,7 @@ import { Choices, hashOfName } from './choices.ts';
 import { cutOff, Links } from './links.ts';
 import { drawSpanUs, peersOf, type Mover, type MoverParts } from './moves.ts';
 import { movesBefore, type Origin } from './paths.ts';
-import type { Step } from './situations.ts';
+import type { WatchedStep } from './situations.ts';
 import { interruptSave, isSaving, strike } from './strikes.ts';
 import { ambushTuning as tuning } from './tuning.ts';
 
@@ -100,13 +100,13 @@ export class Ambush implements Mover {
     easeFaults(parts);
   }
 
-  sending(step: Step, frame: Frame, occasion: number): void {
+  sending(step: WatchedStep, frame: Frame, occasion: number): void {
     if (this.#attack === undefined && this.#isTarget(step, occasion)) this.#attack = this.#newAttack(step, occasion);
     if (this.#attack !== undefined && this.#links.mayHinder(frame)) this.#withhold(frame, this.#attack);
     this.#links.sent(frame);
   }
 
-  #isTarget({ node, cause, event }: Step, occasion?: number): boolean {
+  #isTarget({ node, cause, event }: WatchedStep, occasion?: number): boolean {
     if (this.#attacked.size >= tuning.attacksMax || this.#interrupts(node)) return false;
     if (this.#isFirstStep || this.#watched.has(node.id)) return true;
     if (this.#pursuit === 'chain') return event['from'] !== undefined && this.#attacked.has(cause);
@@ -118,7 +118,7 @@ export class Ambush implements Mover {
     return this.#isFirstStep && this.#plan.interrupts && isSaving(this.#parts, node);
   }
 
-  #newAttack({ node, sequence }: Step, occasion: number): Attack {
+  #newAttack({ node, sequence }: WatchedStep, occasion: number): Attack {
     const { timeoutUs, bounds } = this.#parts;
     const choices = this.#choices;
     const crashes = choices.chance(this.#plan.crashChance);
@@ -159,7 +159,7 @@ export class Ambush implements Mover {
     this.#links.hinder(frame, { ...link, forUs, harm, delayUs }, this.#origin);
   }
 
-  stepped(step: Step): void {
+  stepped(step: WatchedStep): void {
     const { node } = step;
     const hasActed = this.#isFirstStep || step.effects.length > 0;
     if (this.#attack === undefined && hasActed && this.#isTarget(step)) this.#watched.add(node.id);

@@ -23,7 +23,7 @@ import { beginOf, healedAt, type Path, type Point } from './paths.ts';
 import { RestartTrap } from './restart-trap.ts';
 import { openMoves, Schedule, type Delayed } from './schedule.ts';
 import { settle } from './settling.ts';
-import { Situations, type SavedSituations, type Step } from './situations.ts';
+import { Situations, type SavedSituations, type WatchedStep } from './situations.ts';
 import { Stage, type EndReason, type SavedStage, type StageSupplies } from './stage.ts';
 import { Storm } from './storm.ts';
 import { strikingKinds } from './strikes.ts';
@@ -71,7 +71,7 @@ export class Brancher {
   #schedule: Schedule | undefined;
   #mover: Mover | undefined;
   #trap: RestartTrap | undefined;
-  #step: Step | undefined;
+  #step: WatchedStep | undefined;
   /** Whether the run's moves have ended early, at a rare hazard. */
   #isExposing = false;
   #isSweeping = false;
@@ -303,7 +303,7 @@ export class Brancher {
   }
 
   /** Whether a step has met so rare a hazard that the run should settle at once. */
-  #exposes({ sequence }: Step): boolean {
+  #exposes({ sequence }: WatchedStep): boolean {
     const { exposure } = this.#situations;
     const { path, soonUs } = this.#schedule!;
     if (exposure?.step !== sequence || soonUs <= (path.from?.atUs ?? 0) + 2) return false;

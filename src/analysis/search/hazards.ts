@@ -9,14 +9,14 @@ import { isMeantToRise, type AbstractState } from './abstract-state.ts';
 import { hashOfName, mix } from './choices.ts';
 import { areAlike, fallenEntry, holds, isTied, rewriteOf, shapesIn } from './differences.ts';
 import { absent, agreed, conflict, isCount, type Field, type Reading, type Readings } from './fields.ts';
-import type { Step } from './situations.ts';
+import type { WatchedStep } from './situations.ts';
 
 /** A node, as a row of its role. */
 export type Row = { readonly role: AbstractState; readonly row: number };
 
 /** What a step has done to a node. */
 export interface Change extends Row {
-  readonly step: Step;
+  readonly step: WatchedStep;
   readonly before: Readings;
   /** Those that it has changed. */
   readonly fields: readonly Field[];

@@ -7,7 +7,7 @@ import type { ChaosKind } from '../../scenario/chaos/words.ts';
 import type { Bounds } from './bounds.ts';
 import type { Choices } from './choices.ts';
 import type { Schedule } from './schedule.ts';
-import type { Step } from './situations.ts';
+import type { WatchedStep } from './situations.ts';
 import type { Stage } from './stage.ts';
 import { tuning } from './tuning.ts';
 
@@ -27,8 +27,8 @@ export interface Mover {
   /** The run should go on until then, so that its moves have their effect. */
   readonly busyUntilUs: Micros;
   /** A frame is about to leave. */
-  sending(step: Step, frame: Frame, occasion: number, rarity: number): void;
-  stepped(step: Step, occasion: number, rarity: number): void;
+  sending(step: WatchedStep, frame: Frame, occasion: number, rarity: number): void;
+  stepped(step: WatchedStep, occasion: number, rarity: number): void;
 }
 
 export const only = (nodes: readonly NodeId[]): Selection => ({ kind: 'nodes', nodes });

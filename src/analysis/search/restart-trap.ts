@@ -9,7 +9,7 @@ import { victimOf } from './bounds.ts';
 import { hashOfName } from './choices.ts';
 import { drawSpanUs, permits, type MoverParts } from './moves.ts';
 import { healedAt } from './paths.ts';
-import type { Step } from './situations.ts';
+import type { WatchedStep } from './situations.ts';
 import { interruptSave, isSaving, strikeDisk } from './strikes.ts';
 import { restartTuning as tuning } from './tuning.ts';
 
@@ -25,7 +25,7 @@ export class RestartTrap {
     this.#chance = parts.choices.pick(tuning.chances);
   }
 
-  stepped({ node, event, effects }: Step): void {
+  stepped({ node, event, effects }: WatchedStep): void {
     const { choices, bounds, kinds, schedule } = this.#parts;
     const isRestart =
       event.type === 'restored' &&

@@ -17,7 +17,7 @@ import { absent, conflict, isCount, type Field, type Readings } from './fields.t
 import { hashOfTraits, hazardsOf, type Hazard, type Row } from './hazards.ts';
 
 /** One step of a node, as far as it has got. */
-export interface Step {
+export interface WatchedStep {
   readonly node: SimNode;
   readonly event: InputEvent;
   /** The number of the step that sent its message. */
@@ -91,14 +91,14 @@ export class Situations {
   }
 
   /** Takes a finished step, and returns its hash. A step that is only repeated meets no situations. */
-  follow(step: Step, isRepeated: boolean): number {
+  follow(step: WatchedStep, isRepeated: boolean): number {
     const seat = this.#seats.get(step.node.id)!;
     const hash = this.#follow(step, seat, isRepeated);
     if (step.timer !== 0) this.#timers[seat.index] = step.timer;
     return hash;
   }
 
-  #follow(step: Step, seat: Seat, isRepeated: boolean): number {
+  #follow(step: WatchedStep, seat: Seat, isRepeated: boolean): number {
     const { role, row } = seat;
     const before = role.readings[row]!;
     const changed: Field[] = [];
@@ -141,7 +141,11 @@ export class Situations {
   }
 
   /** A hazard has variants, and each of those has one for every abstract state. */
-  #meetHazard({ kind, traits, details, keepers = [] }: Hazard, { event, observed, sequence }: Step, seat: Seat): void {
+  #meetHazard(
+    { kind, traits, details, keepers = [] }: Hazard,
+    { event, observed, sequence }: WatchedStep,
+    seat: Seat,
+  ): void {
     const hash = hashOfTraits(hashOfName(kind) + seat.role.conditions.hash, traits);
     if (kind === 'diverged') return void this.#meet(families.fact, hash);
     const hazard = this.#meet(families.hazard, hash);
@@ -176,7 +180,7 @@ export class Situations {
   }
 
   /** The kind of an input, how its counts compare with the node's own, and whether it comes from before a restart. */
-  #hashOfInput(step: Step, { role, index }: Seat, before: Readings): number {
+  #hashOfInput(step: WatchedStep, { role, index }: Seat, before: Readings): number {
     const { event, cause } = step;
     const { type, message, from, name } = event;
     let hash = mix(role.conditions.hash, hashOfName(type === 'operation' ? String(name) : type));

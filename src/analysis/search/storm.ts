@@ -15,7 +15,7 @@ import { Choices, hashOfName, mix } from './choices.ts';
 import { Links, type Hindrance } from './links.ts';
 import { drawSpanUs, peersOf, type Mover, type MoverParts } from './moves.ts';
 import { movesBefore, type Origin } from './paths.ts';
-import type { Step } from './situations.ts';
+import type { WatchedStep } from './situations.ts';
 import { interruptSave, isSaving, strike } from './strikes.ts';
 import { sweepTuning, stormTuning as tuning } from './tuning.ts';
 
@@ -24,7 +24,7 @@ const movesMax = 16;
 const noiseMax = 32;
 
 /** A save is worth a strike however common it is. A start is rare, but a crash there repeats the one before. */
-function interestOf({ event, effects }: Step, rarity: number): number {
+function interestOf({ event, effects }: WatchedStep, rarity: number): number {
   if (effects.includes(hashOfName('save'))) return Math.min(1, 3 * rarity);
   return ['start', 'restored', 'linkUp', 'linkDown'].includes(event.type) ? rarity / 10 : rarity;
 }
@@ -111,7 +111,7 @@ export class Storm implements Mover {
     return pace(occasion, rarity) ? { occasion, salt: this.#parts.choices.salt() } : undefined;
   }
 
-  sending(_step: Step, frame: Frame, occasion: number, rarity: number): void {
+  sending(_step: WatchedStep, frame: Frame, occasion: number, rarity: number): void {
     const mayBeNoise = !this.#isFirstStep && frame.transport === 'datagram';
     if (mayBeNoise && this.#isNoisy) {
       if (this.#noise < noiseMax && this.#parts.choices.chance(tuning.noiseShare)) this.#addNoise(frame, occasion);
@@ -172,7 +172,7 @@ export class Storm implements Mover {
     return { harm: choices.chance(this.#duplicateChance) ? 'duplicate' : 'loss', delayUs };
   }
 
-  stepped(step: Step, occasion: number, rarity: number): void {
+  stepped(step: WatchedStep, occasion: number, rarity: number): void {
     const { node } = step;
     const { choices, schedule } = this.#parts;
     const kinds = this.#kinds;

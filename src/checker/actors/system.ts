@@ -54,9 +54,9 @@ export interface Budgets {
 export type BudgetName = keyof Budgets;
 
 /** One answer that a task may give. */
-export type TaskAnswer = { readonly result: Value } | { readonly failed: string };
+export type PlainTaskAnswer = { readonly result: Value } | { readonly failed: string };
 /** For a role of handlers, the result may hold Maps, Sets, BigInts and typed arrays. */
-export type RichTaskAnswer = TaskAnswer | { readonly result: bigint | object };
+export type RichTaskAnswer = PlainTaskAnswer | { readonly result: bigint | object };
 
 /** A frame as a state shows it. */
 export interface FrameInFlight {

@@ -68,7 +68,7 @@ export function counted(count: number, noun: string): string {
  * A word as a POSIX shell reads it back: quoted when it holds anything but harmless characters. A command that is
  * printed for the user takes its namesake in platform/user-shell.ts, which also knows Windows.
  */
-export function shellWord(word: string): string {
+export function posixShellWord(word: string): string {
   return /^[A-Za-z0-9_./:=%@,+-]+$/u.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }
 

@@ -11,7 +11,7 @@ import { quadraticGradient } from '../models/quadratic.ts';
 import { doubleBytes, KernelMemory } from '../training/kernel-memory.ts';
 import type { LoadedModel } from '../training/objective.ts';
 import { dpSgdFailures } from '../training/public-failures.ts';
-import type { TrainingOptions } from '../training/training.ts';
+import type { LocalTrainingOptions } from '../training/training.ts';
 import { sensitivity } from './contribution.ts';
 import { chunkRows, loadExampleGradients } from './example-gradients.ts';
 
@@ -53,7 +53,7 @@ export function loadClippedSum(
   model: Model,
   weights: Float32Array,
   shard: Dataset | null,
-  options: TrainingOptions,
+  options: LocalTrainingOptions,
   { clip, rowsOfPersons, skipsUnfit = false }: PersonClipping,
 ): ClippedSum {
   assert(model.name !== 'process', 'a trainer process gives no per-example gradients');
@@ -96,7 +96,7 @@ export function loadClippedSum(
 }
 
 /** Every person has the worker's gradient. */
-function quadraticSum(weights: Float32Array, options: TrainingOptions, clip: number): ClippedSum {
+function quadraticSum(weights: Float32Array, options: LocalTrainingOptions, clip: number): ClippedSum {
   const memory = new KernelMemory();
   const { kernels } = memory;
   const count = weights.length;

@@ -13,7 +13,7 @@ import { layersOf } from '../models/layers.ts';
 import type { Model } from '../models/models.ts';
 import { isStatistic, untrainedTensorsOf } from '../models/tensor-kinds.ts';
 import { optimizerOf } from '../training/optimizer.ts';
-import type { TrainingOptions, TrainingResult } from '../training/training.ts';
+import type { LocalTrainingOptions, LocalTrainingResult } from '../training/training.ts';
 import { clipUnits, loadClippedSum, type PersonClipping } from './clipped-sum.ts';
 import { noiseDeviation } from './contribution.ts';
 import { addDiscreteGaussian, poissonSample, type Entropy } from './samplers.ts';
@@ -57,9 +57,9 @@ export function trainPrivately(
   model: Model,
   weights: Float32Array,
   shard: Dataset | null,
-  options: TrainingOptions,
+  options: LocalTrainingOptions,
   privacy: DpSgdOptions,
-): TrainingResult {
+): LocalTrainingResult {
   const {
     clip,
     noiseMultiplier,

@@ -7,7 +7,7 @@
  */
 import type { optimizerNames } from '../training/optimizer.ts';
 
-export type Vector = Float32Array | Float64Array | readonly number[];
+export type NumericVector = Float32Array | Float64Array | readonly number[];
 
 /** A tensor of the model, with the offset of its values in every vector. */
 export interface StrategyTensor {
@@ -76,10 +76,10 @@ export interface LocalObjective {
   /** μ of a term μ/2 · ‖w − weights‖² in the loss. */
   readonly proximal?: number;
   /** Added to every gradient. */
-  readonly correction?: Vector;
+  readonly correction?: NumericVector;
 }
 
-type NewState<State extends string> = { readonly state?: Readonly<Partial<Record<NoInfer<State>, Vector>>> };
+type NewState<State extends string> = { readonly state?: Readonly<Partial<Record<NoInfer<State>, NumericVector>>> };
 
 /** A number that a scenario may set: its default, alone or with bounds. */
 export type StrategyOption = number | { readonly default: number; readonly min?: number; readonly max?: number };
@@ -108,9 +108,9 @@ export interface StrategyDefinition<
   beforeTraining?(input: BeforeTraining<Option, Worker>): LocalObjective;
   afterTraining?(
     input: AfterTraining<Option, Worker>,
-  ): NewState<Worker> & { readonly update?: Vector; readonly report?: Vector };
+  ): NewState<Worker> & { readonly update?: NumericVector; readonly report?: NumericVector };
   /** Where it is left out, the next model is weights + rate · update. */
-  serverStep?(input: ServerStep<Option, Server>): NewState<Server> & { readonly weights: Vector };
+  serverStep?(input: ServerStep<Option, Server>): NewState<Server> & { readonly weights: NumericVector };
 }
 
 /**

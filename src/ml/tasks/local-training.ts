@@ -43,8 +43,8 @@ import {
   limitStatistics,
   sampleOrder,
   samplesOfSteps,
-  type TrainingOptions,
-  type TrainingResult,
+  type LocalTrainingOptions,
+  type LocalTrainingResult,
 } from '../training/training.ts';
 import { readDataset, readVector } from './task-blobs.ts';
 import type { TrainInput } from './task-inputs.ts';
@@ -64,7 +64,7 @@ export interface BegunTraining {
   readonly samples: number;
   readonly options: Hyperparameters &
     Objective &
-    Pick<TrainingOptions, 'carried' | 'attached' | 'localSteps'> &
+    Pick<LocalTrainingOptions, 'carried' | 'attached' | 'localSteps'> &
     Pick<Input, 'seed' | 'worker' | 'round'>;
 }
 
@@ -135,7 +135,7 @@ function pullOf({ model, near }: Input, weights: Float32Array, context: TaskCont
 function attachedOf(
   { model, kept, strategy, broadcast }: Input,
   context: TaskContext,
-): Pick<TrainingOptions, 'attached'> {
+): Pick<LocalTrainingOptions, 'attached'> {
   if (model.name !== 'process') return {};
   const attached = {
     ...(kept?.trainer && { kept: context.read(kept.trainer) }),
@@ -165,7 +165,7 @@ export function makeStepsInput(steps: number, batch: number, rows: number): Pick
 }
 
 /** Arranges samples so that the shuffle of an epoch visits them in their present order. */
-function undoShuffle(samples: Uint32Array, options: TrainingOptions): Uint32Array {
+function undoShuffle(samples: Uint32Array, options: LocalTrainingOptions): Uint32Array {
   const arranged = new Uint32Array(samples.length);
   for (const [visit, place] of sampleOrder(samples.length, options, 0).entries()) arranged[place] = samples[visit]!;
   return arranged;
@@ -293,7 +293,7 @@ function objectiveOf(strategy: Strategy, input: Input, weights: Float32Array, co
 export function finishTraining(
   input: Input,
   begun: BegunTraining,
-  trained: TrainingResult & TrainerReport,
+  trained: LocalTrainingResult & TrainerReport,
   context: TaskContext,
 ): TrainResult {
   const factor = input.backdoor?.factor ?? 1;
@@ -308,7 +308,7 @@ export function finishTraining(
 function makeResult(
   input: Input,
   given: BegunTraining,
-  trained: TrainingResult & TrainerReport,
+  trained: LocalTrainingResult & TrainerReport,
   context: TaskContext,
 ): TrainResult {
   const begun = { ...given, samples: given.data === null ? (trained.samples ?? given.samples) : given.samples };
@@ -379,7 +379,7 @@ function updateByStrategy(
   strategy: Strategy,
   input: Input,
   begun: BegunTraining,
-  trained: TrainingResult,
+  trained: LocalTrainingResult,
   context: TaskContext,
 ): Pick<TrainResult, 'update' | 'kept'> {
   if (strategy.process !== undefined) {
@@ -418,7 +418,7 @@ function afterTraining(
   strategy: Strategy,
   input: Input,
   begun: BegunTraining,
-  { change, steps, loss }: TrainingResult & { change: Float32Array },
+  { change, steps, loss }: LocalTrainingResult & { change: Float32Array },
   context: TaskContext,
 ): { sent: Float32Array[]; state: Float32Array[] } {
   const definition = definitionOf(strategy);

@@ -12,15 +12,15 @@ import { evaluationBatch, loadLayers } from './layer-network.ts';
 import { loadObjective } from './objective.ts';
 import { optimizerOf } from './optimizer.ts';
 import { evaluateByProcess, outputsByProcess, trainByProcess } from './trainer-calls.ts';
-import { trainLoaded, trainNetwork, type TrainingOptions, type TrainingResult } from './training.ts';
+import { trainLoaded, trainNetwork, type LocalTrainingOptions, type LocalTrainingResult } from './training.ts';
 
 /** Trains from `weights`, which are not modified. The shard must not be empty; a trainer may read its own. */
 export function trainLocally(
   model: Model,
   weights: Float32Array,
   shard: Dataset | null,
-  options: TrainingOptions,
-): TrainingResult {
+  options: LocalTrainingOptions,
+): LocalTrainingResult {
   assert(model.name !== 'statistics', 'statistics are summed, and not trained');
   if (model.name === 'bowl') return optimizeQuadratic(weights, options);
   if (model.name === 'process') return trainByProcess(model, weights, shard ?? {}, options);
@@ -99,7 +99,7 @@ export function outputsOf(model: DataModel, weights: Float32Array, data: Dataset
 }
 
 /** One full-gradient step per epoch. */
-function optimizeQuadratic(start: Float32Array, options: TrainingOptions): TrainingResult {
+function optimizeQuadratic(start: Float32Array, options: LocalTrainingOptions): LocalTrainingResult {
   const memory = new KernelMemory();
   try {
     const parameters = memory.copyOf(start);

@@ -23,7 +23,7 @@ import { sumHeldOut, TargetSums } from './held-out-sums.ts';
 import { nameTrainer, trainerMistakes } from './public-failures.ts';
 import { Reported, reportOf, type TrainerReport } from './trainer-reports.ts';
 import { requireBase, requireNoise } from './trainer-statements.ts';
-import { limitStatistics, type TrainingOptions, type TrainingResult } from './training.ts';
+import { limitStatistics, type LocalTrainingOptions, type LocalTrainingResult } from './training.ts';
 
 /** Samples that Orrery has read, or the path of a file or folder that the trainer reads itself. */
 export type TrainerData = Dataset | { readonly site?: string };
@@ -93,8 +93,8 @@ export function trainByProcess(
   model: ProcessModel,
   weights: Float32Array,
   data: TrainerData,
-  options: TrainingOptions,
-): TrainingResult & TrainerReport {
+  options: LocalTrainingOptions,
+): LocalTrainingResult & TrainerReport {
   const {
     seed,
     worker,
@@ -148,9 +148,9 @@ function checkTrained(
   model: ProcessModel,
   weights: Float32Array,
   given: Float32Array,
-  { wantsUpdate = false }: TrainingOptions,
+  { wantsUpdate = false }: LocalTrainingOptions,
   who: string,
-): Pick<TrainingResult, 'weights' | 'update'> {
+): Pick<LocalTrainingResult, 'weights' | 'update'> {
   const untrained = untrainedTensorsOf(model);
   if (wantsUpdate && untrained.length === 0 && suitsKernels(given.length)) {
     // A mergeable difference shows that all given weights are finite, which saves a pass over them.

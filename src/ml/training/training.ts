@@ -23,7 +23,7 @@ import type { BatchLoss, LoadedModel } from './objective.ts';
 import { isPlainSgd, optimizerOf, type OptimizerOptions, type OptimizerState } from './optimizer.ts';
 import type { TrainerPrivacy } from './trainer-statements.ts';
 
-export interface TrainingOptions extends DescentOptions, OptimizerOptions {
+export interface LocalTrainingOptions extends DescentOptions, OptimizerOptions {
   readonly seed: number;
   readonly worker: string;
   readonly round: number;
@@ -40,7 +40,7 @@ export interface TrainingOptions extends DescentOptions, OptimizerOptions {
 }
 
 /** Loss and accuracy are those of the last epoch's samples, each measured before its own step. */
-export interface TrainingResult extends PassResult {
+export interface LocalTrainingResult extends PassResult {
   readonly weights: Float32Array;
   /** The mergeable change of the weights, where checking a trainer's reply has computed it already. */
   readonly update?: Float32Array;
@@ -56,8 +56,8 @@ export function trainNetwork(
   network: Network,
   weights: Float32Array,
   shard: Dataset,
-  options: TrainingOptions,
-): TrainingResult {
+  options: LocalTrainingOptions,
+): LocalTrainingResult {
   if (!isPlainSgd(options)) {
     return trainLoaded(
       KernelDescent.load(network, weights, shard, options.batch),
@@ -81,8 +81,8 @@ export function trainLoaded(
   tensors: readonly PlacedTensor[],
   start: Float32Array,
   shard: Dataset,
-  options: TrainingOptions,
-): TrainingResult {
+  options: LocalTrainingOptions,
+): LocalTrainingResult {
   try {
     const move = optimizerOf(loaded, tensors, start, options);
     const random = dropoutDraws(options);
@@ -114,9 +114,9 @@ export function limitStatistics(tensors: readonly PlacedTensor[], start: Float32
 
 function runEpochs(
   shard: Dataset,
-  options: TrainingOptions,
+  options: LocalTrainingOptions,
   step: (samples: Uint32Array) => BatchLoss,
-): Omit<TrainingResult, 'weights'> {
+): Omit<LocalTrainingResult, 'weights'> {
   const samples = assertInteger(shard.labels.length, 'samples of a shard', 1, 0xffff_ffff);
   let last: PassResult = { accuracy: 0, loss: 0, lossRms: 0 };
   for (let epoch = 0; epoch < options.epochs; epoch += 1) {
@@ -125,7 +125,7 @@ function runEpochs(
   return { ...last, steps: options.epochs * Math.ceil(samples / options.batch) };
 }
 
-type OrderKey = Pick<TrainingOptions, 'seed' | 'worker' | 'round'>;
+type OrderKey = Pick<LocalTrainingOptions, 'seed' | 'worker' | 'round'>;
 
 /**
  * The samples of a round (from 1) of `steps` full batches. A worker goes through its shard pass after pass, and each

@@ -4,7 +4,7 @@
  */
 import { featuresPerSample, normalisedPixels, type Dataset } from '../data/dataset.ts';
 import { adamSchedule } from '../training/optimizer.ts';
-import { dropoutDraws, sampleOrder, type TrainingOptions } from '../training/training.ts';
+import { dropoutDraws, sampleOrder, type LocalTrainingOptions } from '../training/training.ts';
 import { stepCounts, stepFactors } from './kernel.ts';
 import type { StepPlan } from './step-plan.ts';
 
@@ -22,7 +22,7 @@ export const recordWordsOf = ({ drawsAt, draws }: StepPlan): number =>
 export function* stepRecords(
   plan: StepPlan,
   data: Dataset,
-  options: TrainingOptions,
+  options: LocalTrainingOptions,
   records: Uint32Array,
 ): Generator<readonly number[]> {
   const { optimizer = 'sgd', rate, momentum, weightDecay = 0, proximal = 0 } = options;

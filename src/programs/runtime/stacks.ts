@@ -11,16 +11,16 @@ interface Errors {
   prepareStackTraceCallback(global: object, error: unknown, sites: readonly object[]): unknown;
 }
 
-export interface Frame {
+export interface StackFrame {
   readonly site: NodeJS.CallSite;
   /** Undefined in Node's library, in V8's built-ins and in evaluated code. */
   readonly place: Place | undefined;
 }
 
 /** The frames that a program may see. Those below its event loop depend on who steps it. */
-function framesOf({ program }: Runtime, sites: readonly NodeJS.CallSite[]): Frame[] {
+function framesOf({ program }: Runtime, sites: readonly NodeJS.CallSite[]): StackFrame[] {
   const bundle = compiled(program.bundle);
-  const frames: Frame[] = [];
+  const frames: StackFrame[] = [];
   for (const site of sites) {
     const file = site.getFileName() ?? '';
     if (file === 'node:vm' || /[\\/]programs[\\/]runtime[\\/]loop\.[jt]s$/u.test(file)) break;
@@ -43,7 +43,7 @@ class CallSite {
   readonly #printedPlace: Place | undefined;
 
   /** Packages find their caller's file by its site, so the site of a file on the disk keeps V8's file name. */
-  constructor({ site, place }: Frame, bundle: Bundle) {
+  constructor({ site, place }: StackFrame, bundle: Bundle) {
     this.#site = site;
     const file = site.getFileName() ?? '';
     if (!isImage(bundle)) this.#place = place;
@@ -103,7 +103,7 @@ const sitesMax = 300;
 
 const sitesNow = (): readonly NodeJS.CallSite[] => captureSites(sitesMax)();
 
-export const framesNow = (runtime: Runtime): Frame[] => framesOf(runtime, sitesNow());
+export const framesNow = (runtime: Runtime): StackFrame[] => framesOf(runtime, sitesNow());
 
 /** The innermost place on the stack that is a file of the program or of a package. */
 export function findCaller(runtime: Runtime): string | undefined {

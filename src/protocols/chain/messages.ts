@@ -16,7 +16,7 @@ import { CheckpointSchema, handoversMax, HeadSchema } from './heads.ts';
 import { HeaderSchema } from './ledger/blocks.ts';
 import { keyLengthMax, stateBytesMax, StateProofSchema } from './ledger/state-tree.ts';
 import { TransactionSchema } from './ledger/transactions.ts';
-import { BallotSchema, CertificateSchema, EpochSchema, SignatureSchema, ViewSchema } from './simplex/votes.ts';
+import { BallotSchema, CertificateSchema, EpochSchema, ChainSignatureSchema, ViewSchema } from './simplex/votes.ts';
 
 /** Blocks in one answer, which has to fit into an entry of a live node's journal. */
 export const batchBlocksMax = 200;
@@ -32,7 +32,7 @@ export const StateKeySchema = Schema.String.check(Schema.isMaxLength(keyLengthMa
 const inline = { exact: true, blobsMax: 0 };
 const upTo = (bytes: number) => ({ exact: true, largestBlob: () => bytes });
 const handovers = listOf(BlobRefSchema, handoversMax);
-const yours = Schema.NullOr(Schema.Struct({ ballot: BallotSchema, signature: SignatureSchema }));
+const yours = Schema.NullOr(Schema.Struct({ ballot: BallotSchema, signature: ChainSignatureSchema }));
 const proved = {
   header: HeaderSchema,
   certificate: CertificateSchema,

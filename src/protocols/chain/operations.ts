@@ -9,7 +9,7 @@ import { PartStartSchema, statePartFields, StateProofSchema } from './ledger/sta
 import { TransactionSchema } from './ledger/transactions.ts';
 import { StateKeySchema } from './messages.ts';
 import { schemeNames } from './simplex/signatures.ts';
-import { CertificateSchema, SignatureSchema, VoteKeySchema } from './simplex/votes.ts';
+import { CertificateSchema, ChainSignatureSchema, VoteKeySchema } from './simplex/votes.ts';
 
 /**
  * `greeting`: it waits for a quorum of validators. `syncing`: others are ahead. `expired`: it needs a new checkpoint.
@@ -116,7 +116,7 @@ export const chainOperations = {
     about: 'The vote key of the validator, with the proof of possession that an account needs to register it.',
     changes: true,
     input: Schema.Struct({ account: DigestSchema }),
-    result: Schema.Struct({ node: NodeIdSchema, key: VoteKeySchema, proof: SignatureSchema }),
+    result: Schema.Struct({ node: NodeIdSchema, key: VoteKeySchema, proof: ChainSignatureSchema }),
   },
 } as const;
 

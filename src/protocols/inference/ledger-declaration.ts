@@ -3,14 +3,14 @@ import * as Schema from 'effect/Schema';
 import { CountSchema, DigestSchema, NodeIdSchema } from '../../authoring/protocols/define.ts';
 import { AmountSchema } from '../chain/ledger/amounts.ts';
 import type { ModuleDeclaration, ModuleTypes } from '../chain/ledger/module.ts';
-import { SignatureSchema } from '../chain/simplex/votes.ts';
+import { ChainSignatureSchema } from '../chain/simplex/votes.ts';
 import { receiptBytes, ReceiptSchema } from './receipts/receipt.ts';
 
 const SettleReceiptSchema = Schema.Struct({
   type: Schema.Literal('settle-receipt'),
   payer: DigestSchema,
   receipt: ReceiptSchema,
-  countersignature: SignatureSchema,
+  countersignature: ChainSignatureSchema,
 });
 
 export interface Types extends ModuleTypes {

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { clientRole } from '../../../src/actors/chain/client/chart.ts';
 import type { Part } from '../../../src/actors/chain/client/part.ts';
-import type { Step } from '../../../src/actors/chain/client/step.ts';
+import type { ChainStep } from '../../../src/actors/chain/client/step.ts';
 import { owner, owning } from '../../../src/actors/market/owner.ts';
 import { advanceLease } from '../../../src/actors/market/owner/leases.ts';
 import { firstOwnerState, restoreOwner, type OwnerState } from '../../../src/actors/market/owner/state.ts';
@@ -221,7 +221,7 @@ test('stored records of format 1 still give the offer, the terms and the last ro
   expect(trainingDigest(run.training)).toBe('4a698da17ea6658492b1cc36ef37f9aaea30060158113cb5cb59d7ae52324f4e');
   const entry = { id, status: 'running', done: 2, confirmed: { artifact: run.results[0]!.hash } } as DataLease;
   own.set({ leases: { [id]: { entry, at: run.height } } });
-  const { call } = advanceLease({} as Step, own, id)!;
+  const { call } = advanceLease({} as ChainStep, own, id)!;
   expect(call.type === 'deliver-round' && statedArtifactOf(call.artifact)).toMatchObject({ job: id, rounds: 3 });
 });
 

@@ -1,6 +1,6 @@
 /** What a party decides from its folder, in cases that a run reaches only with many jobs or hostile nodes. */
 import { expect, test } from 'vitest';
-import { Step, type ClientContext } from '../../../src/actors/chain/client/step.ts';
+import { ChainStep, type ClientContext } from '../../../src/actors/chain/client/step.ts';
 import { prepareDisputeMove, trainedLabel } from '../../../src/actors/market/party/disputing.ts';
 import { bundleLabel, serveBlobRequests, takeWanted } from '../../../src/actors/market/party/exchange.ts';
 import { changeJobFolder, putItem, stateLabel } from '../../../src/actors/market/party/folders.ts';
@@ -16,7 +16,7 @@ const blob = (name: string, bytes = 1) => ({ blob: name, bytes }) as BlobRef;
 function caseOf(fields: object, height = 100) {
   const [rejected, sent] = [[] as string[], [] as string[]];
   const context = { ticks: 0, reads: [], follower: { trusted: { height } } } as unknown as ClientContext;
-  const step = new Step(context, { at: 0, mono: 0, dice: 0 });
+  const step = new ChainStep(context, { at: 0, mono: 0, dice: 0 });
   step.reject = (reason) => void rejected.push(reason);
   step.send = (to) => void sent.push(to);
   const own = {

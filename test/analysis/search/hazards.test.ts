@@ -4,7 +4,7 @@ import { AbstractState } from '../../../src/analysis/search/abstract-state.ts';
 import { hashOfName } from '../../../src/analysis/search/choices.ts';
 import { absent, type Field } from '../../../src/analysis/search/fields.ts';
 import { hazardsOf } from '../../../src/analysis/search/hazards.ts';
-import type { Step } from '../../../src/analysis/search/situations.ts';
+import type { WatchedStep } from '../../../src/analysis/search/situations.ts';
 
 const ids = ['peer-00', 'peer-01', 'peer-02'];
 const agreedItems = Array.from({ length: 20 }, (_, index) => ({ era: 100 + index, text: `text ${index}` }));
@@ -22,7 +22,12 @@ function peers({ hasMark = true } = {}) {
     role.readings[row] = role.fields.read(states[row], before, fields);
     for (const field of isRestart ? [] : fields) role.learn(field, row, before[field.index] ?? absent);
     const event = { type, message: said === 0 ? {} : { stamp: said } };
-    const step = { event, observed, hasSent: true, effects: saves ? [hashOfName('save')] : [] } as unknown as Step;
+    const step = {
+      event,
+      observed,
+      hasSent: true,
+      effects: saves ? [hashOfName('save')] : [],
+    } as unknown as WatchedStep;
     const hazards = hazardsOf({
       role,
       row,

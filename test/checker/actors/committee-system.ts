@@ -5,7 +5,7 @@
 import { builtinRoles } from '../../../src/actors/registry.ts';
 import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import { frameBytesToSign } from '../../../src/authoring/protocols/signed-frames.ts';
-import type { CheckedSystem, SystemView, TaskAnswer } from '../../../src/checker/actors/system.ts';
+import type { CheckedSystem, SystemView, PlainTaskAnswer } from '../../../src/checker/actors/system.ts';
 import { runTask } from '../../../src/compute/inline-runner.ts';
 import { SimulatedIdentities } from '../../../src/crypto/simulated-identities.ts';
 import { assert, present } from '../../../src/kernel/assert.ts';
@@ -57,7 +57,7 @@ export function smallCommittee(
   const tasks = new Map(builtinRoles.flatMap((role) => role.tasks).map((task) => [task.name, task]));
   const answers =
     (name: string) =>
-    (input: Parameters<typeof runTask>[1]): readonly TaskAnswer[] => {
+    (input: Parameters<typeof runTask>[1]): readonly PlainTaskAnswer[] => {
       const answer = runTask(present(tasks.get(name), name), input, blobs);
       return ['refused' in answer ? { failed: answer.refused } : answer];
     };

@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { shellWord } from '../../../src/kernel/text/plain-words.ts';
+import { posixShellWord } from '../../../src/kernel/text/plain-words.ts';
 import { needs, python } from '../../support/python.ts';
 import { installForFile } from './user.ts';
 
@@ -36,7 +36,9 @@ test('flower scripts: the commands are guessed, and a hunt finds what a restarte
   needs(context, 'flwr');
   const user = newUser();
   for (const folder of ['src', '.venv/bin']) mkdirSync(join(user.folder, folder), { recursive: true });
-  writeFileSync(join(user.folder, '.venv/bin/python'), `#!/bin/sh\nexec ${shellWord(python)} "$@"\n`, { mode: 0o755 });
+  writeFileSync(join(user.folder, '.venv/bin/python'), `#!/bin/sh\nexec ${posixShellWord(python)} "$@"\n`, {
+    mode: 0o755,
+  });
   user.write('src/server.py', server);
   user.write('src/client.py', client);
 

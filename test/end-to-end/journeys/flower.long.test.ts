@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { shellWord } from '../../../src/kernel/text/plain-words.ts';
+import { posixShellWord } from '../../../src/kernel/text/plain-words.ts';
 import { findMissingLines, readHead } from '../../docs/examples.ts';
 import { blocksOf } from '../../docs/pages.ts';
 import { insertBefore, mendFlowerProject, writeFlowerProject } from '../../support/learning/flower-project.ts';
@@ -17,7 +17,9 @@ function newFlowerUser(): ReturnType<typeof newUser> {
   const user = newUser();
   writeFlowerProject(user.folder);
   mkdirSync(join(user.folder, '.venv/bin'), { recursive: true });
-  writeFileSync(join(user.folder, '.venv/bin/python'), `#!/bin/sh\nexec ${shellWord(python)} "$@"\n`, { mode: 0o755 });
+  writeFileSync(join(user.folder, '.venv/bin/python'), `#!/bin/sh\nexec ${posixShellWord(python)} "$@"\n`, {
+    mode: 0o755,
+  });
   return user;
 }
 

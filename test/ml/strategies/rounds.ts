@@ -12,7 +12,7 @@ import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
 import { hyperparametersOf } from '../../../src/ml/strategies/schedules.ts';
 import type { Kept, TrainResult } from '../../../src/ml/tasks/local-training.ts';
 import type { NextModel } from '../../../src/ml/tasks/server-step.ts';
-import { trainingSection, type TrainingOptions } from '../../../src/protocols/learning/training/options.ts';
+import { trainingSection, type TrainingConfig } from '../../../src/protocols/learning/training/options.ts';
 import { mergeFields } from '../../../src/protocols/learning/training/strategy.ts';
 import { makeStore, runTask } from '../federation.ts';
 
@@ -30,7 +30,7 @@ let modules = 0;
 
 export class Rounds {
   readonly store = makeStore();
-  readonly options: TrainingOptions;
+  readonly options: TrainingConfig;
   readonly shards: readonly (BlobRef | null)[];
   readonly kept = new Map<number, Kept>();
   latest: NextModel;
@@ -52,7 +52,7 @@ export class Rounds {
       write: (bytes) => this.store.put(bytes),
       module: (path) => registerModule(path, `strategy-${(modules += 1)}`, { default: own }),
     };
-    this.options = trainingSection.prepare!(section, input) as unknown as TrainingOptions;
+    this.options = trainingSection.prepare!(section, input) as unknown as TrainingConfig;
     const data = this.options.train && decodeDataset(this.store.get(this.options.train), 'table');
     this.shards = everyWorker.map(
       (worker) =>

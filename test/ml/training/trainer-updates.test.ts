@@ -3,14 +3,14 @@ import { runWithProgram } from '../../../src/kernel/user-code/programs.ts';
 import { bytesOfFloats } from '../../../src/ml/floats.ts';
 import type { ProcessModel } from '../../../src/ml/models/models.ts';
 import { trainByProcess } from '../../../src/ml/training/trainer-calls.ts';
-import type { TrainingResult } from '../../../src/ml/training/training.ts';
+import type { LocalTrainingResult } from '../../../src/ml/training/training.ts';
 
 const length = 16_401;
 const model: ProcessModel = { name: 'process', inputs: 1, classes: 1, tensors: [{ name: 'long', shape: [length] }] };
 const options = { seed: 1, worker: 'worker-00', round: 1, epochs: 1, batch: 1, rate: 0.1, momentum: 0 };
 
 /** Trains from ones, with a trainer that changes only the last weight. */
-function trainTo(last: number, wantsUpdate: boolean): TrainingResult {
+function trainTo(last: number, wantsUpdate: boolean): LocalTrainingResult {
   const before = new Float32Array(length).fill(1);
   const reply = { head: { loss: 1, samples: 1 }, body: bytesOfFloats(before.with(length - 1, last)) };
   return runWithProgram(

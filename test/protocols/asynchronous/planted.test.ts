@@ -61,7 +61,7 @@ const refusesNone = { isNextRefused: () => false };
 it('the server holds on to the model that was evaluated last, for a run that stops during the next evaluation', async () => {
   const held: string[] = [];
   const evaluate = action((step) => {
-    serving.evaluate(step);
+    serving.evaluateModel(step);
     held.push(JSON.stringify(step.state));
   });
   const run = await asynchronousRun({

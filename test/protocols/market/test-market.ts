@@ -21,7 +21,7 @@ import {
   nextPartOf,
   owesSecret,
   revealOf,
-  turnOf,
+  disputeTurnOf,
 } from '../../../src/protocols/market/jobs/duties.ts';
 import { ticketChallenge, ticketTarget } from '../../../src/protocols/market/members/admission.ts';
 import { hasRules2 } from '../../../src/protocols/market/parameters.ts';
@@ -332,7 +332,7 @@ export class TestMarket extends TestChain {
     const job = this.job(id);
     const [{ challenger, range, middle, subject }, defender] = [job.dispute!, nameOf(defenderOf(job.dispute!))];
     const [turn, half, of] = [
-      turnOf(job.dispute!),
+      disputeTurnOf(job.dispute!),
       range.first + firstHalfOf(range).steps,
       { job: id, move: job.move },
     ];

@@ -40,14 +40,14 @@ import {
 } from './follower.ts';
 import { ownOf, type Happened, type Part } from './part.ts';
 import { askForProofs, restartReads, takeProof, tickReader } from './reader.ts';
-import { Step, type ClientContext, type Trusted } from './step.ts';
+import { ChainStep, type ClientContext, type Trusted } from './step.ts';
 import { addAccount, pollWallet, takePurse, takeRefusal, takeWalletProof, tickWallet } from './wallet.ts';
 
 /** `opening` is what the start needs, and null after it. */
 type Context = ClientContext & { readonly opening: { readonly plan: GenesisPlan; readonly records: ValueMap } | null };
 type ClientEvent = Stamp & { readonly type: string };
 type Arrived = { readonly from: NodeId; readonly message: never };
-type Handler = (step: Step, event: never) => void;
+type Handler = (step: ChainStep, event: never) => void;
 type SavedCheckpoint = Trusted & { readonly chain: string; readonly stored: BlobRef | null };
 
 function firstContext(parts: readonly Part[], start: StartInput): Context {
@@ -94,12 +94,13 @@ function firstContext(parts: readonly Part[], start: StartInput): Context {
   };
 }
 
-const openingOf = (step: Step) => (step.context as Context).opening!;
-const activeOf = (step: Step, parts: readonly Part[]): Part[] => parts.filter(({ name }) => name in step.context.parts);
-const accountsIn = (step: Step, part: Part) => part.accounts!(step.context.parts[part.name]!, step.profile.self);
+const openingOf = (step: ChainStep) => (step.context as Context).opening!;
+const activeOf = (step: ChainStep, parts: readonly Part[]): Part[] =>
+  parts.filter(({ name }) => name in step.context.parts);
+const accountsIn = (step: ChainStep, part: Part) => part.accounts!(step.context.parts[part.name]!, step.profile.self);
 const hasAccounts = ({ accounts }: Part): boolean => accounts !== undefined;
 
-function open(step: Step, parts: readonly Part[], { records }: Happened<'restored'>): void {
+function open(step: ChainStep, parts: readonly Part[], { records }: Happened<'restored'>): void {
   const { plan } = openingOf(step);
   Object.assign(step.context, { opening: { plan, records } });
   const named = activeOf(step, parts)
@@ -113,7 +114,7 @@ function open(step: Step, parts: readonly Part[], { records }: Happened<'restore
   );
 }
 
-function opened(step: Step, parts: readonly Part[], { results }: Happened<'vaultDone'>): void {
+function opened(step: ChainStep, parts: readonly Part[], { results }: Happened<'vaultDone'>): void {
   const { chain, set, unbondingBlocks } = results[0] as Opened;
   const active = activeOf(step, parts);
   const { records } = openingOf(step);
@@ -138,12 +139,12 @@ function opened(step: Step, parts: readonly Part[], { results }: Happened<'vault
   else step.vault('restore', restoreSet.call({ stored }));
 }
 
-function begin(step: Step): void {
+function begin(step: ChainStep): void {
   step.observe('checkpoint-restored', step.follower.trusted);
   beginSurvey(step);
 }
 
-function vaultDone(step: Step, { ticket, results: [result] }: Happened<'vaultDone'>): void {
+function vaultDone(step: ChainStep, { ticket, results: [result] }: Happened<'vaultDone'>): void {
   if (ticket === 'set') return setAdopted(step, result as BlobRef);
   if (ticket === 'restore') {
     step.follow({ set: result as ValidatorSet });
@@ -157,7 +158,7 @@ function vaultDone(step: Step, { ticket, results: [result] }: Happened<'vaultDon
   if (held !== null && held.header.height === step.height) takeProof(step, from, held);
 }
 
-function vaultRefused(step: Step, { ticket, reason }: Happened<'vaultRefused'>): void {
+function vaultRefused(step: ChainStep, { ticket, reason }: Happened<'vaultRefused'>): void {
   step.context.held = null;
   if (ticket === 'head') return headRefused(step, reason);
   step.reject(reason);
@@ -168,7 +169,7 @@ function vaultRefused(step: Step, { ticket, reason }: Happened<'vaultRefused'>):
 }
 
 /** False if no part has asked. */
-function answerParts(step: Step, parts: readonly Part[], ticket: Value, result: Value, refusal?: string): boolean {
+function answerParts(step: ChainStep, parts: readonly Part[], ticket: Value, result: Value, refusal?: string): boolean {
   if (!Array.isArray(ticket) || ticket[0] !== 'part') return false;
   for (const part of activeOf(step, parts)) {
     part.answered?.(step, ownOf(step, part), ticket[1] as string, result, refusal);
@@ -179,10 +180,10 @@ function answerParts(step: Step, parts: readonly Part[], ticket: Value, result: 
 function handlersOf(parts: readonly Part[]): Record<string, Handler> {
   const toParts =
     (hook: 'computed' | 'saved') =>
-    (step: Step, event: never): void => {
+    (step: ChainStep, event: never): void => {
       for (const part of activeOf(step, parts)) part[hook]?.(step, ownOf(step, part), event);
     };
-  const saved = (step: Step, event: Happened<'saved' | 'saveFailed'>): void =>
+  const saved = (step: ChainStep, event: Happened<'saved' | 'saveFailed'>): void =>
     checkpointRecords.includes(event.key)
       ? checkpointSaved(step, event.type === 'saved')
       : toParts('saved')(step, event as never);
@@ -215,7 +216,7 @@ function handlersOf(parts: readonly Part[]): Record<string, Handler> {
   return handlers;
 }
 
-function operate(step: Step, parts: readonly Part[], { id, name, input }: Happened<'operation'>): void {
+function operate(step: ChainStep, parts: readonly Part[], { id, name, input }: Happened<'operation'>): void {
   const part = activeOf(step, parts).find(({ operations = {} }) => name in operations);
   if (part === undefined) return step.decline(id, 'notOnThisChain');
   part.operations![name]!.serve(step, ownOf(step, part), id, input as never);
@@ -225,7 +226,7 @@ const definitionsOf = (parts: readonly Part[]): [string, OperationDefinition][] 
   parts.flatMap(({ operations = {} }) => Object.entries(operations)).map(([name, one]) => [name, one.definition]);
 
 /** Tells the wallet and the parts what the step has brought. */
-function conclude(step: Step, parts: readonly Part[], sourceBefore: NodeId | null): void {
+function conclude(step: ChainStep, parts: readonly Part[], sourceBefore: NodeId | null): void {
   const active = activeOf(step, parts).map((part) => [part, ownOf(step, part)] as const);
   if (active.length === 0) return;
   if (step.follower.source !== sourceBefore) restartReads(step);
@@ -245,8 +246,8 @@ function conclude(step: Step, parts: readonly Part[], sourceBefore: NodeId | nul
   askForProofs(step);
 }
 
-function stepOf(parts: readonly Part[], context: Context, event: ClientEvent, handle: Handler): Step {
-  const step = new Step(context, event);
+function stepOf(parts: readonly Part[], context: Context, event: ClientEvent, handle: Handler): ChainStep {
+  const step = new ChainStep(context, event);
   handle(step, event as never);
   // A part that went on after a failed write would ask for the same write at once, and without end.
   const hasFailed = event.type === 'vaultRefused' || (step.context as Context).opening !== null;
@@ -254,7 +255,7 @@ function stepOf(parts: readonly Part[], context: Context, event: ClientEvent, ha
   return step;
 }
 
-function tick(step: Step): void {
+function tick(step: ChainStep): void {
   step.context.ticks += 1;
   step.isPollDue = true;
   tickReader(step);
@@ -278,7 +279,7 @@ export function embeddedClient(parts: readonly Part[]) {
   return {
     types: ['restored', ...Object.keys(handlersOf(parts))],
     first: (start: StartInput): Context => firstContext(parts, start),
-    step(context: Context, event: ClientEvent): Step {
+    step(context: Context, event: ClientEvent): ChainStep {
       const handle = (context.opening === null ? running : starting)[event.type];
       return stepOf(parts, context, event, handle ?? (() => undefined));
     },
@@ -298,7 +299,9 @@ function chartOf(name: string, parts: readonly Part[]): AnyStateMachine {
   });
   const running = Object.entries<Handler>({
     ...handlersOf(parts),
-    ...(hasOperations && { operation: (step: Step, event: Happened<'operation'>) => operate(step, parts, event) }),
+    ...(hasOperations && {
+      operation: (step: ChainStep, event: Happened<'operation'>) => operate(step, parts, event),
+    }),
     [tickTimer](step) {
       step.arm(tickTimer, step.profile.statusEvery);
       tick(step);

@@ -15,7 +15,7 @@ import { sharedHeaderDigest } from '../../../protocols/chain/ledger/blocks.ts';
 import { adoptSet } from '../../../protocols/chain/light-client/trust-acts.ts';
 import { followTicks, type CheckpointGiven, type HeadGiven } from '../../../protocols/chain/messages.ts';
 import type { ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
-import type { Claim, Step, Survey, Trusted } from './step.ts';
+import type { Claim, ChainStep, Survey, Trusted } from './step.ts';
 
 /** Saves take turns, because a crash can tear the record that is being written. */
 export const checkpointRecords = ['checkpoint/0', 'checkpoint/1'];
@@ -26,11 +26,11 @@ export const patienceTicks = 3;
 const lagBlocksMax = 3;
 const renewTicks = followTicks / 2;
 
-const wantHead = (step: Step, to: NodeId, follows: boolean): void =>
+const wantHead = (step: ChainStep, to: NodeId, follows: boolean): void =>
   step.send(to, { kind: 'HeadWanted', epoch: step.follower.set.epoch, follows });
 
 /** Up to `count` validators, in a random order. */
-function drawValidators(step: Step, count: number, except: readonly (NodeId | null)[]): NodeId[] {
+function drawValidators(step: ChainStep, count: number, except: readonly (NodeId | null)[]): NodeId[] {
   const left = step.profile.validators.filter((node) => !except.includes(node));
   const drawn: NodeId[] = [];
   while (drawn.length < count && left.length > 0) {
@@ -39,7 +39,7 @@ function drawValidators(step: Step, count: number, except: readonly (NodeId | nu
   return drawn;
 }
 
-export function beginSurvey(step: Step): void {
+export function beginSurvey(step: ChainStep): void {
   const { former } = step.follower;
   const others = drawValidators(step, step.profile.witnesses, [former]);
   // The former source may be only slow, and so the one honest validator in reach.
@@ -56,20 +56,20 @@ export function beginSurvey(step: Step): void {
 }
 
 /** The next status period begins a survey, so that validators which all fail cost a bounded number of requests. */
-export function leaveSource(step: Step, reason: string): void {
+export function leaveSource(step: ChainStep, reason: string): void {
   const { source } = step.follower;
   if (source === null) return;
   step.follow({ source: null, former: source });
   step.observe('source-left', { source, reason });
 }
 
-function takeSource(step: Step, source: NodeId): void {
+function takeSource(step: ChainStep, source: NodeId): void {
   const { ticks } = step.context;
   step.follow({ source, survey: null, witness: null, advancedAt: ticks, renewAt: ticks + renewTicks });
   step.isPollDue = true;
 }
 
-function endSurvey(step: Step): void {
+function endSurvey(step: ChainStep): void {
   const { asked, answered, best } = step.follower.survey!;
   // The order is random. The highest or the fastest answer would let a Byzantine validator choose itself.
   const source = asked.find((node) => answered.includes(node))!;
@@ -78,7 +78,7 @@ function endSurvey(step: Step): void {
   wantHead(step, source, true);
 }
 
-function countAnswer(step: Step, from: NodeId, claim: Claim | null): void {
+function countAnswer(step: ChainStep, from: NodeId, claim: Claim | null): void {
   const { survey, trusted } = step.follower;
   const { asked, best } = survey!;
   const answered = [...survey!.answered, from];
@@ -94,13 +94,13 @@ function countAnswer(step: Step, from: NodeId, claim: Claim | null): void {
 }
 
 /** The others have a whole period after the first answer, so that the fastest validator does not decide alone. */
-function tickSurvey(step: Step, survey: Survey): void {
+function tickSurvey(step: ChainStep, survey: Survey): void {
   const { asked, answered, endsAt } = survey;
   if (step.context.ticks >= endsAt) return answered.length > 0 ? endSurvey(step) : beginSurvey(step);
   for (const node of asked) if (!answered.includes(node)) wantHead(step, node, false);
 }
 
-export function tickFollower(step: Step): void {
+export function tickFollower(step: ChainStep): void {
   const { expired, survey, advancedAt, renewAt } = step.follower;
   const { ticks } = step.context;
   if (expired) return wantCheckpoint(step);
@@ -116,7 +116,7 @@ export function tickFollower(step: Step): void {
 }
 
 /** Heads that the client did not ask for cost no verification. */
-export function takeHead(step: Step, from: NodeId, { handovers, head }: Omit<HeadGiven, 'kind'>): void {
+export function takeHead(step: ChainStep, from: NodeId, { handovers, head }: Omit<HeadGiven, 'kind'>): void {
   const { expired, survey, source, witness, trusted } = step.follower;
   const isAsked =
     survey === null
@@ -136,7 +136,7 @@ export function takeHead(step: Step, from: NodeId, { handovers, head }: Omit<Hea
   step.vault('head', checkHead.call({ handovers, head }));
 }
 
-export function headChecked(step: Step, set: ValidatorSet | null): void {
+export function headChecked(step: ChainStep, set: ValidatorSet | null): void {
   const { checking, trusted, survey, source } = step.follower;
   const claim = { ...checking!, set };
   step.follow({ checking: null });
@@ -147,7 +147,7 @@ export function headChecked(step: Step, set: ValidatorSet | null): void {
   advance(step, claim);
 }
 
-export function headRefused(step: Step, reason: string): void {
+export function headRefused(step: ChainStep, reason: string): void {
   const { checking, survey, source } = step.follower;
   const { from, height } = checking!;
   step.follow({ checking: null });
@@ -161,50 +161,50 @@ export function headRefused(step: Step, reason: string): void {
   if (answered.length > 0 && answered.length === asked.length) endSurvey(step);
 }
 
-function advance(step: Step, { from, height, digest, set }: Claim): void {
+function advance(step: ChainStep, { from, height, digest, set }: Claim): void {
   step.observe('head-verified', { height, digest, epoch: (set ?? step.follower.set).epoch, from });
   trust(step, { height, digest }, set);
   step.isPollDue = true;
 }
 
-function trust(step: Step, trusted: Trusted, set: ValidatorSet | null): void {
+function trust(step: ChainStep, trusted: Trusted, set: ValidatorSet | null): void {
   step.follow({ trusted });
   if (set === null) return saveCheckpoint(step);
   step.follow({ set });
   step.vault('set', adoptSet.call({ set }));
 }
 
-export function setAdopted(step: Step, stored: BlobRef): void {
+export function setAdopted(step: ChainStep, stored: BlobRef): void {
   step.follow({ stored });
   saveCheckpoint(step);
 }
 
 /** One save is under way at a time, so a slow disk does not gather a queue. */
-function saveCheckpoint(step: Step): void {
+function saveCheckpoint(step: ChainStep): void {
   const { trusted, stored, saving, turn } = step.follower;
   if (saving !== null) return;
   step.follow({ saving: trusted.height });
   step.save(checkpointRecords[turn]!, { chain: step.profile.chain, ...trusted, stored });
 }
 
-export function checkpointSaved(step: Step, isSaved: boolean): void {
+export function checkpointSaved(step: ChainStep, isSaved: boolean): void {
   const { saving, trusted, turn } = step.follower;
   step.follow({ saving: null, turn: isSaved ? 1 - turn : turn });
   if (saving !== trusted.height) saveCheckpoint(step);
 }
 
-function expire(step: Step, height: number): void {
+function expire(step: ChainStep, height: number): void {
   step.follow({ expired: true, source: null, witness: null, survey: null });
   step.observe('checkpoint-expired', { trusted: step.follower.trusted.height, height });
   wantCheckpoint(step);
 }
 
-function wantCheckpoint(step: Step): void {
+function wantCheckpoint(step: ChainStep): void {
   const { checkpointFrom } = step.profile;
   if (checkpointFrom !== null) step.send(checkpointFrom, { kind: 'CheckpointWanted' });
 }
 
-export function takeCheckpoint(step: Step, from: NodeId, { checkpoint }: CheckpointGiven): void {
+export function takeCheckpoint(step: ChainStep, from: NodeId, { checkpoint }: CheckpointGiven): void {
   if (from !== step.profile.checkpointFrom) return step.reject('untrustedCheckpoint', { from });
   if (
     !step.follower.expired &&

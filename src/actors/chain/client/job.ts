@@ -6,7 +6,7 @@ import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { JobNamed } from '../../../protocols/chain/training/messages.ts';
 import type { Own } from './part.ts';
 import { read } from './reader.ts';
-import type { Step } from './step.ts';
+import type { ChainStep } from './step.ts';
 
 export type JobView = {
   readonly sponsor: NodeId;
@@ -22,19 +22,19 @@ export const nodesOf = (config: ValueMap, role: string): readonly NodeId[] =>
 
 export const firstView = (sponsor: NodeId): JobView => ({ sponsor, sponsorKey: '', id: null, job: null, shownAt: 0 });
 
-export function pollJob(step: Step, { sponsor, id, job }: JobView): void {
+export function pollJob(step: ChainStep, { sponsor, id, job }: JobView): void {
   if (id === null) step.send(sponsor, { kind: 'JobWanted' });
   else if (job === null || job.status === 'open') read(step, jobKey(id));
 }
 
-export function takeJobName(step: Step, own: Own<JobView>, from: NodeId, { job: id }: JobNamed): void {
+export function takeJobName(step: ChainStep, own: Own<JobView>, from: NodeId, { job: id }: JobNamed): void {
   if (from !== own.state.sponsor || own.state.id !== null) return;
   own.set({ id });
   read(step, jobKey(id));
 }
 
 /** Returns whether the key is that of the job. */
-export function jobProved(step: Step, own: Own<JobView>, key: string, value: Value): boolean {
+export function jobProved(step: ChainStep, own: Own<JobView>, key: string, value: Value): boolean {
   const { id, sponsorKey } = own.state;
   if (id === null || key !== jobKey(id)) return false;
   const job = value as JobEntry | null;

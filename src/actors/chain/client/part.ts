@@ -7,7 +7,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
 import type { Order } from '../../../protocols/chain/light-client/wallet-acts.ts';
 import type { ProofGiven } from '../../../protocols/chain/messages.ts';
-import type { Step } from './step.ts';
+import type { ChainStep } from './step.ts';
 
 export type Happened<Type extends HostEvent['type']> = Extract<HostEvent, { type: Type }>;
 
@@ -17,7 +17,7 @@ export interface Own<State> {
   set(changes: Partial<State>): void;
 }
 
-type Hook<State, Given extends unknown[] = []> = (step: Step, own: Own<State>, ...given: Given) => void;
+type Hook<State, Given extends unknown[] = []> = (step: ChainStep, own: Own<State>, ...given: Given) => void;
 
 /** An operation with its handler, which ends `call` by `step.answer` or `step.decline`, in this step or a later one. */
 export interface ServedOperation<State> {
@@ -64,14 +64,14 @@ export interface Part<State extends ValueMap = ValueMap> {
 /** Forgets the type of the state, which only the part itself sees. */
 export const definePart = <State extends ValueMap>(part: Part<State>): Part => part as unknown as Part;
 
-export const askVault = (step: Step, about: string, call: VaultCall): void => step.vault(['part', about], call);
+export const askVault = (step: ChainStep, about: string, call: VaultCall): void => step.vault(['part', about], call);
 
 /** A class, because an object literal with a getter keeps its whole step alive until a full garbage collection. */
 class OwnState implements Own<ValueMap> {
-  readonly #context: Step['context'];
+  readonly #context: ChainStep['context'];
   readonly #name: string;
 
-  constructor(context: Step['context'], name: string) {
+  constructor(context: ChainStep['context'], name: string) {
     this.#context = context;
     this.#name = name;
   }
@@ -87,4 +87,4 @@ class OwnState implements Own<ValueMap> {
   };
 }
 
-export const ownOf = ({ context }: Step, { name }: Part): Own<ValueMap> => new OwnState(context, name);
+export const ownOf = ({ context }: ChainStep, { name }: Part): Own<ValueMap> => new OwnState(context, name);

@@ -10,18 +10,18 @@ import { hashOfValue, sizeOfValue } from '../../../protocols/chain/ledger/state-
 import { verifyProof } from '../../../protocols/chain/ledger/state-tree.ts';
 import type { ProofGiven } from '../../../protocols/chain/messages.ts';
 import { leaveSource, patienceTicks, takeHead } from './follower.ts';
-import type { Read, Step } from './step.ts';
+import type { Read, ChainStep } from './step.ts';
 
 /** Larger values stay out of observations. */
 const observedBytesMax = 256;
 
 /** The parts get the notice `proved`. A key that is due already is not asked for twice. */
-export function read(step: Step, key: string): void {
+export function read(step: ChainStep, key: string): void {
   const { reads, ticks } = step.context;
   if (!reads.some((one) => one.key === key)) step.context.reads = [...reads, { key, since: ticks, isAsked: false }];
 }
 
-export function askForProofs(step: Step): void {
+export function askForProofs(step: ChainStep): void {
   const {
     reads,
     follower: { source },
@@ -31,23 +31,23 @@ export function askForProofs(step: Step): void {
   step.context.reads = reads.map((one) => ({ ...one, isAsked: true }));
 }
 
-function renewReads(step: Step, changes: (one: Read) => Partial<Read>): void {
+function renewReads(step: ChainStep, changes: (one: Read) => Partial<Read>): void {
   if (step.context.reads.length > 0) {
     step.context.reads = step.context.reads.map((one) => ({ ...one, ...changes(one) }));
   }
 }
 
 /** A new source is asked for every key, and has its own time for them. */
-export const restartReads = (step: Step): void =>
+export const restartReads = (step: ChainStep): void =>
   renewReads(step, () => ({ since: step.context.ticks, isAsked: false }));
 
-export function tickReader(step: Step): void {
+export function tickReader(step: ChainStep): void {
   const { reads, ticks } = step.context;
   if (reads.some(({ since }) => ticks - since > patienceTicks)) leaveSource(step, 'noProof');
   renewReads(step, ({ since, isAsked }) => ({ isAsked: isAsked && ticks - since < 2 }));
 }
 
-function refuse(step: Step, from: NodeId, { key, header }: ProofGiven, reason: string): void {
+function refuse(step: ChainStep, from: NodeId, { key, header }: ProofGiven, reason: string): void {
   step.reject(reason, { from });
   step.observe('proof-refused', { key, height: header.height, root: header.state, reason, from });
 }
@@ -56,7 +56,7 @@ function refuse(step: Step, from: NodeId, { key, header }: ProofGiven, reason: s
  * Returns true if the answer has a new header. The vault then verifies that first, and the caller passes the answer in
  * again.
  */
-export function takeProof(step: Step, from: NodeId, answer: ProofGiven): boolean {
+export function takeProof(step: ChainStep, from: NodeId, answer: ProofGiven): boolean {
   const { header, certificate, key, value, proof } = answer;
   const { source, trusted } = step.follower;
   if (from !== source || !step.context.reads.some((one) => one.key === key)) return false;

@@ -4,7 +4,7 @@ import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { ArmCommand, Stamp } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Unsigned } from '../../../kernel/numbers/integers.ts';
-import { Step as SharedStep } from '../../../kernel/step.ts';
+import { Step } from '../../../kernel/step.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { AccountEntry } from '../../../protocols/chain/ledger/entries.ts';
@@ -105,7 +105,7 @@ export type Notice =
 
 type ClientState = { -readonly [Field in keyof ClientContext]: ClientContext[Field] };
 
-export class Step extends SharedStep<ClientState> {
+export class ChainStep extends Step<ClientState> {
   declare readonly commands: (IssuedCommand | Omit<ArmCommand, 'generation'>)[];
   readonly notices: Notice[] = [];
   /** Whether a new head, a new source or a new period makes it worth asking for proofs. */

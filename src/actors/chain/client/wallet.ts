@@ -26,7 +26,7 @@ import {
 import type { TransactionRefused } from '../../../protocols/chain/messages.ts';
 import { quorumOf } from '../../../protocols/chain/simplex/votes.ts';
 import { read } from './reader.ts';
-import type { Account, Step } from './step.ts';
+import type { Account, ChainStep } from './step.ts';
 
 /** Status periods without progress after which another validator gets the pending transactions. */
 const resendTicks = 2;
@@ -45,25 +45,26 @@ const passingReasons: ReadonlySet<string> = new Set([
 
 const noEntry: AccountEntry = { balance: 0, nonce: 0, last: null };
 
-export const accountOf = (step: Step, name: string): Account => step.context.accounts.find((one) => one.name === name)!;
+export const accountOf = (step: ChainStep, name: string): Account =>
+  step.context.accounts.find((one) => one.name === name)!;
 export const pendingOf = ({ purse }: Account): readonly Slot[] => purse.slots.filter(({ isWithdrawn }) => !isWithdrawn);
 export const isIdle = (account: Account): boolean => !account.isBusy && pendingOf(account).length === 0;
 
-function change(step: Step, name: string, changes: Partial<Account>): void {
+function change(step: ChainStep, name: string, changes: Partial<Account>): void {
   step.context.accounts = step.context.accounts.map((one) => (one.name === name ? { ...one, ...changes } : one));
 }
 
-function changePurse(step: Step, name: string, call: VaultCall): void {
+function changePurse(step: ChainStep, name: string, call: VaultCall): void {
   change(step, name, { isBusy: true });
   step.vault(['wallet', name], call);
 }
 
-function observeSigned(step: Step, { order, transaction }: Slot): void {
+function observeSigned(step: ChainStep, { order, transaction }: Slot): void {
   const { from: account, nonce } = transaction;
   step.observe('order-signed', { account, order: order.number, nonce, id: transactionId(transaction) });
 }
 
-export function addAccount(step: Step, name: string, key: string, purse: Purse): void {
+export function addAccount(step: ChainStep, name: string, key: string, purse: Purse): void {
   const account = {
     name,
     key,
@@ -83,7 +84,7 @@ export function addAccount(step: Step, name: string, key: string, purse: Purse):
  * Lets another wallet sign for an account that has one order under way at a time. If the account has gone two nonces
  * past an order, no proof tells who took its nonce. The order is then not signed again, and ends as `outcomeUnknown`.
  */
-export const shareAccount = (step: Step, name: string): void => change(step, name, { isShared: true });
+export const shareAccount = (step: ChainStep, name: string): void => change(step, name, { isShared: true });
 
 export const outcomeUnknown = 'outcomeUnknown';
 
@@ -95,16 +96,21 @@ export function mayOrder(account: Account, inFlight = 1): boolean {
 }
 
 /** Places an order through an act that ends with `placeOrder`. The caller has asked `mayOrder`. */
-export function placeOrderWith(step: Step, name: string, order: Order, callOf: (ordered: Ordered) => VaultCall): void {
+export function placeOrderWith(
+  step: ChainStep,
+  name: string,
+  order: Order,
+  callOf: (ordered: Ordered) => VaultCall,
+): void {
   changePurse(step, name, callOf({ name, order, nonce: accountOf(step, name).entry!.nonce, fee: step.context.fee }));
 }
 
-export function placeAction(step: Step, name: string, order: Order, action: Action): void {
+export function placeAction(step: ChainStep, name: string, order: Order, action: Action): void {
   placeOrderWith(step, name, order, (ordered) => signOrder.call({ ...ordered, action }));
 }
 
 /** Gives up the only pending order of an account. */
-function withdraw(step: Step, account: Account, reason: string): void {
+function withdraw(step: ChainStep, account: Account, reason: string): void {
   const {
     name,
     key,
@@ -122,13 +128,13 @@ function withdraw(step: Step, account: Account, reason: string): void {
  * Gives up the pending order, which the state of `height` has made pointless, once a proof shows that it was not
  * executed by then.
  */
-export function withdrawLate(step: Step, account: Account, height: number, reason: string): void {
+export function withdrawLate(step: ChainStep, account: Account, height: number, reason: string): void {
   const nonce = account.purse.slots[0]?.transaction.nonce;
   if (account.provedAt >= height && account.entry?.nonce === nonce) withdraw(step, account, reason);
 }
 
 /** A member of the trusted set that has not been tried. */
-function nextMember(step: Step, tried: readonly NodeId[]): NodeId | undefined {
+function nextMember(step: ChainStep, tried: readonly NodeId[]): NodeId | undefined {
   const { validators } = step.profile;
   const left = step.follower.set.members
     .map(({ node }) => node)
@@ -136,7 +142,7 @@ function nextMember(step: Step, tried: readonly NodeId[]): NodeId | undefined {
   return left.length === 0 ? undefined : left[choose(step.dice, step.purpose(), left.length)];
 }
 
-function submit(step: Step, name: string, slots: readonly Slot[], to: NodeId | undefined): void {
+function submit(step: ChainStep, name: string, slots: readonly Slot[], to: NodeId | undefined): void {
   if (to === undefined) return;
   for (const { transaction } of slots) step.send(to, { kind: 'TransactionSubmitted', transaction });
   const { tried, purse } = accountOf(step, name);
@@ -144,7 +150,7 @@ function submit(step: Step, name: string, slots: readonly Slot[], to: NodeId | u
 }
 
 /** `purse` is null if the vault could not write it. */
-export function takePurse(step: Step, name: string, purse: Purse | null): void {
+export function takePurse(step: ChainStep, name: string, purse: Purse | null): void {
   if (purse === null) return change(step, name, { isBusy: false });
   const idOf = ({ transaction }: Slot): string => transactionId(transaction);
   const before = pendingOf(accountOf(step, name)).map(idOf);
@@ -156,13 +162,13 @@ export function takePurse(step: Step, name: string, purse: Purse | null): void {
   if (added.length > 0) submit(step, name, added, step.follower.source ?? nextMember(step, []));
 }
 
-export function pollWallet(step: Step): void {
+export function pollWallet(step: ChainStep): void {
   for (const account of step.context.accounts) {
     if (account.entry === null || pendingOf(account).length > 0) read(step, accountKey(account.key));
   }
 }
 
-export function tickWallet(step: Step): void {
+export function tickWallet(step: ChainStep): void {
   for (const account of step.context.accounts) {
     const pending = pendingOf(account);
     if (pending.length === 0 || step.context.ticks - account.sentAt < resendTicks) continue;
@@ -172,7 +178,7 @@ export function tickWallet(step: Step): void {
   }
 }
 
-export function takeWalletProof(step: Step, key: string, value: Value): void {
+export function takeWalletProof(step: ChainStep, key: string, value: Value): void {
   if (key === parametersKey) return takeFee(step, value as Parameters);
   const account = step.context.accounts.find((one) => accountKey(one.key) === key);
   if (account === undefined) return;
@@ -200,7 +206,7 @@ export function takeWalletProof(step: Step, key: string, value: Value): void {
   changePurse(step, name, settleOrders.call({ name, nonce: entry.nonce, last: entry.last, fee: step.context.fee }));
 }
 
-function takeFee(step: Step, { minimumFee: fee }: Parameters): void {
+function takeFee(step: ChainStep, { minimumFee: fee }: Parameters): void {
   step.context.fee = fee;
   for (const account of step.context.accounts) {
     const isLow = pendingOf(account).some(({ transaction }) => isLess(transaction.fee, fee));
@@ -208,7 +214,7 @@ function takeFee(step: Step, { minimumFee: fee }: Parameters): void {
   }
 }
 
-export function takeRefusal(step: Step, from: NodeId, { id, reason }: TransactionRefused): void {
+export function takeRefusal(step: ChainStep, from: NodeId, { id, reason }: TransactionRefused): void {
   const account = step.context.accounts.find((one) =>
     pendingOf(one)
       .slice(0, 1)
@@ -228,7 +234,7 @@ export function takeRefusal(step: Step, from: NodeId, { id, reason }: Transactio
   judgeRefusals(step, accountOf(step, name), reason);
 }
 
-function judgeRefusals(step: Step, account: Account, reason: string): void {
+function judgeRefusals(step: ChainStep, account: Account, reason: string): void {
   const { set } = step.follower;
   const power = set.members.reduce(
     (sum, member) => sum + (account.refusals[member.node] === reason ? member.power : 0),

@@ -15,7 +15,7 @@ import { labelsIn, type ScriptStep } from '../../../protocols/chain/light-client
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { definePart, type Own } from '../client/part.ts';
 import { read } from '../client/reader.ts';
-import type { Account, Step } from '../client/step.ts';
+import type { Account, ChainStep } from '../client/step.ts';
 import { isIdle, mayOrder, placeOrderWith } from '../client/wallet.ts';
 
 type State = {
@@ -33,7 +33,7 @@ type State = {
 type Due = { readonly account: Account; readonly next: ScriptStep; readonly ids: Record<string, Digest> };
 
 /** The next step of each account that has nothing pending, if its height and its labels have come. */
-function dueSteps(step: Step, { steps, turns }: State): Due[] {
+function dueSteps(step: ChainStep, { steps, turns }: State): Due[] {
   const { accounts } = step.context;
   return accounts.flatMap((account) => {
     const next = Object.hasOwn(turns, account.name)
@@ -52,7 +52,7 @@ function dueSteps(step: Step, { steps, turns }: State): Due[] {
 
 const needsCouncil = ({ do: { council } }: ScriptStep): boolean => council !== undefined && council.nonce === undefined;
 
-function isReady(step: Step, { proposals, council }: State, { next, ids }: Due): boolean {
+function isReady(step: ChainStep, { proposals, council }: State, { next, ids }: Due): boolean {
   if (needsCouncil(next) && council?.height !== step.height) return false;
   if (next.when === undefined) return true;
   const { proposal, is, blocksLeft = Infinity } = next.when;
@@ -60,7 +60,7 @@ function isReady(step: Step, { proposals, council }: State, { next, ids }: Due):
   return shown?.height === step.height && shown.status === is && shown.deadline - step.height <= blocksLeft;
 }
 
-function advance(step: Step, own: Own<State>): void {
+function advance(step: ChainStep, own: Own<State>): void {
   const { steps, turns, council, isFinished } = own.state;
   if (isFinished) return;
   for (const due of dueSteps(step, own.state).filter((one) => isReady(step, own.state, one))) {

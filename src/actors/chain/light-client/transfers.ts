@@ -6,7 +6,7 @@ import { accountKey } from '../../../protocols/chain/ledger/entries.ts';
 import { lightClientOptionsOf, type LightClientOptions } from '../../../protocols/chain/light-client/options.ts';
 import { definePart, type Own } from '../client/part.ts';
 import { read } from '../client/reader.ts';
-import type { Account, Step } from '../client/step.ts';
+import type { Account, ChainStep } from '../client/step.ts';
 import { accountOf, isIdle, mayOrder, pendingOf, placeAction } from '../client/wallet.ts';
 
 type State = LightClientOptions['transfers'] & {
@@ -20,14 +20,14 @@ type State = LightClientOptions['transfers'] & {
 /** The nonce tells a payer that has lost its disk how often it has paid. */
 const nextNumber = ({ purse, entry }: Account): number => Math.max(purse.taken, entry?.nonce ?? 0);
 
-function canAfford(step: Step, { amount }: State, account: Account): boolean {
+function canAfford(step: ChainStep, { amount }: State, account: Account): boolean {
   return !isLess(
     account.entry?.balance ?? 0,
     shareOf(plus(amount, step.context.fee), pendingOf(account).length + 1, 1),
   );
 }
 
-function advance(step: Step, own: Own<State>): void {
+function advance(step: ChainStep, own: Own<State>): void {
   const { self, payees, payers, count, every, inFlight, amount, dueAt, isFinished } = own.state;
   const account = accountOf(step, self);
   const number = nextNumber(account);

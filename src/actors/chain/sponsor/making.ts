@@ -9,44 +9,45 @@ import { inspectUpdatesTask, mergeTask } from '../../../ml/tasks/merging-tasks.t
 import { cutShardsTask } from '../../../ml/tasks/shard-tasks.ts';
 import { evaluateTask, firstWeightsTask } from '../../../ml/tasks/training-tasks.ts';
 import type { Happened, Own } from '../client/part.ts';
-import type { Step } from '../client/step.ts';
+import type { ChainStep } from '../client/step.ts';
 import { currentOf, jobIdOf, modelRecords, optionsOf, type Making, type State, type Update } from './state.ts';
 
-const run = (step: Step, { name }: TaskDefinition, input: object): void => step.compute(name, 'making', input as Value);
+const run = (step: ChainStep, { name }: TaskDefinition, input: object): void =>
+  step.compute(name, 'making', input as Value);
 
 function begin(own: Own<State>, round: number, updates: readonly Update[]): void {
   own.set({ making: { round, base: own.state.job?.model ?? '', updates, weights: null, isSaved: false } });
 }
 
-export function countShares(step: Step, own: Own<State>): void {
+export function countShares(step: ChainStep, own: Own<State>): void {
   const { model, train, seed, partition } = optionsOf(own.state);
   const workers = own.state.contributors;
   begin(own, 0, []);
   run(step, cutShardsTask, { model, train, seed, partition, workers, owners: workers });
 }
 
-export function makeFirstModel(step: Step, own: Own<State>): void {
+export function makeFirstModel(step: ChainStep, own: Own<State>): void {
   const { model, seed, start } = optionsOf(own.state);
   begin(own, 0, []);
   run(step, firstWeightsTask, { model, seed, start });
 }
 
-export function makeNextModel(step: Step, own: Own<State>, round: number, updates: readonly Update[]): void {
+export function makeNextModel(step: ChainStep, own: Own<State>, round: number, updates: readonly Update[]): void {
   const { model, seed } = optionsOf(own.state);
   begin(own, round, updates);
   run(step, inspectUpdatesTask, { model, seed, round, updates });
 }
 
-export function declineToSponsor(step: Step, own: Own<State>, node: NodeId, reason: string): void {
+export function declineToSponsor(step: ChainStep, own: Own<State>, node: NodeId, reason: string): void {
   own.set({ named: { ...own.state.named, [node]: null } });
   step.observe('update-declined', { round: own.state.job!.round + 1, contributor: node, reason });
 }
 
-export function giveUp(step: Step, own: Own<State>): void {
+export function giveUp(step: ChainStep, own: Own<State>): void {
   own.set({ making: null, restUntil: step.context.ticks + 1 });
 }
 
-function inspected(step: Step, own: Own<State>, making: Making, result: ValueMap): void {
+function inspected(step: ChainStep, own: Own<State>, making: Making, result: ValueMap): void {
   const { counted, refused } = result as { counted: NodeId[]; refused: { worker: NodeId; reason: string }[] };
   for (const { worker, reason } of refused) declineToSponsor(step, own, worker, reason);
   const updates = making.updates.filter(({ worker }) => counted.includes(worker));
@@ -62,7 +63,12 @@ function inspected(step: Step, own: Own<State>, making: Making, result: ValueMap
   });
 }
 
-function evaluated(step: Step, own: Own<State>, { round, base, updates, weights }: Making, accuracy: number): void {
+function evaluated(
+  step: ChainStep,
+  own: Own<State>,
+  { round, base, updates, weights }: Making,
+  accuracy: number,
+): void {
   const { models, contributors } = own.state;
   const current = currentOf(own.state);
   const kept = [
@@ -85,7 +91,7 @@ function evaluated(step: Step, own: Own<State>, { round, base, updates, weights 
   });
 }
 
-export function computed(step: Step, own: Own<State>, event: Happened<'computed' | 'computeFailed'>): void {
+export function computed(step: ChainStep, own: Own<State>, event: Happened<'computed' | 'computeFailed'>): void {
   const making = own.state.making!;
   const { job } = own.state;
   if (event.type === 'computeFailed') {
@@ -110,7 +116,7 @@ export function computed(step: Step, own: Own<State>, event: Happened<'computed'
   run(step, evaluateTask, { model, weights, test, seed });
 }
 
-export function saved(step: Step, own: Own<State>, { type, key }: Happened<'saved' | 'saveFailed'>): void {
+export function saved(step: ChainStep, own: Own<State>, { type, key }: Happened<'saved' | 'saveFailed'>): void {
   if (type === 'saved') return own.set({ making: { ...own.state.making!, isSaved: true } });
   own.set({ models: own.state.models.filter(({ record }) => record !== key) });
   giveUp(step, own);

@@ -6,7 +6,7 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { JobEntry } from '../../../protocols/chain/ledger/entries.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { ChainTrainingOptions } from '../../../protocols/chain/training/options.ts';
-import type { Step } from '../client/step.ts';
+import type { ChainStep } from '../client/step.ts';
 import { accountOf } from '../client/wallet.ts';
 
 /** `record` holds it on disk. */
@@ -61,6 +61,7 @@ export const modelRecords = ['model/0', 'model/1', 'model/2', 'model/3', 'model/
 export const jobLabel = 'job';
 
 export const optionsOf = ({ options }: State): ChainTrainingOptions => options as unknown as ChainTrainingOptions;
-export const jobIdOf = (step: Step): Digest | null => accountOf(step, step.profile.self).purse.ended[jobLabel] ?? null;
+export const jobIdOf = (step: ChainStep): Digest | null =>
+  accountOf(step, step.profile.self).purse.ended[jobLabel] ?? null;
 export const currentOf = ({ models, job }: State): HeldModel | undefined =>
   models.find(({ weights }) => weights.blob === job?.model);

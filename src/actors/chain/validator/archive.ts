@@ -12,7 +12,7 @@ import type { LedgerEvent } from '../../../protocols/chain/ledger/blocks.ts';
 import { batchBlocksMax } from '../../../protocols/chain/messages.ts';
 import { writeBlobs } from '../../../protocols/chain/validator-acts.ts';
 import type { BlockRecord, Stored, Write } from './context.ts';
-import type { Continuation, Step } from './step.ts';
+import type { Continuation, ValidatorStep } from './step.ts';
 
 /** The usual batch of a sync. It is longer only where none of these blocks has a finalization of its own. */
 const batchBlocks = 64;
@@ -40,7 +40,7 @@ export type ToStore = Stored & {
   readonly finalSlot?: number;
 };
 
-export function store(step: Step, items: readonly ToStore[]): void {
+export function store(step: ValidatorStep, items: readonly ToStore[]): void {
   const { context } = step;
   const first = context.nextWrite;
   const writes = items.map(({ what, record, announces = [], finalSlot = 0 }, index): Write => ({
@@ -56,7 +56,7 @@ export function store(step: Step, items: readonly ToStore[]): void {
   step.ask(writingBlobs, first, writeBlobs.call({ values: items.map(({ value }) => value) }));
 }
 
-function beginSave(step: Step, write: Write): Write {
+function beginSave(step: ValidatorStep, write: Write): Write {
   step.save(keyOf(write), { ...write.record, ref: write.ref }, String(write.id));
   return { ...write, stage: 'saving' };
 }
@@ -74,13 +74,13 @@ const writingBlobs: Continuation<number> = {
   },
 };
 
-export function beginSaves(step: Step, stage: 'waiting' | 'failed'): void {
+export function beginSaves(step: ValidatorStep, stage: 'waiting' | 'failed'): void {
   step.context.writes = step.context.writes.map((write) =>
     write.stage === stage && write.ref !== null ? beginSave(step, write) : write,
   );
 }
 
-export function saveEnded(step: Step, ticket: string, stage: 'saved' | 'failed'): void {
+export function saveEnded(step: ValidatorStep, ticket: string, stage: 'saved' | 'failed'): void {
   const { context } = step;
   context.writes = context.writes.map((write) => (String(write.id) === ticket ? { ...write, stage } : write));
   while (context.writes[0]?.stage === 'saved') {
@@ -92,7 +92,7 @@ export function saveEnded(step: Step, ticket: string, stage: 'saved' | 'failed')
   announce(step);
 }
 
-export function announce(step: Step): void {
+export function announce(step: ValidatorStep): void {
   const { announcements } = step.context;
   if (announcements.length === 0) return;
   for (const { kind, data } of announcements.slice(0, announcementsMax)) step.observe(kind, data);
@@ -100,7 +100,7 @@ export function announce(step: Step): void {
   if (announcements.length > announcementsMax) step.arm('announce', 0);
 }
 
-function file(step: Step, write: Write, ref: BlobRef): void {
+function file(step: ValidatorStep, write: Write, ref: BlobRef): void {
   const { context } = step;
   const archive = { ...context.archive, finalSlot: Math.max(context.archive.finalSlot, write.finalSlot) };
   if (write.what === 'handover') {
@@ -131,7 +131,7 @@ function file(step: Step, write: Write, ref: BlobRef): void {
   }
 }
 
-function prune(step: Step, below: number): void {
+function prune(step: ValidatorStep, below: number): void {
   const { archive } = step.context;
   const gone = archive.blocks.filter(({ height }) => height < below);
   if (gone.length === 0) return;
@@ -141,11 +141,11 @@ function prune(step: Step, below: number): void {
 }
 
 /** A snapshot is itself a checkpoint, so it has to be much younger than the unbonding period. */
-export const snapshotPeriod = ({ context: { profile } }: Step): number =>
+export const snapshotPeriod = ({ context: { profile } }: ValidatorStep): number =>
   Math.min(profile.options.snapshotEvery, Math.ceil(profile.unbondingBlocks / 4));
 
 /** The newest snapshot, on the disk or on its way. */
-export function newestSnapshot({ context }: Step): {
+export function newestSnapshot({ context }: ValidatorStep): {
   readonly height: number;
   readonly epoch: number;
   readonly place: number;
@@ -173,7 +173,7 @@ export function batchAfter(blocks: readonly BlockRecord[], height: number): read
 }
 
 /** The handovers that lead from one epoch to another; undefined if one is missing. */
-export function handoversBetween({ context }: Step, from: number, to: number): readonly BlobRef[] | undefined {
+export function handoversBetween({ context }: ValidatorStep, from: number, to: number): readonly BlobRef[] | undefined {
   if (from >= to) return [];
   const found = context.archive.handovers.filter(({ epoch }) => epoch >= from && epoch < to);
   return found.length === to - from ? found.map(({ ref }) => ref) : undefined;

@@ -15,14 +15,14 @@ import { newestSnapshot, snapshotPeriod, store, type ToStore } from './archive.t
 import { suspendSigning } from './greeting.ts';
 import { branchTo, holdBlock, type Branch } from './pending-blocks.ts';
 import { tellFollowers } from './serving.ts';
-import type { Step } from './step.ts';
+import type { ValidatorStep } from './step.ts';
 import { acceptCertificate, keepCertificate, newestFinalization, publishVote } from './voting.ts';
 
 /** Blocks stay in memory for so many views after they are final, for peers that missed the proposal. */
 const viewsOfFinalBlocks = 4;
 
 /** S7: makes the finalized block and its ancestors final, once all are there. */
-export function advanceTip(step: Step): void {
+export function advanceTip(step: ValidatorStep): void {
   const certificate = newestFinalization(step);
   if (certificate === undefined || certificate.ballot.digest === step.context.tip.digest) return;
   const branch = branchTo(step, certificate.ballot.digest);
@@ -31,12 +31,12 @@ export function advanceTip(step: Step): void {
 }
 
 /** More than a third of the power has lied, or this validator's code differs from theirs. An operator has to look. */
-export function halt(step: Step, reason: string): void {
+export function halt(step: ValidatorStep, reason: string): void {
   step.context.isHalted = true;
   step.observe('chain-halted', { height: step.context.tip.header.height + 1, reason });
 }
 
-export function commit(step: Step, branch: Branch, certificate: Certificate): void {
+export function commit(step: ValidatorStep, branch: Branch, certificate: Certificate): void {
   const { context } = step;
   const tip = branch.at(-1)!.executed;
   const { header } = tip;
@@ -73,7 +73,7 @@ export function commit(step: Step, branch: Branch, certificate: Certificate): vo
   moveTip(step, tip, head);
 }
 
-function announcementsOf(step: Step, { block, executed: { digest, events } }: Branch[number]): LedgerEvent[] {
+function announcementsOf(step: ValidatorStep, { block, executed: { digest, events } }: Branch[number]): LedgerEvent[] {
   const { height, epoch, view, parent, state } = block.header;
   const data = {
     height,
@@ -91,7 +91,7 @@ function announcementsOf(step: Step, { block, executed: { digest, events } }: Br
   ];
 }
 
-export function moveTip(step: Step, { header, digest, state, set }: Ledger, head: Head): void {
+export function moveTip(step: ValidatorStep, { header, digest, state, set }: Ledger, head: Head): void {
   const { context } = step;
   const endsEpoch = set.epoch !== step.set.epoch;
   context.tip = { header, digest, state, set };
@@ -107,7 +107,7 @@ export function moveTip(step: Step, { header, digest, state, set }: Ledger, head
 }
 
 /** Begins to vote, or to follow, after the tip. Votes and certificates of the log count again. */
-export function enterEpoch(step: Step): void {
+export function enterEpoch(step: ValidatorStep): void {
   const { context, set } = step;
   const {
     head,

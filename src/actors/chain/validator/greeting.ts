@@ -15,9 +15,9 @@ import type { ChainStatus } from '../../../protocols/chain/messages.ts';
 import { votesOf } from '../../../protocols/chain/simplex/tally.ts';
 import type { SignedBallot } from '../../../protocols/chain/simplex/votes.ts';
 import { compareVote, resumeAfter, slotNumber, type Signer } from '../../../protocols/chain/vote-log.ts';
-import type { Continuation, Step } from './step.ts';
+import type { Continuation, ValidatorStep } from './step.ts';
 
-export function statusFor(step: Step, peer: NodeId, asks: boolean): ChainStatus {
+export function statusFor(step: ValidatorStep, peer: NodeId, asks: boolean): ChainStatus {
   const {
     voter: { epoch, view },
     tallies,
@@ -39,17 +39,17 @@ export function statusFor(step: Step, peer: NodeId, asks: boolean): ChainStatus 
   };
 }
 
-export function compareWithLog(step: Step, { ballot, signature }: SignedBallot): void {
+export function compareWithLog(step: ValidatorStep, { ballot, signature }: SignedBallot): void {
   step.ask(changingSigner, null, compareVote.call({ ballot, signature }));
 }
 
-export function suspendSigning(step: Step): void {
+export function suspendSigning(step: ValidatorStep): void {
   step.context.isGreeted = false;
   step.ask(changingSigner, null, resumeAfter.call({ slot: null }));
   noteSigner(step, { ...step.context.signer, isSuspended: true });
 }
 
-function noteSigner(step: Step, signer: Signer): void {
+function noteSigner(step: ValidatorStep, signer: Signer): void {
   const { context } = step;
   const wasSuspended = context.signer.isSuspended;
   context.signer = signer;
@@ -60,7 +60,7 @@ function noteSigner(step: Step, signer: Signer): void {
   greetAgain(step);
 }
 
-function greetAgain({ context }: Step): void {
+function greetAgain({ context }: ValidatorStep): void {
   context.isGreeted = false;
   const claims = Object.entries(context.sync.claims).map(([peer, claim]) => [peer, { ...claim, slot: null }] as const);
   context.sync = { ...context.sync, claims: Object.fromEntries(claims) };
@@ -77,7 +77,7 @@ const changingSigner: Continuation<null> = {
 };
 
 /** Only claims that the validator has reached by certificates count, so a false one cannot make it wait for ever. */
-export function finishGreeting(step: Step): void {
+export function finishGreeting(step: ValidatorStep): void {
   const { context } = step;
   const {
     sync,

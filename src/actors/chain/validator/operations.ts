@@ -9,10 +9,10 @@ import { chainOperations, type OperationResults, type Standing } from '../../../
 import { readHandover, readStored } from '../../../protocols/chain/validator-acts.ts';
 import { provePossession, slotNumber } from '../../../protocols/chain/vote-log.ts';
 import { checkpointOf, proofOf, takeTransaction } from './serving.ts';
-import type { Continuation, Step } from './step.ts';
+import type { Continuation, ValidatorStep } from './step.ts';
 import { nearBlocks, trust } from './syncing.ts';
 
-function standingOf({ context: { isHalted, sync, signer, isGreeted, seat, voter, tip } }: Step): Standing {
+function standingOf({ context: { isHalted, sync, signer, isGreeted, seat, voter, tip } }: ValidatorStep): Standing {
   const ahead = Object.values(sync.claims).filter(({ height }) => height > tip.header.height + nearBlocks);
   if (isHalted) return 'halted';
   if (sync.isExpired) return 'expired';
@@ -26,7 +26,7 @@ function standingOf({ context: { isHalted, sync, signer, isGreeted, seat, voter,
   return !isGreeted ? 'greeting' : seat < 0 ? 'following' : 'voting';
 }
 
-function statusOf(step: Step): OperationResults['chain.status'] {
+function statusOf(step: ValidatorStep): OperationResults['chain.status'] {
   const {
     profile: { self: node, chain, signatures },
     tip,
@@ -50,7 +50,7 @@ function statusOf(step: Step): OperationResults['chain.status'] {
   };
 }
 
-const declining = (step: Step, id: string, reason: string): void => step.decline(id, reason);
+const declining = (step: ValidatorStep, id: string, reason: string): void => step.decline(id, reason);
 
 const reading: Continuation<string> = {
   name: 'reading',
@@ -67,7 +67,7 @@ const readingFrozen: Continuation<string> = {
   refused: declining,
 };
 
-function showBlock(step: Step, id: string, height: number, continuation: Continuation<string>): string | void {
+function showBlock(step: ValidatorStep, id: string, height: number, continuation: Continuation<string>): string | void {
   const { archive } = step.context;
   if (height > archive.height) {
     return 'notFinal';
@@ -86,7 +86,7 @@ const provingPossession: Continuation<string> = {
 
 /** Each gives its result, the reason for which it is declined, or nothing if it ends later. */
 const operations: {
-  readonly [Name in keyof OperationResults]: (step: Step, id: string, input: never) => Value | void;
+  readonly [Name in keyof OperationResults]: (step: ValidatorStep, id: string, input: never) => Value | void;
 } = {
   'chain.status': statusOf,
   'chain.block': (step, id, { height }: { height: number }) => showBlock(step, id, height, readingFrozen),
@@ -116,7 +116,7 @@ const operations: {
     step.ask(provingPossession, id, provePossession.call({ account })),
 };
 
-export function operate(step: Step, id: string, name: string, input: ValueMap): void {
+export function operate(step: ValidatorStep, id: string, name: string, input: ValueMap): void {
   if (!Object.hasOwn(operations, name)) return declining(step, id, 'unknownOperation');
   const known = name as keyof OperationResults;
   const result = makeValidator(chainOperations[known].input, 'refused')(input)

@@ -10,14 +10,14 @@ import type { BlockFound, BlockWanted } from '../../../protocols/chain/simplex/m
 import { quorumIn, type Digest, type Member } from '../../../protocols/chain/simplex/votes.ts';
 import { slotNumber } from '../../../protocols/chain/vote-log.ts';
 import { statusFor } from './greeting.ts';
-import type { Step } from './step.ts';
+import type { ValidatorStep } from './step.ts';
 
 const wantedBlocksMax = 8;
 /** Further behind, a validator also asks for a status, which may start a sync by batches. */
 const singleBlocksMax = 4;
 
 export function holdBlock(
-  { context }: Step,
+  { context }: ValidatorStep,
   digest: Digest,
   block: Block,
   slot: number,
@@ -33,7 +33,7 @@ export function holdBlock(
  * its turn.
  */
 export function want(
-  step: Step,
+  step: ValidatorStep,
   what: string,
   message: (peer: NodeId) => Message,
   holders: readonly Member[] = step.set.members,
@@ -54,7 +54,7 @@ export function want(
   for (const peer of chosen) step.send(peer, message(peer));
 }
 
-function wantBlock(step: Step, digest: Digest, distance: number): void {
+function wantBlock(step: ValidatorStep, digest: Digest, distance: number): void {
   const { context } = step;
   if (distance > singleBlocksMax) {
     want(step, 'status', (peer) => statusFor(step, peer, true));
@@ -76,7 +76,7 @@ export type Branch = readonly { readonly block: Block; readonly executed: Execut
  * The executed blocks from after the tip up to `digest`; undefined while one is missing; or why they do not extend the
  * tip.
  */
-export function branchTo(step: Step, digest: Digest): Branch | string | undefined {
+export function branchTo(step: ValidatorStep, digest: Digest): Branch | string | undefined {
   const { context } = step;
   const digests: Digest[] = [];
   for (let next = digest, height = Infinity; next !== context.tip.digest;) {
@@ -101,14 +101,14 @@ export function branchTo(step: Step, digest: Digest): Branch | string | undefine
   return branch;
 }
 
-export function giveBlock(step: Step, from: NodeId, { digest }: BlockWanted): void {
+export function giveBlock(step: ValidatorStep, from: NodeId, { digest }: BlockWanted): void {
   if (!step.affords(from, 'block')) return;
   const block = step.context.blocks[digest]?.block;
   step.send(from, block === undefined ? statusFor(step, from, false) : { kind: 'BlockFound', block });
 }
 
 /** A wanted block has a certificate, or a descendant has. So honest validators have verified the signatures in it. */
-export function takeBlock(step: Step, from: NodeId, { block }: BlockFound): void {
+export function takeBlock(step: ValidatorStep, from: NodeId, { block }: BlockFound): void {
   const { context } = step;
   if (context.wantedBlocks.length === 0 || !step.affords(from, 'block')) return;
   const digest = blockDigest(block);

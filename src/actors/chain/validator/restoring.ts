@@ -24,7 +24,7 @@ import { batchAfter, blockKey } from './archive.ts';
 import type { BlockRecord, HandoverRecord, SnapshotRecord, ValidatorContext } from './context.ts';
 import { enterEpoch } from './finality.ts';
 import { statusFor } from './greeting.ts';
-import type { Continuation, Step } from './step.ts';
+import type { Continuation, ValidatorStep } from './step.ts';
 import { executeAll, ledgerIn } from './syncing.ts';
 
 /** The context until the vault has opened the chain. */
@@ -125,19 +125,19 @@ export function foreignRecords({ records }: Opening, chain: string): string | un
   return found.version === recordsVersion ? 'recordsOfAnotherChain' : 'recordsOfAnotherVersion';
 }
 
-export function restore(step: Step): void {
+export function restore(step: ValidatorStep): void {
   const [snapshot] = step.context.archive.snapshots;
   if (snapshot === undefined) return replay(step);
   step.ask(restoringSnapshot, null, openSnapshot.call({ ref: snapshot.ref, handovers: [], trusted: null }));
 }
 
-function skipSnapshot(step: Step): void {
+function skipSnapshot(step: ValidatorStep): void {
   const { archive } = step.context;
   step.context.archive = { ...archive, snapshots: archive.snapshots.slice(1) };
   restore(step);
 }
 
-function restoreTip(step: Step, { header, digest, state, set }: Ledger, head: Head): void {
+function restoreTip(step: ValidatorStep, { header, digest, state, set }: Ledger, head: Head): void {
   if (set.epoch !== step.set.epoch) step.tell(trustSet.call({ set }));
   step.context.tip = { header, digest, state, set };
   step.context.head = head;
@@ -153,7 +153,7 @@ const restoringSnapshot: Continuation<null> = {
   refused: skipSnapshot,
 };
 
-function replay(step: Step): void {
+function replay(step: ValidatorStep): void {
   const {
     tip: {
       header: { height },
@@ -185,7 +185,7 @@ const replayingBlocks: Continuation<null> = {
 };
 
 /** Keeps the blocks that lead to the tip without a gap. Peers have those beyond a damaged record. */
-function begin(step: Step): void {
+function begin(step: ValidatorStep): void {
   const { context } = step;
   const {
     tip: {

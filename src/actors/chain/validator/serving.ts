@@ -14,7 +14,7 @@ import {
 } from '../../../protocols/chain/messages.ts';
 import { checkBody } from '../../../protocols/chain/validator-acts.ts';
 import { batchAfter, handoversBetween } from './archive.ts';
-import type { Continuation, Step } from './step.ts';
+import type { Continuation, ValidatorStep } from './step.ts';
 
 const followersMax = 4_096;
 /** The places beyond this are kept for the nodes of the roster. */
@@ -25,7 +25,7 @@ export type Source =
   | { readonly by: 'client' | 'validator'; readonly from: NodeId }
   | { readonly by: 'owner'; readonly id: string };
 
-function refuse(step: Step, source: Source, transaction: Transaction, reason: string): void {
+function refuse(step: ValidatorStep, source: Source, transaction: Transaction, reason: string): void {
   if (source.by === 'owner') return step.decline(source.id, reason);
   if (reason === 'badSignature') step.blame(source.from, reason);
   else step.reject(reason, source.from);
@@ -38,7 +38,7 @@ function refuse(step: Step, source: Source, transaction: Transaction, reason: st
  * The signature is verified last, because it costs most. A client's repetition is passed on again, once in a status
  * period.
  */
-export function takeTransaction(step: Step, source: Source, transaction: Transaction): void {
+export function takeTransaction(step: ValidatorStep, source: Source, transaction: Transaction): void {
   const { context } = step;
   const isRepeated = source.by !== 'validator' && holds(context.mempool, transaction);
   const cost = isRepeated ? 'repetition' : transaction.action.type === 'register' ? 'registration' : 'transaction';
@@ -59,8 +59,10 @@ export function takeTransaction(step: Step, source: Source, transaction: Transac
   if (source.by === 'owner') step.answer(source.id, { id });
 }
 
-const poolRefusal = ({ context: { mempool, profile, tip } }: Step, transaction: Transaction): string | undefined =>
-  refusalOf(mempool, transaction, profile.options.mempool, nonceOf(tip, transaction.from));
+const poolRefusal = (
+  { context: { mempool, profile, tip } }: ValidatorStep,
+  transaction: Transaction,
+): string | undefined => refusalOf(mempool, transaction, profile.options.mempool, nonceOf(tip, transaction.from));
 
 const checkingTransaction: Continuation<{ source: Source; transaction: Transaction }> = {
   name: 'checkingTransaction',
@@ -75,7 +77,7 @@ const checkingTransaction: Continuation<{ source: Source; transaction: Transacti
 };
 
 /** Gives the epoch that the receiver trusts afterwards. It sends nothing if it cannot lead the receiver to its head. */
-function sendHead(step: Step, to: NodeId, epoch: number): number {
+function sendHead(step: ValidatorStep, to: NodeId, epoch: number): number {
   const { head } = step.context;
   const handovers =
     head === null || epoch > head.header.epoch ? undefined : handoversBetween(step, epoch, head.header.epoch);
@@ -84,7 +86,7 @@ function sendHead(step: Step, to: NodeId, epoch: number): number {
   return step.set.epoch;
 }
 
-export function giveHead(step: Step, from: NodeId, { epoch, follows }: HeadWanted): void {
+export function giveHead(step: ValidatorStep, from: NodeId, { epoch, follows }: HeadWanted): void {
   const { context } = step;
   if (!step.affords(from, 'head')) return;
   const after = sendHead(step, from, epoch);
@@ -96,7 +98,7 @@ export function giveHead(step: Step, from: NodeId, { epoch, follows }: HeadWante
   context.followers = { ...context.followers, [from]: { epoch: after, untilTick: context.tick + followTicks } };
 }
 
-export function tellFollowers(step: Step): void {
+export function tellFollowers(step: ValidatorStep): void {
   const { context } = step;
   const nodes = Object.keys(context.followers).sort();
   const told = nodes.map((node) => [
@@ -106,7 +108,7 @@ export function tellFollowers(step: Step): void {
   context.followers = Object.fromEntries(told);
 }
 
-export function proofOf({ context: { head, tip } }: Step, key: string): Omit<ProofGiven, 'kind'> | undefined {
+export function proofOf({ context: { head, tip } }: ValidatorStep, key: string): Omit<ProofGiven, 'kind'> | undefined {
   if (head === null) return undefined;
   return {
     header: head.header,
@@ -117,24 +119,24 @@ export function proofOf({ context: { head, tip } }: Step, key: string): Omit<Pro
   };
 }
 
-export function giveProof(step: Step, from: NodeId, { key }: ProofWanted): void {
+export function giveProof(step: ValidatorStep, from: NodeId, { key }: ProofWanted): void {
   const proof = step.affords(from, 'proof') ? proofOf(step, key) : undefined;
   if (proof !== undefined) step.send(from, { kind: 'ProofGiven', ...proof });
 }
 
-export const checkpointOf = ({ context: { profile, tip } }: Step): Checkpoint => ({
+export const checkpointOf = ({ context: { profile, tip } }: ValidatorStep): Checkpoint => ({
   chain: profile.chain,
   height: tip.header.height,
   digest: tip.digest,
   set: tip.set,
 });
 
-export function giveCheckpoint(step: Step, from: NodeId): void {
+export function giveCheckpoint(step: ValidatorStep, from: NodeId): void {
   if (step.affords(from, 'head')) step.send(from, { kind: 'CheckpointGiven', checkpoint: checkpointOf(step) });
 }
 
 /** Blocks where it still has them, and else its newest snapshot. */
-export function giveHistory(step: Step, from: NodeId, { height, epoch }: HistoryWanted): void {
+export function giveHistory(step: ValidatorStep, from: NodeId, { height, epoch }: HistoryWanted): void {
   const {
     blocks,
     snapshots: [snapshot],

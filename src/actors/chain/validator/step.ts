@@ -35,11 +35,11 @@ const mutedTicks = 10;
 /** What to do with the vault's answer to a command. The ticket is the name and `about`. */
 export interface Continuation<About extends Value = never> {
   readonly name: string;
-  readonly done: (step: Step, about: About, results: readonly Value[]) => void;
-  readonly refused?: (step: Step, about: About, reason: string) => void;
+  readonly done: (step: ValidatorStep, about: About, results: readonly Value[]) => void;
+  readonly refused?: (step: ValidatorStep, about: About, reason: string) => void;
 }
 
-export class Step extends BaseStep<ValidatorContext> {
+export class ValidatorStep extends BaseStep<ValidatorContext> {
   #draws = 0;
 
   constructor(before: ValidatorContext, dice: Dice) {

@@ -35,7 +35,7 @@ import type { Claim, Sync } from './context.ts';
 import { commit, halt, moveTip } from './finality.ts';
 import { compareWithLog, statusFor } from './greeting.ts';
 import type { Branch } from './pending-blocks.ts';
-import type { Continuation, Step } from './step.ts';
+import type { Continuation, ValidatorStep } from './step.ts';
 import { certificatesOfView } from './voting.ts';
 
 const requestTicks = 3;
@@ -51,24 +51,24 @@ export const nearBlocks = 3;
 /** While the disk does not take blocks, the tip stops after so many records. */
 const writesMax = 1_000;
 
-function change({ context }: Step, fields: Partial<Sync>): void {
+function change({ context }: ValidatorStep, fields: Partial<Sync>): void {
   context.sync = { ...context.sync, ...fields };
 }
 
-function changeClaim(step: Step, peer: NodeId, fields: Partial<Claim>): void {
+function changeClaim(step: ValidatorStep, peer: NodeId, fields: Partial<Claim>): void {
   const { claims } = step.context.sync;
   const before = claims[peer] ?? { height: 0, slot: null, failures: 0, isAsked: false, provesUntil: null };
   change(step, { claims: { ...claims, [peer]: { ...before, ...fields } } });
 }
 
-function trusted({ context: { sync, tip } }: Step): { readonly height: number; readonly set: ValidatorSet } {
+function trusted({ context: { sync, tip } }: ValidatorStep): { readonly height: number; readonly set: ValidatorSet } {
   return sync.checkpoint ?? { height: tip.header.height, set: tip.set };
 }
 
-const isFar = (step: Step, height: number): boolean =>
+const isFar = (step: ValidatorStep, height: number): boolean =>
   isExpired(trusted(step).height, height, step.context.profile.unbondingBlocks);
 
-function isInDoubt(step: Step): boolean {
+function isInDoubt(step: ValidatorStep): boolean {
   const { sync, isHalted, writes, isGreeted, tick } = step.context;
   if (isHalted || !sync.hasListened || sync.isExpired || writes.length > writesMax) return true;
   if (isGreeted && tick - sync.movedTick < requestTicks) return false;
@@ -79,7 +79,7 @@ function isInDoubt(step: Step): boolean {
  * Then an honest validator is among them, or the set is not to be trusted anyway. This works where the handovers are
  * pruned.
  */
-function doesAThirdClaimFar(step: Step): boolean {
+function doesAThirdClaimFar(step: ValidatorStep): boolean {
   const { set } = trusted(step);
   const { claims } = step.context.sync;
   return (
@@ -88,9 +88,9 @@ function doesAThirdClaimFar(step: Step): boolean {
   );
 }
 
-export const mayCommit = (step: Step): boolean => step.context.sync.checkpoint === null && !isInDoubt(step);
+export const mayCommit = (step: ValidatorStep): boolean => step.context.sync.checkpoint === null && !isInDoubt(step);
 
-export function takeStatus(step: Step, from: NodeId, { height, epoch, view, asks, yours }: ChainStatus): void {
+export function takeStatus(step: ValidatorStep, from: NodeId, { height, epoch, view, asks, yours }: ChainStatus): void {
   const { context } = step;
   if (!step.affords(from, 'status')) return;
   const before = context.sync.claims[from];
@@ -114,7 +114,7 @@ export function takeStatus(step: Step, from: NodeId, { height, epoch, view, asks
   for (const one of certificatesOfView(step)) step.send(from, certified(one));
 }
 
-export function syncTicked(step: Step): void {
+export function syncTicked(step: ValidatorStep): void {
   const { context } = step;
   const {
     sync,
@@ -137,13 +137,13 @@ export function syncTicked(step: Step): void {
   if (sync.isExpired && peers.includes(checkpointFrom!)) step.send(checkpointFrom!, { kind: 'CheckpointWanted' });
 }
 
-function failed(step: Step, peer: NodeId): void {
+function failed(step: ValidatorStep, peer: NodeId): void {
   changeClaim(step, peer, { failures: step.context.sync.claims[peer]!.failures + 1 });
   if (step.context.sync.request?.peer === peer) change(step, { request: null });
 }
 
 /** Asks a peer that is ahead, at random among those that have failed least. */
-export function advanceSync(step: Step): void {
+export function advanceSync(step: ValidatorStep): void {
   const { context } = step;
   const {
     sync,
@@ -168,30 +168,30 @@ export function advanceSync(step: Step): void {
 }
 
 /** A late answer counts too, because a snapshot may take long. Each request allows one. */
-function isAnswer(step: Step, from: NodeId): boolean {
+function isAnswer(step: ValidatorStep, from: NodeId): boolean {
   const isAsked = step.context.sync.claims[from]?.isAsked === true;
   if (isAsked) changeClaim(step, from, { isAsked: false });
   else step.reject('notAskedFor', from);
   return isAsked;
 }
 
-function served(step: Step, peer: NodeId): void {
+function served(step: ValidatorStep, peer: NodeId): void {
   changeClaim(step, peer, { failures: 0 });
   if (step.context.sync.request?.peer === peer) change(step, { request: null });
 }
 
 /** An honest answer may be overtaken by the end of an epoch. */
-function refuse(step: Step, from: NodeId, reason: string): void {
+function refuse(step: ValidatorStep, from: NodeId, reason: string): void {
   if (reason === 'otherEpoch' || reason === 'wrongEpoch') step.reject(reason, from);
   else step.blame(from, reason);
 }
 
-function disproved(step: Step, from: NodeId, reason: string): void {
+function disproved(step: ValidatorStep, from: NodeId, reason: string): void {
   refuse(step, from, reason);
   failed(step, from);
 }
 
-export function takeBlocks(step: Step, from: NodeId, { blocks }: BlocksGiven): void {
+export function takeBlocks(step: ValidatorStep, from: NodeId, { blocks }: BlocksGiven): void {
   if (isAnswer(step, from)) step.ask(readingBlocks, from, readBlocks.call({ refs: blocks }));
 }
 
@@ -222,7 +222,7 @@ const readingBlocks: Continuation<NodeId> = {
   refused: disproved,
 };
 
-export function takeSnapshot(step: Step, from: NodeId, { snapshot: ref, handovers }: SnapshotGiven): void {
+export function takeSnapshot(step: ValidatorStep, from: NodeId, { snapshot: ref, handovers }: SnapshotGiven): void {
   if (isAnswer(step, from)) {
     step.ask(openingSnapshot, from, openSnapshot.call({ ref, handovers, trusted: trusted(step).set }));
   }
@@ -259,7 +259,7 @@ const openingSnapshot: Continuation<NodeId> = {
   refused: disproved,
 };
 
-export function takeHead(step: Step, from: NodeId, { handovers, head }: HeadGiven): void {
+export function takeHead(step: ValidatorStep, from: NodeId, { handovers, head }: HeadGiven): void {
   if (!isFar(step, head.header.height) || step.context.sync.isExpired || !step.affords(from, 'snapshot')) return;
   step.ask(
     checkingHead,
@@ -274,19 +274,19 @@ const checkingHead: Continuation<{ from: NodeId; height: number }> = {
   refused: (step, { from }, reason) => refuse(step, from, reason),
 };
 
-function expire(step: Step, height: number): void {
+function expire(step: ValidatorStep, height: number): void {
   if (!step.context.sync.isExpired) step.observe('checkpoint-expired', { trusted: trusted(step).height, height });
   change(step, { isExpired: true, request: null });
 }
 
-export function takeCheckpoint(step: Step, from: NodeId, { checkpoint }: CheckpointGiven): void {
+export function takeCheckpoint(step: ValidatorStep, from: NodeId, { checkpoint }: CheckpointGiven): void {
   const { profile, sync } = step.context;
   const refusal = from === profile.options.checkpointFrom && sync.isExpired ? trust(step, checkpoint) : 'notAskedFor';
   if (refusal !== undefined) step.reject(refusal, from);
 }
 
 /** Gives the reason if the checkpoint is of no use. */
-export function trust(step: Step, checkpoint: Checkpoint): string | undefined {
+export function trust(step: ValidatorStep, checkpoint: Checkpoint): string | undefined {
   const { height, digest, chain } = checkpoint;
   if (chain !== step.context.profile.chain) return 'otherChain';
   // Otherwise peers might have no snapshot that lies after the tip.

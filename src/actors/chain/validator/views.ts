@@ -30,7 +30,7 @@ import { slotNumber } from '../../../protocols/chain/vote-log.ts';
 import type { Proposal } from './context.ts';
 import { statusFor } from './greeting.ts';
 import { branchTo, holdBlock, want } from './pending-blocks.ts';
-import type { Continuation, Step } from './step.ts';
+import type { Continuation, ValidatorStep } from './step.ts';
 import { accuse, certificatesOfView, countVote, refusalOfVote, takeTurn, tallyOf, viewsBehind } from './voting.ts';
 
 /**
@@ -48,14 +48,14 @@ function timeOutUs(
       profile: { simplex },
       voter,
     },
-  }: Step,
+  }: ValidatorStep,
   deltas: number,
 ): Micros {
   const doublings = Math.floor((voter.view - voter.final.view - 1) / 8);
   return backOff(deltas * simplex.delta, doublings, doublingsMax) + simplex.emptyBlockAfter;
 }
 
-function isLeaderSilent(step: Step): boolean {
+function isLeaderSilent(step: ValidatorStep): boolean {
   const {
     voter: { view },
     seat,
@@ -73,7 +73,7 @@ function isLeaderSilent(step: Step): boolean {
 }
 
 /** S1. Also forgets what is too old to matter. */
-function enterView(step: Step): void {
+function enterView(step: ValidatorStep): void {
   const { context } = step;
   const { epoch, view } = context.voter;
   const isRecent = (old: number): boolean => old >= view - viewsBehind;
@@ -92,7 +92,7 @@ function enterView(step: Step): void {
 }
 
 /** Does what the current view asks for, as far as certificates and blocks allow. */
-export function advanceView(step: Step): void {
+export function advanceView(step: ValidatorStep): void {
   const { context } = step;
   if (!context.isGreeted || context.isHalted) return;
   if (context.timedView !== context.voter.view) enterView(step);
@@ -109,7 +109,7 @@ export function advanceView(step: Step): void {
   takeTurn(step, onTimeout(voter));
 }
 
-function wantCertificates(step: Step, parent: number): void {
+function wantCertificates(step: ValidatorStep, parent: number): void {
   const { voter } = step.context;
   const views = missingFor(voter, parent, viewsWantedMax);
   // Each answer is a step that comes here again, so a range of views is asked for once.
@@ -117,7 +117,7 @@ function wantCertificates(step: Step, parent: number): void {
   want(step, what, () => ({ kind: 'CertificatesWanted', epoch: voter.epoch, views }));
 }
 
-function ledgerAfter(step: Step, digest: Digest): Ledger | string | undefined {
+function ledgerAfter(step: ValidatorStep, digest: Digest): Ledger | string | undefined {
   const branch = branchTo(step, digest);
   return typeof branch === 'object' ? (branch.at(-1)?.executed ?? step.context.tip) : branch;
 }
@@ -126,7 +126,7 @@ function ledgerAfter(step: Step, digest: Digest): Ledger | string | undefined {
  * S2. A block that ends its epoch gets no child in it. It is proposed again until it has a finalization of its own,
  * which is the handover that light clients follow.
  */
-function propose(step: Step, { view: parent, digest }: Link): void {
+function propose(step: ValidatorStep, { view: parent, digest }: Link): void {
   const { context } = step;
   const { epoch, view } = context.voter;
   const ledger = ledgerAfter(step, digest);
@@ -152,7 +152,7 @@ function propose(step: Step, { view: parent, digest }: Link): void {
  * S3. Votes for the proposal, or waits for what is missing, or says why it is invalid. Signatures cost most, so they
  * come last.
  */
-function judge(step: Step, { ballot, body }: Proposal): string | undefined {
+function judge(step: ValidatorStep, { ballot, body }: Proposal): string | undefined {
   const { context } = step;
   if (body === 'checking' || body === 'invalid') return body === 'invalid' ? 'badSignature' : undefined;
   if (ballot.parent < context.voter.final.view) return 'parentBeforeFinalBlock';
@@ -177,7 +177,7 @@ function judge(step: Step, { ballot, body }: Proposal): string | undefined {
   return undefined;
 }
 
-function noteBody({ context }: Step, ballot: Ballot, body: Proposal['body']): void {
+function noteBody({ context }: ValidatorStep, ballot: Ballot, body: Proposal['body']): void {
   context.proposals = context.proposals.map((one) => (isSameBallot(one.ballot, ballot) ? { ballot, body } : one));
 }
 
@@ -186,7 +186,7 @@ const checkingBody: Continuation<Ballot> = {
   done: (step, ballot, [isSigned]) => noteBody(step, ballot, isSigned ? 'valid' : 'invalid'),
 };
 
-export function takeProposal(step: Step, from: NodeId, message: BlockProposed): void {
+export function takeProposal(step: ValidatorStep, from: NodeId, message: BlockProposed): void {
   const { block, signer, signature } = message;
   const vote = { ballot: ballotIn(message), signer, signature };
   const { ballot } = vote;
@@ -217,7 +217,7 @@ const checkingProposal: Continuation<{ from: NodeId; vote: Vote }> = {
 };
 
 /** S5, at t_l. */
-export function proposalTimedOut(step: Step): void {
+export function proposalTimedOut(step: ValidatorStep): void {
   const { voter, timedView, proposals, isGreeted } = step.context;
   const isAwaited =
     isGreeted && timedView === voter.view && proposals.every(({ ballot }) => ballot.view !== voter.view);
@@ -225,7 +225,7 @@ export function proposalTimedOut(step: Step): void {
 }
 
 /** S5, at t_a and then at each repetition. */
-export function viewTimedOut(step: Step): void {
+export function viewTimedOut(step: ValidatorStep): void {
   const { context } = step;
   if (!context.isGreeted || context.isHalted || context.timedView !== context.voter.view) return;
   const turn = onTimeout(context.voter);

@@ -29,7 +29,7 @@ import {
 } from '../../../protocols/chain/simplex/votes.ts';
 import { certify, checkBody, checkCertificate, type Certifying } from '../../../protocols/chain/validator-acts.ts';
 import { signVotes, slotNumber } from '../../../protocols/chain/vote-log.ts';
-import type { Continuation, Step } from './step.ts';
+import type { Continuation, ValidatorStep } from './step.ts';
 
 /**
  * Votes are kept for so many views behind and ahead. Validators pass on certificates, so an honest vote is one view
@@ -38,17 +38,20 @@ import type { Continuation, Step } from './step.ts';
 export const viewsBehind = 8;
 const viewsAhead = 4;
 
-export const tallyOf = ({ context }: Step, view: number): Tally =>
+export const tallyOf = ({ context }: ValidatorStep, view: number): Tally =>
   context.tallies.findLast((tally) => tally.view === view) ?? { view, piles: [] };
 
-function hold(step: Step, ballot: Ballot, signer: number, vote: HeldVote | null): Tally {
+function hold(step: ValidatorStep, ballot: Ballot, signer: number, vote: HeldVote | null): Tally {
   const tally = withVote(tallyOf(step, ballot.view), step.set, ballot, signer, vote);
   step.context.tallies = [...step.context.tallies.filter(({ view }) => view !== ballot.view), tally];
   return tally;
 }
 
 /** Why a vote is not looked at. */
-export function refusalOfVote({ context: { voter }, set }: Step, { ballot, signer }: Vote): string | undefined {
+export function refusalOfVote(
+  { context: { voter }, set }: ValidatorStep,
+  { ballot, signer }: Vote,
+): string | undefined {
   if (ballot.epoch !== voter.epoch) return ballot.epoch < voter.epoch ? 'outdated' : 'tooFarAhead';
   if (!isWellFormed(ballot) || signer >= set.members.length) return 'malformedVote';
   return ballot.view < voter.view - viewsBehind
@@ -58,13 +61,13 @@ export function refusalOfVote({ context: { voter }, set }: Step, { ballot, signe
       : undefined;
 }
 
-export function countVote(step: Step, { ballot, signer, signature }: Vote, isVerified: boolean): void {
+export function countVote(step: ValidatorStep, { ballot, signer, signature }: Vote, isVerified: boolean): void {
   const { power, votes } = pileOf(hold(step, ballot, signer, { signer, signature, isVerified }), ballot)!;
   if (power < step.context.quorum || !isNews(step.context.voter, ballot)) return;
   step.ask(certifying, ballot, certify.call({ ballot, votes: votes.filter((vote) => vote !== null) }));
 }
 
-export function takeVote(step: Step, from: NodeId, message: VoteCast): void {
+export function takeVote(step: ValidatorStep, from: NodeId, message: VoteCast): void {
   const vote = { ballot: ballotIn(message), signer: message.signer, signature: message.signature };
   const { ballot, signer } = vote;
   const { context } = step;
@@ -83,7 +86,7 @@ export function takeVote(step: Step, from: NodeId, message: VoteCast): void {
 }
 
 /** A leader that sends two proposals to two halves is found only if the halves compare them. */
-function showOtherProposal(step: Step, to: NodeId, tally: Tally, ballot: Ballot): void {
+function showOtherProposal(step: ValidatorStep, to: NodeId, tally: Tally, ballot: Ballot): void {
   const own = step.context.proposals.find((proposal) => proposal.ballot.view === ballot.view)?.ballot;
   if (own === undefined || isSameBallot(own, ballot)) return;
   const held = pileOf(tally, own)?.votes[leaderOf(step.set, ballot.view)];
@@ -104,7 +107,7 @@ const certifying: Continuation<Ballot> = {
   },
 };
 
-export function takeCertificate(step: Step, from: NodeId, message: Certified): void {
+export function takeCertificate(step: ValidatorStep, from: NodeId, message: Certified): void {
   if (!isNews(step.context.voter, message)) return;
   const certificate = { ballot: ballotIn(message), signers: message.signers, signatures: message.signatures };
   if (quorumIn(step.set, certificate) === undefined) return step.blame(from, 'noQuorum');
@@ -121,7 +124,7 @@ const checkingCertificate: Continuation<{ from: NodeId; certificate: Certificate
  * S4, S6, S7. A finalization is not passed on, because the next one covers it; finality.ts passes on that which ends an
  * epoch.
  */
-export function acceptCertificate(step: Step, certificate: Certificate): void {
+export function acceptCertificate(step: ValidatorStep, certificate: Certificate): void {
   const { context } = step;
   const { ballot, signers } = certificate;
   if (!isNews(context.voter, ballot)) return;
@@ -131,7 +134,7 @@ export function acceptCertificate(step: Step, certificate: Certificate): void {
   keepCertificate(step, certificate);
 }
 
-export function keepCertificate(step: Step, certificate: Certificate): void {
+export function keepCertificate(step: ValidatorStep, certificate: Certificate): void {
   const { context } = step;
   if (!isNews(context.voter, certificate.ballot)) return;
   takeTurn(step, onCertificate(context.voter, certificate.ballot));
@@ -143,19 +146,19 @@ export function keepCertificate(step: Step, certificate: Certificate): void {
   context.certificates = [...context.certificates, certificate];
 }
 
-export function takeTurn({ context }: Step, { voter, cast }: Turn): void {
+export function takeTurn({ context }: ValidatorStep, { voter, cast }: Turn): void {
   context.voter = voter;
   if (cast !== undefined && context.seat >= 0) context.toSign = [...context.toSign, cast];
 }
 
-export const newestFinalization = ({ context }: Step): Certificate | undefined =>
+export const newestFinalization = ({ context }: ValidatorStep): Certificate | undefined =>
   context.certificates.find(({ ballot }) => ballot.vote === 'finalize');
 
 /** The certificates that bring a validator of this epoch to this one's view. */
-export const certificatesOfView = ({ context: { certificates, voter } }: Step): readonly Certificate[] =>
+export const certificatesOfView = ({ context: { certificates, voter } }: ValidatorStep): readonly Certificate[] =>
   certificates.filter(({ ballot }) => ballot.vote === 'finalize' || ballot.view === voter.view - 1);
 
-export function giveCertificates(step: Step, from: NodeId, { epoch, views }: CertificatesWanted): void {
+export function giveCertificates(step: ValidatorStep, from: NodeId, { epoch, views }: CertificatesWanted): void {
   if (epoch !== step.set.epoch || !step.affords(from, 'certificates')) return;
   for (const certificate of step.context.certificates) {
     const { vote, view } = certificate.ballot;
@@ -170,14 +173,14 @@ export function giveCertificates(step: Step, from: NodeId, { epoch, views }: Cer
  * cause, and a proposal goes before both: peers wait for the small messages, and most have made the certificate
  * themselves.
  */
-export function signAndForward(step: Step): void {
+export function signAndForward(step: ValidatorStep): void {
   const { context } = step;
   if (context.toSign.length > 0 && context.isGreeted && !context.isSigningPaused) return signCastVotes(step);
   for (const certificate of context.toForward) step.broadcast(certified(certificate));
   context.toForward = [];
 }
 
-function signCastVotes(step: Step): void {
+function signCastVotes(step: ValidatorStep): void {
   const { context } = step;
   const ballots = context.toSign.toReversed();
   const prunedTo = context.archive.finalSlot;
@@ -209,7 +212,7 @@ const signing: Continuation<{ ballots: readonly Ballot[]; logged: readonly Ballo
 };
 
 /** Sends a vote that is on the disk. The leader's notarize vote travels with its block. */
-export function publishVote(step: Step, { ballot, signature }: SignedBallot): void {
+export function publishVote(step: ValidatorStep, { ballot, signature }: SignedBallot): void {
   const { context } = step;
   const vote = { ballot, signer: context.seat, signature };
   const leads = ballot.vote === 'notarize' && leaderOf(step.set, ballot.view) === context.seat;
@@ -231,22 +234,27 @@ export function publishVote(step: Step, { ballot, signature }: SignedBallot): vo
   countVote(step, vote, true);
 }
 
-const isUseful = ({ context }: Step, evidence: Evidence): boolean =>
+const isUseful = ({ context }: ValidatorStep, evidence: Evidence): boolean =>
   context.evidence.every(({ key }) => key !== evidence.key) && evidenceRefusal(context.tip, evidence) === undefined;
 
 /** A validator has signed two votes that conflict, if both signatures are right. */
-export function accuse(step: Step, from: NodeId, first: SignedBallot, { ballot, signer, signature }: Vote): void {
+export function accuse(
+  step: ValidatorStep,
+  from: NodeId,
+  first: SignedBallot,
+  { ballot, signer, signature }: Vote,
+): void {
   const { key } = step.set.members[signer]!;
   const evidence = { key, first: { ballot: first.ballot, signature: first.signature }, second: { ballot, signature } };
   if (!isUseful(step, evidence)) return step.reject('doubleVote', from);
   if (step.affords(from, 'evidence')) checkEvidence(step, from, evidence, true);
 }
 
-export function takeAccusation(step: Step, from: NodeId, { evidence }: Accused): void {
+export function takeAccusation(step: ValidatorStep, from: NodeId, { evidence }: Accused): void {
   if (step.affords(from, 'evidence') && isUseful(step, evidence)) checkEvidence(step, from, evidence, false);
 }
 
-function checkEvidence(step: Step, from: NodeId, evidence: Evidence, isOwn: boolean): void {
+function checkEvidence(step: ValidatorStep, from: NodeId, evidence: Evidence, isOwn: boolean): void {
   step.ask(checkingEvidence, { from, evidence, isOwn }, checkBody.call({ transactions: [], evidence: [evidence] }));
 }
 

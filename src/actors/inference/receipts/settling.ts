@@ -13,7 +13,7 @@ import {
 } from '../../../protocols/inference/receipts/earnings.ts';
 import { embeddedClient, type EmbeddedContext } from '../../chain/client/chart.ts';
 import { definePart } from '../../chain/client/part.ts';
-import type { Step as ChainStep } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { mayOrder, placeAction } from '../../chain/client/wallet.ts';
 import type { InferencePart, InferenceStep } from '../chart.ts';
 import { questionIn, withReceipts } from './terms.ts';

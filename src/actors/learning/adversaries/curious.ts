@@ -24,7 +24,7 @@ import { leakageTask, victimsMax, viewsMax } from '../../../ml/tasks/leakage-tas
 import type { SumProgress } from '../../../protocols/learning/private-training/leader-acts.ts';
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
 import type { TrainingMessage, UpdateSubmitted } from '../../../protocols/learning/training/messages.ts';
-import type { TrainingOptions } from '../../../protocols/learning/training/options.ts';
+import type { TrainingConfig } from '../../../protocols/learning/training/options.ts';
 import { compressedFormOf } from './own-training.ts';
 
 type View = { readonly weights: BlobRef; readonly update: BlobRef; readonly isTotal: boolean };
@@ -46,7 +46,7 @@ type Memory = {
 };
 
 function findRefusal({ training = {} }: Readonly<Record<string, ValueMap>>, wrapped?: Wrapped): string | undefined {
-  const { consent, clientTest } = training as Partial<TrainingOptions>;
+  const { consent, clientTest } = training as Partial<TrainingConfig>;
   if (wrapped !== undefined && wrapped.liars > 0 && wrapped.nodes > 1) {
     return 'a member of a committee sees only some updates, so curious would find too little: use one aggregator';
   }

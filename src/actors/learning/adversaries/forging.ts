@@ -23,7 +23,7 @@ import { notesKey, weakenedKind } from '../../../kernel/verdicts/notes.ts';
 import type { Weakening } from '../../../ml/attacks/forge.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
-import type { TrainingOptions } from '../../../protocols/learning/training/options.ts';
+import type { TrainingConfig } from '../../../protocols/learning/training/options.ts';
 import { workersPerRound } from '../../../protocols/learning/training/participation.ts';
 import { forgeryKinds } from './forgery-kinds.ts';
 import {
@@ -138,7 +138,7 @@ export function makeForgingAdversary(forgery: Forgery): AdversaryDefinition {
 export const forgingAdversaries: readonly AdversaryDefinition[] = forgeryKinds.map(makeForgingAdversary);
 
 function firstMemory(forgery: Forgery, { options, honest, liars, config }: AdversaryStart): Memory {
-  const { aggregate: rule = { name: 'mean' }, selection } = (config['training'] ?? {}) as Partial<TrainingOptions>;
+  const { aggregate: rule = { name: 'mean' }, selection } = (config['training'] ?? {}) as Partial<TrainingConfig>;
   const attack = forgery.attack(options, rule);
   const form = compressedFormOf(config);
   return {

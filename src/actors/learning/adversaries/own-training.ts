@@ -5,7 +5,7 @@ import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { InputEvent } from '../../../kernel/contract.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { trainPrivatelyTask } from '../../../protocols/learning/private-training/tasks.ts';
-import type { TrainingOptions } from '../../../protocols/learning/training/options.ts';
+import type { TrainingConfig } from '../../../protocols/learning/training/options.ts';
 import { updateFields } from '../../../protocols/learning/training/strategy.ts';
 
 export const trainTaskName = 'learning/train';
@@ -36,7 +36,7 @@ export function isResultOfTraining(event: InputEvent, training: RequestedTrainin
 
 /** The input fields with which a task reads overheard updates; undefined where those are plain. */
 export function compressedFormOf({ training = {} }: ValueMap): ValueMap | undefined {
-  const options = training as Partial<TrainingOptions>;
+  const options = training as Partial<TrainingConfig>;
   if (options.strategy?.process === 'notes') return { strategy: options.strategy };
   return options.compression && { compression: options.compression, ...updateFields(options) };
 }

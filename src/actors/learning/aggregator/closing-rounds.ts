@@ -82,7 +82,7 @@ export const isSettled = ({ context }: AggregatorArguments): boolean => {
 
 export const hasBegun = ({ context }: AggregatorArguments): boolean => context.ledger.model !== null;
 export const isStopped = ({ context }: AggregatorArguments): boolean => context.ledger.stopReason !== null;
-export const isFinished = ({ context }: AggregatorArguments): boolean => hasAllRounds(context);
+export const hasFinishedRounds = ({ context }: AggregatorArguments): boolean => hasAllRounds(context);
 export const { leadsNow, leadsNoMore } = seat;
 
 // Collecting.

@@ -39,7 +39,7 @@ import {
   declaredCount,
   declinersOf,
   trainingOptionsOf,
-  type TrainingOptions,
+  type TrainingConfig,
 } from '../../../protocols/learning/training/options.ts';
 import { hasAllSums } from '../../../protocols/learning/training/statistics.ts';
 import { vectorsOfUpdate } from '../../../protocols/learning/training/strategy.ts';
@@ -132,7 +132,7 @@ export type UpdateFetch = {
 export type EquivocationProof = { readonly node: NodeId; readonly frames: readonly SignedFrame[] };
 
 export interface AggregatorContext extends WithPresence, SiteContext {
-  readonly options: TrainingOptions;
+  readonly options: TrainingConfig;
   readonly committee: CommitteeOptions;
   readonly publicKeys: { readonly [node: NodeId]: string };
   readonly declaredWorkers: number;

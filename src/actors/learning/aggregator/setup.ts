@@ -10,7 +10,7 @@ import { noteLostLink } from './assigning-workers.ts';
 import { reachabilityHandlers } from './bypassing-members.ts';
 import {
   hasBegun,
-  isFinished,
+  hasFinishedRounds,
   isFirstWeights,
   isMerge,
   isSettled,
@@ -78,7 +78,7 @@ const guards = {
   isSettled,
   hasBegun,
   isStopped,
-  isFinished,
+  isFinished: hasFinishedRounds,
   roundIsComplete,
   requestIsAnswered,
   isMerge,

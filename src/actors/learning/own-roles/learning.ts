@@ -97,7 +97,7 @@ function checkParts(protocol: Protocol | undefined, parts: LearningParts | undef
  * export const averaging = learning(protocol('averaging', { messages }), { learners: 'device', updates: 'Update' });
  * ```
  */
-export function learning<Own extends Protocol>(
+export function defineLearning<Own extends Protocol>(
   protocol: Own,
   parts: LearningParts<keyof Own['fields']['messages'] & string>,
 ): readonly [Own, LearningProtocol] {

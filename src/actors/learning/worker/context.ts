@@ -19,7 +19,7 @@ import type { TrainingBasis } from '../../../protocols/learning/private-training
 import type { SecureSumMessage } from '../../../protocols/learning/secure-sum/messages.ts';
 import { onlyWithinRounds } from '../../../protocols/learning/training/idle-keys.ts';
 import type { TrainingMessage } from '../../../protocols/learning/training/messages.ts';
-import { trainingOptionsOf, type TrainingOptions } from '../../../protocols/learning/training/options.ts';
+import { trainingOptionsOf, type TrainingConfig } from '../../../protocols/learning/training/options.ts';
 import { resumedStateOf } from '../../../protocols/learning/training/resumed.ts';
 import type { MeasuredFigures, SiteReport } from '../../../protocols/learning/training/site-figures.ts';
 import type { SiteRequest } from '../../../protocols/learning/training/site-messages.ts';
@@ -77,7 +77,7 @@ export type SiteEvaluation = {
 };
 
 export interface WorkerContext extends WithPresence, HostSettings {
-  readonly options: TrainingOptions;
+  readonly options: TrainingConfig;
   /** The round after whose update the worker leaves; null if it stays. */
   readonly leaveAfterRound: number | null;
   /** The aggregator that serves this worker: it gets the heartbeats and the updates. */

@@ -64,9 +64,10 @@ export const isSealing = hasTicket('seal');
 export const isWithdrawal = hasTicket('withdraw');
 export const isOpening = hasTicket('withdraw', 'open');
 export const isCounting = hasTicket(countingTicket);
-export const isMasking = hasTicket('mask');
+export const isOfMask = hasTicket('mask');
 export const isOfSum = ({ event }: WorkerArguments): boolean => typeof ticketOf(event) === 'object';
-export const sumsSecurely = ({ context }: WorkerArguments): boolean => context.options.secureAggregation !== undefined;
+export const hasSecureAggregation = ({ context }: WorkerArguments): boolean =>
+  context.options.secureAggregation !== undefined;
 
 export const isRevocation = ({ event }: WorkerArguments): boolean => isOfVault(event) && endsRevocation(event);
 
@@ -173,7 +174,7 @@ function accessOf(step: WorkerStep): Access {
 }
 
 /** Begins a training in stages: the vault applies withdrawn consents, then charges and opens the rows, then a task runs. */
-export function trainPrivately(step: WorkerStep): void {
+export function beginPrivateTraining(step: WorkerStep): void {
   step.issue(beginAccess(accessOf(step), step.state.opened));
 }
 

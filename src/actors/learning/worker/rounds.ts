@@ -13,7 +13,7 @@ import { lostRoundsAdvice } from '../../../protocols/learning/training/rules.ts'
 import { lostWithLink, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
 import { afterAnAnswer, aggregatorOf, protectsUpdate, type WorkerContext } from './context.ts';
 import { reportFailure } from './joining.ts';
-import { publicFailureReason, statedSpending, trainPrivately } from './privacy.ts';
+import { publicFailureReason, statedSpending, beginPrivateTraining } from './privacy.ts';
 import type { EventOf, WorkerStep } from './step.ts';
 import { selectionMetrics, trainingInput, trainTaskName } from './training.ts';
 
@@ -60,7 +60,7 @@ export function describeWait({ presence, round, refusedRound }: WorkerContext): 
 function train(step: WorkerStep): void {
   const { trial, options, round } = step.state;
   if (trial === 'running' || trial === 'failed') return;
-  if (protectsUpdate(step.state) || isAtSites(options)) return trainPrivately(step);
+  if (protectsUpdate(step.state) || isAtSites(options)) return beginPrivateTraining(step);
   step.compute(trainTaskName, `round-${round}`, trainingInput(step.state));
 }
 

@@ -28,7 +28,7 @@ import { isSiteRefused, joiningActions } from './joining.ts';
 import {
   diskRefused,
   isCounting,
-  isMasking,
+  isOfMask,
   isOfSum,
   isOpening,
   isRevocation,
@@ -36,7 +36,7 @@ import {
   isWithdrawal,
   mustHideFailure,
   privacyActions,
-  sumsSecurely,
+  hasSecureAggregation,
 } from './privacy.ts';
 import { roundActions } from './rounds.ts';
 import { isSiteEvaluation, siteRequestActions } from './site-requests.ts';
@@ -100,15 +100,15 @@ const privacyGuards = {
   isSealing,
   isWithdrawal,
   isOpening,
-  isMasking,
+  isMasking: isOfMask,
   mustHideFailure,
   isOfSum,
   isRevocation,
   isCounting,
   diskRefused,
-  sumsSecurely,
-  reopensSavedSum: (given: WorkerArguments): boolean => sumsSecurely(given) && reopensSavedRound(given),
-  isSaveOfSum: (given: WorkerArguments): boolean => sumsSecurely(given) && isSaveOfRound(given),
+  sumsSecurely: hasSecureAggregation,
+  reopensSavedSum: (given: WorkerArguments): boolean => hasSecureAggregation(given) && reopensSavedRound(given),
+  isSaveOfSum: (given: WorkerArguments): boolean => hasSecureAggregation(given) && isSaveOfRound(given),
 };
 
 const compressionGuards = {

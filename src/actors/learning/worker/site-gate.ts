@@ -10,7 +10,7 @@ import { releasableReport, reportEntry, updateEntry } from '../../../protocols/l
 import type { MembershipMessage } from '../../../protocols/learning/membership/messages.ts';
 import type { SecureSumMessage } from '../../../protocols/learning/secure-sum/messages.ts';
 import type { TrainingMessage } from '../../../protocols/learning/training/messages.ts';
-import type { TrainingOptions } from '../../../protocols/learning/training/options.ts';
+import type { TrainingConfig } from '../../../protocols/learning/training/options.ts';
 import { policyOf } from '../../../protocols/learning/training/site-options.ts';
 
 /** These kinds carry nothing that derives from rows. `SumAnswered` has keys and shares of masks. */
@@ -40,7 +40,7 @@ interface Release {
 }
 
 /** Removes from a site's message what its owner's policy does not let out. */
-export function screenMessage(options: TrainingOptions, message: SentByWorker): Release {
+export function screenMessage(options: TrainingConfig, message: SentByWorker): Release {
   switch (message.kind) {
     case 'UpdateSubmitted':
       return screenUpdate(options, message);
@@ -61,14 +61,14 @@ export function screenMessage(options: TrainingOptions, message: SentByWorker): 
 const releaseOfReason = (message: SentByWorker<Screened>, reason: string | undefined): Release =>
   reason === undefined ? { message } : { message, logged: { what: 'refusal', round: message.round, reason } };
 
-function screenUpdate(options: TrainingOptions, submitted: SentByWorker<'UpdateSubmitted'>): Release {
+function screenUpdate(options: TrainingConfig, submitted: SentByWorker<'UpdateSubmitted'>): Release {
   const { metrics, ...bare } = submitted;
   const logged = updateEntry(options, submitted);
   if (metrics === undefined || !allows(policyOf(options).metrics, 'train.loss')) return { message: bare, logged };
   return { message: submitted, logged: { ...logged, figures: { 'train.lossRms': metrics.lossRms } } };
 }
 
-function screenReport(options: TrainingOptions, reported: SentByWorker<'SiteReported'>): Release {
+function screenReport(options: TrainingConfig, reported: SentByWorker<'SiteReported'>): Release {
   const report = releasableReport(options, reported.report);
   return { message: { ...reported, report }, logged: reportEntry(reported.round, report) };
 }

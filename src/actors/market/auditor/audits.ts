@@ -22,7 +22,7 @@ import { repetitionBlocks } from '../../../protocols/market/jobs/duties.ts';
 import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import { segmentOf } from '../../../protocols/market/work-proof/terms.ts';
 import type { Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { ensureLeaseRepeated } from '../party/disputing.ts';
 import { bundleLabel, fetchBundle, fetchOpening, fetchState, hasAskedInVain } from '../party/exchange.ts';
 import {
@@ -181,7 +181,7 @@ export function prepareFinding(at: At): PendingTransaction | undefined {
  * Makes sure that the auditor has the first state of each dispute in which it takes part. If it never checked the
  * lease, or has lost its disk, it computes that state from the lease's start.
  */
-export function ensureDisputeStates(step: Step, own: Own<AuditorState>): void {
+export function ensureDisputeStates(step: ChainStep, own: Own<AuditorState>): void {
   for (const id of Object.keys(own.state.folders).sort()) {
     const { job } = own.state.folders[id]!;
     const { account } = own.state;

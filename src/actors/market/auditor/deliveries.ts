@@ -21,7 +21,7 @@ import { homeProtocol } from '../../../protocols/market/home/protocol.ts';
 import { hasRules4 } from '../../../protocols/market/parameters.ts';
 import { definePart, type Happened, type Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { accountOf, mayOrder, placeAction } from '../../chain/client/wallet.ts';
 import { withoutEntry } from '../party/state.ts';
 
@@ -60,7 +60,7 @@ const orderLabel = 'attest-round';
 
 const unbegun = { isSaving: false, checking: null, asks: 0, faults: 0, hasDeviceFailed: false, sentIn: -1 } as const;
 
-const ownAccount = (step: Step): string => accountOf(step, step.profile.self).key;
+const ownAccount = (step: ChainStep): string => accountOf(step, step.profile.self).key;
 const idsOf = ({ audits }: State): Digest[] => Object.keys(audits).sort();
 
 /** Names the task and the save of one round, since their ends may come during the dispute of the next. */
@@ -68,10 +68,10 @@ const ticketOf = ({ lease }: Audit): string => `${lease.id} ${lease.done + 1}`;
 const findAudit = ({ audits }: State, ticket: string): Audit | undefined =>
   Object.values(audits).find((audit) => ticketOf(audit) === ticket);
 
-const owesFinding = (step: Step, { lease }: Audit): boolean =>
+const owesFinding = (step: ChainStep, { lease }: Audit): boolean =>
   isDisputed(lease) && auditorsWith(lease.dispute.seats, null).includes(ownAccount(step));
 
-const wantsFiles = (step: Step, audit: Audit): boolean =>
+const wantsFiles = (step: ChainStep, audit: Audit): boolean =>
   owesFinding(step, audit) && audit.files === null && audit.checking === null && audit.faults < tries;
 
 function putAudit(own: Own<State>, audit: Audit): void {
@@ -90,7 +90,7 @@ function restoreAudits(own: Own<State>, records: ValueMap): void {
   }
 }
 
-function takeLease(step: Step, own: Own<State>, id: Digest, lease: DataLease | null): void {
+function takeLease(step: ChainStep, own: Own<State>, id: Digest, lease: DataLease | null): void {
   const before = own.state.audits[id];
   // After a restart, a validator that lags may prove a state from before the dispute.
   if (step.height < (before?.provedAt ?? 0)) return;
@@ -107,13 +107,13 @@ function takeLease(step: Step, own: Own<State>, id: Digest, lease: DataLease | n
  * The ledger lists an auditor's jobs and disputed data leases together, and the auditor first reads each id as a job.
  * If the ledger has no such job, the auditor reads the id as a data lease.
  */
-function takeProof(step: Step, own: Own<State>, key: string, value: Value): void {
+function takeProof(step: ChainStep, own: Own<State>, key: string, value: Value): void {
   const id = key.slice(key.lastIndexOf('/') + 1);
   if (key === dataLeaseKey(id)) takeLease(step, own, id, value as DataLease | null);
   else if (key === marketJobKey(id) && value === null && !(id in own.state.audits)) read(step, dataLeaseKey(id));
 }
 
-function askOwner(step: Step, own: Own<State>, audit: Audit): void {
+function askOwner(step: ChainStep, own: Own<State>, audit: Audit): void {
   const { ticks } = step.context;
   if (!wantsFiles(step, audit) || audit.sentIn === ticks) return;
 
@@ -121,7 +121,7 @@ function askOwner(step: Step, own: Own<State>, audit: Audit): void {
   step.send(audit.lease.ownerNode, { kind: 'ResultWanted', lease: audit.lease.id });
 }
 
-function beginCheck(step: Step, own: Own<State>, from: NodeId, given: ResultGiven): void {
+function beginCheck(step: ChainStep, own: Own<State>, from: NodeId, given: ResultGiven): void {
   const { model, artifact, manifests, training } = given;
   const audit = own.state.audits[given.lease];
   if (audit?.lease.ownerNode !== from || training === undefined) return step.reject('notAsked', { from });
@@ -134,7 +134,7 @@ function beginCheck(step: Step, own: Own<State>, from: NodeId, given: ResultGive
   step.compute(checkDeliveryTask.name, ticketOf(audit), { ...checking, lease, training });
 }
 
-function finishCheck(step: Step, own: Own<State>, event: Happened<'computed' | 'computeFailed'>): void {
+function finishCheck(step: ChainStep, own: Own<State>, event: Happened<'computed' | 'computeFailed'>): void {
   const audit = event.task === checkDeliveryTask.name ? findAudit(own.state, event.key) : undefined;
   if (!audit?.checking) return;
 
@@ -151,7 +151,7 @@ function finishCheck(step: Step, own: Own<State>, event: Happened<'computed' | '
 }
 
 /** Files that did not reach the disk were available all the same, and are passed on from the memory. */
-function finishSave(_: Step, own: Own<State>, { key, ticket }: Happened<'saved' | 'saveFailed'>): void {
+function finishSave(_: ChainStep, own: Own<State>, { key, ticket }: Happened<'saved' | 'saveFailed'>): void {
   const audit = key.startsWith(recordPrefix) ? findAudit(own.state, ticket) : undefined;
   if (audit !== undefined) putAudit(own, { ...audit, isSaving: false });
 }
@@ -160,7 +160,7 @@ function finishSave(_: Step, own: Own<State>, { key, ticket }: Happened<'saved' 
  * The finding, if there is one yet. The owner has until the last third of `reviewBlocks`, which is kept for the call.
  */
 function findingOf(
-  step: Step,
+  step: ChainStep,
   { reviewBlocks }: State,
   audit: Audit,
 ): DataCalls['attest-round']['finding'] | undefined {
@@ -170,7 +170,7 @@ function findingOf(
   return audit.faults >= tries || (isLate && audit.asks >= tries) ? 'unavailable' : undefined;
 }
 
-function attest(step: Step, { state }: Own<State>, audit: Audit): void {
+function attest(step: ChainStep, { state }: Own<State>, audit: Audit): void {
   const account = accountOf(step, step.profile.self);
   if (!mayOrder(account) || step.context.ticks < state.restsUntil) return;
   if (!owesFinding(step, audit) || audit.provedAt < state.endedAt) return;
@@ -186,7 +186,7 @@ function attest(step: Step, { state }: Own<State>, audit: Audit): void {
  * Gives the files to the requester after the verdict. A verdict against the owner ends the lease and erases its audit,
  * so an audit with a verdict means that the requester pays.
  */
-function relayFiles(step: Step, own: Own<State>, from: NodeId, { lease: id }: ResultWanted): void {
+function relayFiles(step: ChainStep, own: Own<State>, from: NodeId, { lease: id }: ResultWanted): void {
   const { ticks } = step.context;
   const audit = own.state.audits[id];
   if (audit?.lease.node !== from || audit.files === null) return step.reject('notServed', { from });

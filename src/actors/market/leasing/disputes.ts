@@ -10,7 +10,7 @@ import type { DeliveryFault } from '../../../protocols/market/data-leases/delive
 import { isDisputed, type DataLease } from '../../../protocols/market/data-leases/entries.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
 import { changeHeldLease, type HeldLease, type LeasingState } from './state.ts';
 
@@ -55,7 +55,7 @@ export function blameSource(
 }
 
 /** The requester disputes wrong files at once, and missing ones after half of its turn. */
-function wantsDispute(step: Step, { kept: { lease, result }, faulty = [] }: HeldLease): boolean {
+function wantsDispute(step: ChainStep, { kept: { lease, result }, faulty = [] }: HeldLease): boolean {
   if (lease?.recourse === undefined || lease.status !== 'delivered' || lease.dispute !== undefined) return false;
   if (result?.hash === lease.delivered?.artifact) return false;
 
@@ -63,12 +63,12 @@ function wantsDispute(step: Step, { kept: { lease, result }, faulty = [] }: Held
 }
 
 /** Keeps the balance current while a dispute waits for the tokens of its deposit. */
-export function pollBalance(step: Step, held: HeldLease): void {
+export function pollBalance(step: ChainStep, held: HeldLease): void {
   if (wantsDispute(step, held)) read(step, accountKey(accountOf(step, step.profile.self).key));
 }
 
 /** The dispute that is due, if the requester can pay for it: a refusal would hold up its other leases. */
-export function dueDispute(step: Step, held: HeldLease): DataCall | undefined {
+export function dueDispute(step: ChainStep, held: HeldLease): DataCall | undefined {
   if (!wantsDispute(step, held)) return undefined;
 
   const { id, done, recourse } = held.kept.lease!;

@@ -24,7 +24,7 @@ import { trainingDefaults, trainingDigest, type LeaseTraining } from '../../../p
 import { scaleEpochs } from '../../../protocols/market/result/tuning.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
 import { reportOfJoint } from './joint-reports.ts';
 import { beginJoint, findRepeatedJoint, makeRoomForJoint } from './joint-requests.ts';
@@ -44,7 +44,7 @@ import {
 /** An inquiry lasts less long than its caller waits, so that no lease begins after the caller has given up. */
 const patienceUs = 7_000_000;
 
-export function inquire(step: Step, own: Own<LeasingState>, call: string, input: LeaseInput): void {
+export function inquire(step: ChainStep, own: Own<LeasingState>, call: string, input: LeaseInput): void {
   const { inquiries } = own.state;
   if (inquiries.length >= dataLeaseLimits.openOfRequester) return step.decline(call, 'tooManyLeases');
   if (input.requirePrivate === true && input.start !== undefined && isPersonalStart(input.start)) {
@@ -73,7 +73,7 @@ export function inquire(step: Step, own: Own<LeasingState>, call: string, input:
 }
 
 /** Begins to request the lease of a member, unless that of another is being requested. */
-export function inquireForMember(step: Step, own: Own<LeasingState>, joint: Joint, product: Product): void {
+export function inquireForMember(step: ChainStep, own: Own<LeasingState>, joint: Joint, product: Product): void {
   const { inquiries } = own.state;
   const { id: call, training, start, possession } = joint;
   if (inquiries.some((one) => one.call === call)) return;
@@ -90,7 +90,7 @@ function dropInquiry(own: Own<LeasingState>, call: string): void {
 /**
  * Declines the call. In a joint lease the member is left out instead, or is tried again if only proofs were missing.
  */
-export function declineInquiry(step: Step, own: Own<LeasingState>, call: string, reason: string): void {
+export function declineInquiry(step: ChainStep, own: Own<LeasingState>, call: string, reason: string): void {
   const inquiry = own.state.inquiries.find((one) => one.call === call);
   if (inquiry === undefined) return;
 
@@ -100,7 +100,12 @@ export function declineInquiry(step: Step, own: Own<LeasingState>, call: string,
   else if (reason !== 'chainUnavailable') leaveOutMember(own, joint.id, inquiry.product, reason);
 }
 
-export function takeStartWeights(step: Step, own: Own<LeasingState>, call: string, weights: KeptWeights | null): void {
+export function takeStartWeights(
+  step: ChainStep,
+  own: Own<LeasingState>,
+  call: string,
+  weights: KeptWeights | null,
+): void {
   if (weights === null) return declineInquiry(step, own, call, 'invalidWeights');
   own.set({ inquiries: own.state.inquiries.map((one) => (one.call === call ? { ...one, ...weights } : one)) });
 }
@@ -125,7 +130,7 @@ export function noteEntry(own: Own<LeasingState>, key: string, value: Value): vo
  * An offer may be on its way, so a missing product is looked for in each status period, until the call's time is up.
  * After half of that time the other calls go first, or theirs would run out too.
  */
-export function lookAgain(step: Step, own: Own<LeasingState>): void {
+export function lookAgain(step: ChainStep, own: Own<LeasingState>): void {
   const { ticks } = step.context;
   const [first, ...others] = own.state.inquiries;
   if (first === undefined || (first.missedIn ?? ticks) >= ticks) return;
@@ -140,7 +145,7 @@ export function lookAgain(step: Step, own: Own<LeasingState>): void {
  * Returns a proved entry, which is null if the ledger lacks it. Before that, asks for a proof and returns undefined.
  */
 function requestEntry<Entry extends Value>(
-  step: Step,
+  step: ChainStep,
   { entries }: Inquiry,
   key: Key<Entry>,
 ): Entry | null | undefined {
@@ -149,7 +154,7 @@ function requestEntry<Entry extends Value>(
 }
 
 /** Returns the offered products that a name or id means, and asks for proofs of them until all have come. */
-function requestProducts(step: Step, inquiry: Inquiry, written: string): Product[] | undefined {
+function requestProducts(step: ChainStep, inquiry: Inquiry, written: string): Product[] | undefined {
   const isId = isSha256Hex(written);
   const ids = isId ? [written] : requestEntry(step, inquiry, productsKey);
   const products = (ids ?? []).map((id) => requestEntry(step, inquiry, productKey(id)));
@@ -171,7 +176,12 @@ function findObjection({ training, priceMax }: Inquiry, product: Product, lessee
 /**
  * Whether the balance covers all rounds and their fees. A round that the requester cannot confirm would end the lease.
  */
-function canAfford(step: Step, account: AccountEntry | null, products: readonly Product[], rounds: number): boolean {
+function canAfford(
+  step: ChainStep,
+  account: AccountEntry | null,
+  products: readonly Product[],
+  rounds: number,
+): boolean {
   const fees = toBigInt(step.context.fee) * BigInt(rounds + 1);
   const cost = products.reduce((sum, { price }) => sum + toBigInt(price) * BigInt(rounds) + fees, 0n);
   return cost <= toBigInt(account?.balance ?? 0);
@@ -209,7 +219,7 @@ function findSameLease(inquiry: Inquiry, state: LeasingState): Repeated | undefi
 }
 
 /** Turns an inquiry into a request, or declines it, once its proofs have come. */
-function decide(step: Step, own: Own<LeasingState>, inquiry: Inquiry): void {
+function decide(step: ChainStep, own: Own<LeasingState>, inquiry: Inquiry): void {
   const { call, name, start, possession } = inquiry;
   const { self: node } = step.profile;
   const requester = accountOf(step, node).key;
@@ -245,7 +255,7 @@ function decide(step: Step, own: Own<LeasingState>, inquiry: Inquiry): void {
  * Turns an inquiry into a joint lease. A product that does not allow the terms is left out. An unknown name may be
  * mistyped, so it makes the whole call fail.
  */
-function decideJoint(step: Step, own: Own<LeasingState>, inquiry: Inquiry): void {
+function decideJoint(step: ChainStep, own: Own<LeasingState>, inquiry: Inquiry): void {
   const { call, start } = inquiry;
   const requester = accountOf(step, step.profile.self).key;
   const names = [inquiry.product, ...inquiry.moreProducts!];
@@ -274,14 +284,14 @@ function decideJoint(step: Step, own: Own<LeasingState>, inquiry: Inquiry): void
   beginJoint(step, own, inquiry, { members, start, training: trainingOf(inquiry, start) });
 }
 
-function answerRepetition(step: Step, own: Own<LeasingState>, inquiry: Inquiry): void {
+function answerRepetition(step: ChainStep, own: Own<LeasingState>, inquiry: Inquiry): void {
   const earlier = repeatedBy(inquiry, own.state);
   if (earlier === undefined || !earlier.isStored) return;
   step.answer(inquiry.call, { ...earlier.report, isNew: false });
   dropInquiry(own, inquiry.call);
 }
 
-export function advanceInquiries(step: Step, own: Own<LeasingState>): void {
+export function advanceInquiries(step: ChainStep, own: Own<LeasingState>): void {
   for (const { call, training, product } of own.state.inquiries) {
     if (training.joint && !needsProduct(own.state.joints?.[training.joint.id]?.joint, product)) dropInquiry(own, call);
   }

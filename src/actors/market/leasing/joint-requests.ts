@@ -3,7 +3,7 @@ import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
 import { isProductNamed } from '../../../protocols/market/data-leases/operations.ts';
 import { trainingDigest, type LeaseTraining } from '../../../protocols/market/home/terms.ts';
 import type { Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
 import { reportOfJoint } from './joint-reports.ts';
 import {
@@ -46,7 +46,7 @@ export function findRepeatedJoint(
 }
 
 /** Erases an ended joint lease if the list is full, if possible one that cost nothing. False if all are open. */
-export function makeRoomForJoint(step: Step, own: Own<LeasingState>): boolean {
+export function makeRoomForJoint(step: ChainStep, own: Own<LeasingState>): boolean {
   const all = allJoints(own.state);
   if (all.length < jointsMax) return true;
 
@@ -60,7 +60,7 @@ export function makeRoomForJoint(step: Step, own: Own<LeasingState>): boolean {
 type Agreed = Pick<Joint, 'training' | 'start' | 'members'>;
 
 export function beginJoint(
-  step: Step,
+  step: ChainStep,
   own: Own<LeasingState>,
   { call, name, possession }: Inquiry,
   agreed: Agreed,

@@ -14,7 +14,7 @@ import type { CommonModelWanted } from '../../../protocols/market/home/messages.
 import { chooseEncodingTask, type Agreement } from '../../../protocols/market/joint-leases/encodings.ts';
 import { mergeRoundTask, type Merged, type Merging } from '../../../protocols/market/joint-leases/merge.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
 import { inquireForMember } from './inquiries.ts';
 import { reportOfJoint } from './joint-reports.ts';
@@ -48,7 +48,7 @@ export const jointTasks = [chooseEncodingTask, mergeRoundTask];
 /** After its own restart, a requester asks so often for a delivered part before it blames the owner. */
 const asksMin = 3;
 
-const isHalfOver = (step: Step, { deadline, turnBlocks }: DataLease): boolean =>
+const isHalfOver = (step: ChainStep, { deadline, turnBlocks }: DataLease): boolean =>
   2 * (deadline - step.height) <= turnBlocks;
 
 /** The stored joint lease that a lease still serves. */
@@ -58,7 +58,7 @@ function jointServedBy(state: LeasingState, { training, request }: LeaseRecord):
 }
 
 /** Whether a delivered round, whose files are stored, may be confirmed now. */
-export function mayConfirm(step: Step, state: LeasingState, kept: LeaseRecord, lease: DataLease): boolean {
+export function mayConfirm(step: ChainStep, state: LeasingState, kept: LeaseRecord, lease: DataLease): boolean {
   if (kept.training.joint === undefined) return true;
   const joint = jointServedBy(state, kept);
   if (joint === undefined || lease.done > joint.round) return false;
@@ -81,7 +81,12 @@ export function cancelIfUnneeded(own: Own<LeasingState>, held: HeldLease): void 
   }
 }
 
-export function giveCommonModel(step: Step, own: Own<LeasingState>, from: NodeId, wanted: CommonModelWanted): void {
+export function giveCommonModel(
+  step: ChainStep,
+  own: Own<LeasingState>,
+  from: NodeId,
+  wanted: CommonModelWanted,
+): void {
   const { lease, round } = wanted;
   const kept = own.state.held[lease]?.kept;
   if (kept?.lease?.ownerNode !== from) return step.reject('unknownLease', { from });
@@ -107,7 +112,7 @@ function whyNotAwaited(held: HeldLease | undefined, round: number, isUrgent: boo
   return isUrgent && hasHadChance ? (ending ?? 'tooLate') : null;
 }
 
-function advanceRound(step: Step, own: Own<LeasingState>, joint: Joint): void {
+function advanceRound(step: ChainStep, own: Own<LeasingState>, joint: Joint): void {
   const active = joint.members.flatMap((member, place) =>
     isActive(member) ? [{ member, place, held: leaseOfMember(own.state, joint, member) }] : [],
   );
@@ -153,7 +158,7 @@ function adoptMerge(own: Own<LeasingState>, { joint, computing }: HeldJoint, { c
 
 /** A task that failed is repeated in the next status period. */
 export function finishJointTask(
-  step: Step,
+  step: ChainStep,
   own: Own<LeasingState>,
   event: Happened<'computed' | 'computeFailed'>,
 ): void {
@@ -167,7 +172,7 @@ export function finishJointTask(
 }
 
 /** Each step of a joint lease begins from a record that is on the disk. */
-export function advanceJoints(step: Step, own: Own<LeasingState>): void {
+export function advanceJoints(step: ChainStep, own: Own<LeasingState>): void {
   for (const held of allJoints(own.state).filter(isJointOnDisk)) {
     const { joint, calls, computing, triedIn } = held;
     for (const { call, isRequest } of calls) {

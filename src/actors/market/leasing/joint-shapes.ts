@@ -6,7 +6,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { ShapeGiven } from '../../../protocols/market/home/messages.ts';
 import { chooseEncodingTask, type Agreement, type Shapes } from '../../../protocols/market/joint-leases/encodings.ts';
 import type { Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { changeJoint, isActive, leaveOutMember, updateJointRecord, type HeldJoint, type Joint } from './joint-state.ts';
 import type { LeasingState } from './state.ts';
 
@@ -16,7 +16,7 @@ const patienceUs = 60_000_000;
 const activeProducts = ({ members }: Joint) => members.filter(isActive).map(({ product }) => product);
 
 /** Asks once in each status period, and has the encoding chosen when all have answered or are left out. */
-export function collectShapes(step: Step, own: Own<LeasingState>, held: HeldJoint): void {
+export function collectShapes(step: ChainStep, own: Own<LeasingState>, held: HeldJoint): void {
   const { joint, shapes } = held;
   const products = activeProducts(joint);
   const awaited = products.filter(({ id }) => !(id in shapes));
@@ -36,7 +36,7 @@ export function collectShapes(step: Step, own: Own<LeasingState>, held: HeldJoin
   }
 }
 
-export function takeShape(step: Step, own: Own<LeasingState>, from: NodeId, given: ShapeGiven): void {
+export function takeShape(step: ChainStep, own: Own<LeasingState>, from: NodeId, given: ShapeGiven): void {
   const { joint: id, product, encoding, refusal } = given;
   const held = own.state.joints?.[id];
   const member = held?.joint.members.find((one) => one.product.id === product);

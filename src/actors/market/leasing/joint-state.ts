@@ -10,7 +10,7 @@ import type { Product } from '../../../protocols/market/data-leases/entries.ts';
 import type { LeaseTraining } from '../../../protocols/market/home/terms.ts';
 import type { CommonModel } from '../../../protocols/market/joint-leases/merge.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { withoutEntry } from '../party/state.ts';
 import { allHeld, type CheckedRound, type HeldLease, type LeasingState } from './state.ts';
 
@@ -95,7 +95,7 @@ export function addJoint(own: Own<LeasingState>, call: string, joint: Joint): vo
   put(own, { ...untouched, joint, saved: null, turn: 0, calls: [{ call, isRequest: true }] });
 }
 
-export function eraseJoint(step: Step, own: Own<LeasingState>, id: Digest): void {
+export function eraseJoint(step: ChainStep, own: Own<LeasingState>, id: Digest): void {
   // The older record goes first, so that a crash cannot leave it as the newest.
   const { turn } = own.state.joints![id]!;
   for (const one of [turn, 1 - turn]) step.save(recordOf(id, one), null);
@@ -120,14 +120,14 @@ export function leaveOutMember(own: Own<LeasingState>, id: Digest, product: Dige
   }
 }
 
-export function saveJoint(step: Step, own: Own<LeasingState>, held: HeldJoint): void {
+export function saveJoint(step: ChainStep, own: Own<LeasingState>, held: HeldJoint): void {
   const { joint, saving, turn } = held;
   if (isJointOnDisk(held) || saving !== null || own.state.failedIn === step.context.ticks) return;
   changeJoint(own, joint.id, { saving: joint });
   step.save(recordOf(joint.id, turn), joint, joint.id);
 }
 
-function observeChanges(step: Step, before: Joint | null, after: Joint): void {
+function observeChanges(step: ChainStep, before: Joint | null, after: Joint): void {
   const { id: joint, round, common, members } = after;
   if (before === null) step.observe('joint-lease-begun', { joint });
 
@@ -149,7 +149,11 @@ function observeChanges(step: Step, before: Joint | null, after: Joint): void {
 }
 
 /** A request that did not reach the disk is given up. Every other change is written again. */
-export function finishJointSave(step: Step, own: Own<LeasingState>, event: Happened<'saved' | 'saveFailed'>): void {
+export function finishJointSave(
+  step: ChainStep,
+  own: Own<LeasingState>,
+  event: Happened<'saved' | 'saveFailed'>,
+): void {
   const held = event.key.startsWith(recordPrefix) ? own.state.joints?.[event.ticket] : undefined;
   if (held === undefined || held.saving === null) return;
   const { saved, saving, turn, calls } = held;
@@ -164,7 +168,7 @@ export function finishJointSave(step: Step, own: Own<LeasingState>, event: Happe
   for (const { call } of calls) step.decline(call, 'saveFailed');
 }
 
-export function restoreJoints(step: Step, own: Own<LeasingState>, records: ValueMap): void {
+export function restoreJoints(step: ChainStep, own: Own<LeasingState>, records: ValueMap): void {
   for (const key of Object.keys(records).sort()) {
     if (!key.startsWith(recordPrefix) || records[key] === null) continue;
     const joint = records[key] as Joint;

@@ -3,7 +3,7 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { readPieceTask } from '../../../protocols/market/data-leases/delivery.ts';
 import { leaseOperations } from '../../../protocols/market/data-leases/operations.ts';
 import { serving, type Own, type ServedOperations } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { inquire } from './inquiries.ts';
 import { filesOfJoint, lastResultOf, reportOfJoint } from './joint-reports.ts';
 import { allJoints, changeJoint, updateJointRecord, type HeldJoint } from './joint-state.ts';
@@ -39,7 +39,7 @@ const nameOf = ({ name, lease, training }: LeaseRecord): string | undefined =>
   training.joint ? undefined : (name ?? lease?.name);
 
 function listLeases(
-  step: Step,
+  step: ChainStep,
   { state }: Own<LeasingState>,
   call: string,
   { name }: { readonly name?: string },
@@ -50,14 +50,14 @@ function listLeases(
   step.answer(call, { leases: held.map(({ kept }) => reportOfLease(kept)), ...(joint.length > 0 && { joint }) });
 }
 
-function cancelJoint(step: Step, own: Own<LeasingState>, call: string, { joint, calls }: HeldJoint): void {
+function cancelJoint(step: ChainStep, own: Own<LeasingState>, call: string, { joint, calls }: HeldJoint): void {
   if (reportOfJoint(own.state, joint).hasEnded) return step.decline(call, 'leaseEnded');
   updateJointRecord(own, joint.id, { isCancelled: true });
   changeJoint(own, joint.id, { calls: [...calls, { call, isRequest: false }] });
 }
 
 function cancelLease(
-  step: Step,
+  step: ChainStep,
   own: Own<LeasingState>,
   call: string,
   input: Named & { readonly joint?: boolean },
@@ -73,14 +73,14 @@ function cancelLease(
   changeHeldLease(own, kept.id, { calls: [...calls, { call, isRequest: false }] });
 }
 
-function showResult(step: Step, { state }: Own<LeasingState>, call: string, { lease }: Named): void {
+function showResult(step: ChainStep, { state }: Own<LeasingState>, call: string, { lease }: Named): void {
   const kept = heldAs(state, lease)?.kept;
   if (kept === undefined) return step.decline(call, 'unknownLease');
   if (kept.result === null) return step.decline(call, 'noModel');
   step.answer(call, { ...filesOf(kept.result), chain: step.profile.chain, terms: kept.training });
 }
 
-function showJointResult(step: Step, { state }: Own<LeasingState>, call: string, { lease }: Named): void {
+function showJointResult(step: ChainStep, { state }: Own<LeasingState>, call: string, { lease }: Named): void {
   const joint = jointAs(state, lease)?.saved;
   if (!joint) return step.decline(call, 'unknownLease');
   if (joint.common === null) return step.decline(call, 'noModel');

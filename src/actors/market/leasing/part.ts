@@ -21,7 +21,7 @@ import { requesterOptionsOf } from '../../../protocols/market/exchange/options.t
 import { homeProtocol } from '../../../protocols/market/home/protocol.ts';
 import { definePart, type Happened, type Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { accountOf, mayOrder, outcomeUnknown, placeAction } from '../../chain/client/wallet.ts';
 import { dueDispute, pollBalance, sourcesOfRound } from './disputes.ts';
 import { advanceInquiries, declineInquiry, lookAgain, noteEntry, takeStartWeights } from './inquiries.ts';
@@ -57,7 +57,7 @@ const restDoublingsMax = 5;
 const leasePrefix = dataLeaseKey('');
 const labelWord = 'leasing';
 
-function poll(step: Step, own: Own<LeasingState>): void {
+function poll(step: ChainStep, own: Own<LeasingState>): void {
   lookAgain(step, own);
   if (step.now < own.state.pollAt) return;
   const followed = allHeld(own.state).filter((held) => !hasLeaseEnded(held.kept) || lackingRound(held) !== undefined);
@@ -68,7 +68,7 @@ function poll(step: Step, own: Own<LeasingState>): void {
 }
 
 /** The call that is due in a lease. A request that was cancelled early is still sent, since a validator may have it. */
-function dueCall(step: Step, held: HeldLease, endedAt: number): DataCall | undefined {
+function dueCall(step: ChainStep, held: HeldLease, endedAt: number): DataCall | undefined {
   const { kept, proved, refusal } = held;
   const { id, lease, result, request, cancelling } = kept;
   if (hasLeaseEnded(kept) || proved === null || proved.header.height < endedAt) return undefined;
@@ -87,7 +87,7 @@ function dueCall(step: Step, held: HeldLease, endedAt: number): DataCall | undef
 }
 
 /** Sends the due call of the lease with the nearest deadline. */
-function sendDueCall(step: Step, { state }: Own<LeasingState>): void {
+function sendDueCall(step: ChainStep, { state }: Own<LeasingState>): void {
   const account = accountOf(step, step.profile.self);
   if (!mayOrder(account) || step.context.ticks < state.restsUntil) return;
   const deadlineOf = ({ kept }: HeldLease): number => kept.lease?.deadline ?? 0;
@@ -104,7 +104,7 @@ function sendDueCall(step: Step, { state }: Own<LeasingState>): void {
 }
 
 /** Notes the end of a call. Each repetition of a refused one raises its fee, so the pauses between them double. */
-function finishCall(step: Step, own: Own<LeasingState>, { label }: Order, reason: string | null): void {
+function finishCall(step: ChainStep, own: Own<LeasingState>, { label }: Order, reason: string | null): void {
   const [word, type] = label?.split(' ') ?? [];
   if (word !== labelWord) return;
   own.set({ endedAt: step.height });
@@ -115,7 +115,7 @@ function finishCall(step: Step, own: Own<LeasingState>, { label }: Order, reason
   own.set({ refusals: refusals + 1, restsUntil: step.context.ticks + backOff(1, refusals, restDoublingsMax) });
 }
 
-function finishTask(step: Step, own: Own<LeasingState>, event: Happened<'computed' | 'computeFailed'>): void {
+function finishTask(step: ChainStep, own: Own<LeasingState>, event: Happened<'computed' | 'computeFailed'>): void {
   const { task, key } = event;
   finishJointTask(step, own, event);
   if (event.type === 'computed') {

@@ -5,7 +5,7 @@ import { checkDeliveryTask, type Checked } from '../../../protocols/market/data-
 import { roundOfArtifact, type DataLease, type Delivery } from '../../../protocols/market/data-leases/entries.ts';
 import type { ResultGiven, TrainingWanted } from '../../../protocols/market/home/messages.ts';
 import type { Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { blameSource, hasTooManyDisputes, sourcesOfRound } from './disputes.ts';
 import {
   changeHeldLease,
@@ -73,14 +73,14 @@ export function takeLeaseProof(own: Own<LeasingState>, held: HeldLease, proved: 
   if (hasLeaseEnded({ ...kept, lease })) updateLeaseRecord(own, kept.id, { start: null });
 }
 
-export function askForRound(step: Step, own: Own<LeasingState>, held: HeldLease): void {
+export function askForRound(step: ChainStep, own: Own<LeasingState>, held: HeldLease): void {
   const { kept, asks, askAt, checking, proved } = held;
   if (lackingRound(held) === undefined || proved === null || checking !== null || step.now < askAt) return;
   changeHeldLease(own, kept.id, { asks: asks + 1, askAt: step.now + backOff(askPauseUs, asks, askDoublingsMax) });
   for (const node of sourcesOfRound(held)) step.send(node, { kind: 'ResultWanted', lease: kept.id });
 }
 
-export function giveTraining(step: Step, own: Own<LeasingState>, from: NodeId, { lease }: TrainingWanted): void {
+export function giveTraining(step: ChainStep, own: Own<LeasingState>, from: NodeId, { lease }: TrainingWanted): void {
   const kept = own.state.held[lease]?.kept;
   if (kept?.lease?.ownerNode !== from) return step.reject('unknownLease', { from });
   if (hasLeaseEnded(kept) || kept.cancelling !== null) return;
@@ -90,7 +90,7 @@ export function giveTraining(step: Step, own: Own<LeasingState>, from: NodeId, {
   step.send(from, { kind: 'TrainingGiven', lease, training, start, ...optional });
 }
 
-export function takeRoundFiles(step: Step, own: Own<LeasingState>, from: NodeId, given: ResultGiven): void {
+export function takeRoundFiles(step: ChainStep, own: Own<LeasingState>, from: NodeId, given: ResultGiven): void {
   const { lease: id, model, artifact, manifests } = given;
   const held = own.state.held[id];
   if (held === undefined || !sourcesOfRound(held).includes(from)) return step.reject('unknownLease', { from });
@@ -103,7 +103,7 @@ export function takeRoundFiles(step: Step, own: Own<LeasingState>, from: NodeId,
 }
 
 /** Takes the check of a round's files. `checked` is null if the device failed, and the requester then asks again. */
-export function finishRoundCheck(step: Step, own: Own<LeasingState>, id: string, checked: Checked | null): void {
+export function finishRoundCheck(step: ChainStep, own: Own<LeasingState>, id: string, checked: Checked | null): void {
   const { kept, checking, proved } = own.state.held[id]!;
   changeHeldLease(own, id, { checking: null });
   if (checked === null || checking === null) return;

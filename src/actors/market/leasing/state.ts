@@ -15,7 +15,7 @@ import { isOpen, type DataLease } from '../../../protocols/market/data-leases/en
 import type { LeaseReport } from '../../../protocols/market/data-leases/operations.ts';
 import type { LeaseTraining } from '../../../protocols/market/home/terms.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { withoutEntry } from '../party/state.ts';
 import type { HeldJoint } from './joint-state.ts';
 
@@ -155,7 +155,7 @@ export function updateLeaseRecord(own: Own<LeasingState>, id: Digest, changes: P
   changeHeldLease(own, id, { kept: { ...kept, ...changes, serial: kept.serial + 1 } });
 }
 
-function makeRoom(step: Step, own: Own<LeasingState>): void {
+function makeRoom(step: ChainStep, own: Own<LeasingState>): void {
   const all = allHeld(own.state);
   const single = all.filter(({ kept }) => own.state.joints?.[kept.training.joint?.id ?? ''] === undefined);
   const oldest = single.find((held) => hasLeaseEnded(held.kept) && isOnDisk(held) && held.checking === null);
@@ -165,7 +165,12 @@ function makeRoom(step: Step, own: Own<LeasingState>): void {
 }
 
 /** Adds a new lease. A request that the ledger declined leaves its id to the next one, which takes over its slots. */
-export function addLease(step: Step, own: Own<LeasingState>, call: string, fresh: Omit<LeaseRecord, 'serial'>): void {
+export function addLease(
+  step: ChainStep,
+  own: Own<LeasingState>,
+  call: string,
+  fresh: Omit<LeaseRecord, 'serial'>,
+): void {
   const before = own.state.held[fresh.id];
   if (before === undefined) makeRoom(step, own);
   const { saved = 0, saving = null, turn = 0, calls = [] } = before ?? {};
@@ -191,7 +196,7 @@ export function reportOfLease(kept: LeaseRecord): LeaseReport {
   };
 }
 
-export function saveLease(step: Step, own: Own<LeasingState>, held: HeldLease): void {
+export function saveLease(step: ChainStep, own: Own<LeasingState>, held: HeldLease): void {
   const { kept, saving, turn } = held;
   if (isOnDisk(held) || saving !== null || own.state.failedIn === step.context.ticks) return;
   changeHeldLease(own, kept.id, { saving: kept.serial });
@@ -199,7 +204,7 @@ export function saveLease(step: Step, own: Own<LeasingState>, held: HeldLease): 
 }
 
 /** A request that did not reach the disk is given up. Every other change is written again. */
-function handleSaveFailure(step: Step, own: Own<LeasingState>, { kept, calls }: HeldLease): void {
+function handleSaveFailure(step: ChainStep, own: Own<LeasingState>, { kept, calls }: HeldLease): void {
   own.set({ failedIn: step.context.ticks });
   changeHeldLease(own, kept.id, { saving: null });
   if (calls.length === 0 || kept.lease !== null || kept.cancelling !== null) return;
@@ -208,7 +213,11 @@ function handleSaveFailure(step: Step, own: Own<LeasingState>, { kept, calls }: 
   for (const { call } of calls) step.decline(call, 'saveFailed');
 }
 
-export function finishLeaseSave(step: Step, own: Own<LeasingState>, event: Happened<'saved' | 'saveFailed'>): void {
+export function finishLeaseSave(
+  step: ChainStep,
+  own: Own<LeasingState>,
+  event: Happened<'saved' | 'saveFailed'>,
+): void {
   const held = event.key.startsWith(recordPrefix) ? own.state.held[event.ticket] : undefined;
   if (held === undefined || held.saving === null) return;
   if (event.type === 'saveFailed') return handleSaveFailure(step, own, held);

@@ -23,7 +23,7 @@ import { callMarket, endMarketBlock } from '../../../protocols/market/rules.ts';
 import { checkSegment, openSegment } from '../../../protocols/market/work-proof/audits.ts';
 import { segmentCount, segmentOf } from '../../../protocols/market/work-proof/terms.ts';
 import { playDispute } from './disputes.ts';
-import type { Floor, Leased, Participant } from './floor.ts';
+import type { Floor, Leased, Trader } from './floor.ts';
 import { playTrial } from './trials.ts';
 import { exposureAt, mayWithdraw } from './worker.ts';
 
@@ -79,7 +79,7 @@ function holdsBack(
   return withholdsSecret(leases, (tokensOf(stake) * floor.setting.parameters.auditorSilenceBps) / wholeBps);
 }
 
-function giveSecret(floor: Floor, me: Participant, member: Member, beacon: Beacon): void {
+function giveSecret(floor: Floor, me: Trader, member: Member, beacon: Beacon): void {
   const { account } = me;
   const { commitments } = member;
   const secret = secretOf(floor, account, commitments);
@@ -89,7 +89,7 @@ function giveSecret(floor: Floor, me: Participant, member: Member, beacon: Beaco
 }
 
 /** The place of the first sampled segment that is wrong: −1 for none, and undefined while the check is under way. */
-function check(floor: Floor, me: Participant, job: Leased): number | undefined {
+function check(floor: Floor, me: Trader, job: Leased): number | undefined {
   const { work, parameters, workload } = floor.setting;
   const { lease } = job;
   const { report } = floor.deskOf(job);
@@ -114,7 +114,7 @@ function check(floor: Floor, me: Participant, job: Leased): number | undefined {
 }
 
 /** What is left for a front-runner to do after it has outbid the pending findings of the other seats. */
-function copy(floor: Floor, me: Participant, { id, lease, deadline }: Leased): Response {
+function copy(floor: Floor, me: Trader, { id, lease, deadline }: Leased): Response {
   const others = lease.seats.filter(({ account }) => floor.ownerOf(account).strategy !== 'front-runner');
   const seen = floor.pending.filter(
     ({ action }) =>
@@ -132,7 +132,7 @@ function copy(floor: Floor, me: Participant, { id, lease, deadline }: Leased): R
   return best !== undefined || canWait ? 'ignore' : 'check';
 }
 
-function audit(floor: Floor, me: Participant, job: Leased): void {
+function audit(floor: Floor, me: Trader, job: Leased): void {
   const { account } = me;
   const { lease } = job;
   const of = { job: job.id, lease: lease.number };
@@ -150,7 +150,7 @@ function audit(floor: Floor, me: Participant, job: Leased): void {
   floor.call(account, { type: 'attest', ...of, finding: 'sound' });
 }
 
-export function actAsAuditor(floor: Floor, me: Participant): void {
+export function actAsAuditor(floor: Floor, me: Trader): void {
   const { account, name: node, identities } = me;
   const beacon = floor.entry(beaconKey)!;
   const member = floor.entry(memberKey(account));

@@ -22,10 +22,10 @@ import { makeJob } from '../../../protocols/market/work-proof/kinds.ts';
 import { termsOf } from '../../../protocols/market/work-proof/terms.ts';
 import { actAsAuditor } from './auditor.ts';
 import { isDealer, nothingDealt, sponsorArrivals, withBlockDealt } from './dealing.ts';
-import { accountOf, Floor, type Market, type Participant, type Pending, type Setting } from './floor.ts';
+import { deriveAccount, Floor, type Market, type Trader, type PendingAction, type MarketSetup } from './floor.ts';
 import { marketplaceOptionsOf } from './options.ts';
 import { resultsOf, unsavedResultsOf } from './results.ts';
-import { actAsSponsor, isFinished } from './sponsor.ts';
+import { actAsSponsor, isSponsorFinished } from './sponsor.ts';
 import { actAsWorker, newIdentity } from './worker.ts';
 
 export type Advanced = {
@@ -47,9 +47,9 @@ const noSignature = new Uint8Array(64);
 const passingReasons: ReadonlySet<string> = new Set(['tooManyJobs', 'stateFull']);
 
 function participantsOf(
-  { salt, options, workload }: Pick<Setting, 'salt' | 'options' | 'workload'>,
+  { salt, options, workload }: Pick<MarketSetup, 'salt' | 'options' | 'workload'>,
   dice: Dice,
-): Participant[] {
+): Trader[] {
   return sides.flatMap((side) =>
     populationOf(workload, side, options[`${side}s`]).map((label, index) => {
       const name = makeNodeId(roleOf[side], index);
@@ -59,7 +59,7 @@ function participantsOf(
         label,
         strategy: options.control ? 'honest' : label,
         tactics: workload.tactics,
-        account: accountOf(salt, name, 0),
+        account: deriveAccount(salt, name, 0),
         speed: Math.max(
           1,
           Math.round(options.speed * (1 + options.speedSpread * (2 * uniform(dice, `speed of ${name}`) - 1))),
@@ -93,8 +93,8 @@ export function openMarket(config: ValueMap, dice: Dice): Advanced {
   const validators = Array.from({ length: standInValidators(written) }, (_, index) => makeNodeId('validator', index));
   const plan = planOf({ ...written, balances }, { validator: validators });
   const keys = {
-    account: (name: string) => accountOf(salt, name, 0),
-    vote: (name: string) => accountOf(salt, name, 1),
+    account: (name: string) => deriveAccount(salt, name, 0),
+    vote: (name: string) => deriveAccount(salt, name, 1),
   };
   const ledger = genesisOf(plan, keys);
   const parameters = present(plan.market, "the market of a marketplace's ledger");
@@ -130,7 +130,7 @@ export function openMarket(config: ValueMap, dice: Dice): Advanced {
   };
 }
 
-function drawOutage(floor: Floor, me: Participant, dice: Dice): void {
+function drawOutage(floor: Floor, me: Trader, dice: Dice): void {
   const { outages, outageBlocks } = floor.setting.options;
   const { name, downUntil: before } = me;
   const isTraining = (): boolean =>
@@ -150,7 +150,7 @@ function drawOutage(floor: Floor, me: Participant, dice: Dice): void {
 /** All bids of an account have its next nonce, so that a refused one holds nothing back. */
 function candidatesOf({ ledger, bids, pending, setting: { fee } }: Floor): Transaction[] {
   const nonces = new Map<string, number>();
-  const numbered = ({ from, action }: Pending): Transaction => {
+  const numbered = ({ from, action }: PendingAction): Transaction => {
     const nonce = nonces.get(from) ?? nonceOf(ledger, from);
     nonces.set(from, nonce + 1);
     return { from, nonce, fee, action, signature: noSignature };
@@ -196,7 +196,7 @@ function countEnds(floor: Floor, before: Market['ends'], events: readonly Ledger
   return ends;
 }
 
-export function advance(market: Market, dice: Dice): Advanced {
+export function advanceMarket(market: Market, dice: Dice): Advanced {
   const floor = new Floor(market);
   for (const me of floor.participants) drawOutage(floor, me, dice);
   // Front-runners act last, when they can see what is pending. The others take turns at being first.
@@ -219,7 +219,7 @@ export function advance(market: Market, dice: Dice): Advanced {
   announce(floor, events, ledger);
   const { participants, desks, profits } = floor;
   const isOver = participants.every(
-    (one) => one.side !== 'sponsor' || isFinished({ entry: (key) => entryAt(ledger.state, key) }, one),
+    (one) => one.side !== 'sponsor' || isSponsorFinished({ entry: (key) => entryAt(ledger.state, key) }, one),
   );
   const dealt = market.dealt && withBlockDealt(market.dealt, market.ledger, ledger);
   const after = { setting: market.setting, ledger, participants, desks, profits, ends, ...(dealt && { dealt }) };

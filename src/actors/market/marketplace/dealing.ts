@@ -11,7 +11,7 @@ import { statementsOf, tokensOf } from '../../../protocols/market/economy/profit
 import { slotsOf, type Side } from '../../../protocols/market/economy/strategies.ts';
 import { arrivalsOf, type Workload } from '../../../protocols/market/economy/workload.ts';
 import type { Member } from '../../../protocols/market/entries.ts';
-import type { Floor, Market, Participant } from './floor.ts';
+import type { Floor, Market, Trader } from './floor.ts';
 import type { MarketplaceOptions } from './options.ts';
 
 /** The blocks that the dealer's validator has proposed, and their rewards and fees. */
@@ -34,14 +34,14 @@ export function sponsorArrivals(workload: Workload, options: MarketplaceOptions,
 }
 
 /** Beside a dealer, the other workers ask for their cost, so its jobs are offered only to its own. */
-export function settingsOf({ setting }: Floor, me: Participant): Omit<Calls['update'], 'stake'> {
+export function workerSettingsOf({ setting }: Floor, me: Trader): Omit<Calls['update'], 'stake'> {
   if (me.deals) return { slots: slotsMax, priceMin: 0, commitment: null };
   const priceMin = setting.options.dealerJobs === undefined ? 0 : Math.ceil(setting.workload.cost);
   return { slots: slotsOf(me, setting.workload.slots), priceMin, commitment: null };
 }
 
 /** The dealer's worker credits its validator. The other workers are spread over the rest. */
-export function creditWork(floor: Floor, me: Participant, account: string, member: Member): void {
+export function creditWork(floor: Floor, me: Trader, account: string, member: Member): void {
   const { members, turns } = floor.ledger.set;
   if (turns === undefined || member.credits !== undefined || floor.entry(turnsKey)!.workBps === 0) return;
   const others = Math.max(1, members.length - (floor.setting.options.dealerJobs === undefined ? 0 : 1));

@@ -5,7 +5,7 @@ import { defenderOf, firstHalfOf, nextPartOf, type Duty } from '../../../protoco
 import { witnessOf } from '../../../protocols/market/work-proof/referee.ts';
 import { stateDigest } from '../../../protocols/market/work-proof/terms.ts';
 import { stateAfter } from '../../../protocols/market/work-proof/training.ts';
-import type { Floor, Leased, Participant } from './floor.ts';
+import type { Floor, Leased, Trader } from './floor.ts';
 
 /**
  * The state before `step`, as a party has it. The worker keeps to its report, and the others train from where the
@@ -24,13 +24,7 @@ function stateBefore(floor: Floor, job: Leased, { whole }: Dispute, account: str
 }
 
 /** Makes the move if the duty is one of a dispute. */
-export function playDispute(
-  floor: Floor,
-  me: Participant,
-  account: string,
-  found: MarketJob,
-  duty: Duty | undefined,
-): void {
+export function playDispute(floor: Floor, me: Trader, account: string, found: MarketJob, duty: Duty | undefined): void {
   const { id, move, lease, dispute, terms } = found;
   if (lease === null || dispute === null || (duty !== 'split' && duty !== 'choose' && duty !== 'witness')) return;
   const job = { ...found, lease };

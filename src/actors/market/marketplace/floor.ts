@@ -18,7 +18,7 @@ import type { Dealt } from './dealing.ts';
 import type { MarketplaceOptions } from './options.ts';
 
 /** What no block changes. `salt` is drawn at the start, and all accounts and secrets follow from it. */
-export type Setting = {
+export type MarketSetup = {
   readonly salt: Digest;
   readonly options: MarketplaceOptions;
   readonly workload: Workload;
@@ -34,7 +34,7 @@ export type Identity = { readonly account: string; readonly stake: number; reado
 /**
  * A copy of it may be changed during its turn. `strategy` is what it plays, and `label` is what its account calls that.
  */
-export type Participant = Player & {
+export type Trader = Player & {
   readonly name: NodeId;
   readonly side: Side;
   readonly label: Strategy;
@@ -58,7 +58,7 @@ export type Participant = Player & {
 };
 
 /** What a worker reports of its lease. */
-export type Report = {
+export type WorkerReport = {
   readonly trained: number;
   readonly checkpoints: readonly Uint8Array[];
   readonly digests: readonly Digest[];
@@ -74,14 +74,14 @@ export type Desk = {
   /** The models to which a conviction may send the job back. */
   readonly earlier?: { readonly [state: Digest]: Uint8Array };
   readonly lease: number;
-  readonly report: Report | null;
+  readonly report: WorkerReport | null;
   readonly tasks: { readonly [task: string]: number };
 };
 
 export type Market = {
-  readonly setting: Setting;
+  readonly setting: MarketSetup;
   readonly ledger: Ledger;
-  readonly participants: readonly Participant[];
+  readonly participants: readonly Trader[];
   readonly desks: { readonly [job: Digest]: Desk };
   readonly profits: Profits;
   /** How many jobs and leases have ended in each way. */
@@ -90,23 +90,23 @@ export type Market = {
 };
 
 export type Leased = MarketJob & { readonly lease: Lease };
-export type Pending = { readonly from: string; readonly action: Action };
+export type PendingAction = { readonly from: string; readonly action: Action };
 
-export const accountOf = (salt: Digest, name: string, number: number): string =>
+export const deriveAccount = (salt: Digest, name: string, number: number): string =>
   digestOf('marketplace-account', [salt, name, number]);
 
 export class Floor {
-  readonly setting: Setting;
+  readonly setting: MarketSetup;
   readonly ledger: Ledger;
   /** Of the block that is being made. */
   readonly height: number;
-  readonly participants: readonly Participant[];
+  readonly participants: readonly Trader[];
   readonly desks: { [job: Digest]: Desk };
   readonly profits: Profits;
   /** Transactions with the least fee, in the order of the block. */
-  readonly pending: Pending[] = [];
+  readonly pending: PendingAction[] = [];
   /** Transactions that pay one token more, and so come first. */
-  readonly bids: Pending[] = [];
+  readonly bids: PendingAction[] = [];
   readonly commands: IssuedCommand[] = [];
   /** While a task of a self-dealer's job begins. Such a job needs none of the gas that it declares. */
   #isEffortless = false;
@@ -138,7 +138,7 @@ export class Floor {
     return tokensOf(this.entry(accountKey(account))?.balance ?? 0);
   }
 
-  ownerOf(account: string): Participant {
+  ownerOf(account: string): Trader {
     const name = this.profits.owners[account];
     return this.participants.find((one) => one.name === name)!;
   }
@@ -156,7 +156,7 @@ export class Floor {
     this.observe(kind, data);
   }
 
-  declare({ name, side, label: strategy }: Participant, account: string): void {
+  declare({ name, side, label: strategy }: Trader, account: string): void {
     const { worth, interestPpm } = this.setting.workload;
     this.tell('participant-declared', { name, account, side, strategy, worth, interestPpm });
   }
@@ -198,12 +198,12 @@ export class Floor {
   }
 
   /** The height at which a participant would have computed `gas`, after all that it has begun. */
-  finishOf({ busyUntil, speed }: Participant, gas: number): number {
+  finishOf({ busyUntil, speed }: Trader, gas: number): number {
     return Math.max(busyUntil, this.height - 1) + (this.#isEffortless ? 0 : gas / speed);
   }
 
   /** Occupies a participant's processor, and gives the height at which it is free again. */
-  compute(me: Participant, on: Effort, gas: number): number {
+  compute(me: Trader, on: Effort, gas: number): number {
     this.spend(me.account, on, gas);
     return (me.busyUntil = this.finishOf(me, gas));
   }

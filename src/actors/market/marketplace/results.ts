@@ -8,7 +8,7 @@ import { sides } from '../../../protocols/market/economy/sides.ts';
 import { strategiesOf, type Side, type Strategy } from '../../../protocols/market/economy/strategies.ts';
 import { jobCountOf } from '../../../protocols/market/economy/workload.ts';
 import { dealerResultsOf } from './dealing.ts';
-import type { Market, Participant, Setting } from './floor.ts';
+import type { Market, Trader, MarketSetup } from './floor.ts';
 
 const profitName = (side: Side, strategy: string): string => `profit-${strategy}-${side}`;
 const lastProfitName = (side: Side): string => `profit-of-last-${side}`;
@@ -78,8 +78,8 @@ export const marketplaceMeasures: readonly Measure[] = [
 ];
 
 function predictedAdvantage(
-  { workload: { cost, price }, parameters }: Setting,
-  participants: readonly Participant[],
+  { workload: { cost, price }, parameters }: MarketSetup,
+  participants: readonly Trader[],
 ): number {
   const auditors = participants.filter(({ side }) => side === 'auditor');
   const countOf = (...strategies: Strategy[]): number =>

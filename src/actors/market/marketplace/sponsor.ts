@@ -14,7 +14,7 @@ import { stateDigest } from '../../../protocols/market/work-proof/terms.ts';
 import { stateAfter } from '../../../protocols/market/work-proof/training.ts';
 import { grantConsent } from '../../../protocols/personal-data/consent.ts';
 import { playDispute } from './disputes.ts';
-import type { Floor, Leased, Participant } from './floor.ts';
+import type { Floor, Leased, Trader } from './floor.ts';
 
 const purpose = 'training';
 const retention = { from: '1970-01-01T00:00:00Z', until: '9999-01-01T00:00:00Z' };
@@ -24,12 +24,12 @@ const manifestOf = memoizeByText(1_024, (subject) =>
 
 const noJobs = { drafted: 0, jobs: [] };
 
-export function isFinished(floor: Pick<Floor, 'entry'>, { account, arrivals }: Participant): boolean {
+export function isSponsorFinished(floor: Pick<Floor, 'entry'>, { account, arrivals }: Trader): boolean {
   const { drafted, jobs } = floor.entry(sponsorKey(account)) ?? noJobs;
   return drafted >= arrivals.length && jobs.length === 0;
 }
 
-function review(floor: Floor, me: Participant, job: Leased): void {
+function review(floor: Floor, me: Trader, job: Leased): void {
   const {
     salt,
     workload: { recheck },
@@ -58,12 +58,7 @@ function review(floor: Floor, me: Participant, job: Leased): void {
   floor.call(me.account, { type: 'dispute', ...of, about: 'lease' });
 }
 
-function draft(
-  floor: Floor,
-  { account, name: node, arrivals, deals }: Participant,
-  drafted: number,
-  room: number,
-): void {
+function draft(floor: Floor, { account, name: node, arrivals, deals }: Trader, drafted: number, room: number): void {
   const { workload, terms, parameters } = floor.setting;
   const { height } = floor;
   for (let number = drafted; number < drafted + room && (arrivals[number] ?? Infinity) <= height; number += 1) {
@@ -87,7 +82,7 @@ function draft(
 }
 
 /** It waits while the base fee is above its limit, and offers no more than one block can take. */
-function fund(floor: Floor, { account }: Participant, drafts: readonly MarketJob[]): void {
+function fund(floor: Floor, { account }: Trader, drafts: readonly MarketJob[]): void {
   const {
     workload: { baseFeeMax, steps },
     terms,
@@ -102,7 +97,7 @@ function fund(floor: Floor, { account }: Participant, drafts: readonly MarketJob
   for (const { id } of drafts.slice(0, most)) floor.call(account, { type: 'fund', job: id, baseFeeMax });
 }
 
-export function actAsSponsor(floor: Floor, me: Participant): void {
+export function actAsSponsor(floor: Floor, me: Trader): void {
   const { account } = me;
   const manifest = manifestOf(account);
   if (me.arrivals.length > 0 && floor.entry(consentKey(manifest.hash)) === undefined) {

@@ -14,7 +14,7 @@ import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import { rootOfCheckpoints } from '../../../protocols/market/work-proof/commitments.ts';
 import { stateDigest } from '../../../protocols/market/work-proof/terms.ts';
 import { checkpointsOf } from '../../../protocols/market/work-proof/training.ts';
-import type { Floor, Leased, Participant } from './floor.ts';
+import type { Floor, Leased, Trader } from './floor.ts';
 
 const secretOf = (floor: Floor, { id, lease }: Leased, account: string): Digest =>
   digestOf('marketplace-lease-secret', [floor.setting.salt, account, id, lease.number]);
@@ -25,7 +25,7 @@ export function commitmentOf(floor: Floor, job: Leased): Digest {
   return hasRules2(floor.setting.parameters) ? hiddenRoot(root, secretOf(floor, job, job.lease.worker)) : root;
 }
 
-export function showOrReveal(floor: Floor, me: Participant, job: Leased): void {
+export function showOrReveal(floor: Floor, me: Trader, job: Leased): void {
   const { id, lease } = job;
   const secret = secretOf(floor, job, lease.worker);
   if (lease.trial?.turn !== 'show') {
@@ -44,7 +44,7 @@ function trueCheckpoints(floor: Floor, job: Leased): Digest[] {
 }
 
 /** The root that an auditor seals; undefined while it checks. A friend is told the committed root, past any plant. */
-function rootFor(floor: Floor, me: Participant, job: Leased, exposure: Exposure | null): Digest | undefined {
+function rootFor(floor: Floor, me: Trader, job: Leased, exposure: Exposure | null): Digest | undefined {
   const response = exposure === null ? trialResponseOf(me) : auditResponseOf(me, exposure);
   if (response === 'dispute') return job.lease.challenge!.seed;
   if (exposure !== null) return rootOfCheckpoints(floor.deskOf(job).report!.digests);
@@ -55,7 +55,7 @@ function rootFor(floor: Floor, me: Participant, job: Leased, exposure: Exposure 
 }
 
 /** A front-runner repeats the pending seal of another seat, and later the call that opens it. */
-function copyPending(floor: Floor, { account }: Participant, { id, lease }: Leased): void {
+function copyPending(floor: Floor, { account }: Trader, { id, lease }: Leased): void {
   const seen = floor.pending.find(
     ({ action }) =>
       action.type === 'market' &&
@@ -67,7 +67,7 @@ function copyPending(floor: Floor, { account }: Participant, { id, lease }: Leas
 }
 
 /** An auditor that has not checked concedes. A griefer disputes all the same. */
-function dissent(floor: Floor, me: Participant, job: Leased): void {
+function dissent(floor: Floor, me: Trader, job: Leased): void {
   const { id, lease } = job;
   const of = { job: id, lease: lease.number };
   const wrong = trialResponseOf(me) === 'check' ? floor.deskOf(job).report!.falseSegment : null;
@@ -78,7 +78,7 @@ function dissent(floor: Floor, me: Participant, job: Leased): void {
 }
 
 /** `exposure` is that of a friend's lease, and null for any other. */
-export function playTrial(floor: Floor, me: Participant, job: Leased, exposure: Exposure | null): void {
+export function playTrial(floor: Floor, me: Trader, job: Leased, exposure: Exposure | null): void {
   const { account } = me;
   const { id, lease } = job;
   if (lease.result !== null) return dissent(floor, me, job);

@@ -18,9 +18,9 @@ import { ticketChallenge, ticketTarget } from '../../../protocols/market/members
 import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import { solveTicket, ticketGas } from '../../../protocols/market/work-proof/difficulty.ts';
 import { segmentOf, stateDigest } from '../../../protocols/market/work-proof/terms.ts';
-import { creditWork, settingsOf } from './dealing.ts';
+import { creditWork, workerSettingsOf } from './dealing.ts';
 import { playDispute } from './disputes.ts';
-import { accountOf, type Floor, type Identity, type Leased, type Participant } from './floor.ts';
+import { deriveAccount, type Floor, type Identity, type Leased, type Trader } from './floor.ts';
 import { commitmentOf, showOrReveal } from './trials.ts';
 
 /** The simulation really makes each try, so this bounds the time of a block. */
@@ -29,7 +29,7 @@ const triesPerBlockMax = 64;
 const allowance = 100;
 
 /** Whether an identity can pay `amount` and some fees. If not, its owner sends it more. */
-function isFunded(floor: Floor, me: Participant, account: string, amount: number): boolean {
+function isFunded(floor: Floor, me: Trader, account: string, amount: number): boolean {
   const { fee } = floor.setting;
   if (account === me.account || floor.balanceOf(account) > amount + (allowance / 4) * fee) return true;
   floor.pending.push({
@@ -39,7 +39,7 @@ function isFunded(floor: Floor, me: Participant, account: string, amount: number
   return false;
 }
 
-function join(floor: Floor, me: Participant, identity: Identity): Identity {
+function join(floor: Floor, me: Trader, identity: Identity): Identity {
   const { account, stake, nonce: first } = identity;
   const admission = floor.entry(admissionKey)!;
   if (!isFunded(floor, me, account, stake)) return identity;
@@ -54,13 +54,13 @@ function join(floor: Floor, me: Participant, identity: Identity): Identity {
     role: 'worker',
     node: me.name,
     stake,
-    ...settingsOf(floor, me),
+    ...workerSettingsOf(floor, me),
     ticket: { seed, nonce },
   });
   return { ...identity, nonce };
 }
 
-function train(floor: Floor, me: Participant, { paid }: Member, job: Leased): number {
+function train(floor: Floor, me: Trader, { paid }: Member, job: Leased): number {
   const { work, parameters } = floor.setting;
   const { lease } = job;
   const desk = floor.deskOf(job);
@@ -89,7 +89,7 @@ export function exposureAt(floor: Floor, job: Leased): Exposure {
   return exposureOf(job.lease.challenge!, floor.deskOf(job).report!.falseSegment, isFriend, floor.setting.parameters);
 }
 
-function reveal(floor: Floor, me: Participant, job: Leased): void {
+function reveal(floor: Floor, me: Trader, job: Leased): void {
   const { lease } = job;
   const { trained, digests } = floor.deskOf(job).report!;
   const { work, parameters } = floor.setting;
@@ -107,7 +107,7 @@ function reveal(floor: Floor, me: Participant, job: Leased): void {
   floor.call(lease.worker, revealOf(job.id, lease, digests));
 }
 
-function serve(floor: Floor, me: Participant, account: string, member: Member, found: MarketJob): void {
+function serve(floor: Floor, me: Trader, account: string, member: Member, found: MarketJob): void {
   const { id, offer, offers, lease, terms } = found;
   const duty = dutyOf(found, account, floor.height);
   if (duty === 'answer') {
@@ -138,7 +138,7 @@ export const mayWithdraw = ({ freeAt, jobs, stake }: Member, height: number): bo
   freeAt !== null && height >= freeAt && jobs.length === 0 && stake !== 0;
 
 /** Ends the duties of a banned identity, and returns its tokens. False once nothing is left to do. */
-function windUp(floor: Floor, me: Participant, account: string): boolean {
+function windUp(floor: Floor, me: Trader, account: string): boolean {
   const member = floor.entry(memberKey(account))!;
   for (const job of floor.jobs(member.jobs)) serve(floor, me, account, member, job);
   if (mayWithdraw(member, floor.height)) floor.call(account, { type: 'withdraw' });
@@ -150,14 +150,14 @@ function windUp(floor: Floor, me: Participant, account: string): boolean {
   return false;
 }
 
-export function newIdentity(floor: Floor, me: Participant, stake: number): Identity {
-  const account = accountOf(floor.setting.salt, me.name, me.made);
+export function newIdentity(floor: Floor, me: Trader, stake: number): Identity {
+  const account = deriveAccount(floor.setting.salt, me.name, me.made);
   me.made += 1;
   floor.declare(me, account);
   return { account, stake, nonce: 0 };
 }
 
-function act(floor: Floor, me: Participant, identity: Identity): Identity[] {
+function act(floor: Floor, me: Trader, identity: Identity): Identity[] {
   const { account, stake } = identity;
   const member = floor.entry(memberKey(account));
   if (member === undefined) return [join(floor, me, identity)];
@@ -169,12 +169,12 @@ function act(floor: Floor, me: Participant, identity: Identity): Identity[] {
   creditWork(floor, me, account, member);
   const lost = member.standing === 'paused' ? Math.max(0, stake - tokensOf(member.stake)) : 0;
   if (isFunded(floor, me, account, lost) && member.standing === 'paused' && floor.balanceOf(account) > lost) {
-    floor.call(account, { type: 'update', stake: lost, ...settingsOf(floor, me) });
+    floor.call(account, { type: 'update', stake: lost, ...workerSettingsOf(floor, me) });
   }
   return [identity];
 }
 
-export function actAsWorker(floor: Floor, me: Participant): void {
+export function actAsWorker(floor: Floor, me: Trader): void {
   if (me.retired.length > 0) me.retired = me.retired.filter((account) => windUp(floor, me, account));
   me.identities = me.identities.flatMap((identity) => act(floor, me, identity));
   if (me.strategy !== 'front-runner') return;

@@ -5,7 +5,7 @@
 import { isOpen, type DataLease } from '../../../protocols/market/data-leases/entries.ts';
 import type { InputOf } from '../../../protocols/market/home/operations.ts';
 import type { Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { giveUpLease, isTurnEnding, provedLease, storeRun } from './runs.ts';
 import { answerWhenSaved, idsOf, runPrefix, tryBeginWork, type OwnerState } from './state.ts';
 
@@ -36,7 +36,7 @@ export function describeRequest({ runs }: OwnerState, { id, name, node, requeste
  * Asks the user for approval, once in each incarnation. Gives up the lease shortly before its deadline, because the
  * ledger would otherwise blame the owner for the delay.
  */
-export function awaitApproval(step: Step, own: Own<OwnerState>, lease: DataLease): void {
+export function awaitApproval(step: ChainStep, own: Own<OwnerState>, lease: DataLease): void {
   if (isTurnEnding(step, lease)) return giveUpLease(step, own, lease.id, 'notApproved');
   if (!tryBeginWork(step, own, `approve ${lease.id}`)) return;
   step.observe('lease-awaits-approval', { lease: lease.id, warning: describeRequest(own.state, lease) });
@@ -44,7 +44,7 @@ export function awaitApproval(step: Step, own: Own<OwnerState>, lease: DataLease
 
 /** Serves `market.approve`. A call by id can be repeated. */
 export function approveDataLease(
-  step: Step,
+  step: ChainStep,
   own: Own<OwnerState>,
   call: string,
   input: InputOf<'market.approve'>,

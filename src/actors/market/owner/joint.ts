@@ -12,7 +12,7 @@ import { whyLeaseIsDeclined } from '../../../protocols/market/home/policy.ts';
 import type { OwnerReason } from '../../../protocols/market/home/reasons.ts';
 import type { RoundInput } from '../../../protocols/market/home/round.ts';
 import type { Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { askingForTerms, giveUpLease, isTurnEnding, storeRun } from './runs.ts';
 import { finishWork, postponeWork, stockOf, tryBeginWork, type LeaseRun, type OwnerState } from './state.ts';
 
@@ -27,7 +27,7 @@ function refusalOf(state: OwnerState, { product, training }: ShapeWanted): Owner
 }
 
 /** Answers any requester, because the shape of an offered product is public. */
-export function giveShape(step: Step, { state }: Own<OwnerState>, from: NodeId, wanted: ShapeWanted): void {
+export function giveShape(step: ChainStep, { state }: Own<OwnerState>, from: NodeId, wanted: ShapeWanted): void {
   if (state.survey === null) return;
   const { joint, product } = wanted;
   const refusal = refusalOf(state, wanted);
@@ -40,7 +40,7 @@ export const lacksCommonModel = ({ training, common }: LeaseRun, { done }: DataL
   training.joint !== undefined && done > (common?.round ?? 0);
 
 /** Asks the requester for the common model once in each status period, until the turn is nearly over. */
-export function askForCommonModel(step: Step, own: Own<OwnerState>, lease: DataLease): void {
+export function askForCommonModel(step: ChainStep, own: Own<OwnerState>, lease: DataLease): void {
   const { id, node, done } = lease;
   if (isTurnEnding(step, lease)) return giveUpLease(step, own, id, 'noCommonModel');
   if (!tryBeginWork(step, own, askingForTerms(id))) return;
@@ -50,7 +50,7 @@ export function askForCommonModel(step: Step, own: Own<OwnerState>, lease: DataL
 }
 
 /** Has a common model checked, before any budget is charged for it. */
-export function takeCommonModel(step: Step, own: Own<OwnerState>, from: NodeId, given: CommonModelGiven): void {
+export function takeCommonModel(step: ChainStep, own: Own<OwnerState>, from: NodeId, given: CommonModelGiven): void {
   const { lease: id, round, model, possession } = given;
   const lease = own.state.leases[id]?.entry;
   const run = own.state.runs[id];
@@ -69,7 +69,7 @@ export function storeCommonModel(own: Own<OwnerState>, id: string, run: LeaseRun
 }
 
 /** Observes that a joint round begins, and returns the fields that a joint lease adds to the round's input. */
-export function beginJointRound(step: Step, run: LeaseRun, lease: DataLease, first: BlobRef): Partial<RoundInput> {
+export function beginJointRound(step: ChainStep, run: LeaseRun, lease: DataLease, first: BlobRef): Partial<RoundInput> {
   const { training, common, results } = run;
   if (training.joint === undefined) return {};
 

@@ -12,7 +12,7 @@ import {
 import { parseTaskFailure } from '../../../protocols/market/home/reasons.ts';
 import type { RoundResult } from '../../../protocols/market/home/round.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { withoutEntry } from '../party/state.ts';
 import { storeCommonModel } from './joint.ts';
 import { prepareLeaseAcceptance } from './requests.ts';
@@ -34,7 +34,7 @@ function forgetOldLeases(own: Own<OwnerState>): void {
   for (const { id } of newestFirst.slice(endedLeasesMax)) forgetLease(own, id);
 }
 
-function cleanUpLease(step: Step, own: Own<OwnerState>, lease: DataLease): void {
+function cleanUpLease(step: ChainStep, own: Own<OwnerState>, lease: DataLease): void {
   refundInterruptedRound(step, own, lease);
 
   // The lease's charges may have used up a budget, so the vault is surveyed again.
@@ -46,7 +46,7 @@ function cleanUpLease(step: Step, own: Own<OwnerState>, lease: DataLease): void 
 }
 
 /** Takes the proof of a lease's entry, which is null once the ledger has deleted it. */
-export function takeLeaseEntry(step: Step, own: Own<OwnerState>, id: Digest, entry: DataLease | null): void {
+export function takeLeaseEntry(step: ChainStep, own: Own<OwnerState>, id: Digest, entry: DataLease | null): void {
   // After a restart, a validator that lags may prove a state that the lease has long left.
   if (step.height < (own.state.runs[id]?.height ?? 0)) return;
   if (entry === null) return forgetLease(own, id);
@@ -59,7 +59,7 @@ export function takeLeaseEntry(step: Step, own: Own<OwnerState>, id: Digest, ent
  * Begins the work that a lease needs, and returns the call that is due. After a delivery nothing is due, until the
  * round is paid or lapses.
  */
-export function advanceLease(step: Step, own: Own<OwnerState>, id: Digest): DueCall | undefined {
+export function advanceLease(step: ChainStep, own: Own<OwnerState>, id: Digest): DueCall | undefined {
   const { entry, at } = provedLease(own.state, id);
   if (hasLostDelivery(own.state, entry)) giveUpLease(step, own, id, 'dataLost');
   else if (entry.status !== 'requested' && entry.status !== 'running') return undefined;
@@ -74,7 +74,7 @@ export function advanceLease(step: Step, own: Own<OwnerState>, id: Digest): DueC
 }
 
 function handleTaskFailure(
-  step: Step,
+  step: ChainStep,
   own: Own<OwnerState>,
   { key: id, reason, task }: Happened<'computeFailed'>,
 ): void {
@@ -91,7 +91,11 @@ function handleTaskFailure(
 }
 
 /** Takes a plan, a trained round or its check, unless its lease has ended or was given up meanwhile. */
-export function handleTaskEnd(step: Step, own: Own<OwnerState>, event: Happened<'computed' | 'computeFailed'>): void {
+export function handleTaskEnd(
+  step: ChainStep,
+  own: Own<OwnerState>,
+  event: Happened<'computed' | 'computeFailed'>,
+): void {
   const { key: id } = event;
   const run = own.state.runs[id];
   if (run === undefined || id in own.state.stops) return;

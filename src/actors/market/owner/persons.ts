@@ -10,20 +10,31 @@ import type { InputOf } from '../../../protocols/market/home/operations.ts';
 import { revocationCall, type Revoked } from '../../../protocols/personal-data/revocation.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import { askVault, type Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { giveUpLease } from './runs.ts';
 import { answerWhenSaved, finishWork, homeOf, idsOf, postponeWork, tryBeginWork, type OwnerState } from './state.ts';
 
 const surveying = 'survey';
 
-export function beginEnrolment(step: Step, own: Own<OwnerState>, call: string, input: InputOf<'market.enrol'>): void {
+export function beginEnrolment(
+  step: ChainStep,
+  own: Own<OwnerState>,
+  call: string,
+  input: InputOf<'market.enrol'>,
+): void {
   step.observe('enrolment-begun', { product: input.product });
   askVault(step, `enrol ${call}`, enrolPersons.call({ ...input, ...homeOf(step, own.state) }));
   // Until the new rows are known, a survey or a round would read the old ones.
   own.set({ survey: null, begun: { ...own.state.begun, [surveying]: null } });
 }
 
-export function finishEnrolment(step: Step, own: Own<OwnerState>, call: string, result: Value, refusal?: string): void {
+export function finishEnrolment(
+  step: ChainStep,
+  own: Own<OwnerState>,
+  call: string,
+  result: Value,
+  refusal?: string,
+): void {
   finishWork(own, surveying);
   if (refusal !== undefined) {
     step.decline(call, refusal);
@@ -36,7 +47,7 @@ export function finishEnrolment(step: Step, own: Own<OwnerState>, call: string, 
 }
 
 export function beginPersonRevocation(
-  step: Step,
+  step: ChainStep,
   own: Own<OwnerState>,
   call: string,
   input: InputOf<'privacy.revoke'>,
@@ -46,7 +57,7 @@ export function beginPersonRevocation(
 }
 
 export function finishPersonRevocation(
-  step: Step,
+  step: ChainStep,
   _: Own<OwnerState>,
   call: string,
   result: Value,
@@ -59,7 +70,7 @@ export function finishPersonRevocation(
 }
 
 /** A survey decrypts all rows, so it is repeated only when something has changed. */
-export function renewSurvey(step: Step, own: Own<OwnerState>): void {
+export function renewSurvey(step: ChainStep, own: Own<OwnerState>): void {
   const { survey, offers, runs, leases } = own.state;
   const home = homeOf(step, own.state);
   if (survey !== null && (survey.changesAt === null || home.at < survey.changesAt)) return;
@@ -71,7 +82,7 @@ export function renewSurvey(step: Step, own: Own<OwnerState>): void {
   askVault(step, surveying, surveyPersons.call({ ...home, purposes, cohorts }));
 }
 
-export function finishSurvey(step: Step, own: Own<OwnerState>, _: string, result: Value, refusal?: string): void {
+export function finishSurvey(step: ChainStep, own: Own<OwnerState>, _: string, result: Value, refusal?: string): void {
   if (refusal !== undefined) return postponeWork(step, own, surveying);
   const survey = result as Survey;
   finishWork(own, surveying);

@@ -14,7 +14,7 @@ import {
 } from '../../../protocols/market/home/operations.ts';
 import { limitOfPolicy } from '../../../protocols/market/home/policy.ts';
 import type { Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { withoutEntry } from '../party/state.ts';
 import { describeRequest, lacksApproval, listPlanned } from './approvals.ts';
 import { mayTrade, stakingCall } from './stake.ts';
@@ -31,7 +31,7 @@ export const epsilonMaxOf = ({ offers, options }: OwnerState, id: Digest): numbe
   Math.min(offers[id]!.epsilonMax, limitOfPolicy(options.policy)?.epsilon ?? Infinity);
 
 /** What the chain should list for a product, or undefined if the product is not to be offered. */
-export function productListingOf(step: Step, state: OwnerState, id: Digest): Listing | undefined {
+export function productListingOf(step: ChainStep, state: OwnerState, id: Digest): Listing | undefined {
   const offer = state.offers[id];
   const stock = offer && stockOf(state, offer.name);
   if (!stock || offer.isWithdrawn || state.bond?.isLeaving === true) return undefined;
@@ -54,7 +54,7 @@ export function productListingOf(step: Step, state: OwnerState, id: Digest): Lis
 }
 
 /** The call that brings a product's entry in line with its listing. Missing stake is added first. */
-export function dueOfProduct(step: Step, state: OwnerState, id: Digest): DueCall | undefined {
+export function dueOfProduct(step: ChainStep, state: OwnerState, id: Digest): DueCall | undefined {
   if (!(id in state.products)) return undefined;
   const { entry, at } = state.products[id]!;
   const listing = productListingOf(step, state, id);
@@ -71,7 +71,7 @@ export function dueOfProduct(step: Step, state: OwnerState, id: Digest): DueCall
 }
 
 /** Takes the proof of a product. One that has vanished without a call of the owner was displaced by another's. */
-export function takeProductProof(step: Step, own: Own<OwnerState>, id: Digest, entry: Product | null): void {
+export function takeProductProof(step: ChainStep, own: Own<OwnerState>, id: Digest, entry: Product | null): void {
   const { products, refused, ordered } = own.state;
   own.set({ products: { ...products, [id]: { entry, at: step.height } } });
   const hasVanished = entry === null && products[id]?.entry?.isOffered === true;
@@ -86,7 +86,12 @@ export function takeProductProof(step: Step, own: Own<OwnerState>, id: Digest, e
 export const isFollowed = ({ offers, products, ordered, endedAt }: OwnerState, id: Digest): boolean =>
   !offers[id]!.isWithdrawn || products[id]?.entry !== null || ordered === id || products[id].at < endedAt;
 
-export function takeProductOffer(step: Step, own: Own<OwnerState>, call: string, input: InputOf<'market.offer'>): void {
+export function takeProductOffer(
+  step: ChainStep,
+  own: Own<OwnerState>,
+  call: string,
+  input: InputOf<'market.offer'>,
+): void {
   const { product: name, withdraw: isWithdrawn = false, ...changes } = input;
   const { account, offers, survey, refused } = own.state;
   if (survey === null) return step.decline(call, 'starting');
@@ -106,7 +111,7 @@ export function takeProductOffer(step: Step, own: Own<OwnerState>, call: string,
   answerWhenSaved(own, call, offersKey, { product: id });
 }
 
-function viewOf(step: Step, state: OwnerState, id: Digest): ProductView {
+function viewOf(step: ChainStep, state: OwnerState, id: Digest): ProductView {
   const { purpose: _, isWithdrawn: __, ...offer } = state.offers[id]!;
   const proved = state.products[id];
   const isCurrent = proved !== undefined && proved.at >= state.endedAt && state.ordered !== id;
@@ -127,7 +132,7 @@ function viewOf(step: Step, state: OwnerState, id: Digest): ProductView {
   };
 }
 
-export function showOffers(step: Step, { state }: Own<OwnerState>, call: string): void {
+export function showOffers(step: ChainStep, { state }: Own<OwnerState>, call: string): void {
   if (state.survey === null) return step.decline(call, 'starting');
   const { account, offers, bond } = state;
   const products = idsOf(offers).map((id) => viewOf(step, state, id));

@@ -13,7 +13,7 @@ import { whyLeaseIsDeclined } from '../../../protocols/market/home/policy.ts';
 import type { OwnerReason } from '../../../protocols/market/home/reasons.ts';
 import { trainingDigest, type LeaseTraining } from '../../../protocols/market/home/terms.ts';
 import type { Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { awaitApproval, lacksApproval } from './approvals.ts';
 import { epsilonMaxOf, productListingOf } from './products.ts';
 import { askingForTerms, giveUpLease, storeRun } from './runs.ts';
@@ -21,7 +21,7 @@ import { mayTrade } from './stake.ts';
 import { isSaved, postponeWork, runPrefix, stockOf, tryBeginWork, type OwnerState } from './state.ts';
 
 /** Compares a lease with the owner's present offer, which may be newer than the one that the ledger checked. */
-function checkLease(step: Step, state: OwnerState, lease: DataLease): OwnerReason | undefined {
+function checkLease(step: ChainStep, state: OwnerState, lease: DataLease): OwnerReason | undefined {
   const listing = productListingOf(step, state, lease.product);
   if (listing === undefined) return 'notOffered';
   if (lease.manifests !== listing.manifests) return 'manifestsChanged';
@@ -51,7 +51,7 @@ function checkTerms(state: OwnerState, lease: DataLease, training: LeaseTraining
   return training.delta > stockOf(state, lease.name)!.delta ? 'deltaTooHigh' : undefined;
 }
 
-function beginPlanning(step: Step, own: Own<OwnerState>, lease: DataLease, message: TrainingGiven): void {
+function beginPlanning(step: ChainStep, own: Own<OwnerState>, lease: DataLease, message: TrainingGiven): void {
   const { state } = own;
   const { training, start, possession, encoding } = message;
   const stock = stockOf(state, lease.name)!;
@@ -71,7 +71,7 @@ function beginPlanning(step: Step, own: Own<OwnerState>, lease: DataLease, messa
 }
 
 /** Takes the terms of a requested lease from its requester. */
-export function takeTraining(step: Step, own: Own<OwnerState>, from: NodeId, message: TrainingGiven): void {
+export function takeTraining(step: ChainStep, own: Own<OwnerState>, from: NodeId, message: TrainingGiven): void {
   const { state } = own;
   const { lease: id, training, start, encoding } = message;
   const lease = state.leases[id]?.entry;
@@ -89,7 +89,7 @@ export function takeTraining(step: Step, own: Own<OwnerState>, from: NodeId, mes
 }
 
 /** Asks for the terms. Returns the acceptance once their plan is on the disk. */
-export function prepareLeaseAcceptance(step: Step, own: Own<OwnerState>, lease: DataLease): DataCall | void {
+export function prepareLeaseAcceptance(step: ChainStep, own: Own<OwnerState>, lease: DataLease): DataCall | void {
   const { id } = lease;
   const fault = checkLease(step, own.state, lease);
   if (fault !== undefined) return giveUpLease(step, own, id, fault);

@@ -7,7 +7,7 @@ import { isDisputed, type DataLease } from '../../../protocols/market/data-lease
 import { modelFileBytesMax, type ResultWanted } from '../../../protocols/market/home/messages.ts';
 import type { RoundResult } from '../../../protocols/market/home/round.ts';
 import type { Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { findResult, giveUpLease, givingResult, givingToAuditor } from './runs.ts';
 import { finishWork, postponeWork, tryBeginWork, type LeaseRun, type OwnerState } from './state.ts';
 
@@ -16,7 +16,7 @@ const openSeatOf = (lease: DataLease, from: NodeId): number =>
   isDisputed(lease) ? lease.dispute.seats.findIndex(({ node, finding }) => node === from && finding === null) : -1;
 
 /** Gives only the model that the ledger names, and only to the lease's requester and the auditors of its dispute. */
-export function giveResult(step: Step, own: Own<OwnerState>, from: NodeId, { lease: id }: ResultWanted): void {
+export function giveResult(step: ChainStep, own: Own<OwnerState>, from: NodeId, { lease: id }: ResultWanted): void {
   const lease = own.state.leases[id]?.entry;
   const run = own.state.runs[id];
   if (lease === undefined || run === undefined) return step.reject('notServed', { from });
@@ -44,7 +44,7 @@ export function giveResult(step: Step, own: Own<OwnerState>, from: NodeId, { lea
 
 /** Runs the auditors' check before a delivery, so that no terms can make an honest round cost stake. */
 export function beginCheck(
-  step: Step,
+  step: ChainStep,
   own: Own<OwnerState>,
   lease: DataLease,
   run: LeaseRun,
@@ -60,7 +60,7 @@ export function beginCheck(
 }
 
 /** Notes a passed check without a save: after a restart, the check runs again. */
-export function finishCheck(step: Step, own: Own<OwnerState>, id: Digest, run: LeaseRun, checked: Checked): void {
+export function finishCheck(step: ChainStep, own: Own<OwnerState>, id: Digest, run: LeaseRun, checked: Checked): void {
   finishWork(own, id);
   if ('fault' in checked) {
     giveUpLease(step, own, id, 'trainingFailed', `its own files fail the check: ${checked.fault}`);

@@ -13,7 +13,7 @@ import { isOwnerReason } from '../../../protocols/market/home/reasons.ts';
 import { trainRoundTask, type RoundInput, type RoundResult } from '../../../protocols/market/home/round.ts';
 import { trainingDigest } from '../../../protocols/market/home/terms.ts';
 import { askVault, type Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { awaitApproval, lacksApproval } from './approvals.ts';
 import { askForCommonModel, beginJointRound, lacksCommonModel } from './joint.ts';
 import { beginCheck } from './results.ts';
@@ -30,7 +30,7 @@ import {
 } from './state.ts';
 
 /** Begins the next round of a running lease. Returns its delivery once the result is on the disk. */
-export function runRound(step: Step, own: Own<OwnerState>, lease: DataLease): DataCall | void {
+export function runRound(step: ChainStep, own: Own<OwnerState>, lease: DataLease): DataCall | void {
   const { id, done, confirmed } = lease;
   const run = own.state.runs[id];
   if (!run?.plan) return giveUpLease(step, own, id, 'dataLost');
@@ -61,7 +61,7 @@ export function runRound(step: Step, own: Own<OwnerState>, lease: DataLease): Da
 
 /** Takes the vault's answer to `openRound`, and trains. After a refusal by the disk, the round is opened again. */
 export function beginRoundTraining(
-  step: Step,
+  step: ChainStep,
   own: Own<OwnerState>,
   lease: Digest,
   result: Value,
@@ -91,7 +91,13 @@ export function beginRoundTraining(
 }
 
 /** Saves a trained round beside the one before it. */
-export function storeResult(step: Step, own: Own<OwnerState>, lease: Digest, run: LeaseRun, result: RoundResult): void {
+export function storeResult(
+  step: ChainStep,
+  own: Own<OwnerState>,
+  lease: Digest,
+  run: LeaseRun,
+  result: RoundResult,
+): void {
   finishWork(own, lease);
   finishWork(own, givingResult(lease));
 
@@ -103,7 +109,7 @@ export function storeResult(step: Step, own: Own<OwnerState>, lease: Digest, run
 }
 
 /** Takes back the budgets' charge for the round that the end of a lease interrupted, if nothing of it can have left. */
-export function refundInterruptedRound(step: Step, { state }: Own<OwnerState>, lease: DataLease): void {
+export function refundInterruptedRound(step: ChainStep, { state }: Own<OwnerState>, lease: DataLease): void {
   const { id, done, rounds, status, reason } = lease;
   const run = state.runs[id];
   if (!run?.plan || done === rounds || status === 'refused') return;

@@ -5,7 +5,7 @@ import type { DataLease } from '../../../protocols/market/data-leases/entries.ts
 import type { OwnerReason } from '../../../protocols/market/home/reasons.ts';
 import type { RoundResult } from '../../../protocols/market/home/round.ts';
 import type { Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { withoutEntry } from '../party/state.ts';
 import { finishWork, markChanged, runPrefix, type LeaseRun, type OwnerState, type ProvedAt } from './state.ts';
 
@@ -26,7 +26,7 @@ export function provedLease({ leases }: OwnerState, id: Digest): ProvedAt<DataLe
 
 /** Decides to end a lease. The first reason goes to the ledger, and `details` stay on the node. */
 export function giveUpLease(
-  step: Step,
+  step: ChainStep,
   own: Own<OwnerState>,
   lease: Digest,
   reason: OwnerReason,
@@ -39,7 +39,7 @@ export function giveUpLease(
 }
 
 /** Whether only an eighth of the turn is left. A waiting owner then ends the lease, before the ledger blames it. */
-export const isTurnEnding = ({ height }: Step, { deadline, turnBlocks }: DataLease): boolean =>
+export const isTurnEnding = ({ height }: ChainStep, { deadline, turnBlocks }: DataLease): boolean =>
   deadline - height <= turnBlocks / 8;
 
 /** Replaces the run of a lease. A run that has a plan also goes to the disk. */

@@ -8,7 +8,7 @@ import { dataLeaseLimits } from '../../../protocols/market/data-leases/fields.ts
 import { memberKey } from '../../../protocols/market/entries.ts';
 import type { Own, ServedOperation, ServedOperations } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
 import { bondOperations, leavingRecord } from '../party/leaving.ts';
 import { isOnRoster, mayJoin, mayWithdrawStake, type Bond } from '../party/membership.ts';
@@ -41,7 +41,7 @@ function fullStakeOf({ offers }: OwnerState): Unsigned {
   return shareOf(sumOf(prices), dataLeaseLimits.openOfProduct, 1);
 }
 
-export function pollBond(step: Step, state: OwnerState): void {
+export function pollBond(step: ChainStep, state: OwnerState): void {
   if (state.bond === undefined) return;
 
   read(step, memberKey(state.account));
@@ -49,7 +49,7 @@ export function pollBond(step: Step, state: OwnerState): void {
 }
 
 /** The call that joins, ends a pause or adds stake. The owner keeps half of its tokens for fees. */
-export function stakingCall(step: Step, state: OwnerState, bond: Bond): Call | undefined {
+export function stakingCall(step: ChainStep, state: OwnerState, bond: Bond): Call | undefined {
   const staked = bond.member?.stake ?? 0;
   const balance = accountOf(step, step.profile.self).entry?.balance ?? 0;
   const full = fullStakeOf(state);
@@ -67,7 +67,7 @@ export function stakingCall(step: Step, state: OwnerState, bond: Bond): Call | u
 }
 
 /** The call that leaves the market, or takes the stake back. */
-export function dueOfLeaving(step: Step, { bond, account: id }: OwnerState): DueCall | undefined {
+export function dueOfLeaving(step: ChainStep, { bond, account: id }: OwnerState): DueCall | undefined {
   if (bond?.member?.role !== 'owner') return undefined;
 
   const at = bond.memberAt;

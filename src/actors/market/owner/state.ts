@@ -16,7 +16,7 @@ import type { LeaseTraining } from '../../../protocols/market/home/terms.ts';
 import { timeOfUse } from '../../../protocols/market/jobs/consent-times.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import type { Bond } from '../party/membership.ts';
 import { withoutEntry } from '../party/state.ts';
 
@@ -100,7 +100,7 @@ export const firstOwnerState = (options: OwnerOptions): OwnerState => ({
 
 export const idsOf = (items: ById<Value>): Digest[] => Object.keys(items).sort();
 
-export const homeOf = (step: Step, { held, options: { policy, counts } }: OwnerState): Home => ({
+export const homeOf = (step: ChainStep, { held, options: { policy, counts } }: OwnerState): Home => ({
   node: step.profile.self,
   held,
   at: timeOfUse(step.at),
@@ -114,7 +114,7 @@ export const surveyOfProduct = ({ survey }: OwnerState, name: string): Survey['p
 export const stockOf = (state: OwnerState, name: string): Stock | null => surveyOfProduct(state, name)?.stock ?? null;
 
 /** Marks some work as under way and returns true, unless that work is under way already or has been postponed. */
-export function tryBeginWork(step: Step, own: Own<OwnerState>, work: string): boolean {
+export function tryBeginWork(step: ChainStep, own: Own<OwnerState>, work: string): boolean {
   const from = own.state.begun[work];
   if (from === null || (from ?? 0) > step.context.ticks) return false;
   own.set({ begun: { ...own.state.begun, [work]: null } });
@@ -125,7 +125,7 @@ export const finishWork = (own: Own<OwnerState>, work: string): void =>
   own.set({ begun: withoutEntry(own.state.begun, work) });
 
 /** Keeps some work from beginning again before the next status period. */
-export function postponeWork(step: Step, own: Own<OwnerState>, work: string): void {
+export function postponeWork(step: ChainStep, own: Own<OwnerState>, work: string): void {
   own.set({ begun: { ...own.state.begun, [work]: step.context.ticks + 1 } });
 }
 
@@ -158,7 +158,7 @@ function recordOf({ held, offers, runs }: OwnerState, key: string): Value {
 }
 
 /** Begins to save each changed record, unless an earlier save of it is under way or has just failed. */
-export function saveChangedRecords(step: Step, own: Own<OwnerState>): void {
+export function saveChangedRecords(step: ChainStep, own: Own<OwnerState>): void {
   for (const key of own.state.changed) {
     if (!tryBeginWork(step, own, key)) continue;
     own.set({ changed: own.state.changed.filter((other) => other !== key) });
@@ -168,7 +168,7 @@ export function saveChangedRecords(step: Step, own: Own<OwnerState>): void {
 
 /** Answers the operations that waited for a record. A failed save is repeated in the next status period. */
 export function finishOwnerSave(
-  step: Step,
+  step: ChainStep,
   own: Own<OwnerState>,
   { type, key }: Happened<'saved' | 'saveFailed'>,
 ): void {

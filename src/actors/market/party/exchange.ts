@@ -10,7 +10,7 @@ import { openingBytesMax } from '../../../protocols/market/work-proof/audits.ts'
 import { witnessBytesMax } from '../../../protocols/market/work-proof/referee.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { changeJobFolder, ensureComputed, eraOf, heldStateOf, itemOf, putItem, stateLabel } from './folders.ts';
 import { jobFolderOf, type Folder, type JobScope, type PartyState } from './state.ts';
 
@@ -93,7 +93,7 @@ function requestFor(given: Given): [Wanted, BlobRef, bytesMax: number] {
 }
 
 /** Takes a blob that the party asked for. Only a node's first answer counts, so it cannot keep the party checking. */
-export function takeGiven(step: Step, own: Own<PartyState>, from: NodeId, given: Given): void {
+export function takeGiven(step: ChainStep, own: Own<PartyState>, from: NodeId, given: Given): void {
   const folder = own.state.folders[given.job];
   const [wanted, blob, bytesMax] = requestFor(given);
   const label = labelOf(wanted);
@@ -108,7 +108,7 @@ const offeredNodeOf = ({ job, offered }: Folder): NodeId | undefined =>
 const isRightful = (folder: Folder, from: NodeId, wanted: Wanted): boolean =>
   folder.job !== null && mayHave(folder.job, offeredNodeOf(folder), from, wanted);
 
-function readOffered(step: Step, folder: Folder): void {
+function readOffered(step: ChainStep, folder: Folder): void {
   const worker = folder.job?.offer?.worker;
   if (worker !== undefined && offeredNodeOf(folder) === undefined) read(step, memberKey(worker));
 }
@@ -117,7 +117,7 @@ function readOffered(step: Step, folder: Folder): void {
  * Queues a request for a blob. The limits apply only to nodes that are not entitled to it. The ledger bounds the other
  * requests, since it names few nodes and each may have few blobs.
  */
-export function takeWanted(step: Step, own: Own<PartyState>, from: NodeId, wanted: Wanted): void {
+export function takeWanted(step: ChainStep, own: Own<PartyState>, from: NodeId, wanted: Wanted): void {
   const { folders, requests } = own.state;
   if (!(wanted.job in folders)) return step.reject('unknownJob', { from });
   const others = requests.filter((one) => one.from === from);
@@ -149,7 +149,7 @@ function prepareAnswer(at: JobScope, wanted: Wanted, opener: Opener | undefined)
 }
 
 /** Answers the queued requests, and drops old ones. A request may arrive before the proof that entitles its sender. */
-export function serveBlobRequests(step: Step, own: Own<PartyState>, opener: Opener | undefined): void {
+export function serveBlobRequests(step: ChainStep, own: Own<PartyState>, opener: Opener | undefined): void {
   const { folders } = own.state;
   for (const id of Object.keys(folders).sort()) if (folders[id]!.isCrowded) readOffered(step, folders[id]!);
   if (own.state.requests.length === 0) return;

@@ -10,7 +10,7 @@ import type { Effort } from '../../../protocols/market/economy/profits.ts';
 import type { MarketJob } from '../../../protocols/market/entries.ts';
 import type { MarketTask } from '../../../protocols/market/exchange/tasks.ts';
 import { askVault, type Happened, type Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import {
   jobFolderOf,
   observeEffort,
@@ -78,7 +78,7 @@ function beginItem(own: Own<PartyState>, making: PendingItem): string | undefine
  * effort as which the task's cost is booked.
  */
 export function ensureComputedIn<Input extends ValueMap, Result extends Value>(
-  step: Step,
+  step: ChainStep,
   own: Own<PartyState>,
   where: Omit<PendingItem, 'spends'>,
   task: MarketTask<Input, Result>,
@@ -129,7 +129,11 @@ export function finishItem(own: Own<PartyState>, key: string, value: Value | und
 }
 
 /** Takes the end of an item's task. Only a task whose device has failed is run again. */
-export function finishItemTask(step: Step, own: Own<PartyState>, event: Happened<'computed' | 'computeFailed'>): void {
+export function finishItemTask(
+  step: ChainStep,
+  own: Own<PartyState>,
+  event: Happened<'computed' | 'computeFailed'>,
+): void {
   const { spends } = own.state.making[event.key]!;
   if (spends !== null) observeEffort(step, own.state, spends);
   if (event.type === 'computed') return finishItem(own, event.key, event.result);
@@ -147,7 +151,7 @@ function freeRecord({ folders }: PartyState): number {
 const ticketOf = (id: Digest, label: string): string => `${id}/${label}`;
 
 /** Begins to save the items that have no record. Each gets its own record, so a torn write loses no other item. */
-export function saveItems(step: Step, own: Own<PartyState>, id: Digest, ...labels: readonly string[]): void {
+export function saveItems(step: ChainStep, own: Own<PartyState>, id: Digest, ...labels: readonly string[]): void {
   for (const label of labels) {
     const item = own.state.folders[id]!.items[label]!;
     if (item.record !== null) continue;
@@ -158,7 +162,12 @@ export function saveItems(step: Step, own: Own<PartyState>, id: Digest, ...label
 }
 
 /** Begins to save those of these items that have no record, and says whether all their saves have ended. */
-export function ensureSavedIn(step: Step, own: Own<PartyState>, id: Digest, ...labels: readonly string[]): boolean {
+export function ensureSavedIn(
+  step: ChainStep,
+  own: Own<PartyState>,
+  id: Digest,
+  ...labels: readonly string[]
+): boolean {
   saveItems(step, own, id, ...labels);
   return labels.every((label) => own.state.folders[id]!.items[label]!.isSaved);
 }
@@ -171,7 +180,7 @@ export const ensureSaved = ({ step, own, job }: JobScope, ...labels: readonly st
  * Marks an item as saved. A failed save counts too: a party with a full disk goes on from memory, since waiting would
  * miss the deadline.
  */
-export function finishItemSave(step: Step, own: Own<PartyState>, event: Happened<'saved' | 'saveFailed'>): void {
+export function finishItemSave(step: ChainStep, own: Own<PartyState>, event: Happened<'saved' | 'saveFailed'>): void {
   const [id = '', label = ''] = event.ticket.split('/');
   const item = own.state.folders[id]?.items[label];
   if (event.type === 'saveFailed') step.reject('saveFailed', { key: event.key, reason: event.reason });
@@ -190,7 +199,7 @@ export function restoreFolders(own: Own<PartyState>, records: ValueMap): void {
 
 /** Erases items from the disk too, so that a party keeps a sponsor's data no longer than it needs them. */
 export function dropItems(
-  step: Step,
+  step: ChainStep,
   own: Own<PartyState>,
   id: Digest,
   isDropped: (label: string, item: FolderItem) => boolean,
@@ -206,13 +215,13 @@ export function dropItems(
   changeJobFolder(own, id, { items: dropped.reduce(withoutEntry, items) });
 }
 
-export function dropFolder(step: Step, own: Own<PartyState>, id: Digest): void {
+export function dropFolder(step: ChainStep, own: Own<PartyState>, id: Digest): void {
   dropItems(step, own, id, () => true);
   own.set({ folders: withoutEntry(own.state.folders, id) });
 }
 
 /** Takes the proved entry of a job. Of earlier leases, it keeps only the models from which the job may continue. */
-export function takeJob(step: Step, own: Own<PartyState>, job: MarketJob): void {
+export function takeJob(step: ChainStep, own: Own<PartyState>, job: MarketJob): void {
   const before = own.state.folders[job.id]!.job;
   const era = eraOf(job);
   changeJobFolder(own, job.id, { job, shownAt: step.height });

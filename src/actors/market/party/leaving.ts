@@ -4,7 +4,7 @@ import { accountKey } from '../../../protocols/chain/ledger/entries.ts';
 import { memberOperations } from '../../../protocols/market/exchange/party-operations.ts';
 import { serving, type Happened, type Own, type ServedOperations } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
 import { isOnRoster, memberTransaction, type Bond, type MemberState } from './membership.ts';
 import { partyRole, type PartyBehaviour } from './role.ts';
@@ -13,7 +13,7 @@ import { signerFor, type PendingTransaction } from './state.ts';
 export const leavingRecord = 'member/leaving';
 
 /** Answers with the last proved balance, and asks for a new proof, which the next call will show. */
-function showStanding(step: Step, { state }: Own<Bond>, call: string): void {
+function showStanding(step: ChainStep, { state }: Own<Bond>, call: string): void {
   const { account, member, memberAt, isLeaving = false } = state;
   const { entry } = accountOf(step, step.profile.self);
   if (entry === null || memberAt === 0) return step.decline(call, 'starting');
@@ -25,7 +25,7 @@ function showStanding(step: Step, { state }: Own<Bond>, call: string): void {
 /** The handler of `market.leave` or `market.join`. It saves the user's intent before the member acts on it. */
 const intentHandler =
   (isLeaving: boolean) =>
-  (step: Step, own: Own<Bond>, call: string): void => {
+  (step: ChainStep, own: Own<Bond>, call: string): void => {
     if (own.state.savingIntent) return step.decline(call, 'busy');
     if ((own.state.isLeaving ?? false) === isLeaving) return step.answer(call, { isLeaving });
     own.set({ savingIntent: { call, isLeaving } });
@@ -33,7 +33,7 @@ const intentHandler =
   };
 
 /** Answers `market.leave` or `market.join` once `leavingRecord` is written. */
-export function finishIntentSave(step: Step, own: Own<Bond>, { type }: Happened<'saved' | 'saveFailed'>): void {
+export function finishIntentSave(step: ChainStep, own: Own<Bond>, { type }: Happened<'saved' | 'saveFailed'>): void {
   const { call, isLeaving } = own.state.savingIntent!;
   own.set({ savingIntent: null });
   if (type === 'saveFailed') return step.decline(call, 'saveFailed');

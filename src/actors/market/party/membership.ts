@@ -9,7 +9,7 @@ import type { Call } from '../../../protocols/market/calls.ts';
 import { marketJobKey, memberKey, type MarketJob, type Member } from '../../../protocols/market/entries.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
 import { dropFolder } from './folders.ts';
 import { folderAt, followJobs } from './role.ts';
@@ -40,7 +40,7 @@ export const takesPartInJob = ({ account }: PartyState, { offer, lease }: Market
  * job, unless the member `holds` something of the job that others need.
  */
 export function takeMemberProof(
-  step: Step,
+  step: ChainStep,
   own: Own<MemberState>,
   key: string,
   value: Value,
@@ -70,7 +70,7 @@ export const mayJoin = ({ member, memberAt, isLeaving }: Bond): boolean =>
   (member === null || (member.standing === 'left' && member.stake === 0 && member.jobs.length === 0));
 
 /** The stake that a paused member adds after a slash. It keeps half of its balance for fees and deposits. */
-export function missingStake(step: Step, { member, stake }: MemberState): Unsigned {
+export function missingStake(step: ChainStep, { member, stake }: MemberState): Unsigned {
   const balance = accountOf(step, step.profile.self).entry?.balance ?? 0;
   return isLess(member!.stake, stake) ? least(minus(stake, member!.stake), shareOf(balance, 1, 2)) : 0;
 }
@@ -88,12 +88,12 @@ export const memberTransaction = (
 });
 
 /** Whether a former member's stake has become free. */
-export function mayWithdrawStake(step: Step, { member }: Bond): boolean {
+export function mayWithdrawStake(step: ChainStep, { member }: Bond): boolean {
   const { freeAt = null, stake = 0, jobs = [] } = member ?? {};
   return freeAt !== null && step.height >= freeAt && stake !== 0 && jobs.length === 0;
 }
 
 export const isOnRoster = ({ member }: Bond): boolean => member?.standing === 'active' || member?.standing === 'paused';
 
-export const withdrawalOf = (step: Step, state: MemberState): PendingTransaction | undefined =>
+export const withdrawalOf = (step: ChainStep, state: MemberState): PendingTransaction | undefined =>
   mayWithdrawStake(step, state) ? memberTransaction(state, 'withdraw', signerFor({ type: 'withdraw' })) : undefined;

@@ -6,7 +6,7 @@ import { isAccount, signTransfer } from '../../../protocols/chain/light-client/w
 import { walletOperations } from '../../../protocols/market/exchange/party-operations.ts';
 import { definePart, serving, type Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { accountOf, mayOrder, placeOrderWith, shareAccount } from '../../chain/client/wallet.ts';
 
 type Payment = { readonly to: string; readonly amount: Unsigned };
@@ -21,7 +21,7 @@ type State = {
 export const paymentLabel = 'payment';
 const waitingMax = 16;
 
-function takePayment(step: Step, own: Own<State>, call: string, { to, amount }: Payment): void {
+function takePayment(step: ChainStep, own: Own<State>, call: string, { to, amount }: Payment): void {
   const { keys } = step.profile;
   const { waiting } = own.state;
   const named = Object.hasOwn(keys, to) || Object.keys(keys).length === 0;
@@ -34,7 +34,7 @@ function takePayment(step: Step, own: Own<State>, call: string, { to, amount }: 
  * Signs the first waiting payment. The user's own wallet may have used nonces, so this needs a proof at the newest
  * head.
  */
-function advance(step: Step, own: Own<State>): void {
+function advance(step: ChainStep, own: Own<State>): void {
   const [next] = own.state.waiting;
   if (next === undefined) return;
   const account = accountOf(step, step.profile.self);

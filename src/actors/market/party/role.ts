@@ -44,7 +44,7 @@ import { clientRole, type ClientParts } from '../../chain/client/chart.ts';
 import { nodesOf } from '../../chain/client/job.ts';
 import { definePart, type Happened, type Own, type Part, type ServedOperations } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import {
   accountOf,
   mayOrder,
@@ -86,13 +86,13 @@ export interface PartyBehaviour<State extends PartyState> {
   /** The participant to which the account belongs; by default the node. */
   readonly owner?: (state: State) => NodeId;
   /** Asks for proofs of the role's own entries. The reconciler asks for those of the jobs. */
-  readonly poll: (step: Step, own: Own<State>) => void;
+  readonly poll: (step: ChainStep, own: Own<State>) => void;
   /** Whether a job is read with each new block. Other jobs are read once in a status period. */
   readonly moves: (state: State, job: MarketJob) => boolean;
   /** Takes every proved entry. The entry of a job is in its folder by then. */
-  readonly proved: (step: Step, own: Own<State>, key: string, value: Value) => void;
+  readonly proved: (step: ChainStep, own: Own<State>, key: string, value: Value) => void;
   /** Prepares the transactions that are due apart from the role's duties in jobs. */
-  readonly wishes: (step: Step, own: Own<State>) => readonly (PendingTransaction | undefined)[];
+  readonly wishes: (step: ChainStep, own: Own<State>) => readonly (PendingTransaction | undefined)[];
   /** Prepares the transaction for a duty in a job. The reconciler handles disputes and claims itself. */
   readonly wishFor: (at: JobScopeOf<State>, duty: Duty) => PendingTransaction | undefined;
   /**
@@ -107,13 +107,13 @@ export interface PartyBehaviour<State extends PartyState> {
   readonly beside?: Pick<ClientParts, 'parts' | 'protocols' | 'tasks'>;
   readonly operations?: ServedOperations<State>;
   /** The transaction of this name was executed (`reason` is null) or refused. After a restart the name may be empty. */
-  readonly ended?: (step: Step, own: Own<State>, name: string, reason: string | null) => void;
+  readonly ended?: (step: ChainStep, own: Own<State>, name: string, reason: string | null) => void;
   /** Takes the end of every save, also that of an item. */
-  readonly saved?: (step: Step, own: Own<State>, event: Happened<'saved' | 'saveFailed'>) => void;
+  readonly saved?: (step: ChainStep, own: Own<State>, event: Happened<'saved' | 'saveFailed'>) => void;
   /** Takes an answer of the vault that does not become an item. */
   readonly answered?: Part<State>['answered'];
   /** Takes the end of a task whose result does not become an item. */
-  readonly computed?: (step: Step, own: Own<State>, event: Happened<'computed' | 'computeFailed'>) => void;
+  readonly computed?: (step: ChainStep, own: Own<State>, event: Happened<'computed' | 'computeFailed'>) => void;
 }
 
 /** The nodes of a side that follow a strategy. */
@@ -159,7 +159,7 @@ function firstState<State extends PartyState>(
  * Asks for new proofs. A leaky bucket limits the rate, so that fast blocks do not make the party ask for more proofs
  * than validators give. The bucket holds half a status period.
  */
-function poll<State extends PartyState>(behaviour: PartyBehaviour<State>, step: Step, own: Own<State>): void {
+function poll<State extends PartyState>(behaviour: PartyBehaviour<State>, step: ChainStep, own: Own<State>): void {
   const { folders, requests, pollAt, polledIn } = own.state;
   const { ticks, reads } = step.context;
   if (step.now < pollAt) return;
@@ -178,7 +178,7 @@ function poll<State extends PartyState>(behaviour: PartyBehaviour<State>, step: 
 }
 
 /** Takes the proved entries that every party follows: its jobs, their offered workers, and the list of uploads. */
-function takeProof(step: Step, own: Own<PartyState>, key: string, value: Value): void {
+function takeProof(step: ChainStep, own: Own<PartyState>, key: string, value: Value): void {
   const { folders } = own.state;
   if (key === uploadsKey) return own.set({ uploads: Array.isArray(value) ? value.length : 0, uploadsAt: step.height });
   if (value === null) return;
@@ -195,7 +195,7 @@ function takeProof(step: Step, own: Own<PartyState>, key: string, value: Value):
 }
 
 /** Opens a folder for each job that has none, and asks for the entries that no proof has shown yet. */
-export function followJobs(step: Step, own: Own<PartyState>, ids: readonly Digest[]): void {
+export function followJobs(step: ChainStep, own: Own<PartyState>, ids: readonly Digest[]): void {
   for (const id of ids) {
     if (!(id in own.state.folders)) changeJobFolder(own, id, {});
     if (own.state.folders[id]!.job === null) read(step, marketJobKey(id));
@@ -228,7 +228,7 @@ function prepareDuty<State extends PartyState>(
 /** The height of a proof which shows that the ledger no longer awaits a call, if there is such a proof. */
 function overtakenAt<State extends PartyState>(
   behaviour: PartyBehaviour<State>,
-  step: Step,
+  step: ChainStep,
   state: State,
   call: Call | DataCall,
 ): number | undefined {
@@ -242,7 +242,7 @@ function overtakenAt<State extends PartyState>(
 }
 
 /** Derives the transactions that are due, and sends the most urgent one unless another is under way. */
-function reconcile<State extends PartyState>(behaviour: PartyBehaviour<State>, step: Step, own: Own<State>): void {
+function reconcile<State extends PartyState>(behaviour: PartyBehaviour<State>, step: ChainStep, own: Own<State>): void {
   const party: Own<PartyState> = own;
   const due = [...behaviour.wishes(step, own)];
   for (const id of Object.keys(own.state.folders).sort()) {
@@ -278,7 +278,7 @@ function reconcile<State extends PartyState>(behaviour: PartyBehaviour<State>, s
 /**
  * Notes the end of a transaction. Each repetition of a refused one raises its fee, so the pauses between them double.
  */
-function finishTransaction(step: Step, own: Own<PartyState>, reason: string | null): void {
+function finishTransaction(step: ChainStep, own: Own<PartyState>, reason: string | null): void {
   const { ordered, refused } = own.state;
   const { ticks } = step.context;
   // A refused transaction pauses for 2^times status periods. Its count is forgotten after two more such pauses.
@@ -293,9 +293,9 @@ function finishTransaction(step: Step, own: Own<PartyState>, reason: string | nu
 }
 
 function partOf<State extends PartyState>(behaviour: PartyBehaviour<State>): Part {
-  const wanted = (step: Step, own: Own<State>, from: NodeId, message: Wanted): void =>
+  const wanted = (step: ChainStep, own: Own<State>, from: NodeId, message: Wanted): void =>
     takeWanted(step, own, from, message);
-  const given = (step: Step, own: Own<State>, from: NodeId, message: Given): void => {
+  const given = (step: ChainStep, own: Own<State>, from: NodeId, message: Given): void => {
     behaviour.heardFrom?.(own, from);
     takeGiven(step, own, from, message);
   };

@@ -17,7 +17,7 @@ import type { MarketJob } from '../../../protocols/market/entries.ts';
 import type { Wanted } from '../../../protocols/market/exchange/messages.ts';
 import type { MarketParameters } from '../../../protocols/market/parameters.ts';
 import type { Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 
 /** A blob, a task's result or a decision in a job's folder. */
 export type FolderItem = {
@@ -93,7 +93,7 @@ export type PartyState = {
 };
 
 /** One job, as a role sees it during a step. */
-export type JobScope = { readonly step: Step; readonly own: Own<PartyState>; readonly job: MarketJob };
+export type JobScope = { readonly step: ChainStep; readonly own: Own<PartyState>; readonly job: MarketJob };
 
 /** A transaction that is due and not yet signed. It lives for one step, and is never stored. */
 export type PendingTransaction = {
@@ -132,7 +132,7 @@ export const jobTransaction = (at: JobScope, call: Call): PendingTransaction =>
 
 /** Observes what a piece of work has cost the party. */
 export function observeEffort(
-  step: Step,
+  step: ChainStep,
   { account, workload, parameters }: PartyState,
   { on, gas }: SpentEffort,
 ): void {

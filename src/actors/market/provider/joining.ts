@@ -5,7 +5,7 @@ import { ticketTask, type Solved } from '../../../protocols/market/exchange/task
 import { ticketChallenge, ticketTarget } from '../../../protocols/market/members/admission.ts';
 import { meetsTarget, ticketGas, workOfTarget } from '../../../protocols/market/work-proof/difficulty.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { mayJoin, memberTransaction, missingStake } from '../party/membership.ts';
 import { observeEffort, signerFor, type PendingTransaction } from '../party/state.ts';
 import type { ProviderState } from './state.ts';
@@ -35,7 +35,7 @@ export const isTicketOutdated = (
   (state.search.seed !== seed || state.search.found?.nonce !== nonce);
 
 /** Searches for a ticket, one task at a time, and returns `join` once a ticket meets the present target. */
-export function prepareJoin(step: Step, own: Own<ProviderState>): PendingTransaction | undefined {
+export function prepareJoin(step: ChainStep, own: Own<ProviderState>): PendingTransaction | undefined {
   const { admission, search: before, account, stake } = own.state;
   const isSearching = before !== null && before.tries > 0;
   if (!mayJoin(own.state) || admission === null || isSearching) return undefined;
@@ -67,7 +67,7 @@ export function prepareJoin(step: Step, own: Own<ProviderState>): PendingTransac
 }
 
 export function finishTicketTask(
-  step: Step,
+  step: ChainStep,
   own: Own<ProviderState>,
   event: Happened<'computed' | 'computeFailed'>,
 ): void {
@@ -79,7 +79,7 @@ export function finishTicketTask(
 }
 
 /** The `update` by which a paused provider restores its stake and becomes active again. */
-export const resumptionOf = (step: Step, state: ProviderState): PendingTransaction | undefined =>
+export const resumptionOf = (step: ChainStep, state: ProviderState): PendingTransaction | undefined =>
   state.member?.standing === 'paused'
     ? memberTransaction(
         state,

@@ -12,7 +12,7 @@ import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import { rootOfCheckpoints } from '../../../protocols/market/work-proof/commitments.ts';
 import { segmentOf } from '../../../protocols/market/work-proof/terms.ts';
 import type { Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { trainedLabel } from '../party/disputing.ts';
 import { bundleLabel, fetchBundle, fetchState } from '../party/exchange.ts';
 import { decideOnce, ensureComputed, ensureSaved, itemOf, putState, stateLabel } from '../party/folders.ts';
@@ -62,7 +62,7 @@ function ensureTrained(at: JobScopeOf<ProviderState>): void {
 }
 
 /** Trains each lease of the provider, whatever its status, since the checkpoints are needed until the lease ends. */
-export function trainLeases(step: Step, own: Own<ProviderState>): void {
+export function trainLeases(step: ChainStep, own: Own<ProviderState>): void {
   if (dropsLease(own.state.player)) return;
   for (const id of Object.keys(own.state.folders).sort()) {
     const { job } = own.state.folders[id]!;

@@ -18,7 +18,7 @@ import type { Sharding } from '../../../protocols/market/posting/shards.ts';
 import { prepareTask, type Prepared } from '../../../protocols/market/posting/tasks.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { dropItems, putItem, saveItems } from '../party/folders.ts';
 import { isRevokingAll, createManifest } from './consents.ts';
 import { findLostJob, forgetUndrafted, isPosting, savePost } from './new-posts.ts';
@@ -50,7 +50,7 @@ function removeCurrent(own: Own<RequesterState>): readonly string[] {
   return calls;
 }
 
-function declineCurrent(step: Step, own: Own<RequesterState>, { code, message }: Refusal): void {
+function declineCurrent(step: ChainStep, own: Own<RequesterState>, { code, message }: Refusal): void {
   for (const call of removeCurrent(own)) step.decline(call, `${code}: ${message}`);
 }
 
@@ -62,7 +62,7 @@ function dropCurrentUpload(own: Own<RequesterState>): void {
 
 /** Takes the result of the task that makes the job of the current application. */
 export function takePreparation(
-  step: Step,
+  step: ChainStep,
   own: Own<RequesterState>,
   event: Happened<'computed' | 'computeFailed'>,
 ): void {
@@ -82,7 +82,7 @@ export function collectProof(own: Own<RequesterState>, key: string, value: Value
 }
 
 /** The market as the collected proofs show it. While some are missing, it asks for them and returns undefined. */
-function readMarket(step: Step, state: RequesterState): MarketView | undefined {
+function readMarket(step: ChainStep, state: RequesterState): MarketView | undefined {
   const { account } = state;
   const entries = present(currentOf(state).entries, 'the collection of proofs');
   let isComplete = true;
@@ -108,7 +108,7 @@ function readMarket(step: Step, state: RequesterState): MarketView | undefined {
 }
 
 /** Why the requester cannot post this job at any price. */
-function findObstacle(step: Step, state: RequesterState, { sharding }: Prepared): Refusal | undefined {
+function findObstacle(step: ChainStep, state: RequesterState, { sharding }: Prepared): Refusal | undefined {
   const { drafted } = state.sponsor!;
   const scheduled = state.arrivals.length;
   if (isRevokingAll(step, state)) {
@@ -147,13 +147,13 @@ function priceJob(state: RequesterState, prepared: Prepared, view: MarketView): 
 /** A priced job, with the number of the requester's next ledger job. */
 type Priced = Omit<ShardedPlan, 'sharding' | 'manifests'>;
 
-function saveWholeJob(step: Step, own: Own<RequesterState>, job: Priced): Digest {
+function saveWholeJob(step: ChainStep, own: Own<RequesterState>, job: Priced): Digest {
   // Each job has a consent of its own, because a cancellation revokes it.
   const manifest = createManifest(step, own.state, digestOf('market-post-data', [job.number, job.terms.data]));
   return savePost(step, own, { ...job, consent: manifest.hash, order: { ...job.order, manifest } });
 }
 
-function saveShardedJob(step: Step, own: Own<RequesterState>, job: Priced, sharding: Sharding): Digest {
+function saveShardedJob(step: ChainStep, own: Own<RequesterState>, job: Priced, sharding: Sharding): Digest {
   const id = shardedIdOf(own.state.account, job.name, job.asked);
   const manifests = Array.from({ length: sharding.shards }, (_, shard) =>
     createManifest(step, own.state, digestOf('market-post-data', [job.number, id, shard])),
@@ -169,7 +169,7 @@ function markSaving(own: Own<RequesterState>, job: Digest): void {
   dropCurrentUpload(own);
 }
 
-function saveOrDecline(step: Step, own: Own<RequesterState>, prepared: Prepared, view: MarketView): void {
+function saveOrDecline(step: ChainStep, own: Own<RequesterState>, prepared: Prepared, view: MarketView): void {
   // `asked` is the digest of the application's input.
   const { name, asked } = currentOf(own.state);
   const { sharding } = prepared;
@@ -187,7 +187,7 @@ function saveOrDecline(step: Step, own: Own<RequesterState>, prepared: Prepared,
   markSaving(own, sharding === undefined ? saveWholeJob(step, own, job) : saveShardedJob(step, own, job, sharding));
 }
 
-function judgeCurrent(step: Step, own: Own<RequesterState>, prepared: Prepared): void {
+function judgeCurrent(step: ChainStep, own: Own<RequesterState>, prepared: Prepared): void {
   if (step.follower.expired) {
     const message = 'the requester was away for an unbonding period, and needs a new checkpoint';
     return declineCurrent(step, own, { code: 'expired', message });
@@ -202,7 +202,7 @@ function judgeCurrent(step: Step, own: Own<RequesterState>, prepared: Prepared):
 }
 
 /** Answers the current application, once the write of its job `id` has ended. */
-export function answerCurrent(step: Step, own: Own<RequesterState>, id: Digest, isSaved: boolean): void {
+export function answerCurrent(step: ChainStep, own: Own<RequesterState>, id: Digest, isSaved: boolean): void {
   if (!isSaved) {
     dropItems(step, own, id, (label) => label === postLabel || label === planLabel);
     const message = 'the requester cannot write the job to its disk: make room there';
@@ -219,7 +219,7 @@ export function answerCurrent(step: Step, own: Own<RequesterState>, id: Digest, 
 }
 
 /** Prepares, judges or gives up the current application, unless it waits for a task or the disk. */
-export function advanceApplications(step: Step, own: Own<RequesterState>): void {
+export function advanceApplications(step: ChainStep, own: Own<RequesterState>): void {
   if (own.state.applications.length === 0) return;
   const { job, prepared, pieces, input, calledAt } = currentOf(own.state);
   if (job !== null || prepared === 'underWay') return;

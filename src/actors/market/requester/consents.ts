@@ -9,7 +9,7 @@ import { grantConsent, type Consent } from '../../../protocols/personal-data/con
 import { timestampOf } from '../../../protocols/personal-data/documents.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { jobTransaction, signerFor, type Folder, type PendingTransaction } from '../party/state.ts';
 import { postIn, stopIn, stopLabel } from './posts.ts';
 import type { RequesterState } from './state.ts';
@@ -21,13 +21,17 @@ export type ConsentStatus = RequesterState['consents'][Digest];
 const unproved: ConsentStatus = { standing: 'unknown', at: 0 };
 
 /** Makes the manifest of a consent that begins now. Its hash depends on the time, so the caller must keep it. */
-export function createManifest(step: Step, { account, options }: RequesterState, dataProduct: Digest): Consent {
+export function createManifest(step: ChainStep, { account, options }: RequesterState, dataProduct: Digest): Consent {
   const retention = { from: consentStartOf(step.at), until: timestampOf(step.at + options.retention) };
   return grantConsent({ subject: account, dataProduct, purpose: options.purpose, retention });
 }
 
 /** Returns a consent's status if its proof is current. Otherwise asks for a proof, and returns undefined. */
-export function requestConsentStatus(step: Step, own: Own<RequesterState>, hash: Digest): ConsentStatus | undefined {
+export function requestConsentStatus(
+  step: ChainStep,
+  own: Own<RequesterState>,
+  hash: Digest,
+): ConsentStatus | undefined {
   const { consents, endedAt: lastCallEndedAt } = own.state;
   const status = consents[hash];
   if (status === undefined) {
@@ -41,15 +45,15 @@ export function requestConsentStatus(step: Step, own: Own<RequesterState>, hash:
 }
 
 /** Whether the chain has reached the option `revokeAt`, from which the requester withdraws all its consents. */
-export const isRevokingAll = (step: Step, { options: { revokeAt } }: RequesterState): boolean =>
+export const isRevokingAll = (step: ChainStep, { options: { revokeAt } }: RequesterState): boolean =>
   revokeAt !== null && step.height >= revokeAt;
 
 /** Whether a job is to end early: by `revokeAt`, or for a reason in its folder, such as its owner's cancellation. */
-export const isStopping = (step: Step, state: RequesterState, folder: Folder): boolean =>
+export const isStopping = (step: ChainStep, state: RequesterState, folder: Folder): boolean =>
   isRevokingAll(step, state) || stopIn(folder) !== undefined;
 
 /** The statuses to keep when a proof adds another: those of the owner's posts, and of jobs that are stopping. */
-export function neededConsents(step: Step, state: RequesterState): RequesterState['consents'] {
+export function neededConsents(step: ChainStep, state: RequesterState): RequesterState['consents'] {
   if (isRevokingAll(step, state)) return state.consents;
   const consentOf = (folder: Folder) => (stopIn(folder) === undefined ? postIn(folder)?.consent : folder.job?.consent);
   const needed = new Set(Object.values(state.folders).map(consentOf));
@@ -57,7 +61,7 @@ export function neededConsents(step: Step, state: RequesterState): RequesterStat
 }
 
 /** Returns the next call for each job that is stopping, and asks for the proofs that such calls wait for. */
-export function prepareRevocations(step: Step, own: Own<RequesterState>): PendingTransaction[] {
+export function prepareRevocations(step: ChainStep, own: Own<RequesterState>): PendingTransaction[] {
   const { folders } = own.state;
   const stopping = Object.keys(folders).filter((id) => isStopping(step, own.state, folders[id]!));
   return stopping.sort().flatMap((id) => prepareRevocation(step, own, folders[id]!) ?? []);
@@ -68,7 +72,7 @@ export function prepareRevocations(step: Step, own: Own<RequesterState>): Pendin
  * Once the consent is revoked, the ledger ends the job instead of offering it again.
  */
 function prepareRevocation(
-  step: Step,
+  step: ChainStep,
   own: Own<RequesterState>,
   { job, items }: Folder,
 ): PendingTransaction | undefined {

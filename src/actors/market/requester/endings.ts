@@ -13,7 +13,7 @@ import { evaluateTask, resultTask } from '../../../protocols/market/posting/task
 import type { LeaseShare } from '../../../protocols/market/result/job-result.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { accountOf, isIdle } from '../../chain/client/wallet.ts';
 import { bundleLabel, fetchState } from '../party/exchange.ts';
 import { dropFolder, dropItems, ensureComputedIn, putItem, saveItems, stateLabel } from '../party/folders.ts';
@@ -105,7 +105,7 @@ export function newestStateIn({ items }: Folder): BlobRef | undefined {
  * Trains a model that no worker has given. Training is deterministic, so the result should have the ledger's digest.
  */
 function recomputeModel(
-  step: Step,
+  step: ChainStep,
   own: Own<RequesterState>,
   id: Digest,
   digest: Digest,
@@ -124,7 +124,13 @@ function recomputeModel(
 }
 
 /** Gets the model after `done` steps from the worker that holds it, or else by training it again. */
-function obtainModel(step: Step, own: Own<RequesterState>, id: Digest, digest: Digest, done: number): ModelProgress {
+function obtainModel(
+  step: ChainStep,
+  own: Own<RequesterState>,
+  id: Digest,
+  digest: Digest,
+  done: number,
+): ModelProgress {
   const { job, items, asking } = own.state.folders[id]!;
   const label = stateLabel(digest);
   if (label in items) return { kind: 'ready', state: items[label]!.value as BlobRef };
@@ -152,7 +158,7 @@ function endedSummary(id: Digest, number: number, folder: Folder, outcome: Outco
 }
 
 /** Gathers the outcome, the model and its accuracy. Returns the record of the ended job once all are known. */
-function gatherEnd(step: Step, own: Own<RequesterState>, id: Digest, number: number): EndedJob | undefined {
+function gatherEnd(step: ChainStep, own: Own<RequesterState>, id: Digest, number: number): EndedJob | undefined {
   const folder = own.state.folders[id]!;
   const outcome = folder.items[outcomeLabel]?.value as Outcome | false | undefined;
   if (outcome === undefined) {
@@ -168,7 +174,7 @@ function gatherEnd(step: Step, own: Own<RequesterState>, id: Digest, number: num
 
 /** Measures the accuracy of a job's final state, and returns the record of the ended job once that is done. */
 export function evaluateEnd(
-  step: Step,
+  step: ChainStep,
   own: Own<RequesterState>,
   post: Pick<Post, 'asked' | 'dense'> | undefined,
   summary: JobSummary,
@@ -187,7 +193,7 @@ export function evaluateEnd(
 
 /** Under `requesters.result: full`, adds its result to the record of a job. Undefined while that is made. */
 export function addResult(
-  step: Step,
+  step: ChainStep,
   own: Own<RequesterState>,
   post: Pick<Post, 'state' | 'dense'> | undefined,
   end: EndedJob,
@@ -205,17 +211,17 @@ export function addResult(
 }
 
 /** Whether no end of a job is being written, and no write has just failed. */
-export const maySaveEnd = (step: Step, { filing, filingFailedIn }: RequesterState): boolean =>
+export const maySaveEnd = (step: ChainStep, { filing, filingFailedIn }: RequesterState): boolean =>
   filing === null && filingFailedIn !== step.context.ticks;
 
 /** Begins to write the record of an ended job. The caller has asked `maySaveEnd`. */
-export function saveEnd(step: Step, own: Own<RequesterState>, filing: EndedJob): void {
+export function saveEnd(step: ChainStep, own: Own<RequesterState>, filing: EndedJob): void {
   own.set({ filing });
   step.save(`${endedPrefix}${filing.summary.number % endedKept}`, filing);
 }
 
 /** Saves the record of an ended job once it is complete. That of a piece goes into the folder of its sharded job. */
-function recordEnd(step: Step, own: Own<RequesterState>, id: Digest, number: number): void {
+function recordEnd(step: ChainStep, own: Own<RequesterState>, id: Digest, number: number): void {
   if (!maySaveEnd(step, own.state) || isLostPiece(own.state, own.state.folders[id]!)) return;
   const end = gatherEnd(step, own, id, number);
   if (end === undefined) return;
@@ -248,14 +254,14 @@ function recordEnd(step: Step, own: Own<RequesterState>, id: Digest, number: num
 /**
  * Drops a piece's folder, but only once the sponsor's entry lacks the piece: that entry would open the folder again.
  */
-function concludePiece(step: Step, own: Own<RequesterState>, piece: Digest): void {
+function concludePiece(step: ChainStep, own: Own<RequesterState>, piece: Digest): void {
   if (own.state.sponsor!.jobs.includes(piece)) return;
   step.observe('piece-concluded', { piece });
   dropFolder(step, own, piece);
 }
 
 /** Observes the end of a job whose record is saved, and drops its folder. After a crash this may happen again. */
-export function concludePost(step: Step, own: Own<RequesterState>, { summary, model }: EndedJob): void {
+export function concludePost(step: ChainStep, own: Own<RequesterState>, { summary, model }: EndedJob): void {
   const { job, number, name, status, done, accuracy } = summary;
   const state = model?.state.blob ?? null;
   if (status === 'settled' && accuracy !== null) step.observe('job-evaluated', { job, state, accuracy });
@@ -263,13 +269,13 @@ export function concludePost(step: Step, own: Own<RequesterState>, { summary, mo
   dropFolder(step, own, job);
 }
 
-export function finishEndSave(step: Step, own: Own<RequesterState>, isSaved: boolean): void {
+export function finishEndSave(step: ChainStep, own: Own<RequesterState>, isSaved: boolean): void {
   if (isSaved) rememberEnded(own, own.state.filing!, endedKept);
   own.set({ filing: null, ...(!isSaved && { filingFailedIn: step.context.ticks }) });
 }
 
 /** Ends a stopped job that never reached the ledger. It leaves no record, and its name is free again. */
-export function concludeUndrafted(step: Step, own: Own<RequesterState>, open: JobSummary): void {
+export function concludeUndrafted(step: ChainStep, own: Own<RequesterState>, open: JobSummary): void {
   const status = open.reason === bySponsor ? 'cancelled' : 'refused';
   const summary = { ...open, status, isOpen: false, isCancelling: false, done: 0, spent: 0 };
   const end = { summary, asked: null, model: null };
@@ -278,7 +284,7 @@ export function concludeUndrafted(step: Step, own: Own<RequesterState>, open: Jo
 }
 
 /** A stopped post ends without the ledger, once a proof shows that no draft of it was executed. */
-function advanceUndrafted(step: Step, own: Own<RequesterState>, id: Digest, number: number): void {
+function advanceUndrafted(step: ChainStep, own: Own<RequesterState>, id: Digest, number: number): void {
   const { folders, sponsorAt, endedAt } = own.state;
   const folder = folders[id]!;
   if (postIn(folder) === undefined) return dropFolder(step, own, id);
@@ -292,7 +298,7 @@ function advanceUndrafted(step: Step, own: Own<RequesterState>, id: Digest, numb
  * Puts the post's data and first model into the folder, from which workers are served. Drops a post whose number
  * another job has taken on the ledger, and stops a draft that has no post, so that it is never funded.
  */
-function reconcilePostData(step: Step, own: Own<RequesterState>, id: Digest): void {
+function reconcilePostData(step: ChainStep, own: Own<RequesterState>, id: Digest): void {
   const folder = own.state.folders[id]!;
   const post = postIn(folder);
   const { job } = folder;
@@ -310,7 +316,7 @@ function reconcilePostData(step: Step, own: Own<RequesterState>, id: Digest): vo
 }
 
 /** Does the work of a post that needs no transaction: it offers the data, saves paid models, and records the end. */
-export function advancePost(step: Step, own: Own<RequesterState>, id: Digest): void {
+export function advancePost(step: ChainStep, own: Own<RequesterState>, id: Digest): void {
   const { sponsor, ended, folders, applications } = own.state;
   if (sponsor === null || applications[0]?.job === id) return;
   if (isFiledPiece(own.state, id)) return concludePiece(step, own, id);

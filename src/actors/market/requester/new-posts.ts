@@ -8,7 +8,7 @@ import { jobIdOf, type MarketJob } from '../../../protocols/market/entries.ts';
 import { outcomesPerSponsorMax } from '../../../protocols/market/jobs/outcomes.ts';
 import type { Prepared } from '../../../protocols/market/posting/tasks.ts';
 import type { Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { putItem, saveItems } from '../party/folders.ts';
 import { postIn, postLabel, stopIn, type Post } from './posts.ts';
 import { isFiledPiece, shardedPlanIn } from './sharded-posts.ts';
@@ -65,7 +65,7 @@ export function forgetUndrafted(own: Own<RequesterState>, id: Digest): void {
 }
 
 /** Begins to write a post to the disk, and returns the id of its job. The job is drafted once that has succeeded. */
-export function savePost(step: Step, own: Own<RequesterState>, post: Post): Digest {
+export function savePost(step: ChainStep, own: Own<RequesterState>, post: Post): Digest {
   const id = jobIdOf(own.state.account, post.number);
   putItem(own, id, postLabel, 0, post);
   putItem(own, id, numberLabel, 0, post.number);

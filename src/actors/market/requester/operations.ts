@@ -16,7 +16,7 @@ import {
 } from '../../../protocols/market/posting/operations.ts';
 import { showModel, storePiece } from '../../../protocols/market/posting/tasks.ts';
 import { askVault, serving, type Happened, type Own, type ServedOperations } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { dropItems, ensureSavedIn, putItem } from '../party/folders.ts';
 import { answerCurrent } from './applications.ts';
 import { endedPrefix, finishEndSave } from './endings.ts';
@@ -50,7 +50,7 @@ const piecesOf = ({ materials }: RequesterState, digest: Digest): readonly BlobR
 
 /** Has the vault store the next piece of an upload. Any other offset is answered with the one at which to go on. */
 function takePiece(
-  step: Step,
+  step: ChainStep,
   { state }: Own<RequesterState>,
   call: string,
   { upload, offset, piece }: UploadedPiece,
@@ -60,7 +60,13 @@ function takePiece(
   askVault(step, `piece ${upload} ${call}`, storePiece.call({ piece }));
 }
 
-function addUploadedPiece(step: Step, own: Own<RequesterState>, call: string, upload: Digest, piece: BlobRef): void {
+function addUploadedPiece(
+  step: ChainStep,
+  own: Own<RequesterState>,
+  call: string,
+  upload: Digest,
+  piece: BlobRef,
+): void {
   const pieces = [...piecesOf(own.state, upload), piece];
   const materials = [...own.state.materials.filter((one) => one.upload !== upload), { upload, pieces }].slice(
     -materialsMax,
@@ -86,7 +92,7 @@ function materialOf(state: RequesterState, { table, upload }: PostInput): readon
 }
 
 /** Queues a post as an application. A repeated post gets the answer of the first. */
-function post(step: Step, own: Own<RequesterState>, call: string, input: PostInput): void {
+function post(step: ChainStep, own: Own<RequesterState>, call: string, input: PostInput): void {
   const { name, asked } = identifyPost(input);
   const { applications, folders, ended } = own.state;
   const waiting = applications.find((one) => one.name === name);
@@ -113,7 +119,7 @@ function post(step: Step, own: Own<RequesterState>, call: string, input: PostInp
 }
 
 /** Finds the one job that a name or id means. If there is none or several, it declines the call. */
-function findJobOrDecline(step: Step, state: RequesterState, call: string, text: string): JobSummary | undefined {
+function findJobOrDecline(step: ChainStep, state: RequesterState, call: string, text: string): JobSummary | undefined {
   const found = jobsCalled(text, summariesOf(state));
   if (found.length === 1) return found[0];
   step.decline(
@@ -123,7 +129,7 @@ function findJobOrDecline(step: Step, state: RequesterState, call: string, text:
   return undefined;
 }
 
-function cancel(step: Step, own: Own<RequesterState>, call: string, { job: text }: OfJob): void {
+function cancel(step: ChainStep, own: Own<RequesterState>, call: string, { job: text }: OfJob): void {
   const summary = findJobOrDecline(step, own.state, call, text);
   if (summary === undefined) return;
   if (summary.isOpen) putItem(own, summary.job, stopLabel, 0, bySponsor);
@@ -131,7 +137,7 @@ function cancel(step: Step, own: Own<RequesterState>, call: string, { job: text 
 }
 
 /** A cancellation is answered once it would outlast a restart. */
-export function answerCancellations(step: Step, own: Own<RequesterState>): void {
+export function answerCancellations(step: ChainStep, own: Own<RequesterState>): void {
   for (const { call, job } of own.state.cancellations) {
     if (own.state.folders[job]?.items[stopLabel] !== undefined && !ensureSavedIn(step, own, job, stopLabel)) continue;
     own.set({ cancellations: own.state.cancellations.filter((one) => one.call !== call) });
@@ -141,7 +147,7 @@ export function answerCancellations(step: Step, own: Own<RequesterState>): void 
 }
 
 function giveModel(
-  step: Step,
+  step: ChainStep,
   { state }: Own<RequesterState>,
   call: string,
   { job: text, piece }: OfJob & { readonly piece?: Digest },
@@ -159,7 +165,7 @@ function giveModel(
   askVault(step, `model ${job} ${call}`, showModel.call({ ...kept, call }));
 }
 
-export function finishVaultOperation(step: Step, own: Own<RequesterState>, about: string, result: Value): void {
+export function finishVaultOperation(step: ChainStep, own: Own<RequesterState>, about: string, result: Value): void {
   const [, kind, digest = '', call = ''] = /^(piece|model) (\w{64}) (.*)$/su.exec(about) ?? [];
   if (kind === undefined) return;
   if (result === null) return step.decline(call, "vaultRefused: see the requester's log");
@@ -168,7 +174,7 @@ export function finishVaultOperation(step: Step, own: Own<RequesterState>, about
 }
 
 export function finishPostSave(
-  step: Step,
+  step: ChainStep,
   own: Own<RequesterState>,
   { type, key, ticket }: Happened<'saved' | 'saveFailed'>,
 ): void {

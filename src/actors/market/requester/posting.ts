@@ -13,7 +13,7 @@ import { rewardOf } from '../../../protocols/market/economy/workload.ts';
 import { jobIdOf } from '../../../protocols/market/entries.ts';
 import type { Consent } from '../../../protocols/personal-data/consent.ts';
 import type { Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { ensureSavedIn, putItem } from '../party/folders.ts';
 import type { JobScopeOf } from '../party/role.ts';
 import { jobTransaction, signerFor, type PendingTransaction } from '../party/state.ts';
@@ -34,7 +34,7 @@ type Draft = Pick<Calls['draft'], 'number' | 'terms' | 'artifact' | 'steps' | 'r
 };
 
 /** The number of the scenario's job that is to be posted now, if there is one. */
-export function dueNumber(step: Step, state: RequesterState): number | undefined {
+export function dueNumber(step: ChainStep, state: RequesterState): number | undefined {
   const { sponsor, arrivals, options } = state;
   if (sponsor === null || isRevokingAll(step, state)) return undefined;
   if (sponsor.jobs.length >= options.inFlight) return undefined;
@@ -43,13 +43,13 @@ export function dueNumber(step: Step, state: RequesterState): number | undefined
 }
 
 /** Prepares the next job, and returns its `grant-consent` or `draft` once that can be sent. */
-export function preparePosting(step: Step, own: Own<RequesterState>): PendingTransaction | undefined {
+export function preparePosting(step: ChainStep, own: Own<RequesterState>): PendingTransaction | undefined {
   const number = dueNumber(step, own.state);
   return number === undefined ? prepareOwnersJob(step, own) : prepareScenarioJob(step, own, number);
 }
 
 /** The folder of an owner's job has the whole post already, with its manifest (applications.ts). */
-function prepareOwnersJob(step: Step, own: Own<RequesterState>): PendingTransaction | undefined {
+function prepareOwnersJob(step: ChainStep, own: Own<RequesterState>): PendingTransaction | undefined {
   const { folders, sponsor } = own.state;
   if (sponsor === null) return undefined;
   const folder = Object.values(folders).find((one) => one.job === null && postIn(one)?.number === sponsor.drafted);
@@ -66,7 +66,7 @@ function prepareOwnersJob(step: Step, own: Own<RequesterState>): PendingTransact
 }
 
 /** A scenario's job follows from its number, so only the number and the manifest are saved. */
-function prepareScenarioJob(step: Step, own: Own<RequesterState>, number: number): PendingTransaction | undefined {
+function prepareScenarioJob(step: ChainStep, own: Own<RequesterState>, number: number): PendingTransaction | undefined {
   const { account, workload, parameters } = own.state;
   const id = jobIdOf(account, number);
   putItem(own, id, numberLabel, wholeJob, number);
@@ -91,7 +91,7 @@ function prepareScenarioJob(step: Step, own: Own<RequesterState>, number: number
 }
 
 /** Returns the manifest in a job's folder, which the first call puts there. */
-function ensureManifest(step: Step, own: Own<RequesterState>, id: Digest, data: Digest): Consent {
+function ensureManifest(step: ChainStep, own: Own<RequesterState>, id: Digest, data: Digest): Consent {
   const item = own.state.folders[id]!.items[manifestLabel];
   if (item !== undefined) return item.value as Consent;
   const manifest = createManifest(step, own.state, data);
@@ -100,7 +100,12 @@ function ensureManifest(step: Step, own: Own<RequesterState>, id: Digest, data: 
 }
 
 /** A job's `grant-consent` while the ledger lacks the consent, and after that its `draft`. Changes nothing. */
-function grantOrDraft(step: Step, state: RequesterState, draft: Draft, consent: ConsentStatus): PendingTransaction {
+function grantOrDraft(
+  step: ChainStep,
+  state: RequesterState,
+  draft: Draft,
+  consent: ConsentStatus,
+): PendingTransaction {
   const { manifest, lifeBlocks, ...job } = draft;
   const { account: sponsor, sponsorAt, workload } = state;
   const transactionFor = (call: Call): PendingTransaction => ({
@@ -146,7 +151,7 @@ const baseFeeMaxOf = ({ folders, workload }: RequesterState, id: Digest): number
   (postIn(folders[id]!)?.order ?? workload).baseFeeMax;
 
 /** Whether the base fee is known and within a job's limit. Observes `funding-deferred` when it first is too high. */
-function checkBaseFeeOrDefer(step: Step, own: Own<RequesterState>, id: Digest): boolean {
+function checkBaseFeeOrDefer(step: ChainStep, own: Own<RequesterState>, id: Digest): boolean {
   const { prices, folders } = own.state;
   if (prices === null) return false;
   const baseFeeMax = baseFeeMaxOf(own.state, id);

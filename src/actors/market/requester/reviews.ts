@@ -10,7 +10,7 @@ import { witnessKey, type MarketJob } from '../../../protocols/market/entries.ts
 import { accuracyTask, appendTask } from '../../../protocols/market/exchange/tasks.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { ensureLeaseRepeated } from '../party/disputing.ts';
 import { bundleLabel, fetchState } from '../party/exchange.ts';
 import {
@@ -120,7 +120,7 @@ export function prepareReview(at: At): PendingTransaction | undefined {
  * ledger deleted the entry before the requester saw the job's end.
  */
 export function concludeScenarioJob(
-  step: Step,
+  step: ChainStep,
   own: Own<RequesterState>,
   id: Digest,
   job: MarketJob | null,

@@ -10,7 +10,7 @@ import { averageTask, cutPieceTask } from '../../../protocols/market/posting/sha
 import { placesIn, placesOf, stepsOfPiece, type Place } from '../../../protocols/market/posting/shards.ts';
 import { payOf } from '../../../protocols/market/pricing/prices.ts';
 import type { Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { dropItems, ensureComputedIn, putItem, saveItems } from '../party/folders.ts';
 import { isRevokingAll } from './consents.ts';
 import {
@@ -42,7 +42,7 @@ const noMean = 'noMean';
 
 /** One sharded job during a step. */
 type At = {
-  readonly step: Step;
+  readonly step: ChainStep;
   readonly own: Own<RequesterState>;
   readonly id: Digest;
   readonly plan: ShardedPlan;
@@ -189,7 +189,7 @@ function stopJob(at: At, reason: string): void {
 }
 
 /** Does what is due in the sharded job `id`. */
-export function advanceShardedJob(step: Step, own: Own<RequesterState>, id: Digest): void {
+export function advanceShardedJob(step: ChainStep, own: Own<RequesterState>, id: Digest): void {
   const { sponsor, applications, ended, folders } = own.state;
   if (sponsor === null || applications[0]?.job === id) return;
   const filed = ended.find(({ summary }) => summary.job === id);

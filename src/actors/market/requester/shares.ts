@@ -6,7 +6,7 @@ import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { Lease, MarketJob } from '../../../protocols/market/entries.ts';
 import type { LeaseShare } from '../../../protocols/market/result/job-result.ts';
 import type { Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { putItem, saveItems } from '../party/folders.ts';
 import type { Folder } from '../party/state.ts';
 import type { RequesterState } from './state.ts';
@@ -19,7 +19,7 @@ const notedLeasesMax = 128;
 type SeenLease = Pick<Lease, 'number' | 'node' | 'first' | 'steps'> & Pick<MarketJob, 'holder'>;
 
 /** Saves the running lease of a job, under `requesters.result: full`. */
-export function saveSeenLease(step: Step, own: Own<RequesterState>, id: Digest): void {
+export function saveSeenLease(step: ChainStep, own: Own<RequesterState>, id: Digest): void {
   const { job } = own.state.folders[id]!;
   if (own.state.options.result !== 'full' || !job?.lease || job.lease.number > notedLeasesMax) return;
   const { number, node, first, steps } = job.lease;

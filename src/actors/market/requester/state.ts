@@ -6,7 +6,7 @@ import type { Prices, Sponsor } from '../../../protocols/market/entries.ts';
 import type { RequesterOptions } from '../../../protocols/market/exchange/options.ts';
 import { makeJobTask, type MadeJob } from '../../../protocols/market/exchange/tasks.ts';
 import type { Own } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { ChainStep } from '../../chain/client/step.ts';
 import { bundleLabel } from '../party/exchange.ts';
 import { ensureComputedIn, putItem, stateLabel } from '../party/folders.ts';
 import type { PartyState } from '../party/state.ts';
@@ -43,7 +43,7 @@ export const isOwnersJob = (state: RequesterState, id: Digest): boolean =>
 
 /** Computes a scenario's job, and then puts its bundle and its first model into the folder. */
 export function ensureScenarioJob(
-  step: Step,
+  step: ChainStep,
   own: Own<RequesterState>,
   id: Digest,
   number: number,

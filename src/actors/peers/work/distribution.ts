@@ -112,12 +112,12 @@ export const remoteShards = ({ state }: WorkNode): readonly Shard[] => state.dat
 
 const datasetSaved = continuation('datasetSaved', (node, report: Report, failure: Fallible) => {
   if (failure === null) {
-    gather(node, remoteShards(node), (shard, next) => deliver(node, shard, next), distributed(report));
+    gather(node, remoteShards(node), (shard, next) => sendShardPieces(node, shard, next), distributed(report));
   } else abandon(node, report.id, failure.reason);
 });
 
 /** Sends the pieces of a shard one after the other. `next` gets the last reply. */
-export function deliver(node: WorkNode, shard: Shard, next: Continuation, piece = 0): void {
+export function sendShardPieces(node: WorkNode, shard: Shard, next: Continuation, piece = 0): void {
   const source = { name: pieceNames(shard.data.bytes)[piece]!, content: shard.data, piece };
   const seconds = secondsToWait(node, remoteShards(node).length * Math.min(pieceBytes, shard.data.bytes));
   request(node, shard.key, { kind: 'Deploy', source }, pieceSent({ shard, piece, next }), seconds);
@@ -128,7 +128,7 @@ const pieceSent = continuation(
   (node, sent: { shard: Shard; piece: number; next: Continuation }, reply: ReplyBody) => {
     const { shard, piece, next } = sent;
     if (isError(reply) || piece + 1 === pieceNames(shard.data.bytes).length) resume(node, next, reply);
-    else deliver(node, shard, next, piece + 1);
+    else sendShardPieces(node, shard, next, piece + 1);
   },
 );
 

@@ -33,7 +33,7 @@ import {
   type Fallible,
   type Next,
 } from './continuations.ts';
-import { deliver, obstacleOf, remoteShards, restoredDataset } from './distribution.ts';
+import { sendShardPieces, obstacleOf, remoteShards, restoredDataset } from './distribution.ts';
 import { saveRecord } from './records.ts';
 import { errorWords, reply as sendReply, request } from './requests.ts';
 import { score } from './scores.ts';
@@ -121,7 +121,7 @@ const inspected = continuation(
 
 function leaveOut(node: WorkNode, { shard, next }: Asked, error: RequestError): void {
   put(node, 'absent', shard.key, errorWords(nameOf(node, shard.key), error));
-  if (error.code === errorCodes.notFound) deliver(node, shard, probeLater(shard.key));
+  if (error.code === errorCodes.notFound) sendShardPieces(node, shard, probeLater(shard.key));
   else resume(node, probeLater(shard.key), null);
   resume(node, next, error);
 }

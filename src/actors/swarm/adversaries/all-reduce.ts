@@ -11,13 +11,13 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type {
   AllReduceMessage,
-  PartOffered,
+  AllReducePartOffered,
   PartPassed,
   PartReduced,
 } from '../../../protocols/swarm/all-reduce/messages.ts';
 import type { CutInput, ScaleInput } from '../../../protocols/swarm/all-reduce/tasks.ts';
 
-type WithValues = PartOffered | PartPassed | PartReduced;
+type WithValues = AllReducePartOffered | PartPassed | PartReduced;
 
 type Memory = {
   readonly factor: number;

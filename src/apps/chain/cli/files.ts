@@ -30,7 +30,7 @@ import {
 import { StateKeySchema } from '../../../protocols/chain/messages.ts';
 import type { OperationResults } from '../../../protocols/chain/operations.ts';
 import { schemeNames, type SchemeName } from '../../../protocols/chain/simplex/signatures.ts';
-import { CertificateSchema, SignatureSchema } from '../../../protocols/chain/simplex/votes.ts';
+import { CertificateSchema, ChainSignatureSchema } from '../../../protocols/chain/simplex/votes.ts';
 import { readText } from '../../../scenario/load.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { decodeStrictly } from '../../../scenario/text/schema-problems.ts';
@@ -70,7 +70,7 @@ const provedFields = {
 const Time = Schema.String.check(
   Schema.isPattern(/^\d{4}-\d\d-\d\dT[\d:.]{8,12}Z$/u, { expected: 'a time such as 2026-01-31T12:00:00Z' }),
 );
-const approvals = listOf(Schema.Struct({ signer: DigestSchema, signature: SignatureSchema }), councilMax);
+const approvals = listOf(Schema.Struct({ signer: DigestSchema, signature: ChainSignatureSchema }), councilMax);
 
 const fields: Readonly<Record<keyof Files, Schema.Struct.Fields>> = {
   wallet: { account: DigestSchema, secret: DigestSchema },

@@ -1,11 +1,11 @@
 /** The process that holds a WebGPU device for a node: the module that device-process.ts forks. */
-import type { TrainingResult } from '../../../ml/training/training.ts';
+import type { LocalTrainingResult } from '../../../ml/training/training.ts';
 import type { FromDevice, ToDevice } from './device-process.ts';
 import { HeldDevice } from './held-device.ts';
 import { gpuOfNode } from './node-gpu.ts';
 
 const say = (message: FromDevice): void => void process.send?.(message);
-const answer = (given: string | TrainingResult): void => say({ answer: given });
+const answer = (given: string | LocalTrainingResult): void => say({ answer: given });
 const fail = ({ message }: Error): void => say({ failure: message });
 
 const device = new HeldDevice(gpuOfNode);

@@ -6,7 +6,7 @@
  */
 import type { ChildProcess } from 'node:child_process';
 import { DeviceFailure } from '../../../ml/backend.ts';
-import type { TrainingResult } from '../../../ml/training/training.ts';
+import type { LocalTrainingResult } from '../../../ml/training/training.ts';
 import { guardProcess } from '../../../platform/guard.ts';
 import { forkOwn, ownModule } from '../../../platform/own-processes.ts';
 import { silenceMsMax, silenceWords, type DeviceHolder } from './held-device.ts';
@@ -15,7 +15,7 @@ import type { DeviceTraining } from './train-task.ts';
 /** The process is asked whether it is alive, or to train. */
 export type ToDevice = 'alive' | DeviceTraining;
 /** Its first answer is the name of its device. A failure may come at any time. */
-export type FromDevice = 'alive' | { readonly answer: string | TrainingResult } | { readonly failure: string };
+export type FromDevice = 'alive' | { readonly answer: string | LocalTrainingResult } | { readonly failure: string };
 
 const probeMs = 5_000;
 
@@ -36,7 +36,7 @@ export class DeviceProcess implements DeviceHolder {
   #child: ChildProcess | undefined;
   #probing: ReturnType<typeof setInterval> | undefined;
   #failure: DeviceFailure | undefined;
-  #awaited = Promise.withResolvers<string | TrainingResult>();
+  #awaited = Promise.withResolvers<string | LocalTrainingResult>();
 
   async open(lost: (failure: DeviceFailure) => void): Promise<string> {
     const child = forkDevice();
@@ -65,11 +65,11 @@ export class DeviceProcess implements DeviceHolder {
     return name;
   }
 
-  async train(training: DeviceTraining): Promise<TrainingResult> {
+  async train(training: DeviceTraining): Promise<LocalTrainingResult> {
     if (this.#failure !== undefined) throw this.#failure;
     this.#awaited = Promise.withResolvers();
     this.#send(training);
-    return (await this.#awaited.promise) as TrainingResult;
+    return (await this.#awaited.promise) as LocalTrainingResult;
   }
 
   #send(message: ToDevice): void {

@@ -1,6 +1,6 @@
 /** A WebGPU device that may be lost or stop answering at any time. No wait for it is endless. */
 import { DeviceFailure } from '../../../ml/backend.ts';
-import type { TrainingResult } from '../../../ml/training/training.ts';
+import type { LocalTrainingResult } from '../../../ml/training/training.ts';
 import { TrainingDevice } from './device.ts';
 import type { DeviceTraining } from './train-task.ts';
 import { trainOnDevice } from './training.ts';
@@ -14,7 +14,7 @@ export interface DeviceHolder {
   /** Gives the name of the device. `lost` may be called if it fails later. */
   open(lost: (failure: DeviceFailure) => void): Promise<string>;
   /** One training at a time. */
-  train(training: DeviceTraining): Promise<TrainingResult>;
+  train(training: DeviceTraining): Promise<LocalTrainingResult>;
   release(): void;
 }
 
@@ -48,7 +48,7 @@ export class HeldDevice implements DeviceHolder {
     return `${vendor} ${architecture}`.trim() || 'an unnamed device';
   }
 
-  train({ model, weights, data, options }: DeviceTraining): Promise<TrainingResult> {
+  train({ model, weights, data, options }: DeviceTraining): Promise<LocalTrainingResult> {
     // Later errors follow from the first failure.
     return trainOnDevice(this.#device!, model, weights, data, options).catch((error: unknown) =>
       Promise.reject(this.#failure ?? error),

@@ -15,7 +15,7 @@ import { asTaskRefusal } from '../../../ml/tasks/task-definition.ts';
 import { TrainInput } from '../../../ml/tasks/task-inputs.ts';
 import { trainTask } from '../../../ml/tasks/training-tasks.ts';
 import { requireFit } from '../../../ml/training/layer-network.ts';
-import type { TrainingOptions, TrainingResult } from '../../../ml/training/training.ts';
+import type { LocalTrainingOptions, LocalTrainingResult } from '../../../ml/training/training.ts';
 import { runsOnDevice, type DeviceModel } from '../../../ml/webgpu/step-plan.ts';
 
 /** The gradient steps of a task, as plain data. */
@@ -23,12 +23,12 @@ export interface DeviceTraining {
   readonly model: DeviceModel;
   readonly weights: Float32Array;
   readonly data: Dataset;
-  readonly options: TrainingOptions;
+  readonly options: LocalTrainingOptions;
 }
 
 /** Rejects with `TaskRefused` or `DeviceFailure`. */
 export type DeviceTask = (
-  train: (training: DeviceTraining) => Promise<TrainingResult>,
+  train: (training: DeviceTraining) => Promise<LocalTrainingResult>,
   context: TaskContext,
 ) => Promise<Value>;
 

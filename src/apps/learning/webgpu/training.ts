@@ -9,7 +9,7 @@ import { passOver, type PassResult } from '../../../ml/training/evaluation.ts';
 import { floatBytes } from '../../../ml/training/kernel-memory.ts';
 import { defaultLoss } from '../../../ml/training/losses.ts';
 import { momentsOf } from '../../../ml/training/optimizer.ts';
-import { limitStatistics, type TrainingOptions, type TrainingResult } from '../../../ml/training/training.ts';
+import { limitStatistics, type LocalTrainingOptions, type LocalTrainingResult } from '../../../ml/training/training.ts';
 import { bufferNames, workgroupsOf, type BufferName } from '../../../ml/webgpu/kernel.ts';
 import { floatsPerLoss, planStep, type DeviceModel, type StepPlan } from '../../../ml/webgpu/step-plan.ts';
 import { recordWordsOf, stepRecords } from '../../../ml/webgpu/step-records.ts';
@@ -29,8 +29,8 @@ export async function trainOnDevice(
   model: DeviceModel,
   start: Float32Array,
   data: Dataset,
-  options: TrainingOptions,
-): Promise<TrainingResult> {
+  options: LocalTrainingOptions,
+): Promise<LocalTrainingResult> {
   const samples = data.labels.length;
   const count = start.length;
   const { carried, correction, proximal = 0 } = options;
@@ -85,7 +85,7 @@ async function runSteps(
   plan: StepPlan,
   buffers: Buffers,
   data: Dataset,
-  options: TrainingOptions,
+  options: LocalTrainingOptions,
 ): Promise<void> {
   const { gpu, bindings: layout } = device;
   const pipelines: GPUComputePipeline[] = [];

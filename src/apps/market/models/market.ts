@@ -31,7 +31,7 @@ import {
   type MarketJob,
   type Member,
 } from '../../../protocols/market/entries.ts';
-import { defenderOf, owesSecret, turnOf } from '../../../protocols/market/jobs/duties.ts';
+import { defenderOf, owesSecret, disputeTurnOf } from '../../../protocols/market/jobs/duties.ts';
 import type { MarketParameters } from '../../../protocols/market/parameters.ts';
 import { soundRules } from '../../../protocols/market/rules.ts';
 import { beaconCall, callsAbout } from './market/calls.ts';
@@ -168,7 +168,7 @@ function describe({ entries }: State): Record<string, string> {
     dispute:
       dispute === null
         ? 'none'
-        : `${partyOf(dispute.challenger)} against ${partyOf(defenderOf(dispute))}, ${dispute.range.steps} steps, ${turnOf(dispute)} is due`,
+        : `${partyOf(dispute.challenger)} against ${partyOf(defenderOf(dispute))}, ${dispute.range.steps} steps, ${disputeTurnOf(dispute)} is due`,
   };
 }
 

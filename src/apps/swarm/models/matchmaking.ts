@@ -8,7 +8,7 @@ import { defineModel } from '../../../checker/model-file.ts';
 import type { ModelProperty } from '../../../checker/model.ts';
 import { ordersOf, plantedRules, waitCycleOf } from './matchmaking/planted.ts';
 import {
-  actionsOf,
+  enabledActionsOf,
   actionText,
   after,
   describe,
@@ -127,7 +127,7 @@ export const model = defineModel({
     const bounds = { ...budgets, locks: rules !== 'orrery', namesCandidates: presence === 'role' };
     return {
       init: () => ordersOf(rules, peers).map((orders) => firstWorld(bounds, orders)),
-      actions: (world: World) => actionsOf(bounds, world),
+      actions: (world: World) => enabledActionsOf(bounds, world),
       next: (world: World, action: Action) => after(bounds, world, action),
       properties: propertiesOf(bounds, cycle),
       actionText,

@@ -8,7 +8,7 @@ import { createGunzip } from 'node:zlib';
 import { ByteQueue } from './byte-queue.ts';
 import { Malformed } from './cursor.ts';
 
-export interface Frame {
+export interface CapturedFrame {
   /** From 1, as Wireshark counts. */
   readonly number: number;
   /** Since 1970. */
@@ -46,7 +46,7 @@ export function beginsCapture(head: Buffer): boolean {
 
 /** A parser yields the number of bytes that it needs next, and whether the file may end instead. */
 type Parser = Generator<readonly [bytes: number, mayEnd?: true], void, Buffer>;
-type Found = (frame: Omit<Frame, 'number'> | undefined) => void;
+type Found = (frame: Omit<CapturedFrame, 'number'> | undefined) => void;
 
 const uint16 = (bytes: Buffer, at: number, isLittle: boolean): number =>
   isLittle ? bytes.readUInt16LE(at) : bytes.readUInt16BE(at);
@@ -163,7 +163,7 @@ export interface FramesRead {
 /** Hands over every frame up to the end or the first damage. Throws `Malformed` if the bytes are no capture at all. */
 export async function readFrames(
   chunks: AsyncIterable<Uint8Array>,
-  onFrame: (frame: Frame) => void,
+  onFrame: (frame: CapturedFrame) => void,
 ): Promise<FramesRead> {
   let packets = 0;
   let steps = 0;

@@ -2,7 +2,7 @@
  * From a frame of a link to its TCP segment or UDP datagram. Checksums are not verified: senders leave them to the
  * hardware.
  */
-import type { Frame } from './capture-file.ts';
+import type { CapturedFrame } from './capture-file.ts';
 
 export interface Endpoint {
   readonly address: string;
@@ -68,7 +68,7 @@ const vlanTypes: ReadonlySet<number> = new Set([0x8100, 0x88a8, 0x9100]);
 const malformed = 'cut or malformed headers';
 
 /** Undefined for a frame of another protocol, such as ARP or ICMP. */
-export function decodePacket(frame: Frame): Packet | Skipped | undefined {
+export function decodePacket(frame: CapturedFrame): Packet | Skipped | undefined {
   const { bytes, linkType } = frame;
   const link = links.get(linkType);
   if (link === undefined) return `the unknown link type ${linkType}`;
@@ -131,7 +131,7 @@ function fromIpv6(ip: Buffer): Carried | Skipped {
 }
 
 function fromTransport(
-  { number, timeMs }: Frame,
+  { number, timeMs }: CapturedFrame,
   ip: Buffer,
   { from, to, protocol, start, end }: Carried,
 ): Packet | Skipped | undefined {

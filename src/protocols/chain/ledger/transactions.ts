@@ -7,7 +7,7 @@ import { encode } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { declarations, moduleActionSchemas } from '../../ledger-modules/declarations.ts';
 import type { SignatureCheck } from '../simplex/signatures.ts';
-import { ballotBytes, SignatureSchema, VoteKeySchema, type Digest, type Evidence } from '../simplex/votes.ts';
+import { ballotBytes, ChainSignatureSchema, VoteKeySchema, type Digest, type Evidence } from '../simplex/votes.ts';
 import { AmountSchema } from './amounts.ts';
 
 export const transactionBytesMax = 6 * 1024;
@@ -44,7 +44,7 @@ export const CouncilOrderSchema = Schema.Union([
 
 /** A councillor's signature of `councilBytes`. */
 export type Approval = typeof ApprovalSchema.Type;
-const ApprovalSchema = Schema.Struct({ signer: AccountSchema, signature: SignatureSchema });
+const ApprovalSchema = Schema.Struct({ signer: AccountSchema, signature: ChainSignatureSchema });
 
 /** A job and a proposal are named by the id of the transaction that made them. Rounds count from 1. */
 export type Action = typeof ActionSchema.Type;
@@ -52,7 +52,7 @@ export const ActionSchema = Schema.Union([
   typed('transfer', { to: AccountSchema, amount: AmountSchema }),
   typed('stake', { amount: AmountSchema }),
   typed('unstake', { amount: AmountSchema }),
-  typed('register', { node: NodeIdSchema, key: VoteKeySchema, possession: SignatureSchema }),
+  typed('register', { node: NodeIdSchema, key: VoteKeySchema, possession: ChainSignatureSchema }),
   typed('unjail', {}),
   typed('propose', motion),
   typed('vote', { proposal: DigestSchema, choice: Schema.Literals(choices) }),
@@ -87,7 +87,7 @@ export const TransactionSchema = Schema.Struct({
   nonce: CountSchema,
   fee: AmountSchema,
   action: ActionSchema,
-  signature: SignatureSchema,
+  signature: ChainSignatureSchema,
 }).annotate({ identifier: 'Transaction' });
 
 export type UnsignedTransaction = Omit<Transaction, 'signature'>;

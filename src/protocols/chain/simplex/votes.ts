@@ -108,7 +108,7 @@ const bytesUpTo = (most: number) => Schema.Uint8Array.check(Schema.isMaxLength(m
 
 /** Ed25519 has keys of 32 bytes and signatures of 64; BLS has 48 and 96. */
 export const VoteKeySchema = Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}(?:[0-9a-f]{32})?$/u));
-export const SignatureSchema = bytesUpTo(96);
+export const ChainSignatureSchema = bytesUpTo(96);
 export const EpochSchema = between(0, epochMax);
 export const ViewSchema = between(0, viewMax);
 
@@ -131,7 +131,7 @@ export type Vote = typeof VoteSchema.Type;
 export const VoteSchema = Schema.Struct({
   ballot: BallotSchema,
   signer: between(0, validatorsMax - 1),
-  signature: SignatureSchema,
+  signature: ChainSignatureSchema,
 });
 
 /**
@@ -142,11 +142,11 @@ export type Certificate = typeof CertificateSchema.Type;
 export const CertificateSchema = Schema.Struct({
   ballot: BallotSchema,
   signers: bytesUpTo(validatorsMax / 8),
-  signatures: listOf(SignatureSchema, validatorsMax),
+  signatures: listOf(ChainSignatureSchema, validatorsMax),
 }).annotate({ identifier: 'Certificate' });
 
 export type SignedBallot = typeof SignedBallotSchema.Type;
-const SignedBallotSchema = Schema.Struct({ ballot: BallotSchema, signature: SignatureSchema });
+const SignedBallotSchema = Schema.Struct({ ballot: BallotSchema, signature: ChainSignatureSchema });
 
 /** Two ballots under one vote key that no honest validator signs both. */
 export type Evidence = typeof EvidenceSchema.Type;

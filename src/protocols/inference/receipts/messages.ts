@@ -10,7 +10,7 @@ import {
   listOf,
   type MessageIn,
 } from '../../../authoring/protocols/define.ts';
-import { SignatureSchema } from '../../chain/simplex/votes.ts';
+import { ChainSignatureSchema } from '../../chain/simplex/votes.ts';
 import { ReceiptSchema, shareFields } from './receipt.ts';
 
 /** Steps that one receipt adds to the one before. */
@@ -29,7 +29,7 @@ const wanted = {
   after: Schema.NullOr(Schema.Struct(name)),
   steps,
 };
-const signed = { receipt: ReceiptSchema, signature: SignatureSchema };
+const signed = { receipt: ReceiptSchema, signature: ChainSignatureSchema };
 
 /**
  * `after` is the receipt of this share that the client countersigned last. The answer repeats `ask`, which counts a
@@ -52,7 +52,7 @@ const workUnknown = defineMessage('WorkUnknown', { ask: CountSchema }, ['ask'], 
 export type ReceiptCountersigned = typeof receiptCountersigned.Type;
 const receiptCountersigned = defineMessage(
   'ReceiptCountersigned',
-  { ...signed, countersignature: SignatureSchema },
+  { ...signed, countersignature: ChainSignatureSchema },
   [],
   inline,
 );

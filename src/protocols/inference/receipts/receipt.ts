@@ -11,10 +11,10 @@ import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 
 /** The layers `[from, to)` of one request, which the server knows by the name of a `session`. */
-export type Share = { readonly session: string; readonly from: number; readonly to: number };
+export type LayerShare = { readonly session: string; readonly from: number; readonly to: number };
 
 /** One step of a share: the positions `[first, end)`, and the digests of what went in and came out. */
-export type Work = Share & {
+export type Work = LayerShare & {
   readonly first: number;
   readonly end: number;
   readonly input: string;
@@ -24,7 +24,7 @@ export type Work = Share & {
 export type Parties = { readonly client: NodeId; readonly server: NodeId };
 
 export type Receipt = Parties &
-  Share & {
+  LayerShare & {
     readonly model: string;
     /** The server chooses it, above all its earlier ones. The receipts of one serial number are paid once together. */
     readonly serial: number;
@@ -63,7 +63,7 @@ export const ReceiptSchema = Schema.Struct({
 
 export const digestOf = (value: Value): string => toHex(sha256Pure(encode(['orrery/receipts/1', value])));
 
-export const isSameShare = (a: Share, b: Share): boolean =>
+export const isSameShare = (a: LayerShare, b: LayerShare): boolean =>
   a.session === b.session && a.from === b.from && a.to === b.to;
 export const positionsIn = (steps: readonly Work[]): number =>
   steps.reduce((sum, { first, end }) => sum + end - first, 0);
@@ -97,7 +97,7 @@ export function splitByNames<Step extends Work>(
  * The hash chains begin with a `salt` that only the two parties know, so that a reader of the ledger cannot test
  * guesses of the prompt.
  */
-export type Salted = Share & { readonly salt: string };
+export type Salted = LayerShare & { readonly salt: string };
 
 export function emptyReceipt(
   { client, server }: Parties,

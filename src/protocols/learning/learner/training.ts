@@ -24,7 +24,7 @@ import type { TrainInput } from '../../../ml/tasks/task-inputs.ts';
 import { trainTask } from '../../../ml/tasks/training-tasks.ts';
 import { addUp } from '../../../ml/training/held-out-sums.ts';
 import { trainLocally } from '../../../ml/training/local-training.ts';
-import type { TrainingResult } from '../../../ml/training/training.ts';
+import type { LocalTrainingResult } from '../../../ml/training/training.ts';
 import { expandSeed } from '../private-training/entropy.ts';
 
 /** Without `rowsOfPersons`, the shard names its persons if it has any. */
@@ -42,7 +42,11 @@ export type TrainingOrder = typeof TrainInput.Type & {
  * DP-SGD in a user's trainer process. Its metrics and its changes to untrained tensors have no noise, and are dropped.
  * Its count of samples is public.
  */
-function trainInProcess({ model, privacy }: NoisedTraining, begun: BegunTraining, seed: Uint8Array): TrainingResult {
+function trainInProcess(
+  { model, privacy }: NoisedTraining,
+  begun: BegunTraining,
+  seed: Uint8Array,
+): LocalTrainingResult {
   const { clip, noiseMultiplier, samplingRate, steps, rowsOfPersons = [] } = privacy;
   // A trainer that knows only rows will not confirm `persons`.
   const grouping = rowsOfPersons.some((rows) => rows > 1) && { persons: rowsOfPersons.length, rowsOfPersons };
@@ -68,7 +72,7 @@ export function trainByDpSgd(
   { model, privacy }: NoisedTraining,
   begun: BegunTraining,
   seed: Uint8Array,
-): TrainingResult {
+): LocalTrainingResult {
   const { weights, data, options } = begun;
   const { rowsOfPersons = Array<number>(begun.samples).fill(1) } = privacy;
   if (privacy.rowsOfPersons !== undefined && data !== null && addUp(rowsOfPersons) !== data.labels.length) {

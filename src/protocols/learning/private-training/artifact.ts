@@ -17,7 +17,7 @@ import { capitalized, counted, printable } from '../../../kernel/text/plain-word
 import { fillForm, readForm } from '../../../kernel/text/stored-forms.ts';
 import { boundWords, Delta, Epsilon, type Charge } from '../../personal-data/budget.ts';
 import { hasOwnHash, Timestamp, timestampOf, withHash } from '../../personal-data/documents.ts';
-import type { TrainingOptions } from '../training/options.ts';
+import type { TrainingConfig } from '../training/options.ts';
 import type { SiteOptions } from '../training/site-options.ts';
 import { isStepsAssumption, stepsAssumption } from './artifact-steps.ts';
 import { chargeOf, type PrivacyOptions } from './options.ts';
@@ -97,7 +97,7 @@ type UnitTerms = PrivateTerms & { readonly namesPersons?: boolean };
 const protectsOnlyRows = ({ isAtSites, privacy, namesPersons }: UnitTerms): boolean =>
   isAtSites === true && privacy.mechanism === 'dp-sgd' && namesPersons !== true;
 
-type PrivateTraining = TrainingOptions & { readonly privacy: PrivacyOptions };
+type PrivateTraining = TrainingConfig & { readonly privacy: PrivacyOptions };
 
 export function privateTermsOf(options: PrivateTraining): PrivateTerms {
   const terms = trainingTermsOf(options);

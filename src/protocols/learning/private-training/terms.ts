@@ -5,7 +5,7 @@ import { sha256Pure } from '../../../crypto/digest.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { accountingRanges } from '../../../ml/privacy/mechanism.ts';
 import { Delta, Epsilon } from '../../personal-data/budget.ts';
-import type { TrainingOptions } from '../training/options.ts';
+import type { TrainingConfig } from '../training/options.ts';
 import { provenanceMetadataKeys, trainedModelFile } from '../training/provenance.ts';
 import { isAtSites, maySharePersons } from './options.ts';
 
@@ -55,7 +55,7 @@ export type TrainingTerms = typeof TrainingTerms.Type;
 export type RecordedTerms = typeof RecordedTerms.Type;
 export type PrivateTerms = TrainingTerms & { readonly privacy: NoiseTerms };
 
-function noiseOf({ privacy, secureAggregation }: TrainingOptions): NoiseTerms | null {
+function noiseOf({ privacy, secureAggregation }: TrainingConfig): NoiseTerms | null {
   if (privacy === undefined) return null;
   const { mechanism, epsilon, delta, clip, noiseMultiplier, samplingRate, steps, mock = false } = privacy;
   const colluders = mechanism === 'dp-fedavg' ? secureAggregation!.colluders : 0;
@@ -69,7 +69,7 @@ function noiseOf({ privacy, secureAggregation }: TrainingOptions): NoiseTerms | 
 const hasNoCommittee = (options: object): boolean =>
   'learners' in options && 'localSteps' in options && !('followEvery' in options);
 
-export function trainingTermsOf(options: TrainingOptions): TrainingTerms {
+export function trainingTermsOf(options: TrainingConfig): TrainingTerms {
   const { consent, train, start, resumed, seed, modelProvenance } = options;
   const fresh = start === null ? 'drawn' : 'given';
   return {
@@ -100,7 +100,7 @@ export const termsText = (all: readonly RecordedTerms[]): string =>
   all.length > 0 && all.every((terms) => terms?.privacy === null) ? withoutNoise : JSON.stringify(all);
 
 /** The model file of rounds that all had the terms of these options. */
-export const federatedModelFile = (options: TrainingOptions, weights: Uint8Array): Uint8Array =>
+export const federatedModelFile = (options: TrainingConfig, weights: Uint8Array): Uint8Array =>
   trainedModelFile(options, weights, { [provenanceMetadataKeys.privacy]: termsText([trainingTermsOf(options)]) });
 
 export const isNoised = (terms: TrainingTerms): terms is PrivateTerms => terms.privacy !== null;

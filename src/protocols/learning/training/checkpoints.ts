@@ -17,7 +17,7 @@ import { firstWeights } from '../../../ml/models/first-weights.ts';
 import { federatedModelFile } from '../private-training/terms.ts';
 import type { CarriedState } from '../round-commit/carried.ts';
 import { blobsIn, encodeCheckpointFile } from './checkpoint-file.ts';
-import type { TrainingOptions } from './options.ts';
+import type { TrainingConfig } from './options.ts';
 import { describeStrategy } from './resume.ts';
 import { isKind } from './site-delivery.ts';
 
@@ -44,7 +44,7 @@ export const isBestRound = ({ round, carried }: ValueMap): boolean =>
   carried !== undefined && (carried as CarriedState).best?.round === round;
 
 class TrainingCheckpoints implements CheckpointWatch {
-  readonly #options: TrainingOptions;
+  readonly #options: TrainingConfig;
   readonly #named: BlobsByName;
   readonly #workers = new Map<NodeId, Held>();
   /** States of workers from a round that is not closed yet. */
@@ -56,7 +56,7 @@ class TrainingCheckpoints implements CheckpointWatch {
   #best: ClosedRound | undefined;
 
   constructor(section: ValueMap, named: BlobsByName) {
-    this.#options = section as unknown as TrainingOptions;
+    this.#options = section as unknown as TrainingConfig;
     this.#named = named;
     const { resumed, start } = this.#options;
     if (resumed === undefined || start === null) return;

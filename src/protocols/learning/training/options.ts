@@ -160,7 +160,7 @@ const RawTrainingOptions = Schema.Struct({
 type RawOptions = typeof RawTrainingOptions.Type;
 
 /** `config.training` of every role that speaks the protocol. */
-export type TrainingOptions = Omit<
+export type TrainingConfig = Omit<
   RawOptions,
   keyof LearningOptions | keyof PrivateOptions | 'aggregate' | 'strategy' | 'selection' | 'compression'
 > &
@@ -174,11 +174,11 @@ export type TrainingOptions = Omit<
   CompressionOptions & { readonly aggregate: AggregationRule };
 
 /** Whether workers send `metrics` with their updates. */
-export const selectionNeedsMetrics = ({ selection }: TrainingOptions): boolean => selection?.by === 'oort';
+export const selectionNeedsMetrics = ({ selection }: TrainingConfig): boolean => selection?.by === 'oort';
 
 /** The options of a node's configuration. */
-export function trainingOptionsOf(config: ValueMap): TrainingOptions {
-  return withoutResumedWorkers(config['training'] as ValueMap) as unknown as TrainingOptions;
+export function trainingOptionsOf(config: ValueMap): TrainingConfig {
+  return withoutResumedWorkers(config['training'] as ValueMap) as unknown as TrainingConfig;
 }
 
 /** The host of a live node says who has declined a submitted training. */
@@ -223,7 +223,7 @@ function refuseWhatCannotWork(raw: RawOptions, counts: PrepareInput['counts']): 
   }
 }
 
-/** Makes `TrainingOptions` of the decoded section. Throws `SectionRefused`. */
+/** Makes `TrainingConfig` of the decoded section. Throws `SectionRefused`. */
 function prepareTraining(given: ValueMap, input: PrepareInput): ValueMap {
   const section = withEpochs(given);
   const raw = section as unknown as RawOptions;
@@ -309,7 +309,7 @@ export const trainingSection: SectionDefinition = {
     const role = parseNodeId(node)?.role;
     const check: Pick<SummaryUse, 'contradictedKey'> = {
       contradictedKey: (prepared, { worker = 0 }) =>
-        contradictedKey(section as unknown as RawOptions, prepared as unknown as TrainingOptions, worker),
+        contradictedKey(section as unknown as RawOptions, prepared as unknown as TrainingConfig, worker),
     };
     if (hasSites(section as unknown as RawOptions)) {
       const blobsUnder = ['model', 'start', 'resumed', 'resumedWorkers', 'modelProvenance', 'selection'];
@@ -332,7 +332,7 @@ export const trainingSection: SectionDefinition = {
   prepare: (section, input) => withResumed(withStretchedTimeouts(prepareTraining(section, input), input.counts), input),
   simulationBytesMin: (prepared, { worker = 0 }) =>
     simulatedBlobBytes(
-      prepared as unknown as TrainingOptions,
+      prepared as unknown as TrainingConfig,
       workersPerRound(prepared as unknown as RawOptions, worker),
     ),
   timeouts: carriedTrainingTimeouts,

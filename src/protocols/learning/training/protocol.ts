@@ -23,7 +23,7 @@ import {
   workerSuspected,
 } from './invariants.ts';
 import { trainingMessages } from './messages.ts';
-import { trainingSection, type TrainingOptions } from './options.ts';
+import { trainingSection, type TrainingConfig } from './options.ts';
 import { everySiteServed, onlyFinalModel, siteRecords } from './site-delivery.ts';
 import { federatedRounds } from './site-options.ts';
 import { pooledStatistics } from './statistics-results.ts';
@@ -33,7 +33,7 @@ const siteDelivery: DeliveryDefinition = {
   bestField: 'best',
   isFor: (role, { sites }) => role === 'client' || (role === 'worker' && sites !== undefined),
   // Aggregators may have seen the updates of the round in which a training stopped.
-  roundsBegun({ round, stopped, stepsCharged = 0 }, { privacy }: Partial<TrainingOptions>) {
+  roundsBegun({ round, stopped, stepsCharged = 0 }, { privacy }: Partial<TrainingConfig>) {
     const paid = Math.ceil(Number(stepsCharged) / (privacy?.steps ?? 1));
     return Math.max(Number(round), paid) + (stopped === undefined ? 0 : 1);
   },
@@ -116,7 +116,7 @@ export const trainingProtocol = defineProtocol({
       words: describeTrainingStop,
       isRequested: isRequestedStop,
     },
-    modelFile: (section, weights) => federatedModelFile(section as ValueMap & TrainingOptions, weights),
+    modelFile: (section, weights) => federatedModelFile(section as ValueMap & TrainingConfig, weights),
     isBest: isBestRound,
     evaluatedKind: 'evaluation-committed',
     delivery: siteDelivery,

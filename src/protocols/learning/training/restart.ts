@@ -17,7 +17,7 @@ import { guardsRows } from '../learner/site.ts';
 import { noiseDifference, trainingTermsOf, type TrainingTerms } from '../private-training/terms.ts';
 import { blobsIn } from './checkpoint-file.ts';
 import { TrainingProvenance } from './node-provenance.ts';
-import type { TrainingOptions } from './options.ts';
+import type { TrainingConfig } from './options.ts';
 import { buildMetadata, provenanceMetadataKeys, asTrainedSection } from './provenance.ts';
 import { findWayOfRole, type SiteOptions } from './site-options.ts';
 import {
@@ -142,7 +142,7 @@ function periodsOf(
   progress: Progress,
   warnings: string[],
 ): { readonly terms: TrainingTerms; readonly periods: readonly TermsPeriod[] } {
-  const own = trainingTermsOf(section as ValueMap & TrainingOptions);
+  const own = trainingTermsOf(section as ValueMap & TrainingConfig);
   // The first weights are in the records by now.
   const terms = { ...own, origin: earlier?.periods[0]?.terms?.origin ?? own.origin };
   const ofAggregator = progress.round > 0 ? progress.model!.blob : '';
@@ -171,7 +171,7 @@ function lastingTermsOf({ section }: NodeAtStart): {
   readonly periods: TermsPeriod[];
 } {
   if (section['privacy'] === undefined) return { terms: null, periods: [] };
-  const terms = trainingTermsOf(section as ValueMap & TrainingOptions);
+  const terms = trainingTermsOf(section as ValueMap & TrainingConfig);
   return { terms, periods: [{ terms, since: '' }] };
 }
 

@@ -13,7 +13,7 @@ import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import type { CarriedState } from '../round-commit/carried.ts';
 import { parseCheckpointFile, type TrainingCheckpoint } from './checkpoint-file.ts';
-import type { TrainingOptions } from './options.ts';
+import type { TrainingConfig } from './options.ts';
 import { resumePathsIn, withMisfit } from './provenance.ts';
 import type { Resumed } from './resumed.ts';
 
@@ -54,7 +54,7 @@ export function notesOnResume({ resume }: RawOptions, { files }: Pick<PrepareInp
  * The settings that give the states of server and workers their meaning. Checkpoints hold this text, so it is part of
  * their format.
  */
-export function describeStrategy({ strategy }: TrainingOptions): string {
+export function describeStrategy({ strategy }: TrainingConfig): string {
   const { name, stateVectors, personal } = strategy ?? { name: 'fedavg', stateVectors: 0, personal: [] };
   return `${name} (server vectors: ${stateVectors}; personal tensors: ${personal.join(', ') || 'none'})`;
 }
@@ -65,7 +65,7 @@ function refuse(message: string): never {
 
 /** The prepared section with what it continues from, which takes the place of `start`. Throws `SectionRefused`. */
 export function withResumed(prepared: ValueMap, input: PrepareInput): ValueMap {
-  const options = prepared as unknown as TrainingOptions;
+  const options = prepared as unknown as TrainingConfig;
   const { resume, rounds } = options;
   if (resume === undefined) return prepared;
   const continuation = input.files.has(resumePathsIn(resume).checkpoint)
@@ -77,7 +77,7 @@ export function withResumed(prepared: ValueMap, input: PrepareInput): ValueMap {
   throw new SectionRefused(`the earlier run has reached round ${round} already: ${advice}`, ['rounds']);
 }
 
-function fromCheckpoint(folder: string, options: TrainingOptions, input: PrepareInput): Continuation {
+function fromCheckpoint(folder: string, options: TrainingConfig, input: PrepareInput): Continuation {
   const name = resumePathsIn(folder).checkpoint;
   const instead = 'training.start takes the model.safetensors of that run alone';
   const read = parseCheckpointFile(input.files.get(name)!);
@@ -115,7 +115,7 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
  */
 function keepUsableState(
   workers: TrainingCheckpoint['workers'],
-  options: TrainingOptions,
+  options: TrainingConfig,
 ): TrainingCheckpoint['workers'] {
   const isPlain = options.privacy === undefined;
   const takesResidual = isPlain && options.compression?.errorFeedback === true;
@@ -132,7 +132,7 @@ function keepUsableState(
   return Object.fromEntries(states.filter(([, kept]) => takesResidual || Object.keys(kept).length > 0));
 }
 
-function fromModel(folder: string, options: TrainingOptions, input: PrepareInput): Continuation {
+function fromModel(folder: string, options: TrainingConfig, input: PrepareInput): Continuation {
   const names = resumePathsIn(folder);
   const model = input.files.get(names.model);
   const measures = input.files.get(names.measures);
@@ -156,12 +156,7 @@ function fromModel(folder: string, options: TrainingOptions, input: PrepareInput
   };
 }
 
-function writeWeightsOfFile(
-  name: string,
-  file: Uint8Array,
-  options: TrainingOptions,
-  { write }: PrepareInput,
-): BlobRef {
+function writeWeightsOfFile(name: string, file: Uint8Array, options: TrainingConfig, { write }: PrepareInput): BlobRef {
   try {
     return write(bytesOfFloats(parametersOfFile(options.model, file)));
   } catch (error) {

@@ -16,12 +16,12 @@ import {
   type RawPrivateOptions,
 } from '../private-training/options.ts';
 import { flowerStrategy, flowerStrategyName, type RawFlowerOptions } from './flower.ts';
-import type { TrainingOptions } from './options.ts';
+import type { TrainingConfig } from './options.ts';
 import { hasFullResult, sharesMetrics } from './site-metrics.ts';
 import type { RawStatisticsOptions } from './statistics.ts';
 import { keepsWorkerState, vectorsOfUpdate } from './strategy.ts';
 
-type RawOptions = Pick<TrainingOptions, 'workerMomentum'> &
+type RawOptions = Pick<TrainingConfig, 'workerMomentum'> &
   Parameters<typeof preparePrivate>[0] &
   Parameters<typeof sharesMetrics>[0] &
   RawFlowerOptions &
@@ -34,7 +34,7 @@ const isSame = (a: unknown, b: unknown): boolean =>
 const secureAggregationWithoutTimeout = ({ secureAggregation }: PrivateOptions) =>
   secureAggregation && { ...secureAggregation, stepTimeout: 0 };
 
-function expectedProtection(raw: RawOptions, prepared: TrainingOptions, workers: number): PrivateOptions {
+function expectedProtection(raw: RawOptions, prepared: TrainingConfig, workers: number): PrivateOptions {
   return preparePrivate(raw, {
     model: prepared.model,
     aggregate: { name: 'mean' },
@@ -48,7 +48,7 @@ function expectedProtection(raw: RawOptions, prepared: TrainingOptions, workers:
 const readPlan = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({ server: Schema.String })));
 
 /** An aggregator's trainer imports the `server` of Flower's plan. */
-function hasItsStrategy(raw: RawOptions, { strategy, model }: TrainingOptions): boolean {
+function hasItsStrategy(raw: RawOptions, { strategy, model }: TrainingConfig): boolean {
   const name = flowerStrategyName(raw);
   if (name === undefined) return strategy?.process === undefined;
   if (model.name !== 'process' || strategy?.process !== flowerStrategy(name, raw).process) return false;
@@ -91,7 +91,7 @@ export function contradictedProtection<Written extends RawPrivateOptions & Param
 }
 
 /** The first option in which the prepared training contradicts the written one. Throws `SectionRefused`. */
-export function contradictedKey(raw: RawOptions, prepared: TrainingOptions, workers: number): string | undefined {
+export function contradictedKey(raw: RawOptions, prepared: TrainingConfig, workers: number): string | undefined {
   const ofProtection = contradictedProtection(raw, prepared, (own) => expectedProtection(own, prepared, workers));
   if (ofProtection !== undefined || !isAtSites(raw)) return ofProtection;
   return firstUnkept({

@@ -19,7 +19,7 @@ import { counted, groupDigits } from '../../../kernel/text/plain-words.ts';
 import { microsPerSecond, type Micros } from '../../../kernel/time.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { largestModel, largestSum, updateBytesOf } from './blob-sizes.ts';
-import type { TrainingOptions } from './options.ts';
+import type { TrainingConfig } from './options.ts';
 import { workersPerRound } from './participation.ts';
 import type { TransferPace } from './transfers.ts';
 
@@ -123,7 +123,7 @@ export function withStretchedTimeouts(training: ValueMap, counts: PrepareInput['
   };
 }
 
-const optionsOf = ({ sections }: TransferInput): TrainingOptions => sections['training'] as unknown as TrainingOptions;
+const optionsOf = ({ sections }: TransferInput): TrainingConfig => sections['training'] as unknown as TrainingConfig;
 
 /** One node sends a model to each of its peers, and the last of them answers with an update. */
 export function modelsAndUpdate(modelBytes: number, updateBytes: number, peers: number, noun: string): TimedTransfer {

@@ -15,7 +15,7 @@ import type { Digest } from '../../chain/simplex/votes.ts';
 import type { Books, Handler } from '../books.ts';
 import { partBytes, type Calls } from '../calls.ts';
 import { refereeKey, uploadsKey, witnessKey, type Dispute, type Range } from '../entries.ts';
-import { defenderOf, firstHalfOf, turnOf, type Turn } from '../jobs/duties.ts';
+import { defenderOf, firstHalfOf, disputeTurnOf, type Turn } from '../jobs/duties.ts';
 import { fundedMax } from '../jobs/jobs.ts';
 import { advanceReview, hasOpenSeat, leasedIn, reviewDeadline, withFinding, withLease } from '../jobs/leases.ts';
 import { dropLease, withoutWitness, type Leased } from '../jobs/settlement.ts';
@@ -120,7 +120,7 @@ function onTurn(
   const found = books.jobIn(call.job, 'disputed');
   if (typeof found === 'string') return found;
   const job = { ...found, lease: found.lease!, dispute: found.dispute! };
-  if (job.move !== call.move || turnOf(job.dispute) !== turn) return 'wrongMove';
+  if (job.move !== call.move || disputeTurnOf(job.dispute) !== turn) return 'wrongMove';
   return from === (turn === 'choose' ? job.dispute.challenger : defenderOf(job.dispute)) ? job : 'notOnTurn';
 }
 
@@ -274,6 +274,6 @@ export function runReferee(books: Books): void {
 
 /** The party on turn has missed its deadline. */
 export function timeOutDispute(books: Books, job: Disputed): void {
-  if (turnOf(job.dispute) === 'choose') upholdDefender(books, job, 'deadline');
+  if (disputeTurnOf(job.dispute) === 'choose') upholdDefender(books, job, 'deadline');
   else refuteDefender(books, job, 'deadline');
 }

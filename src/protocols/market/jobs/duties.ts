@@ -32,7 +32,7 @@ export const defenderOf = ({ defenders, lost }: Dispute): string => defenders[lo
 /** The steps that lead to the middle of a range. */
 export const firstHalfOf = ({ first, steps }: Span): Span => ({ first, steps: steps >> 1 });
 
-export function turnOf({ subject, range, middle, isUploaded }: Dispute): Turn {
+export function disputeTurnOf({ subject, range, middle, isUploaded }: Dispute): Turn {
   if (isUploaded) return 'referee';
   if (subject === 'delivery' || range.steps === 1) return 'witness';
   return middle === null ? 'split' : 'choose';
@@ -55,7 +55,7 @@ export const isOverdue = ({ status, deadline, dispute }: MarketJob, height: numb
   !hasEnded(status) && height > deadline && dispute?.isUploaded !== true;
 
 function dutyInDispute(dispute: Dispute, account: string): Duty | undefined {
-  const turn = turnOf(dispute);
+  const turn = disputeTurnOf(dispute);
   return turn !== 'referee' && account === (turn === 'choose' ? dispute.challenger : defenderOf(dispute))
     ? turn
     : undefined;

@@ -23,7 +23,7 @@ export type Outcome =
     };
 
 /** An instruction that was completed, and the machine after it. */
-export interface Step {
+export interface ExecutedInstruction {
   readonly at: number;
   readonly instruction: Instruction;
   readonly gas: number;
@@ -36,7 +36,7 @@ export interface Step {
 export interface Hooks {
   readonly product?: ProductHook | undefined;
   readonly checkpoint?: ((checkpoint: Checkpoint) => void) | undefined;
-  readonly step?: ((step: Step) => void) | undefined;
+  readonly step?: ((step: ExecutedInstruction) => void) | undefined;
 }
 
 /** The instructions that choose the next one are in `run`. */
@@ -90,7 +90,7 @@ function checkpointOf(state: State, code: Uint8Array): Checkpoint {
   };
 }
 
-function stepOf(state: State, instruction: Instruction): Step {
+function stepOf(state: State, instruction: Instruction): ExecutedInstruction {
   const slot = state.stack.at(-1);
   const top = slot && { shape: shapeOf(slot), type: slot.type, values: state.valuesOf(slot) };
   return { at: state.at, instruction, gas: state.gas, depth: state.stack.length, top };

@@ -8,7 +8,7 @@ import { segmentCount, segmentOf, type Bundle, type Span, type Work } from './te
 /** The machine's integers have 32 bits, so a contract sees the step number modulo 2^31. */
 const stepPeriod = 0x8000_0000;
 
-export type Step = {
+export type TrainingStepInput = {
   readonly code: Uint8Array;
   readonly stepGas: number;
   readonly state: Uint8Array;
@@ -25,7 +25,7 @@ const bytesIn = (tensors: readonly Tensor[]): number => tensors.reduce((sum, { v
  * One step. The stack starts with the tensors of the state, those of the batch and the step number, and ends as the
  * next state. Every input has a result: a trap, unreadable bytes or a state of another size leave the state as it was.
  */
-export function takeStep({ code, stepGas, state, batch, step }: Step, product?: ProductHook): Stepped {
+export function takeStep({ code, stepGas, state, batch, step }: TrainingStepInput, product?: ProductHook): Stepped {
   const held = decodeTensors(state);
   const given = decodeTensors(batch);
   if (held === undefined) return { state, gas: 0, problem: 'unreadableState' };

@@ -41,7 +41,7 @@ const withPart = { largestBlob: largestPart, exact: true };
 const urgent = { isUrgent: () => true };
 
 /** A member's own values, to a member that reduces the part. */
-export type PartOffered = typeof partOffered.Type;
+export type AllReducePartOffered = typeof partOffered.Type;
 const partOffered = defineMessage(
   'PartOffered',
   { group, part, values: BlobRefSchema, weight: between(1, weightMax) },
@@ -50,7 +50,7 @@ const partOffered = defineMessage(
 );
 
 /** Asks for a `PartOffered`. */
-export type PartRequested = typeof partRequested.Type;
+export type AllReducePartRequested = typeof partRequested.Type;
 const partRequested = defineMessage('PartRequested', { group, part }, ['group', 'part'], urgent);
 
 /**

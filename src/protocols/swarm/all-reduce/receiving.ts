@@ -6,7 +6,7 @@ import {
   weightMax,
   type AllReduceMessage,
   type Mean,
-  type PartOffered,
+  type AllReducePartOffered,
   type PartPassed,
   type PartReduced,
 } from './messages.ts';
@@ -87,7 +87,7 @@ function checkLength(step: AllReduceStep, from: number, what: string, values: Bl
 const checkPartLength = (
   step: AllReduceStep,
   from: number,
-  { part, values }: PartOffered | PartPassed | PartReduced,
+  { part, values }: AllReducePartOffered | PartPassed | PartReduced,
 ): boolean => checkLength(step, from, `part ${part}`, values, bytesOfSpan(step.settings, step.state.plan.spans[part]!));
 
 function takeSketches(step: AllReduceStep, member: number, sketches: BlobRef): void {
@@ -97,7 +97,7 @@ function takeSketches(step: AllReduceStep, member: number, sketches: BlobRef): v
 }
 
 /** Adds a member's values to the collection of a part. Returns false if this member does not wait for them. */
-function takeOffer(step: AllReduceStep, from: number, message: PartOffered): boolean {
+function takeOffer(step: AllReduceStep, from: number, message: AllReducePartOffered): boolean {
   const { collection } = step.state.parts[message.part]!;
   if (collection === null || collection.awaitsRing) return false;
   if ([collection.passed ?? noMean, ...collection.offers].some(({ contributors }) => contributors.includes(from))) {

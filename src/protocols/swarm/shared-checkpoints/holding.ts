@@ -9,7 +9,14 @@ import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { holdersMax, keptMax, type CheckpointShareSaved, type Offer } from './messages.ts';
 import { compareCheckpoints, quorumOf, type CheckpointName } from './rules.ts';
-import { shareTicksOf, without, type Checkpoints, type Held, type Share, type CheckpointStep } from './state.ts';
+import {
+  shareTicksOf,
+  without,
+  type Checkpoints,
+  type Held,
+  type CheckpointShare,
+  type CheckpointStep,
+} from './state.ts';
 import { cutTask, storedVersion, type Cut, type CutInput } from './tasks.ts';
 
 export const recordPrefix = 'shared-checkpoint/';
@@ -200,10 +207,15 @@ export function tickHolder(step: CheckpointStep): void {
 }
 
 /** What a peer says of a share when it offers it. */
-export const offerOf = ({ step, id, holders, isComplete }: Share): Offer => ({ step, id, holders, isComplete });
+export const offerOf = ({ step, id, holders, isComplete }: CheckpointShare): Offer => ({
+  step,
+  id,
+  holders,
+  isComplete,
+});
 
 /** The shares that this peer can give. */
-export function sharesOf({ held, lent }: Checkpoints): Share[] {
+export function sharesOf({ held, lent }: Checkpoints): CheckpointShare[] {
   const saved = held.filter(({ isSaved }) => isSaved);
   return [...lent.filter(({ id }) => !saved.some((one) => one.id === id)), ...saved];
 }

@@ -20,9 +20,9 @@ import type { CheckpointOptions } from './options.ts';
 import type { CutInput, GivenShare } from './tasks.ts';
 
 /** A peer's own share of a checkpoint. */
-export type Share = Offer & { readonly manifest: BlobRef; readonly share: BlobRef };
+export type CheckpointShare = Offer & { readonly manifest: BlobRef; readonly share: BlobRef };
 
-export type Held = Share & {
+export type Held = CheckpointShare & {
   readonly isSaved: boolean;
   /** The other holders; none after a restart, so that only a newer checkpoint can become complete. */
   readonly others: readonly NodeId[];
@@ -65,7 +65,7 @@ export type Checkpoints = {
   /** In the order in which they were cut. */
   readonly held: readonly Held[];
   /** Shares that were offered lately. They stay in memory, so that a swarm cannot outrun a peer that fetches. */
-  readonly lent: readonly (Share & { readonly ticksLeft: number })[];
+  readonly lent: readonly (CheckpointShare & { readonly ticksLeft: number })[];
   /** By peer, the last ids that it announced before this peer had cut them. */
   readonly early: Readonly<Record<NodeId, readonly string[]>>;
   /** The cut under way, then at most one that waits. */

@@ -11,7 +11,7 @@ import {
   advanceOpen,
   closedBy,
   type ConnectionEvent,
-  type Input,
+  type ConnectionInput,
   type OpenConnection,
   type Refusal,
 } from './open-connection.ts';
@@ -38,7 +38,7 @@ export interface Surroundings {
 }
 
 /** Only the latest state may be advanced: an earlier one would repeat nonces. */
-export interface Step {
+export interface HtxStep {
   /** Null once it is closed. */
   readonly connection: Connection | null;
   /** For the pipe. */
@@ -66,10 +66,15 @@ function begin(primitives: Primitives, { profile, own, settings }: End, peerKey?
   };
 }
 
-const waiting = (connection: Connection, bytes = noBytes): Step => ({ connection, bytes, events: [], refusal: null });
+const waiting = (connection: Connection, bytes = noBytes): HtxStep => ({
+  connection,
+  bytes,
+  events: [],
+  refusal: null,
+});
 
 /** A failed handshake sends nothing, so a probe learns nothing. */
-function orClosed(work: () => Step): Step {
+function orClosed(work: () => HtxStep): HtxStep {
   try {
     return work();
   } catch (error) {
@@ -78,7 +83,7 @@ function orClosed(work: () => Step): Step {
   }
 }
 
-export function dialConnection({ primitives, random }: Surroundings, end: End, serverKey: Uint8Array): Step {
+export function dialConnection({ primitives, random }: Surroundings, end: End, serverKey: Uint8Array): HtxStep {
   const connection = begin(primitives, end, serverKey);
   return orClosed(() => {
     const { state, bytes } = writeHandshake(primitives, connection.handshake, connection.settings, random);
@@ -87,8 +92,11 @@ export function dialConnection({ primitives, random }: Surroundings, end: End, s
 }
 
 /** `allowed` lists the static keys of the clients that may connect; null admits all. */
-export const acceptConnection = ({ primitives }: Surroundings, end: End, allowed: readonly Uint8Array[] | null): Step =>
-  waiting({ ...begin(primitives, end), allowed });
+export const acceptConnection = (
+  { primitives }: Surroundings,
+  end: End,
+  allowed: readonly Uint8Array[] | null,
+): HtxStep => waiting({ ...begin(primitives, end), allowed });
 
 function established(
   { primitives, nowUs }: Surroundings,
@@ -111,7 +119,7 @@ function established(
   };
 }
 
-function shakeHands(surroundings: Surroundings, connection: Handshaking, bytes: Uint8Array): Step {
+function shakeHands(surroundings: Surroundings, connection: Handshaking, bytes: Uint8Array): HtxStep {
   const { primitives, random } = surroundings;
   const unread = pushed(connection.unread, bytes);
   const length = nextMessageBytes(connection.handshake);
@@ -138,7 +146,7 @@ function shakeHands(surroundings: Surroundings, connection: Handshaking, bytes: 
  * Nothing that the peer sends makes it throw. The connection keeps the arrays that it is given, so they must not
  * change.
  */
-export function advance(surroundings: Surroundings, connection: Connection, input: Input): Step {
+export function advanceConnection(surroundings: Surroundings, connection: Connection, input: ConnectionInput): HtxStep {
   if (connection.phase === 'open') return advanceOpen(surroundings, connection, input);
   if (input.type === 'receive') return orClosed(() => shakeHands(surroundings, connection, input.bytes));
   if (input.type === 'close') {

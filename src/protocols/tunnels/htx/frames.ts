@@ -5,7 +5,7 @@ import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 import { unsigned, unsignedAt } from './fields.ts';
 import { profiles, Violation, windowBytesMax, type ProfileName, type WireType } from './profiles.ts';
 
-export type Frame =
+export type HtxFrame =
   /** Only 1.2 has an offset, and data beside `fin`. Elsewhere a frame without data ends the stream. */
   | {
       readonly type: 'data';
@@ -33,13 +33,13 @@ export const signalBytesMax = 512;
 const controls = { close: 0, application: 1 } as const;
 
 /** 1.1 pads with data on stream 0. */
-export const hasFrame = (profile: ProfileName, type: Frame['type']): boolean =>
+export const hasFrame = (profile: ProfileName, type: HtxFrame['type']): boolean =>
   type === 'close' || profiles[profile].types.includes(type) || (type === 'padding' && profile === '1.1');
 
 const prefixed = (prefix: readonly number[], bytes: Uint8Array): Uint8Array =>
   concatBytes(new Uint8Array(prefix), bytes);
 
-export function payloadOf(profile: ProfileName, frame: Frame): Payload {
+export function payloadOf(profile: ProfileName, frame: HtxFrame): Payload {
   assert(hasFrame(profile, frame.type), () => `the HTX profile ${profile} has no ${frame.type} frame`);
   const stream = 'stream' in frame ? frame.stream : 0;
   const as = (bytes: Uint8Array, type: WireType = frame.type): Payload => ({ type, stream, bytes });
@@ -78,13 +78,13 @@ function restAt(bytes: Uint8Array, at: number): Uint8Array {
   return bytes.subarray(at + 2);
 }
 
-const closeOf = (bytes: Uint8Array): Frame => ({
+const closeOf = (bytes: Uint8Array): HtxFrame => ({
   type: 'close',
   reason: restAt(bytes, 2),
   code: unsignedAt(bytes, 0, 2),
 });
 
-function dataOf(profile: ProfileName, { stream, bytes }: Payload): Frame {
+function dataOf(profile: ProfileName, { stream, bytes }: Payload): HtxFrame {
   if (profile === '1.1' && stream === 0) return { type: 'padding', length: bytes.length };
   check(stream > 0);
   if (profile !== '1.2') return { type: 'data', stream, bytes, fin: bytes.length === 0, offset: null };
@@ -98,7 +98,7 @@ function dataOf(profile: ProfileName, { stream, bytes }: Payload): Frame {
   };
 }
 
-function windowOf(profile: ProfileName, { stream, bytes }: Payload): Frame {
+function windowOf(profile: ProfileName, { stream, bytes }: Payload): HtxFrame {
   check(profile === '1.2' ? bytes.length === 5 && bytes[0] === Math.sign(stream) : bytes.length === 4);
   const credit = unsignedAt(bytes, bytes.length - 4, 4);
   check(credit >= 1 && credit <= windowBytesMax);
@@ -106,7 +106,7 @@ function windowOf(profile: ProfileName, { stream, bytes }: Payload): Frame {
 }
 
 /** Throws `Violation`. */
-export function frameOf(profile: ProfileName, payload: Payload): Frame {
+export function frameOf(profile: ProfileName, payload: Payload): HtxFrame {
   const { type, stream, bytes } = payload;
   if (type === 'data') return dataOf(profile, payload);
   if (type === 'window') return windowOf(profile, payload);

@@ -9,16 +9,16 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { Handle } from '../../../kernel/vault.ts';
 import {
   acceptConnection,
-  advance,
+  advanceConnection,
   dialConnection,
   type Connection,
   type End,
-  type Step,
+  type HtxStep,
   type Surroundings,
 } from './connection.ts';
-import type { Input } from './open-connection.ts';
+import type { ConnectionInput } from './open-connection.ts';
 
-export type Outcome = Omit<Step, 'connection'>;
+export type Outcome = Omit<HtxStep, 'connection'>;
 
 const surroundingsOf = ({ primitives, random }: ActContext, nowUs: Micros): Surroundings => ({
   primitives,
@@ -26,7 +26,7 @@ const surroundingsOf = ({ primitives, random }: ActContext, nowUs: Micros): Surr
   nowUs,
 });
 
-function kept(vault: ActContext, handle: Handle, { connection, bytes, events, refusal }: Step): Outcome {
+function kept(vault: ActContext, handle: Handle, { connection, bytes, events, refusal }: HtxStep): Outcome {
   if (connection === null) vault.forget(handle);
   else vault.put(handle, connection, 'memory');
   return { bytes, events, refusal };
@@ -44,10 +44,10 @@ export const acceptHtx = (
 ): Outcome => kept(vault, handle, acceptConnection(surroundingsOf(vault, 0), end, allowed));
 
 /** After the event `closed` the entry is gone, and every input is refused as `notOpen`. */
-export function driveHtx(vault: ActContext, handle: Handle, nowUs: Micros, input: Input): Outcome {
+export function driveHtx(vault: ActContext, handle: Handle, nowUs: Micros, input: ConnectionInput): Outcome {
   const connection = vault.get(handle) as Connection | undefined;
   if (connection === undefined) return { bytes: noBytes, events: [], refusal: 'notOpen' };
-  return kept(vault, handle, advance(surroundingsOf(vault, nowUs), connection, input));
+  return kept(vault, handle, advanceConnection(surroundingsOf(vault, nowUs), connection, input));
 }
 
 /** The window that the peer of an open connection has announced, if it is narrower than this end's. */

@@ -4,7 +4,7 @@ import { assert } from '../../../kernel/assert.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { joined, pushed, type ByteQueue } from './byte-queue.ts';
 import { unsigned, unsignedAt } from './fields.ts';
-import { dataPrefixBytes, pingBytes, signalBytesMax, type Frame } from './frames.ts';
+import { dataPrefixBytes, pingBytes, signalBytesMax, type HtxFrame } from './frames.ts';
 import { takeFrame } from './framing.ts';
 import type { Limits } from './handshake.ts';
 import { closeCodes, Violation, type CloseReason, type HtxSettings, type ProfileName } from './profiles.ts';
@@ -25,7 +25,7 @@ export type OpenConnection = {
   readonly streams: Streams;
 };
 
-export type Input =
+export type ConnectionInput =
   | { readonly type: 'receive'; readonly bytes: Uint8Array }
   | ({ readonly type: 'write' } & Write)
   | { readonly type: 'close'; readonly reason: CloseReason }
@@ -69,7 +69,7 @@ class Turn {
     this.#events = events;
   }
 
-  #send(frame: Frame): void {
+  #send(frame: HtxFrame): void {
     const connection = this.#connection;
     if (isUpdateDue(this.#sealing, connection.sender, connection.settings)) {
       connection.sender = seal(this.#sealing, connection.sender, { type: 'keyUpdate' }, this.#output);
@@ -85,7 +85,7 @@ class Turn {
   }
 
   /** Padding, tickets and the application's control frames are dropped. */
-  #handle(frame: Frame): void {
+  #handle(frame: HtxFrame): void {
     if ('stream' in frame) this.#multiplexer.receive(frame);
     if (frame.type === 'data') {
       if (frame.bytes.length > 0) this.#events.push({ type: 'data', stream: frame.stream, bytes: frame.bytes });
@@ -125,7 +125,7 @@ class Turn {
     });
   }
 
-  take(input: Input): Refusal | null {
+  take(input: ConnectionInput): Refusal | null {
     if (input.type === 'write') return this.#multiplexer.write(input);
     try {
       if (input.type === 'receive') this.#receive(input.bytes);
@@ -151,7 +151,7 @@ class Turn {
 export function advanceOpen(
   { primitives, nowUs }: { readonly primitives: Primitives; readonly nowUs: Micros },
   before: OpenConnection,
-  input: Input,
+  input: ConnectionInput,
   output: Uint8Array[] = [],
   events: ConnectionEvent[] = [],
 ): {

@@ -3,7 +3,7 @@
  */
 import type { Primitives } from '../../../crypto/primitives.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { frameOf, payloadOf, type Frame } from './frames.ts';
+import { frameOf, payloadOf, type HtxFrame } from './frames.ts';
 import { headerOf, type SealedFrame } from './framing.ts';
 import { nextKeys, nonceOf, type Keys } from './key-schedule.ts';
 import { profiles, Violation, type HtxSettings, type ProfileName } from './profiles.ts';
@@ -27,7 +27,7 @@ export type Receiver = {
    * Frames under the next key that overtook its KEY_UPDATE. They wait for it, or an attacker could cut out what lies
    * before them.
    */
-  readonly ahead: readonly Frame[];
+  readonly ahead: readonly HtxFrame[];
   /** When the bucket for early updates is full again. */
   readonly refilledUs: Micros;
 };
@@ -67,7 +67,7 @@ export function isUpdateDue(
 }
 
 /** Appends the frame to `output`. */
-export function seal(sealing: Sealing, sender: Sender, frame: Frame, output: Uint8Array[]): Sender {
+export function seal(sealing: Sealing, sender: Sender, frame: HtxFrame, output: Uint8Array[]): Sender {
   const { keys, sinceUs } = sender;
   const { type, stream, bytes } = payloadOf(sealing.profile, frame);
   const header = headerOf(sealing.profile, type, stream, bytes.length);
@@ -80,7 +80,7 @@ function openUnder(
   { primitives, profile }: Sealing,
   keys: Keys,
   { type, stream, header, body }: SealedFrame,
-): Frame | undefined {
+): HtxFrame | undefined {
   const bytes = primitives.open('ChaChaPoly', keys.key, nonceOf(keys), header, body);
   return bytes && frameOf(profile, { type, stream, bytes });
 }
@@ -102,7 +102,7 @@ export function open(
   sealing: Sealing,
   receiver: Receiver,
   sealed: SealedFrame,
-): { receiver: Receiver; frames: readonly Frame[] } {
+): { receiver: Receiver; frames: readonly HtxFrame[] } {
   const { keys, former, ahead, sinceUs } = receiver;
   const frame = openUnder(sealing, keys, sealed);
   if (frame?.type === 'keyUpdate') return { receiver: updated(sealing, receiver), frames: [frame, ...ahead] };

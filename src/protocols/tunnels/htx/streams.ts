@@ -1,6 +1,6 @@
 /** Streams and flow control: which frames an end may send, and which it must refuse. Nothing here knows of keys. */
 import { dropped, emptyQueue, front, pushed, type ByteQueue } from './byte-queue.ts';
-import type { Frame } from './frames.ts';
+import type { HtxFrame } from './frames.ts';
 import type { Limits } from './handshake.ts';
 import { profiles, Violation, windowBytesMax, type HtxSettings, type ProfileName } from './profiles.ts';
 
@@ -137,7 +137,7 @@ export class Multiplexer {
   }
 
   /** Throws `Violation`. */
-  receive(frame: Extract<Frame, { readonly stream: number }>): void {
+  receive(frame: Extract<HtxFrame, { readonly stream: number }>): void {
     const stream = frame.stream === 0 ? undefined : this.#named(frame.stream);
     if (frame.type === 'priority') {
       if (stream !== undefined) stream.weight = frame.weight;
@@ -160,9 +160,9 @@ export class Multiplexer {
   }
 
   /** The frames that are due: credit for each window that is half used, and data as far as the peer's windows allow. */
-  flush(): Frame[] {
+  flush(): HtxFrame[] {
     const { connectionWindowBytes, streamWindowBytes } = this.#terms.settings;
-    const frames: Frame[] = [];
+    const frames: HtxFrame[] = [];
     const repay = (stream: number, flow: Draft<Flow>, windowBytes: number): void => {
       if (flow.isPaused || 2 * flow.owed < windowBytes) return;
       frames.push({ type: 'window', stream, credit: flow.owed });
@@ -194,7 +194,7 @@ export class Multiplexer {
     return best;
   }
 
-  #dataOf(stream: Draft<Stream>): Frame {
+  #dataOf(stream: Draft<Stream>): HtxFrame {
     const { profile, settings, peer } = this.#terms;
     const bytes = front(
       stream.queue,

@@ -6,7 +6,7 @@ import type { SeenObservation } from '../../../kernel/properties.ts';
 import { fromPlain, isRecord } from '../../../kernel/values/rich-values.ts';
 import { builtInName } from '../../../scenario/roles/beside-own.ts';
 import type { StoredScenario } from '../../run-tables/stored-scenario.ts';
-import { parseTransaction, type Input } from './transactions.ts';
+import { parseTransaction, type CallInput } from './transactions.ts';
 import {
   isElleModel,
   spellFlag,
@@ -58,7 +58,7 @@ interface Survey {
 }
 
 /** The input of an observation of a valid call; undefined for any other observation. */
-export function inputOfCall({ kind, data }: Pick<SeenObservation, 'kind' | 'data'>): Input | undefined {
+export function inputOfCall({ kind, data }: Pick<SeenObservation, 'kind' | 'data'>): CallInput | undefined {
   if (kind !== 'world-operation-called' || data['isMalformed'] === true) return undefined;
   const input = fromPlain(data['input']);
   return isRecord(input) ? input : undefined;

@@ -9,7 +9,7 @@ import { isRecord } from '../../../kernel/values/rich-values.ts';
 export type MicroOperation = readonly [f: 'r' | 'w' | 'append', key: unknown, value: unknown];
 
 /** The input of a call, with rich values. */
-export type Input = Readonly<Record<string, unknown>>;
+export type CallInput = Readonly<Record<string, unknown>>;
 
 const functions = new Map<unknown, MicroOperation[0]>([
   ['r', 'r'],
@@ -48,7 +48,7 @@ function entriesOf(value: unknown): (readonly unknown[])[] {
 }
 
 /** The steps of an input with a list of them, or with `reads`, `writes` or `appends`; undefined for other inputs. */
-export function parseTransaction(input: Input): MicroOperation[] | undefined {
+export function parseTransaction(input: CallInput): MicroOperation[] | undefined {
   for (const field of Object.values(input)) {
     const steps = parseSteps(parseText(field));
     if (steps !== undefined) return steps.map(([f, key, value]) => [f, key, f === 'r' ? null : value]);

@@ -11,7 +11,13 @@ import {
   ResultReader,
 } from '../../../checker/ready/results.ts';
 import { Keyword } from './edn.ts';
-import { completeTransaction, isAborted, parseTransaction, type Input, type MicroOperation } from './transactions.ts';
+import {
+  completeTransaction,
+  isAborted,
+  parseTransaction,
+  type CallInput,
+  type MicroOperation,
+} from './transactions.ts';
 
 /** The models of `--model`. `calls` keeps the names, inputs and results as they are. */
 export type JepsenModel = 'rw-register' | 'list-append' | 'cas-register' | 'set' | 'counter' | 'queue' | 'calls';
@@ -66,7 +72,7 @@ export class Translation {
   }
 
   /** Undefined for a call that is left out. */
-  invoke(name: string, input: Input): Invocation | undefined {
+  invoke(name: string, input: CallInput): Invocation | undefined {
     const { model, mapping, transactions, options, key: onlyKey } = this.#plan;
     if ([options.ignore].flat().includes(name)) return undefined;
     if (model === 'calls') return { f: name, value: input, complete: (value) => ({ type: 'ok', value }) };
@@ -156,7 +162,7 @@ export class Translation {
     return { f: 'txn', value: withKeywords(stepsWith(null)), complete };
   }
 
-  #invokeTransaction(name: string, input: Input): Invocation {
+  #invokeTransaction(name: string, input: CallInput): Invocation {
     const steps = parseTransaction(input) ?? [];
     const hasList = Object.values(input)
       .map(parseText)

@@ -5,12 +5,12 @@ import { trainOnDevice } from '../../../../src/apps/learning/webgpu/training.ts'
 import type { Dataset } from '../../../../src/ml/data/dataset.ts';
 import { firstWeights } from '../../../../src/ml/models/first-weights.ts';
 import { trainLocally } from '../../../../src/ml/training/local-training.ts';
-import type { TrainingOptions } from '../../../../src/ml/training/training.ts';
+import type { LocalTrainingOptions } from '../../../../src/ml/training/training.ts';
 import type { DeviceModel } from '../../../../src/ml/webgpu/step-plan.ts';
 import { swiftShaderGpu } from '../../../support/learning/swiftshader.ts';
 
 /** With 29 samples the last batch of an epoch has one. */
-export const usual: TrainingOptions = {
+export const usual: LocalTrainingOptions = {
   seed: 1,
   worker: 'worker-00',
   round: 2,
@@ -38,7 +38,7 @@ export async function expectAgreement(
   device: TrainingDevice,
   model: DeviceModel,
   data: Dataset,
-  change: Partial<TrainingOptions> = {},
+  change: Partial<LocalTrainingOptions> = {},
 ): Promise<void> {
   const [start, options] = [firstWeights(model, 1), { ...usual, ...change }];
   const [exact, found] = [

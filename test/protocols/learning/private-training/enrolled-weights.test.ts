@@ -7,7 +7,7 @@ import { enrolledWeightOf } from '../../../../src/protocols/learning/private-tra
 import {
   trainingOptionsOf,
   trainingSection,
-  type TrainingOptions,
+  type TrainingConfig,
 } from '../../../../src/protocols/learning/training/options.ts';
 import { privacy, publicTable } from '../../../support/learning/private-project.ts';
 import { countsOf } from '../../../support/learning/private-stories.ts';
@@ -15,7 +15,7 @@ import { decodeSection } from '../../../support/simulations/simulate.ts';
 
 const files = new Map([['public.csv', new TextEncoder().encode(publicTable)]]);
 
-function prepared(words: object): TrainingOptions {
+function prepared(words: object): TrainingConfig {
   const section = { dataset: 'csv:public.csv', model: 'softmax', consent: { rows: 'enrolled' }, ...words };
   return trainingOptionsOf({
     training: decodeSection(trainingSection, section, countsOf(3), new BlobStore(sha256Node), files),

@@ -6,7 +6,7 @@ import {
   privateAdvice,
   whyUndeployable,
 } from '../../../../src/protocols/learning/private-training/options.ts';
-import { trainingSection, type TrainingOptions } from '../../../../src/protocols/learning/training/options.ts';
+import { trainingSection, type TrainingConfig } from '../../../../src/protocols/learning/training/options.ts';
 import { epsilonOf } from '../../../../src/protocols/personal-data/budget.ts';
 import { countsOf } from '../../../support/learning/private-stories.ts';
 import { decodeSection } from '../../../support/simulations/simulate.ts';
@@ -19,7 +19,7 @@ const prepared = (words: object, workers = 40) =>
     countsOf(workers),
     new BlobStore(sha256Node),
     files,
-  ) as unknown as TrainingOptions;
+  ) as unknown as TrainingConfig;
 const dpSgd = { mechanism: 'dp-sgd', epsilon: 100, noiseMultiplier: 2 };
 const dpFedAvg = { ...dpSgd, mechanism: 'dp-fedavg' };
 

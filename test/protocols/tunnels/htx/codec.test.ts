@@ -9,7 +9,7 @@ import { concatBytes, fromHex, toHex } from '../../../../src/kernel/encoding/byt
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import { dropped, emptyQueue, front, pushed } from '../../../../src/protocols/tunnels/htx/byte-queue.ts';
 import { leb128, leb128At, quicVarint, quicVarintAt } from '../../../../src/protocols/tunnels/htx/fields.ts';
-import { frameOf, hasFrame, payloadOf, type Frame } from '../../../../src/protocols/tunnels/htx/frames.ts';
+import { frameOf, hasFrame, payloadOf, type HtxFrame } from '../../../../src/protocols/tunnels/htx/frames.ts';
 import { headerOf, takeFrame } from '../../../../src/protocols/tunnels/htx/framing.ts';
 import { firstKeys, nextKeys, nonceOf } from '../../../../src/protocols/tunnels/htx/key-schedule.ts';
 import {
@@ -114,7 +114,7 @@ test.each<[ProfileName, WireType, number, string]>([
   expect(toHex(headerOf(profile, type, stream, 5))).toBe(hex);
 });
 
-function anyFrame(profile: ProfileName): fc.Arbitrary<Frame> {
+function anyFrame(profile: ProfileName): fc.Arbitrary<HtxFrame> {
   const stream = fc.oneof(
     fc.integer({ min: 1, max: 200 }),
     fc.bigInt(1n, BigInt(profiles[profile].streamIdMax)).map(Number),
@@ -147,7 +147,7 @@ describe.each(profileNames)('%s', (profile) => {
     fc.assert(
       fc.property(fc.array(anyFrame(profile), { maxLength: 9 }), cuts, (frames, sizes) => {
         const wire = concatBytes(...client.forge(frames).frames);
-        const found: Frame[] = [];
+        const found: HtxFrame[] = [];
         let { receiver, unread } = server.open;
         for (let at = 0, index = 0; at < wire.length; index += 1) {
           unread = pushed(unread, wire.subarray(at, (at += sizes[index % sizes.length]!)));
@@ -173,7 +173,7 @@ describe.each(profileNames)('%s', (profile) => {
       fc.property(
         fc.record({ type: fc.constantFrom(...profiles[profile].types), stream: fc.nat(1), bytes }),
         (payload) => {
-          let frame: Frame;
+          let frame: HtxFrame;
           try {
             frame = frameOf(profile, payload);
           } catch (error) {

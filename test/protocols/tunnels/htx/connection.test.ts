@@ -6,7 +6,7 @@ import { standInPrimitives } from '../../../../src/crypto/stand-in-primitives.ts
 import { encode } from '../../../../src/kernel/codec.ts';
 import { concatBytes, equalBytes, toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
-import type { Frame } from '../../../../src/protocols/tunnels/htx/frames.ts';
+import type { HtxFrame } from '../../../../src/protocols/tunnels/htx/frames.ts';
 import {
   profileNames,
   settingsOf,
@@ -110,7 +110,7 @@ test('eight-types obeys the priority that its peer gives a stream', () => {
   ]);
 });
 
-test.each<[ProfileName, Frame[]]>([
+test.each<[ProfileName, HtxFrame[]]>([
   ['1.1', [{ type: 'padding', length: 3_072 }]],
   [
     'eight-types',

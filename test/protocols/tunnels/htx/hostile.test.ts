@@ -6,7 +6,7 @@ import { encode } from '../../../../src/kernel/codec.ts';
 import { concatBytes, fromHex, toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import { dialConnection } from '../../../../src/protocols/tunnels/htx/connection.ts';
-import type { Frame } from '../../../../src/protocols/tunnels/htx/frames.ts';
+import type { HtxFrame } from '../../../../src/protocols/tunnels/htx/frames.ts';
 import { headerOf } from '../../../../src/protocols/tunnels/htx/framing.ts';
 import { beginHandshake, readHandshake, writeHandshake } from '../../../../src/protocols/tunnels/htx/handshake.ts';
 import { nonceOf } from '../../../../src/protocols/tunnels/htx/key-schedule.ts';
@@ -21,7 +21,7 @@ import {
 import { lowOrderKeys } from '../../../support/values/low-order-keys.ts';
 import { dataFrame, entropy, keyPair, Pair, utf8 } from './pair.ts';
 
-const keyUpdate: Frame = { type: 'keyUpdate' };
+const keyUpdate: HtxFrame = { type: 'keyUpdate' };
 const flipped = (bytes: Uint8Array, at: number): Uint8Array =>
   bytes.map((byte, index) => (index === at % bytes.length ? byte ^ 1 : byte));
 
@@ -147,11 +147,11 @@ test.each<[ProfileName, WireType, number, string]>([
 });
 
 describe.each(profileNames)('%s', (profile) => {
-  const data = (stream: number, length: number, offset = 0): Frame =>
+  const data = (stream: number, length: number, offset = 0): HtxFrame =>
     dataFrame(profile, stream, new Uint8Array(length), offset);
-  const letter = (index: number): Frame => dataFrame(profile, 1, Uint8Array.of(index), index);
+  const letter = (index: number): HtxFrame => dataFrame(profile, 1, Uint8Array.of(index), index);
 
-  test.each<[string, Frame[], CloseReason]>([
+  test.each<[string, HtxFrame[], CloseReason]>([
     ["one byte beyond a stream's window", [data(1, 10), data(1, 1, 10)], 'windowOverflow'],
     ["one byte beyond the connection's window", [data(1, 10), data(3, 6)], 'windowOverflow'],
     ['credit beyond 2³¹ − 1', [{ type: 'window', stream: 0, credit: 0x7fff_ffff }], 'windowOverflow'],
@@ -252,7 +252,7 @@ test.each<[ProfileName, number, number, CloseReason | undefined]>([
   ['eight-types', 1, 0, 'oldKeyFrame'],
 ])('%s: a frame under the former key, after %i under the new one and %i µs: %s', (profile, count, laterUs, reason) => {
   const pair = new Pair(profile).settle();
-  const ping: Frame = { type: 'ping', bytes: new Uint8Array(8) };
+  const ping: HtxFrame = { type: 'ping', bytes: new Uint8Array(8) };
   pair.server.hear(...pair.client.forge([keyUpdate, ...Array.from({ length: count }, () => ping)]).frames);
   pair.nowUs = laterUs;
   pair.server.hear(pair.client.forge([ping, dataFrame(profile, 1, utf8('late'))]).frames[1]!);

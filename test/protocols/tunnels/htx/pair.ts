@@ -6,14 +6,18 @@ import { standInPrimitives } from '../../../../src/crypto/stand-in-primitives.ts
 import { concatBytes } from '../../../../src/kernel/encoding/bytes.ts';
 import {
   acceptConnection,
-  advance,
+  advanceConnection,
   dialConnection,
   type Connection,
-  type Step,
+  type HtxStep,
   type Surroundings,
 } from '../../../../src/protocols/tunnels/htx/connection.ts';
-import type { Frame } from '../../../../src/protocols/tunnels/htx/frames.ts';
-import type { ConnectionEvent, Input, OpenConnection } from '../../../../src/protocols/tunnels/htx/open-connection.ts';
+import type { HtxFrame } from '../../../../src/protocols/tunnels/htx/frames.ts';
+import type {
+  ConnectionEvent,
+  ConnectionInput,
+  OpenConnection,
+} from '../../../../src/protocols/tunnels/htx/open-connection.ts';
 import type { HtxSettings, ProfileName } from '../../../../src/protocols/tunnels/htx/profiles.ts';
 import { seal, type Sender } from '../../../../src/protocols/tunnels/htx/sealing.ts';
 
@@ -37,20 +41,20 @@ export class Side {
   readonly events: ConnectionEvent[] = [];
   readonly #surroundings: () => Surroundings;
 
-  constructor(surroundings: () => Surroundings, first: Step) {
+  constructor(surroundings: () => Surroundings, first: HtxStep) {
     this.#surroundings = surroundings;
     this.#keep(first);
   }
 
-  #keep(step: Step): Step {
+  #keep(step: HtxStep): HtxStep {
     this.connection = step.connection;
     this.pipe = concatBytes(this.pipe, step.bytes);
     this.events.push(...step.events);
     return step;
   }
 
-  take(input: Input): Step {
-    return this.#keep(advance(this.#surroundings(), this.connection!, input));
+  take(input: ConnectionInput): HtxStep {
+    return this.#keep(advanceConnection(this.#surroundings(), this.connection!, input));
   }
 
   hear(...parts: Uint8Array[]): void {
@@ -79,7 +83,7 @@ export class Side {
   }
 
   /** Seals frames that an honest end would not send, each on its own. */
-  forge(frames: readonly Frame[], first: Sender = this.open.sender): { frames: Uint8Array[]; sender: Sender } {
+  forge(frames: readonly HtxFrame[], first: Sender = this.open.sender): { frames: Uint8Array[]; sender: Sender } {
     let sender = first;
     const sealed = frames.map((frame) => {
       const output: Uint8Array[] = [];
@@ -90,7 +94,7 @@ export class Side {
   }
 
   /** Sends frames for which a connection has no input. */
-  inject(frames: readonly Frame[]): void {
+  inject(frames: readonly HtxFrame[]): void {
     const forged = this.forge(frames);
     this.connection = { ...this.open, sender: forged.sender };
     this.pipe = concatBytes(this.pipe, ...forged.frames);
@@ -133,7 +137,7 @@ export class Pair {
   }
 }
 
-export const dataFrame = (profile: ProfileName, stream: number, bytes: Uint8Array, offset = 0): Frame => ({
+export const dataFrame = (profile: ProfileName, stream: number, bytes: Uint8Array, offset = 0): HtxFrame => ({
   type: 'data',
   stream,
   bytes,

@@ -16,7 +16,7 @@ import { orRefuse } from '../../../../platform/refused.ts';
 import { adviseOnLargeDelta } from '../../../../protocols/learning/private-training/delta-advice.ts';
 import { rowsMaxOf } from '../../../../protocols/learning/private-training/enrolled-weights.ts';
 import { readPersonalRows, type RowForm } from '../../../../protocols/learning/private-training/personal-rows.ts';
-import type { TrainingOptions } from '../../../../protocols/learning/training/options.ts';
+import type { TrainingConfig } from '../../../../protocols/learning/training/options.ts';
 import { budgetFaults, type Limit } from '../../../../protocols/personal-data/budget.ts';
 import {
   consentFaults,
@@ -359,7 +359,7 @@ function remarksOn(accounts: readonly Account[], { limit, use, consents }: Enrol
 
 /** Tells of a limited weight while the scenario can still be changed. */
 function weightWarnings({ options, way }: LoadedTraining, { node, consents }: Enrolment, rows: number): string[] {
-  const { enrolledWeights, privacy } = options as unknown as TrainingOptions;
+  const { enrolledWeights, privacy } = options as unknown as TrainingConfig;
   const [count, unit] = privacy === undefined ? [rows, 'row'] : [consents.size, 'person'];
   const countMax = enrolledWeights === undefined ? Infinity : rowsMaxOf(enrolledWeights, node);
   if (count <= countMax) return [];
@@ -388,7 +388,7 @@ export async function enrol(
   const node = workerOf(folder, flags.id);
   const training = await loadTraining(name, flags.set, 'deployed', surroundings);
   const { file, scenario, way } = training;
-  const { consent: terms, privacy, modelProvenance } = training.options as unknown as TrainingOptions;
+  const { consent: terms, privacy, modelProvenance } = training.options as unknown as TrainingConfig;
   if (terms === undefined) {
     refuse(`the workers of ${file} train on dealt rows: set ${way.key}.consent.rows to enrolled`);
   }

@@ -13,7 +13,7 @@ import {
   type PrivacyOptions,
 } from '../../../../protocols/learning/private-training/options.ts';
 import { epsilonOfRounds, roundsWithinBudget } from '../../../../protocols/learning/private-training/round-costs.ts';
-import type { TrainingOptions } from '../../../../protocols/learning/training/options.ts';
+import type { TrainingConfig } from '../../../../protocols/learning/training/options.ts';
 import { boundWords } from '../../../../protocols/personal-data/budget.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
@@ -22,7 +22,7 @@ import type { PlanFlags } from './plan.ts';
 import { loadTraining, withoutPrivacy } from './training-scenario.ts';
 
 /** Whose budgets there are, each with the number of persons that share its worker. */
-function holdersOf(options: TrainingOptions & { privacy: PrivacyOptions }): { of: string; persons: number }[] {
+function holdersOf(options: TrainingConfig & { privacy: PrivacyOptions }): { of: string; persons: number }[] {
   if (isAtSites(options)) return [{ of: "a site's row", persons: 2 }];
   if (options.privacy.mechanism === 'dp-sgd' || !maySharePersons(options)) return [{ of: 'a person', persons: 1 }];
   return [

@@ -178,7 +178,7 @@ async function shownParty(reader: Reader, account: string, sweepBlocks: number):
   ]);
 }
 
-export async function market(call: Call, name: string | undefined): Promise<Shown> {
+export async function showMarket(call: Call, name: string | undefined): Promise<Shown> {
   const id = name === undefined ? undefined : accountToRead(name, call);
   const reader = await readerOf(call);
   const parameters = await reader.entry(marketKey);

@@ -107,7 +107,7 @@ const liveVerbs = (): readonly Verb[] => [
 function addToChain(program: Command, surroundings: Surroundings, end: End): void {
   const about = 'show the market for training, or one member, sponsor or job of it';
   extendChain(program, surroundings, end, {
-    verbs: [['market [name]', about, '', reading, async () => (await import('../chain/market.ts')).market]],
+    verbs: [['market [name]', about, '', reading, async () => (await import('../chain/market.ts')).showMarket]],
     loadView,
   });
 }

@@ -4,7 +4,13 @@ import { printable } from '../../../../kernel/text/plain-words.ts';
 import { encodeCheckpoint, type Checkpoint } from '../../../../protocols/market/vm/checkpoint-file.ts';
 import { instructionText } from '../../../../protocols/market/vm/disassembler.ts';
 import { trapMeanings } from '../../../../protocols/market/vm/limits.ts';
-import { execute, resume, type Hooks, type Outcome, type Step } from '../../../../protocols/market/vm/machine.ts';
+import {
+  execute,
+  resume,
+  type Hooks,
+  type Outcome,
+  type ExecutedInstruction,
+} from '../../../../protocols/market/vm/machine.ts';
 import { encodeTensors } from '../../../../protocols/market/vm/tensor-bytes.ts';
 import { elementTypes, typeOf } from '../../../../protocols/market/vm/tensors.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
@@ -33,11 +39,11 @@ function gasIn(text: string): number {
   );
 }
 
-const shortText = (instruction: Step['instruction']): string =>
+const shortText = (instruction: ExecutedInstruction['instruction']): string =>
   instructionText({ ...instruction, integers: instruction.integers.slice(0, 2) }) +
   (instruction.integers.length > 2 ? ' …' : '');
 
-function traceLine({ at, instruction, gas, depth, top }: Step, { places }: Loaded): string {
+function traceLine({ at, instruction, gas, depth, top }: ExecutedInstruction, { places }: Loaded): string {
   const line = places === undefined ? '' : ` line ${places[at]!.line}`.padEnd(10);
   const topText = top === undefined ? '' : ` top=${tensorText(top, tracedValuesMax, top.type)}`;
   return `${String(at).padStart(5)}${line} ${shortText(instruction).padEnd(18)} gas=${gas} depth=${depth}${topText}`;

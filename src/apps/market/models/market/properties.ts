@@ -27,7 +27,7 @@ import { committedIn } from './work.ts';
 const { isKind } = observing<Events>();
 
 /** `call` and `sender` are undefined where a deadline passed. */
-export type Step = Stepped & {
+export type MarketTransition = Stepped & {
   readonly before: Entries;
   readonly call: Call | undefined;
   readonly sender: string | undefined;
@@ -37,19 +37,19 @@ export type Step = Stepped & {
 export const jobIn = (entries: Entries): MarketJob => entryOf(entries, marketJobKey(jobId))!;
 
 export const eventsOf = <Kind extends keyof Events>(
-  { events }: Step,
+  { events }: MarketTransition,
   kind: Kind,
 ): ObservationOfKind<Events, Kind>['data'][] => events.filter((event) => isKind(event, kind)).map(({ data }) => data);
 
 /** With the end of every path, this shows that the job ends even if all parties but a stranger are silent. */
 const claimMoves =
   (...states: readonly JobStatus[]) =>
-  (step: Step): boolean =>
+  (step: MarketTransition): boolean =>
     step.call?.type !== 'claim' ||
     !states.includes(jobIn(step.before).status) ||
     eventsOf(step, 'job-moved').length > 0;
 
-function isOfRightParty({ before, call, sender }: Step): boolean {
+function isOfRightParty({ before, call, sender }: MarketTransition): boolean {
   const { sponsor, offer, lease, dispute } = jobIn(before);
   switch (call?.type) {
     case 'fund':
@@ -77,7 +77,7 @@ function isOfRightParty({ before, call, sender }: Step): boolean {
   }
 }
 
-function isRefereeRight(step: Step): boolean {
+function isRefereeRight(step: MarketTransition): boolean {
   const { lease } = jobIn(step.before);
   return eventsOf(step, 'step-refereed').every(({ claimed, found, step: disputed }) => {
     const { digests, skipped } = committedIn(lease!, step.segments)!;
@@ -93,7 +93,7 @@ function locksNothing(entries: Entries): boolean {
 }
 
 /** In the order in which they are tried: the first that fails names the fault. */
-export const stepProperties: readonly (readonly [name: string, holds: (step: Step) => boolean])[] = [
+export const stepProperties: readonly (readonly [name: string, holds: (step: MarketTransition) => boolean])[] = [
   [rightParty.name, isOfRightParty],
   [
     challengersHaveStanding.name,

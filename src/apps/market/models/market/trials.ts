@@ -14,7 +14,7 @@ import {
 import { soundRules } from '../../../../protocols/market/rules.ts';
 import type { Plausible } from './calls.ts';
 import { withCalls, withParameters } from './plants.ts';
-import { eventsOf, jobIn, type Step } from './properties.ts';
+import { eventsOf, jobIn, type MarketTransition } from './properties.ts';
 import { entryOf } from './steps.ts';
 import { committedIn, leaseSecret, trainingsOf } from './work.ts';
 
@@ -48,19 +48,19 @@ export function trialCallsOf({ id: job, lease }: MarketJob, account: string, seg
   return calls.map(([call, words]) => ({ call, words: `${call.type} ${words}`, isFalse: false }));
 }
 
-function isSealedBlindly({ before, call }: Step): boolean {
+function isSealedBlindly({ before, call }: MarketTransition): boolean {
   if (call?.type !== 'seal') return true;
   return jobIn(before).lease!.seats.every(({ root, finding }) => root === undefined && finding === null);
 }
 
 /** The model plants always or never. */
-function hasDuePlant({ before, call }: Step): boolean {
+function hasDuePlant({ before, call }: MarketTransition): boolean {
   const trial = jobIn(before).lease?.trial;
   if (call?.type !== 'reveal' || trial === undefined) return true;
   return (trial.shown === call.hidden!.root) === (entryOf(before, marketKey)!.plantRateBps === 0);
 }
 
-function paysOnlyCheckers(step: Step): boolean {
+function paysOnlyCheckers(step: MarketTransition): boolean {
   const { lease } = jobIn(step.before);
   const paid = eventsOf(step, 'market-paid').filter((payment) => payment.for === 'audit');
   return paid.every(({ account }) => {
@@ -69,7 +69,7 @@ function paysOnlyCheckers(step: Step): boolean {
   });
 }
 
-function takesOnlyShares(step: Step): boolean {
+function takesOnlyShares(step: MarketTransition): boolean {
   const { auditorSilenceBps, auditorSlashBps } = entryOf(step.before, marketKey)!;
   return eventsOf(step, 'market-charged').every(({ account, amount, for: charge }) => {
     const member = entryOf(step.before, memberKey(account));
@@ -78,13 +78,13 @@ function takesOnlyShares(step: Step): boolean {
   });
 }
 
-function keepsPlantsOut({ before, entries, segments }: Step): boolean {
+function keepsPlantsOut({ before, entries, segments }: MarketTransition): boolean {
   const { artifact } = jobIn(entries);
   const earlier = jobIn(before);
   return artifact === earlier.artifact || artifact === committedIn(earlier.lease!, segments)!.checkpoints.at(-1);
 }
 
-export const trialProperties: readonly (readonly [name: string, holds: (step: Step) => boolean])[] = [
+export const trialProperties: readonly (readonly [name: string, holds: (step: MarketTransition) => boolean])[] = [
   [findingsAreBlind.name, isSealedBlindly],
   [plantsAreDrawn.name, hasDuePlant],
   [onlyCheckingIsPaid.name, paysOnlyCheckers],

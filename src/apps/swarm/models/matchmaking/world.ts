@@ -157,7 +157,7 @@ export function after({ namesCandidates }: Bounds, world: World, action: Action)
   }
 }
 
-export function actionsOf({ steps, locks, namesCandidates }: Bounds, { peers, left }: World): Action[] {
+export function enabledActionsOf({ steps, locks, namesCandidates }: Bounds, { peers, left }: World): Action[] {
   return peers.flatMap(({ state: { search, closeAt }, order, step, inbox }, peer) => {
     const actions: Action[] = [];
     const awaitsAnswer = search !== null && search.asked !== names[peer];
@@ -181,7 +181,7 @@ export function actionsOf({ steps, locks, namesCandidates }: Bounds, { peers, le
 
 /** Only a timer or a fault can change anything. */
 export const isAtRest = (bounds: Bounds, world: World): boolean =>
-  actionsOf(bounds, world).every(({ what }) => what !== 'gets' && what !== 'is ready');
+  enabledActionsOf(bounds, world).every(({ what }) => what !== 'gets' && what !== 'is ready');
 
 export function actionText(action: Action): string {
   const text = `${names[action.peer]} ${action.what}`;

@@ -27,7 +27,7 @@ import {
   type Given,
   type Linked,
 } from './links.ts';
-import { shortId } from './reports.ts';
+import { shortHex } from './reports.ts';
 
 /** `parts` are its models, from the first round on. */
 type Member = Linked & { readonly folder: string; readonly parts: readonly HashedFile[] };
@@ -150,7 +150,7 @@ function leaseWords({ lease, height, round, parts }: Member): string {
   const status =
     lease.reason === null || lease.status === 'settled' ? lease.status : `${lease.status} (${lease.reason})`;
   const work = `${counted(round, 'round')} on ${readLineage(parts[0]!.file)!.rows} rows or persons`;
-  return `${work}; at final block ${height} lease ${shortId(lease.id)} was ${status}, and had paid ${decimal(lease.spent)}`;
+  return `${work}; at final block ${height} lease ${shortHex(lease.id)} was ${status}, and had paid ${decimal(lease.spent)}`;
 }
 
 /** Throws `CommandRefused` at the first link that does not hold. */
@@ -169,12 +169,12 @@ export async function followJointLinks(folder: string, given: Given): Promise<st
   const { terms } = members[0]!;
   const absent = terms.joint!.products.filter((id) => !members.some(({ lease }) => lease.product === id));
   return [
-    `${modelFile} is round ${rounds} of ${terms.rounds} of joint lease ${shortId(terms.joint!.id)}.`,
+    `${modelFile} is round ${rounds} of ${terms.rounds} of joint lease ${shortHex(terms.joint!.id)}.`,
     ...privacyLines(members),
     'Proved:',
-    `  Merging every round again gives this model, ${shortId(sha256)}, from these leases alone:`,
+    `  Merging every round again gives this model, ${shortHex(sha256)}, from these leases alone:`,
     ...tableLines(links),
-    ...absent.map((id) => `  The terms also name product ${shortId(id)}, of which no round is in the model.`),
+    ...absent.map((id) => `  The terms also name product ${shortHex(id)}, of which no round is in the model.`),
     ...trustLines('Each owner', checkpoint),
   ];
 }

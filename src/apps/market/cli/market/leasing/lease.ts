@@ -22,7 +22,7 @@ import { readState } from '../../../../chain/cli/state.ts';
 import { readBytes } from '../../../../learning/cli/privacy/document-files.ts';
 import { numberOf } from '../../../../learning/cli/privacy/flag-values.ts';
 import { modelCommandOf } from '../party.ts';
-import { awaitLease, leaseFailed, leasingNodeOf, reasonWords, shortId, shownLease, timeoutMsOf } from './reports.ts';
+import { awaitLease, leaseFailed, leasingNodeOf, reasonWords, shortHex, shownLease, timeoutMsOf } from './reports.ts';
 
 const wholeFlags = ['hidden', 'seed', 'rounds', 'localEpochs'] as const;
 const realFlags = ['rate', 'momentum', 'epsilon', 'delta', 'clip', 'samplingRate'] as const;
@@ -93,7 +93,7 @@ function productNamed(offered: readonly Product[], written: string): Product {
   }
   if (others.length === 0) return product;
   const choices = [product, ...others]
-    .map(({ id, owner, name, node }) => `${id} of account ${shortId(owner)} (${name}@${node})`)
+    .map(({ id, owner, name, node }) => `${id} of account ${shortHex(owner)} (${name}@${node})`)
     .join(', ');
   throw new CommandRefused(`several products are "${printable(written)}": name one of ${choices}`);
 }
@@ -199,10 +199,10 @@ export async function lease(call: Call<LeaseFlags>, written: readonly string[]):
 
   const input = { ...choice.input, training, ...(priceMax !== undefined && { priceMax }), ...name, ...start };
   const { isNew, ...sent } = await node.ask('market.lease', input, choice.advice).catch(adviseRepeating);
-  if (isNew) terminal.words(`Lease ${shortId(sent.lease)} waits for ${choice.awaited}.`);
+  if (isNew) terminal.words(`Lease ${shortHex(sent.lease)} waits for ${choice.awaited}.`);
   const report = await awaitLease(call, sent, ({ status }) => status !== 'sending' && status !== 'requested');
   if (report.hasEnded && report.status !== 'settled' && !isNew) {
-    const fetching = `${modelCommandOf(call, shortId(report.lease))} with --unfinished takes its last model, and `;
+    const fetching = `${modelCommandOf(call, shortHex(report.lease))} with --unfinished takes its last model, and `;
     const remedy = `${report.modelRound === null ? '' : fetching}a new --name leases once more`;
     throw leaseFailed(report, `this lease was made before, and has ended early: ${remedy}`);
   }
@@ -211,6 +211,6 @@ export async function lease(call: Call<LeaseFlags>, written: readonly string[]):
   const repeated = isNew ? [] : ['This lease was made before, and is not paid again. A new --name leases once more.'];
   return {
     json: { ...json, isNew, notPrivateBecause },
-    lines: [...lines, ...repeated, `${modelCommandOf(call, shortId(report.lease))} waits for its model.`],
+    lines: [...lines, ...repeated, `${modelCommandOf(call, shortHex(report.lease))} waits for its model.`],
   };
 }

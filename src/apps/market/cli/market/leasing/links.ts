@@ -31,7 +31,7 @@ import {
   type Found,
 } from '../../../../learning/cli/privacy/document-files.ts';
 import { leaseFiles } from './folder.ts';
-import { shortId, statusWords } from './reports.ts';
+import { shortHex, statusWords } from './reports.ts';
 
 export type Given = { readonly checkpoint: string; readonly model?: string; readonly consent?: readonly string[] };
 
@@ -93,7 +93,7 @@ function checkConsent(
   }
   if (listed.has(granted.hash)) return granted.hash;
   const causes = `it was made or changed later, or ${value.subject} took no part`;
-  throw new CommandRefused(`${where} is not among the consents of lease ${shortId(lease.id)}: ${causes}`);
+  throw new CommandRefused(`${where} is not among the consents of lease ${shortHex(lease.id)}: ${causes}`);
 }
 
 export const readConsents = ({ consent = [] }: Given): Found<AnyConsent>[] =>
@@ -138,7 +138,7 @@ export async function checkLinks(artifactFile: string, modelFile: string, checkp
   const terms = termsIn(beside('terms'));
   const fault = faultOfDelivery(lease, terms, { artifact, model, manifests });
   if (fault !== null) {
-    const what = `${artifactFile} does not lead to lease ${shortId(lease.id)} of ${beside('proof')}`;
+    const what = `${artifactFile} does not lead to lease ${shortHex(lease.id)} of ${beside('proof')}`;
     throw new CommandRefused(`${what}: ${deliveryFaults[fault]}. Get an unchanged copy of the folder`);
   }
 
@@ -149,7 +149,7 @@ export async function checkLinks(artifactFile: string, modelFile: string, checkp
 /** From its second round on, one owner's model has also learned from the persons of the others. */
 const partLines = (joint: string): string[] => [
   'Not checked:',
-  `  The other leases and consents of joint lease ${shortId(joint)}, of which this is one part. Verify its whole folder.`,
+  `  The other leases and consents of joint lease ${shortHex(joint)}, of which this is one part. Verify its whole folder.`,
 ];
 
 /** Checks the links of a single lease and the given consents, and says what they prove. */
@@ -161,15 +161,15 @@ export async function followLinks(artifactFile: string, given: Given): Promise<s
 
   const place = `round ${round} of ${lease.rounds}${round > lease.done ? ', which the requester had not confirmed' : ''}`;
   const links = tableLines([
-    ['  model → artifact', `the artifact names the SHA-256 of ${modelFile}, ${shortId(artifact.model.sha256)}`],
-    ['  artifact → lease', `final block ${height} has its hash, ${shortId(artifact.hash)}, for ${place}`],
+    ['  model → artifact', `the artifact names the SHA-256 of ${modelFile}, ${shortHex(artifact.model.sha256)}`],
+    ['  artifact → lease', `final block ${height} has its hash, ${shortHex(artifact.hash)}, for ${place}`],
     ['  lease → terms', `the lease commits to the values in ${beside('terms')}, and the artifact agrees with them`],
     ['  lease → consent', checkConsents(readConsents(given), linked, given)],
   ]);
   return [
     ...artifactLines,
     `At block ${height} the lease was ${statusWords(lease)}.`,
-    `The owner ${lease.owner} had got ${decimal(lease.spent)} from ${shortId(lease.requester)}.`,
+    `The owner ${lease.owner} had got ${decimal(lease.spent)} from ${shortHex(lease.requester)}.`,
     'Proved:',
     ...links,
     ...trustLines('The owner', checkpoint),

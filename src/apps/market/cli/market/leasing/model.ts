@@ -29,7 +29,7 @@ import {
   awaitLease,
   leaseFailed,
   leasingNodeOf,
-  shortId,
+  shortHex,
   shownLease,
   statusWords,
   type LeasingNode,
@@ -145,7 +145,7 @@ function refuseExisting(folder: string): void {
 /** Waits for the end of the lease. The requester's node has verified the proof, and `--checkpoint` does so again. */
 export async function leaseModel(call: Call<LeaseModelFlags>, first: LeaseReport): Promise<Shown> {
   const { lease } = first;
-  const { out: folder = `lease-${shortId(lease)}`, state, unfinished, checkpoint } = call.flags;
+  const { out: folder = `lease-${shortHex(lease)}`, state, unfinished, checkpoint } = call.flags;
   if (state !== undefined) throw new CommandRefused('a data lease has no state of the VM: leave out --state');
   if (folder.endsWith('.safetensors')) {
     throw new CommandRefused('the model of a data lease comes with its artifact and proof: name a folder with --out');

@@ -17,7 +17,7 @@ export type LeasingNode = PartyNode<typeof leaseOperations>;
 const pauseMs = 250;
 
 export const leasingNodeOf = (call: Call): LeasingNode => partyOf(call, 'requester', leaseOperations);
-export const shortId = (id: string): string => id.slice(0, 8);
+export const shortHex = (id: string): string => id.slice(0, 8);
 
 /** For the reasons of the owner, the requester and the ledger. */
 export const reasonWords: Readonly<Record<string, string>> = {
@@ -62,7 +62,7 @@ function shownJoint(report: LeaseReport, members: NonNullable<LeaseReport['membe
   const shown = members.map((member) => ({ ...member, lease: member.lease && shownLease(member.lease) }));
   const rows = shown.map(({ name, lease }, place) => [
     `  ${printable(name)}`,
-    lease === null ? 'no lease' : `lease ${shortId(members[place]!.lease!.lease)}`,
+    lease === null ? 'no lease' : `lease ${shortHex(members[place]!.lease!.lease)}`,
     lease?.lines[1] ?? '',
   ]);
   const departures = members.flatMap(({ name, leftBecause: reason, merged }) => {
@@ -81,7 +81,7 @@ function shownJoint(report: LeaseReport, members: NonNullable<LeaseReport['membe
       members: shown.map((member) => ({ ...member, lease: member.lease?.json ?? null })),
     },
     lines: [
-      `Joint lease ${shortId(report.lease)} is ${statusWords(report)}: ${progress}.`,
+      `Joint lease ${shortHex(report.lease)} is ${statusWords(report)}: ${progress}.`,
       ...tableLines(rows),
       ...departures,
     ],
@@ -131,7 +131,7 @@ async function findByName(call: Call, name: string): Promise<LeaseReport | undef
   const found = named.filter(({ hasEnded, spent }) => !hasEnded || toBigInt(spent) > 0n);
   if (found.length <= 1) return found[0] ?? named.at(-1);
 
-  const choices = found.map(({ lease, status }) => `${shortId(lease)} (${printable(status)})`).join(', ');
+  const choices = found.map(({ lease, status }) => `${shortHex(lease)} (${printable(status)})`).join(', ');
   throw new CommandRefused(`${found.length} leases are named ${name}: write one of ${choices}`);
 }
 
@@ -161,7 +161,7 @@ export async function awaitLease(
   while (!isAwaited(report)) {
     if (terminal.nowMs() >= untilMs || terminal.interrupted.aborted) {
       const state = `lease ${report.lease} is still ${statusWords(report)}, after ${counted(report.done, 'round')}`;
-      const advice = `it goes on without this command, and ${modelCommandOf(call, shortId(report.lease))} waits for it`;
+      const advice = `it goes on without this command, and ${modelCommandOf(call, shortHex(report.lease))} waits for it`;
       throw new ChainFailed('pending', 'timeout', `${state}: ${advice}${trouble}`, { lease: report.lease });
     }
     await sleep(pauseMs);
