@@ -6,6 +6,7 @@
  * Among n different states some two share a fingerprint with a probability of about n² / 2^65: one in
  * ninety thousand for twenty million states. A checker that finds nothing is right except for such collisions.
  */
+import { avalanche } from '../kernel/hashing/short-hash.ts';
 import type { Model } from './model.ts';
 import { changedState, writeState } from './state-words.ts';
 import { CanonicalWords } from './symmetry.ts';
@@ -41,13 +42,6 @@ export class WordHash {
     this.low = (low + high) | 0;
     this.high = (high + this.low) | 0;
   }
-}
-
-/** Every bit of the result depends on every bit of the word (fmix32 of MurmurHash3). */
-function avalanche(word: number): number {
-  let mixed = Math.imul(word ^ (word >>> 16), 0x85ebca6b);
-  mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);
-  return mixed ^ (mixed >>> 16);
 }
 
 /** Fingerprints of the states of one model; with symmetry, states that differ by names alone share theirs. */

@@ -1,6 +1,7 @@
 /** Declares the verb `check` and its flags; verbs/ has the implementation, which is imported when it is needed. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
+import { collect, parseSeed } from '../terminal/shared-options.ts';
 import type { CheckFlags, Surroundings } from '../terminal/surroundings.ts';
 
 function parseCount(text: string): number {
@@ -24,8 +25,6 @@ function parseMinutes(text: string): number {
 /** The steps of the longest walks, unless `--depth` sets them. */
 export const walkDepthDefault = 1_000;
 
-const collect = (value: string, values: readonly string[] = []): readonly string[] => [...values, value];
-
 const setOption = (): Option =>
   new Option('--set <name=value>', 'set a key of the scenario or a parameter of the model; may be repeated')
     .argParser(collect)
@@ -35,12 +34,7 @@ const setOption = (): Option =>
 export const budgetOption = (about: string): Option => new Option('--budget <name=n>', about).argParser(collect);
 
 /** Declares `orrery check`. */
-export function addCheck(
-  program: Command,
-  surroundings: Surroundings,
-  end: (exitCode: number) => void,
-  parseSeed: (text: string) => number,
-): void {
+export function addCheck(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('check')
     .description('check a scenario or a model in every order of events')

@@ -1,21 +1,14 @@
 /** Declares the verb `deploy` and its flags; verbs/ has the implementation, which is imported when it is needed. */
-import { InvalidArgumentError, Option, type Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { CommandRefused } from '../terminal/command-refused.ts';
 import { examples } from '../terminal/examples.ts';
-import { parseFixedPort } from '../terminal/port-option.ts';
+import { collect, parseFixedPort, wholeNumberParser } from '../terminal/shared-options.ts';
 import type { DeployFlags, Surroundings } from '../terminal/surroundings.ts';
 
 /** Upper limit for the number of pods; a larger one is a mistake. */
 const countMax = 10_000;
 
-function parseCount(text: string): number {
-  const count = Number(text);
-  const isValid = /^\d+$/u.test(text) && count >= 1 && count <= countMax;
-  if (!isValid) throw new InvalidArgumentError(`expected a whole number from 1 to ${countMax}.`);
-  return count;
-}
-
-const collect = (value: string, values: readonly string[]): readonly string[] => [...values, value];
+const parseCount = wholeNumberParser(1, countMax, `expected a whole number from 1 to ${countMax}.`);
 
 type Target = DeployFlags['target'];
 

@@ -5,6 +5,7 @@ import { InvalidArgumentError, Option, type Command } from 'commander';
 import { readPercentage } from '../kernel/text/units.ts';
 import { CommandRefused } from '../terminal/command-refused.ts';
 import { examples } from '../terminal/examples.ts';
+import { collect, parseSeed } from '../terminal/shared-options.ts';
 import type { HuntFlags, Surroundings } from '../terminal/surroundings.ts';
 import { connectOption, queueOption, takeOverOption } from './queue-options.ts';
 
@@ -40,12 +41,6 @@ function parseRunSeconds(text: string): number {
   return seconds;
 }
 
-function parseSeed(text: string): number {
-  const seed = Number(text);
-  if (/^\d+$/u.test(text) && Number.isSafeInteger(seed)) return seed;
-  throw new InvalidArgumentError('a seed is an integer from 0 to 2^53 − 1.');
-}
-
 function parseRuns(text: string): number {
   if (/^[1-9]\d{0,14}$/u.test(text)) return Number(text);
   throw new InvalidArgumentError('runs are a whole number above 0, of at most 15 digits.');
@@ -71,8 +66,6 @@ function parseKillShare(text: string): number {
   }
   return share;
 }
-
-const collect = (value: string, values: readonly string[]): readonly string[] => [...values, value];
 
 const searchOption = (): Option =>
   new Option('--search <kind>', 'run independent seeds, or mix them with aimed faults and branches')

@@ -8,7 +8,7 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { version } from '../platform/version.ts';
 import { examples } from '../terminal/examples.ts';
 import { helpGroups, helpLayout } from '../terminal/help-layout.ts';
-import { parseFixedPort } from '../terminal/port-option.ts';
+import { parseFixedPort, seedOption, setOption, wholeNumberParser } from '../terminal/shared-options.ts';
 import type { DoctorFlags, ReplayFlags, RunFlags, Surroundings } from '../terminal/surroundings.ts';
 import { addCheck, budgetOption } from './check-command.ts';
 import { addCompletion } from './completion-command.ts';
@@ -31,35 +31,19 @@ import { addUi } from './ui-command.ts';
 import { addVerify } from './verify-command.ts';
 import { addWhy } from './why-command.ts';
 
-function parseSeed(text: string): number {
-  const seed = Number(text);
-  const isValid = /^\d+$/u.test(text) && Number.isSafeInteger(seed);
-  if (!isValid) throw new InvalidArgumentError('a seed is an integer from 0 to 2^53 − 1.');
-  return seed;
-}
+/** More compute threads than any expected machine has processors. */
+const threadsMax = 256;
+const parseThreads = wholeNumberParser(1, threadsMax, `threads are a whole number from 1 to ${threadsMax}.`);
 
-function parseThreads(text: string): number {
-  const threads = Number(text);
-  const isValid = /^\d+$/u.test(text) && threads >= 1 && threads <= threadsMax;
-  if (!isValid) throw new InvalidArgumentError(`threads are a whole number from 1 to ${threadsMax}.`);
-  return threads;
-}
-
-function parseSteps(text: string): number {
-  const steps = Number(text);
-  const isValid = /^\d+$/u.test(text) && steps <= stepsMax;
-  if (!isValid) throw new InvalidArgumentError(`steps are a whole number up to ${stepsMax}.`);
-  return steps;
-}
+/** Upper limit for the length of a path, to keep it readable. */
+const stepsMax = 100_000;
+const parseSteps = wholeNumberParser(0, stepsMax, `steps are a whole number up to ${stepsMax}.`);
 
 function parseEvent(text: string): number {
   const event = Number(text);
   if (!/^\d{1,15}$/u.test(text)) throw new InvalidArgumentError('expected an event number from a report or trace.');
   return event;
 }
-
-/** Upper limit for the length of a path, to keep it readable. */
-const stepsMax = 100_000;
 
 function parsePack(text: string): number {
   const pack = Number(text);
@@ -69,17 +53,6 @@ function parsePack(text: string): number {
   return pack;
 }
 
-/** More compute threads than any expected machine has processors. */
-const threadsMax = 256;
-
-const collect = (value: string, values: readonly string[]): readonly string[] => [...values, value];
-
-const seedOption = (): Option =>
-  new Option('--seed <n>', 'seed of the run, unless the scenario sets one (default: 1)').argParser(parseSeed);
-const setOption = (): Option =>
-  new Option('--set <path=value>', 'replace one value of the scenario; may be repeated')
-    .argParser(collect)
-    .default([], 'none');
 const jsonOption = (): Option => new Option('--json', 'print the verdict as one line of JSON');
 const quietOption = (): Option => new Option('--quiet', 'no progress on standard error');
 
@@ -123,7 +96,7 @@ export function createProgram(
   addHunt(program, surroundings, end);
   addShrink(program, surroundings, end);
   addWhy(program, surroundings, end);
-  addCheck(program, surroundings, end, parseSeed);
+  addCheck(program, surroundings, end);
   addHuntWorker(program, surroundings, end);
 
   program.commandsGroup(helpGroups.deploy);
@@ -131,7 +104,7 @@ export function createProgram(
   addNode(program, surroundings, end);
   addStatus(program, surroundings, end);
   addRecovery(program, surroundings, end);
-  addSoak(program, surroundings, end, parseSeed);
+  addSoak(program, surroundings, end);
   addVerify(program, surroundings, end);
 
   program.commandsGroup(helpGroups.systems);

@@ -4,6 +4,7 @@
  */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
+import { collect, seedOption } from '../terminal/shared-options.ts';
 import type { ShrinkFlags, Surroundings } from '../terminal/surroundings.ts';
 
 /** A week: a longer time for one failure is a mistake. */
@@ -17,16 +18,6 @@ function parseMinutes(text: string): number {
   return minutes;
 }
 
-function parseSeed(text: string): number {
-  const seed = Number(text);
-  if (!/^\d+$/u.test(text) || !Number.isSafeInteger(seed)) {
-    throw new InvalidArgumentError('a seed is an integer from 0 to 2^53 − 1.');
-  }
-  return seed;
-}
-
-const collect = (value: string, values: readonly string[]): readonly string[] => [...values, value];
-
 /** Declares `orrery shrink`. */
 export function addShrink(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
@@ -36,9 +27,7 @@ export function addShrink(program: Command, surroundings: Surroundings, end: (ex
       '[run]',
       'a run folder, a scenario file or name, or "latest" (default: the latest run if it failed, else the latest hunt)',
     )
-    .addOption(
-      new Option('--seed <n>', 'seed of the run, unless the scenario sets one (default: 1)').argParser(parseSeed),
-    )
+    .addOption(seedOption())
     .addOption(
       new Option('--set <path=value>', 'replace one value of the scenario; may be repeated')
         .argParser(collect)

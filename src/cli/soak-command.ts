@@ -5,6 +5,7 @@ import { InvalidArgumentError, Option, type Command } from 'commander';
 import { dimensions, readQuantity } from '../kernel/text/units.ts';
 import type { Micros } from '../kernel/time.ts';
 import { examples } from '../terminal/examples.ts';
+import { parseSeed } from '../terminal/shared-options.ts';
 import type { Surroundings } from '../terminal/surroundings.ts';
 
 export interface SoakFlags {
@@ -31,12 +32,7 @@ const repeated = (flags: string, about: string): Option =>
   new Option(flags, about).argParser((value, values: readonly string[]) => [...values, value]).default([], 'none');
 
 /** Declares `orrery soak`. */
-export function addSoak(
-  program: Command,
-  surroundings: Surroundings,
-  end: (exitCode: number) => void,
-  parseSeed: (text: string) => number,
-): void {
+export function addSoak(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('soak')
     .description('keep live networks under drawn faults for hours, and judge whether they stay flat')

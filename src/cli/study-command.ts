@@ -1,19 +1,13 @@
 /** Declares the verb `study` and its flags; verbs/study has the implementation, which is imported when it is needed. */
-import { InvalidArgumentError, Option, type Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
+import { collect, wholeNumberParser } from '../terminal/shared-options.ts';
 import type { StudyFlags, Surroundings } from '../terminal/surroundings.ts';
 
 /** More processes than any expected machine has processors. */
 const jobsMax = 256;
 
-function parseJobs(text: string): number {
-  const jobs = Number(text);
-  const isValid = /^\d+$/u.test(text) && jobs >= 1 && jobs <= jobsMax;
-  if (!isValid) throw new InvalidArgumentError(`jobs are a whole number from 1 to ${jobsMax}.`);
-  return jobs;
-}
-
-const collect = (value: string, values: readonly string[]): readonly string[] => [...values, value];
+const parseJobs = wholeNumberParser(1, jobsMax, `jobs are a whole number from 1 to ${jobsMax}.`);
 
 /** Declares `orrery study`. */
 export function addStudy(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {

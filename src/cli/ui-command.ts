@@ -2,11 +2,9 @@
 import { Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
 import { liveViewsOf } from '../terminal/live-views.ts';
-import { parsePort } from '../terminal/port-option.ts';
+import { collect, parsePort } from '../terminal/shared-options.ts';
 import type { Surroundings, UiFlags } from '../terminal/surroundings.ts';
 import { budgetOption } from './check-command.ts';
-
-const collect = (value: string, values: readonly string[]): readonly string[] => [...values, value];
 
 /** The default port of the page. */
 const defaultPort = 4_181;

@@ -3,6 +3,7 @@
  */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
+import { seedOption, setOption } from '../terminal/shared-options.ts';
 import type { Surroundings, WhyFlags } from '../terminal/surroundings.ts';
 
 /** An option whose value is a whole number from `min` to `max`. */
@@ -15,19 +16,6 @@ function countOption(flags: string, about: string, max: number, standard?: numbe
   return standard === undefined ? option : option.default(standard);
 }
 
-function parseSeed(text: string): number {
-  const seed = Number(text);
-  if (/^\d+$/u.test(text) && Number.isSafeInteger(seed)) return seed;
-  throw new InvalidArgumentError('a seed is an integer from 0 to 2^53 − 1.');
-}
-
-const collect = (value: string, values: readonly string[]): readonly string[] => [...values, value];
-
-const setOption = (): Option =>
-  new Option('--set <path=value>', 'replace one value of the scenario; may be repeated')
-    .argParser(collect)
-    .default([], 'none');
-
 /** Declares `orrery why`. */
 export function addWhy(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
@@ -37,9 +25,7 @@ export function addWhy(program: Command, surroundings: Surroundings, end: (exitC
       '[run]',
       'a run folder, a scenario file or name, or "latest" (default: the latest run if it failed, else the latest hunt)',
     )
-    .addOption(
-      new Option('--seed <n>', 'seed of the run, unless the scenario sets one (default: 1)').argParser(parseSeed),
-    )
+    .addOption(seedOption())
     .addOption(setOption())
     .option('--property <name>', 'the broken expectation to explain (default: the most severe finding)')
     .addOption(

@@ -11,7 +11,6 @@
  * it was lost.
  */
 export const eventSources = ['world', 'message', 'timer', 'save', 'task', 'start', 'lost'] as const;
-export type EventSource = (typeof eventSources)[number];
 
 /** Events in the order of their sequence numbers. Each column has `count` entries. */
 export interface EventColumns {

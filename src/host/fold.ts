@@ -11,21 +11,6 @@ import type { NodeId } from '../kernel/ids.ts';
 import { actorOf, type Actor, type ActorState, type ActorStep } from './actor.ts';
 import type { HostedCommand } from './stepper/stepper.ts';
 
-/** One incarnation of one node, as a journal holds it. */
-export interface Incarnation {
-  readonly node: NodeId;
-  readonly incarnation: number;
-  readonly config: ValueMap;
-  /** The first input is `start`. */
-  readonly inputs: readonly Input[];
-}
-
-export interface FoldedStep {
-  readonly commands: readonly HostedCommand[];
-  /** Canonical bytes of the snapshot after the step. */
-  readonly snapshot: Uint8Array;
-}
-
 /** A node that is stepped through its inputs without a world; a `start` opens a new incarnation. */
 export class Fold {
   readonly #actor: Actor;
@@ -62,18 +47,4 @@ export class Fold {
     assert(this.#state !== undefined, `${this.#node} has not started`);
     return encode(this.#actor.persist(this.#state));
   }
-}
-
-/** Steps a fresh actor through the inputs of one incarnation. */
-export function* foldIncarnation(role: RoleDefinition, journal: Incarnation): Generator<FoldedStep> {
-  const fold = new Fold(role, journal.node, journal.config);
-  for (const input of journal.inputs) {
-    const commands = fold.take(input);
-    yield { commands, snapshot: fold.snapshot() };
-  }
-}
-
-/** Commands as canonical bytes, for comparison. */
-export function encodeCommands(commands: readonly HostedCommand[]): Uint8Array {
-  return encode(commands as unknown as Value);
 }

@@ -188,7 +188,8 @@ function elementOf({ elements, rest }: SchemaAST.Arrays, index: number, length: 
 
 const validators = new WeakMap<SchemaAST.AST, (value: unknown) => boolean>();
 
-function fits(schema: SchemaAST.AST, value: unknown): boolean {
+/** Whether a value fits a schema, whose validator is made once. */
+export function fits(schema: SchemaAST.AST, value: unknown): boolean {
   let accepts = validators.get(schema);
   if (accepts === undefined) validators.set(schema, (accepts = Schema.is(Schema.make<Schema.Codec<unknown>>(schema))));
   return accepts(value);

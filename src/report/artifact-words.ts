@@ -1,5 +1,4 @@
 /** What the artifact of a run guarantees, for its report. */
-import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
@@ -7,6 +6,7 @@ import type { ArtifactSummary } from '../authoring/protocols/define.ts';
 import { runFiles } from '../run/folder/place.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { PageSection } from './page.ts';
+import { describeFile } from './result-words.ts';
 
 const artifactBytesMax = 1_048_576;
 const damaged: ArtifactSummary = {
@@ -17,17 +17,9 @@ const damaged: ArtifactSummary = {
 
 /** Undefined for a run without one. A damaged one does not prevent the report. */
 export function artifactWordsIn(folder: string, { protocols }: Registry): ArtifactSummary | undefined {
-  const file = join(folder, runFiles.artifact);
-  let document: unknown;
-  try {
-    const found = statSync(file, { throwIfNoEntry: false });
-    if (found === undefined) return undefined;
-    if (!found.isFile() || found.size > artifactBytesMax) return damaged;
-    document = JSON.parse(readFileSync(file, 'utf8'));
-  } catch {
-    return damaged;
-  }
-  return [...protocols.values()].flatMap(({ outcome }) => outcome?.artifact?.describe(document) ?? [])[0] ?? damaged;
+  return describeFile(join(folder, runFiles.artifact), artifactBytesMax, damaged, (document) =>
+    [...protocols.values()].flatMap(({ outcome }) => outcome?.artifact?.describe(document) ?? []),
+  );
 }
 
 export function artifactSection({ title, lines, assumptions }: ArtifactSummary): PageSection {

@@ -17,18 +17,10 @@ const damaged: ResultSummary = {
 
 /** Undefined for a run without a result. A damaged one does not prevent the report. */
 export function readResultWords(folder: string, { protocols }: Registry): ResultSummary | undefined {
-  const file = join(folder, runFiles.metrics);
-  let document: unknown;
-  try {
-    const found = statSync(file, { throwIfNoEntry: false });
-    if (found === undefined) return undefined;
-    if (!found.isFile() || found.size > resultBytesMax) return damaged;
-    document = JSON.parse(readFileSync(file, 'utf8'));
-  } catch {
-    return damaged;
-  }
   const definitions = [...protocols.values()].map(({ outcome, orderedWork }) => outcome?.result ?? orderedWork);
-  return definitions.flatMap((definition) => definition?.describe(document) ?? [])[0] ?? damaged;
+  return describeFile(join(folder, runFiles.metrics), resultBytesMax, damaged, (document) =>
+    definitions.flatMap((definition) => definition?.describe(document) ?? []),
+  );
 }
 
 /** The figures of the delivered model and its warnings, with its tables folded. */
@@ -39,4 +31,23 @@ export function renderResult({ sentences, tables, warnings }: ResultSummary): VN
   );
   return html`<div>${sentences.length > 0 && html`<p><strong>The delivered model.</strong> ${sentences.join(' ')}</p>`}
     ${warnings.map((warning) => html`<p><strong>Warning:</strong> ${warning}</p>`)}${folded}</div>` as VNode;
+}
+
+/** The description of a file, or undefined if it is missing. A damaged file does not prevent the report. */
+export function describeFile<Summary>(
+  file: string,
+  bytesMax: number,
+  ifDamaged: Summary,
+  describe: (document: unknown) => readonly Summary[],
+): Summary | undefined {
+  let document: unknown;
+  try {
+    const found = statSync(file, { throwIfNoEntry: false });
+    if (found === undefined) return undefined;
+    if (!found.isFile() || found.size > bytesMax) return ifDamaged;
+    document = JSON.parse(readFileSync(file, 'utf8'));
+  } catch {
+    return ifDamaged;
+  }
+  return describe(document)[0] ?? ifDamaged;
 }

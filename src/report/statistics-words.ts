@@ -1,5 +1,4 @@
 /** The statistics that a run has computed in place of a model, for its report. */
-import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
@@ -9,6 +8,7 @@ import type { Registry } from '../scenario/registry.ts';
 import { readChart } from './chart.ts';
 import type { PageChart } from './figure.ts';
 import type { PageSection } from './page.ts';
+import { describeFile } from './result-words.ts';
 import { listingOf } from './run-words.ts';
 
 const fileBytesMax = 64 * 1_048_576;
@@ -25,17 +25,9 @@ const damaged: StatisticsSection = {
 
 /** Undefined for a run without statistics. Damaged ones do not prevent the report. */
 export function statisticsWordsIn(folder: string, { protocols }: Registry): StatisticsSection | undefined {
-  const file = join(folder, runFiles.statistics);
-  let document: unknown;
-  try {
-    const found = statSync(file, { throwIfNoEntry: false });
-    if (found === undefined) return undefined;
-    if (!found.isFile() || found.size > fileBytesMax) return damaged;
-    document = JSON.parse(readFileSync(file, 'utf8'));
-  } catch {
-    return damaged;
-  }
-  return [...protocols.values()].flatMap(({ outcome }) => outcome?.statistics?.describe(document) ?? [])[0] ?? damaged;
+  return describeFile(join(folder, runFiles.statistics), fileBytesMax, damaged, (document) =>
+    [...protocols.values()].flatMap(({ outcome }) => outcome?.statistics?.describe(document) ?? []),
+  );
 }
 
 /** Charts are named by their place, because titles are the user's text. */

@@ -6,6 +6,7 @@
  */
 import type { SystemDefinition } from '../authoring/actors/system.ts';
 import type { ReportWriter, RunOptions, RunResult } from '../run/result.ts';
+import type { ReplayRequest } from '../run/stored-scenario.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
@@ -20,15 +21,8 @@ export interface Engine {
   readonly replayFolder: (
     folder: string,
     systems: readonly SystemDefinition[],
-    options: ReplayOptions,
+    options: ReplayRequest,
   ) => Promise<RunResult>;
   /** Writes the report of a run folder; without it runs have no report. */
   readonly writeReport?: ReportWriter;
 }
-
-/** Options that a replay does not take from the folder. */
-export type ReplayOptions = Pick<RunOptions, 'signal' | 'onProgress' | 'replayLine' | 'breakPoint'> & {
-  readonly dataFolder: string | undefined;
-  /** Is told, before the replay begins, that it has other programs or another Node than the project. */
-  readonly onNote?: (sentence: string) => void;
-};

@@ -8,8 +8,7 @@ import {
   type NodeKeyName,
 } from '../live/service/configuration/node-keys.ts';
 import { CommandRefused } from './command-refused.ts';
-
-const collect = (value: string, values: readonly string[] | undefined): readonly string[] => [...(values ?? []), value];
+import { collect } from './shared-options.ts';
 
 function optionOf(name: NodeKeyName): Option {
   const key: NodeKey = nodeKeys[name];

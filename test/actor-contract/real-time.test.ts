@@ -13,13 +13,13 @@ import {
   type RoleDefinition,
   type RoleEvent,
 } from '../../src/authoring/actors/define.ts';
-import { encodeCommands, foldIncarnation, type FoldedStep, type Incarnation } from '../../src/host/fold.ts';
 import type { NodeSpecification } from '../../src/host/node.ts';
 import type { Value } from '../../src/kernel/codec.ts';
 import type { Input } from '../../src/kernel/contract.ts';
 import { toHex } from '../../src/kernel/encoding/bytes.ts';
 import type { TaskDefinition } from '../../src/kernel/node/tasks.ts';
 import { jsonToValue, valueToJson } from '../../src/platform/json-value.ts';
+import { encodeCommands, foldIncarnation, type FoldedStep, type Incarnation } from '../host/folding.ts';
 import { witnesses } from '../support/actors/witness.ts';
 import { RealTimeWorld } from '../support/live/real-time-world.ts';
 import { patiently } from '../support/patience.ts';

@@ -4,8 +4,9 @@ import { basename, dirname, join, matchesGlob, posix, relative } from 'node:path
 import { expect } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
 import { readNodeConfiguration } from '../../src/live/service/configuration/node-configuration.ts';
-import { loadNode, type LoadedNode } from '../../src/live/service/start/load-node.ts';
+import type { LoadedNode } from '../../src/live/service/start/load-node.ts';
 import type { Ended } from '../end-to-end/orrery-process.ts';
+import { loadNode } from '../live/service/start/loading.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 

@@ -6,11 +6,12 @@ import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
 import { compute, record, reject, save, send, type IssuedCommand } from '../../src/authoring/actors/define.ts';
 import { actorOf } from '../../src/host/actor.ts';
-import { encodeCommands, Fold } from '../../src/host/fold.ts';
+import { Fold } from '../../src/host/fold.ts';
 import type { HostedCommand } from '../../src/host/stepper/stepper.ts';
 import type { InputEvent } from '../../src/kernel/contract.ts';
 import { clerk, planted, SteppedAdversary, telling, wrappingOf } from '../support/actors/planted-adversary.ts';
 import { inputOf, stamp } from '../support/actors/planted-role.ts';
+import { encodeCommands } from './folding.ts';
 
 const start = () => null;
 const page = (number: number): IssuedCommand => send('clerk-01', { kind: 'PageSent', number });

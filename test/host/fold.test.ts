@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { record } from '../../src/authoring/actors/define.ts';
-import { encodeCommands, Fold, foldIncarnation } from '../../src/host/fold.ts';
+import { Fold } from '../../src/host/fold.ts';
 import { decode, encode } from '../../src/kernel/codec.ts';
 import { inputOf, reactingRole } from '../support/actors/planted-role.ts';
+import { encodeCommands, foldIncarnation } from './folding.ts';
 
 const counter = reactingRole(
   ({ context }) => {

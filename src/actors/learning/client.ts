@@ -26,10 +26,14 @@ import { redirectsAtOnceMax, rendezvousAvoiding } from '../../protocols/learning
 import { modelReceived } from '../../protocols/learning/training/site-delivery.ts';
 import {
   askForPeers,
+  avoidAggregator,
+  confirmReach,
   firstPresence,
   presenceDelays,
   presencePoints,
   presenceRegion,
+  resetRedirects,
+  seekAggregator,
   type Leaving,
   type WithPresence,
 } from './presence.ts';
@@ -216,21 +220,11 @@ const isAggregator = (node: NodeId): boolean => parseNodeId(node)?.role === 'agg
 
 const aggregatorOf = ({ aggregator }: ClientContext): NodeId => present(aggregator, 'the aggregator of a client');
 
-function seekAggregator(step: ClientStep): void {
-  step.set({ attempt: step.state.attempt + 1 });
-  askForPeers(step, 'aggregator', step.state.attempt);
-}
-
 function chooseAggregator(step: ClientStep, { message: { peers } }: EventOf<'PeersFound'>): void {
   // An aggregator that did not answer may be dead or cut off, although bootstraps have yet to notice.
   const { chosen, avoided } = rendezvousAvoiding(step.state.presence.self, peers, step.state.avoided);
   step.set({ aggregator: present(chosen, 'an aggregator among those found'), avoided, unheard: 0, redirects: 0 });
   step.observe('peers-found', { role: 'aggregator', peers });
-}
-
-/** Leaves a silent aggregator out of the next choice. */
-function avoidAggregator(step: ClientStep): void {
-  step.set({ avoided: [...step.state.avoided, aggregatorOf(step.state)] });
 }
 
 /** The aggregator does not answer the request to stop, so the client asks a bootstrap for the others. */
@@ -242,11 +236,6 @@ function askForAnother(step: ClientStep): void {
 /** The target of a redirect may be down, so a redirect does not reset `avoided` and `redirects` as an answer does. */
 function followRedirect(step: ClientStep, { message }: EventOf<'Redirected'>): void {
   step.set({ aggregator: message.to, unheard: 0, redirects: step.state.redirects + 1 });
-}
-
-/** Each attempt may follow a limited number of redirects at once. */
-function resetRedirects(step: ClientStep): void {
-  step.set({ redirects: 0 });
 }
 
 function noteAnswer(step: ClientStep): void {
@@ -274,10 +263,6 @@ function requestStop(step: ClientStep): void {
   const attempt = step.state.attempt + 1;
   step.set({ attempt });
   step.send(aggregatorOf(step.state), { kind: 'StopRequested', attempt });
-}
-
-function confirmReach(step: ClientStep, { from }: EventOf<'ReachProbed'>): void {
-  step.send(from, { kind: 'ReachConfirmed' });
 }
 
 /** A live node writes the model's files when it observes `model-received`. Only a training of sites has a `result`. */

@@ -4,7 +4,7 @@
  * `presenceRegion` is a region for the role's parallel chart. A node announces itself to all bootstraps until one
  * acknowledges, and again from time to time. When it leaves gracefully, it says so.
  */
-import { act, stampOf, type IssuedCommand } from '../../authoring/actors/define.ts';
+import { act, stampOf, type IssuedCommand, type RoleEvent } from '../../authoring/actors/define.ts';
 import { perhapsSooner, periodMs, retryDelayMs } from '../../authoring/actors/delays.ts';
 import { present } from '../../kernel/assert.ts';
 import type { StartInput } from '../../kernel/contract.ts';
@@ -12,6 +12,7 @@ import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { Step } from '../../kernel/step.ts';
 import type { MembershipMessage } from '../../protocols/learning/membership/messages.ts';
 import { membershipOptionsOf, type MembershipOptions } from '../../protocols/learning/membership/options.ts';
+import type { TrainingMessage } from '../../protocols/learning/training/messages.ts';
 
 /** Raised by a role that leaves gracefully, for all regions of its chart. */
 export type Leaving = { readonly type: 'Leaving' };
@@ -121,4 +122,38 @@ export function askForPeers(step: AskingStep, role: string, attempt: number): vo
   // Nodes begin at different bootstraps, by their own index.
   const start = present(parseNodeId(self), 'the index in a node id').index;
   step.send(bootstraps[(start + attempt) % bootstraps.length]!, { kind: 'PeersRequested', role, attempt });
+}
+
+/** The step of a worker or a client, which both look for an aggregator among the peers. */
+interface SeekingStep extends AskingStep {
+  readonly state: WithPresence & {
+    readonly attempt: number;
+    readonly aggregator: NodeId | null;
+    readonly avoided: readonly NodeId[];
+  };
+  set(changes: { attempt?: number; avoided?: readonly NodeId[]; redirects?: number }): void;
+}
+
+/** Begins the next attempt to find an aggregator. */
+export function seekAggregator(step: SeekingStep): void {
+  step.set({ attempt: step.state.attempt + 1 });
+  askForPeers(step, 'aggregator', step.state.attempt);
+}
+
+/** Leaves a silent aggregator out of the next choice. A worker sends it heartbeats until another one is found. */
+export function avoidAggregator(step: SeekingStep): void {
+  step.set({ avoided: [...step.state.avoided, present(step.state.aggregator, 'the aggregator to avoid')] });
+}
+
+/** Each attempt may follow a limited number of redirects at once. */
+export function resetRedirects(step: SeekingStep): void {
+  step.set({ redirects: 0 });
+}
+
+/** Answers an aggregator that probes whether it can reach this node. */
+export function confirmReach(
+  step: Pick<Step<WithPresence, { readonly kind: 'ReachConfirmed' }>, 'send'>,
+  { from }: Extract<RoleEvent<TrainingMessage>, { readonly type: 'ReachProbed' }>,
+): void {
+  step.send(from, { kind: 'ReachConfirmed' });
 }

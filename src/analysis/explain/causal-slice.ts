@@ -23,6 +23,7 @@
  * between kept nodes that share a key with the failure. The main steps and the faults of the story (story/story.ts) are
  * added to it.
  */
+import { partitionPoint } from '../../kernel/collections/binary-search.ts';
 import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { CauseKind } from '../../run/direct-causes.ts';
@@ -302,14 +303,8 @@ class Spans {
   }
 
   has(at: Micros): boolean {
-    let low = 0;
-    let high = this.#spans.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#spans[middle]!.to < at) low = middle + 1;
-      else high = middle;
-    }
-    return low < this.#spans.length && this.#spans[low]!.from <= at;
+    const first = partitionPoint(this.#spans.length, (index) => this.#spans[index]!.to < at);
+    return first < this.#spans.length && this.#spans[first]!.from <= at;
   }
 }
 

@@ -5,6 +5,7 @@
  * `withoutSecrets` removes it from a driver's messages. Nothing is opened here.
  */
 import { resolve } from 'node:path';
+import { decodePercents } from '../../kernel/text/text-encoding.ts';
 
 export type QueueAddress = PostgresAddress | PgliteAddress;
 
@@ -57,12 +58,12 @@ export function parseQueueAddress(text: string): QueueAddress {
   const inQuery = ['password', 'sslpassword'].flatMap((name) => url.searchParams.getAll(name));
   const spellings = [
     url.password,
-    decoded(url.password),
+    decodePercents(url.password),
     ...inQuery.flatMap((secret) => [secret, encodeURIComponent(secret)]),
   ];
-  const host = decoded(url.hostname) || url.searchParams.get('host') || 'localhost';
+  const host = decodePercents(url.hostname) || url.searchParams.get('host') || 'localhost';
   const port = url.port || url.searchParams.get('port') || portDefault;
-  const database = decoded(url.pathname.slice(1));
+  const database = decodePercents(url.pathname.slice(1));
   return {
     kind: 'postgres',
     connectionString,
@@ -78,7 +79,7 @@ function withLoginInQuery(text: string): string {
   if (match === null) return text;
   const [, user, password, path, query] = match;
   const login = Object.entries({ user, password }).flatMap(([name, value]) =>
-    value ? [`${name}=${encodeURIComponent(decoded(value))}`] : [],
+    value ? [`${name}=${encodeURIComponent(decodePercents(value))}`] : [],
   );
   return `postgres://${path}?${[...login, ...(query ? [query] : [])].join('&')}`;
 }
@@ -92,15 +93,6 @@ export function connectTimeoutMsOf({ connectionString }: PostgresAddress, variab
 function pgliteAddress(path: string): PgliteAddress {
   if (path === '') throw new QueueRefused(`the queue's address names no folder: ${forms}`);
   return { kind: 'pglite', folder: resolve(path), shown: `pglite:${path}`, secrets: [] };
-}
-
-/** Without percent-encoding; a text with an invalid escape is taken literally. */
-export function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }
 
 /** A shorter secret is not revealed by occurring in a sentence, and redacting it would only garble the message. */

@@ -10,7 +10,8 @@ import { isIP } from 'node:net';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { checkServerIdentity, type ConnectionOptions, type PeerCertificate } from 'node:tls';
-import { decoded, QueueRefused, type PostgresAddress } from './address.ts';
+import { decodePercents } from '../../kernel/text/text-encoding.ts';
+import { QueueRefused, type PostgresAddress } from './address.ts';
 
 export interface TlsPlan {
   /** The address without the parameters that were read here. */
@@ -49,7 +50,7 @@ export function tlsPlanOf(address: PostgresAddress, environment: Environment): T
     .slice(1)
     .split('&')
     .map((text) => {
-      const [name = '', ...value] = text.split('=').map(decoded);
+      const [name = '', ...value] = text.split('=').map(decodePercents);
       return { text, name, value: value.join('=') };
     });
   const unknown = pairs.find(({ name }) => name.startsWith('ssl') && !readHere.has(name) && !passedOn.has(name));
@@ -68,7 +69,7 @@ export function tlsPlanOf(address: PostgresAddress, environment: Environment): T
     .map(({ text }) => text)
     .join('&');
   const connectionString = url.href;
-  const isSocket = (given.get('host') || decoded(url.hostname) || environment['PGHOST'] || '').startsWith('/');
+  const isSocket = (given.get('host') || decodePercents(url.hostname) || environment['PGHOST'] || '').startsWith('/');
   if (mode === 'disable' || isSocket) return { connectionString, attempts: [false] };
   const folder = join(environment['HOME'] || homedir(), '.postgresql');
   const tls = { ...trustOf(mode, setting, folder), ...identityOf(setting, folder) };

@@ -4,6 +4,7 @@
  * `body` is read only if its SHA-256 is right, so it is as this module wrote it.
  */
 import { toHex } from '../../kernel/encoding/bytes.ts';
+import { parseJson } from '../../kernel/values/plain-values.ts';
 import { isRecord } from '../../kernel/values/rich-values.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import type { Archive, Situation } from './archive.ts';
@@ -70,12 +71,7 @@ const isIntact = (file: Readonly<Record<string, unknown>>): file is { readonly b
   isRecord(file['body']) && digestOf(file['body']) === file['sha256'];
 
 export function readCorpus(text: string): Corpus {
-  let file: unknown;
-  try {
-    file = JSON.parse(text.trim());
-  } catch {
-    file = undefined;
-  }
+  const file = parseJson(text.trim());
   if (isRecord(file) && Number(file['corpus']) > format) {
     throw new SearchRefused('the corpus was written by a later version of Orrery');
   }

@@ -8,12 +8,13 @@ import type { Micros } from '../../kernel/time.ts';
 import { planProbes } from '../../scenario/calls/ending.ts';
 import { vocabularyOf, type Registry } from '../../scenario/registry.ts';
 import type { Expectation, ResolvedScenario } from '../../scenario/resolved.ts';
+import { nodesOf } from '../time-travel/branch.ts';
 import { roundedUp, smallerNumber } from './plain-numbers.ts';
 import { listFaultSpans } from './quiet-times.ts';
 import type { RunNotes } from './run-notes.ts';
 import type { Smallest } from './smallest.ts';
 import { leastSpanUs } from './spans.ts';
-import { nodesOf, withEnding } from './without-nodes.ts';
+import { withEnding } from './without-nodes.ts';
 
 /** The scenario with other expectations, and with the probes that those need. */
 export function withExpectations(

@@ -8,6 +8,7 @@
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { nodesOf } from '../time-travel/branch.ts';
 import { fewerCalls, shortenWorkloads, simplifyCalls } from './calls.ts';
 import { smallestFailingPart } from './delta-debugging.ts';
 import { healEarlier } from './ending.ts';
@@ -22,7 +23,7 @@ import { simplifyFaults } from './simpler-faults.ts';
 import type { Smallest } from './smallest.ts';
 import { withoutLaterThan } from './spans.ts';
 import { delayAttacks, weakenAttacks } from './weaker-attacks.ts';
-import { adversariesOf, nodesOf, withAdversaries, withNodes, withoutEachCarrier } from './without-nodes.ts';
+import { adversariesOf, withAdversaries, withNodes, withoutEachCarrier } from './without-nodes.ts';
 
 /** One pass, with a description for progress output. */
 export interface Pass {

@@ -9,12 +9,13 @@ import type { Fault } from '../../faults/faults.ts';
 import { counted } from '../../kernel/text/plain-words.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { nodesOf } from '../time-travel/branch.ts';
 import { withWritten } from './calls.ts';
 import { sizesOf, withSize } from './passes.ts';
 import { selectionPlaces } from './selections.ts';
 import type { Smallest } from './smallest.ts';
 import type { Answer } from './trials.ts';
-import { adversariesOf, nodesOf, withAdversaries, withNodes } from './without-nodes.ts';
+import { adversariesOf, withAdversaries, withNodes } from './without-nodes.ts';
 
 /** Counts of removals by outcome; `same` is 0 for a 1-minimal scenario. */
 export type RemovalCounts = Readonly<Record<Answer, number>>;

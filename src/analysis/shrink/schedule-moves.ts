@@ -7,10 +7,10 @@ import { inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { Choices } from '../search/choices.ts';
+import { nodesOf } from '../time-travel/branch.ts';
 import { lastChangeOf, type FailingRun } from './fairness.ts';
 import { covering, mergersOf } from './merged-faults.ts';
 import { earliestOf, lasting, lengthOf, spanning, startingAt, startOf, withoutSpan } from './spans.ts';
-import { nodesOf } from './without-nodes.ts';
 
 /** A span up to a quarter of the time that a run's faults take, of any of six binary orders of magnitude. */
 function someSpanOf(run: FailingRun, choices: Choices): Micros {

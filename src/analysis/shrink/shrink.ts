@@ -13,6 +13,7 @@ import type { Execution } from '../../run/execute.ts';
 import { trialEnd } from '../../run/trial.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { nodesOf } from '../time-travel/branch.ts';
 import { keepsNeededCalls, likenessOfCalls, writeOutCalls } from './calls.ts';
 import { keepsSoundProbes } from './ending.ts';
 import { fewerExpectations, letFaultsMiss } from './expectations.ts';
@@ -24,7 +25,6 @@ import { RunNotes } from './run-notes.ts';
 import { beginLater, cutLongEnd, endEarlier, horizonOf } from './shorter-time.ts';
 import { Smallest } from './smallest.ts';
 import { keyOf, ShrinkingCut, Trials } from './trials.ts';
-import { nodesOf } from './without-nodes.ts';
 
 export interface ShrinkRequest {
   readonly scenario: ResolvedScenario;

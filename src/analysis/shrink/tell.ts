@@ -29,7 +29,7 @@ import { decodeStrictly } from '../../scenario/text/schema-problems.ts';
 import { yamlText } from '../../scenario/text/yaml-text.ts';
 import { idleKeysOf } from '../../scenario/warnings.ts';
 import { scenarioWordsOf, toYaml, type PlainValue, type PlainWords } from '../../scenario/write.ts';
-import { nodesOf } from './without-nodes.ts';
+import { nodesOf } from '../time-travel/branch.ts';
 
 /** Maximum width of a comment line, and of a section that is written on one line. */
 const columnsMax = 100;

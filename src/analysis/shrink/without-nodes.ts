@@ -23,12 +23,8 @@ import { modelFilesOf } from '../../scenario/properties/linearizable.ts';
 import { vocabularyOf, type Registry } from '../../scenario/registry.ts';
 import type { Expectation, ResolvedScenario, Wrap } from '../../scenario/resolved.ts';
 import { namesRole } from '../../scenario/roles/role-files.ts';
+import { nodesOf } from '../time-travel/branch.ts';
 import { effectWithout, selectionWithout } from './selections.ts';
-
-/** All nodes of a scenario, role by role. */
-export function nodesOf({ nodes }: ResolvedScenario): NodeId[] {
-  return Object.entries(nodes).flatMap(([role, indices]) => indices.map((index) => makeNodeId(role, index)));
-}
 
 /** The scenario with these nodes and no others. */
 export function withNodes(scenario: ResolvedScenario, kept: readonly NodeId[], registry: Registry): ResolvedScenario {

@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
 import * as Schema from 'effect/Schema';
-import { between, listOf } from '../../authoring/protocols/define.ts';
+import { between, listOf, numberBetween } from '../../authoring/protocols/define.ts';
 import { DurationUs, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import { isLoopback } from '../../live/node/control/loopback.ts';
 import { looks, readAddress, findDialProblems, shapings } from '../../protocols/tunnels/tunnel/addresses.ts';
@@ -43,7 +43,7 @@ const Name = matching(namePattern, 'a name of at most 64 letters, digits, dots a
 const PublicKey = matching(/^[\da-f]{64}$/u, 'a public key of 64 hexadecimal digits in lower case');
 const Text = Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(4_096));
 const EndpointWords = Schema.Union([Text, Schema.Int]);
-const Weight = withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 100 })), 0);
+const Weight = withDefault(numberBetween(0, 100), 0);
 const Span = DurationUs.check(
   Schema.isBetween({ minimum: 100_000, maximum: 3_600_000_000 }, { expected: 'a duration from 100ms to 1h' }),
 );

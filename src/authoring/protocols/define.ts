@@ -205,6 +205,10 @@ export const AnyValueSchema = Schema.make<Schema.Codec<Value>>(Schema.Unknown.as
 /** A whole number within bounds, both included. */
 export const between = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 
+/** A finite number from `minimum` to `maximum`, which need not be whole. */
+export const numberBetween = (minimum: number, maximum: number): Schema.Finite =>
+  Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
+
 export const listOf = <Item extends Schema.Constraint>(item: Item, most: number) =>
   Schema.Array(item).check(Schema.isMaxLength(most));
 

@@ -1,4 +1,5 @@
 /** Judges one part of a history, such as one key, with the cheapest means that decides it. */
+import { partitionPoint } from '../../kernel/collections/binary-search.ts';
 import { UserMistake } from '../../kernel/user-code/user-calls.ts';
 import { callsUpTo, type Call, type HistoryModel, type Machine } from './calls.ts';
 import { firstPatience, firstViolation, operationsOf } from './decide.ts';
@@ -47,14 +48,10 @@ function itemsIn(model: HistoryModel, calls: readonly Call[]): Items | undefined
 /** The call from whose end on no order is guessed. */
 function firstUnguessed(machine: Machine, calls: readonly Call[], items: Items): Call {
   const ended = calls.filter(({ end }) => end !== null).sort((a, b) => a.end!.rank - b.end!.rank);
-  let low = 0;
-  let high = ended.length - 1;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (hasGuessedOrder(machine, callsUpTo(calls, ended[middle]!.end!.rank), items)) low = middle + 1;
-    else high = middle;
-  }
-  return ended[high]!;
+  const first = partitionPoint(ended.length - 1, (index) =>
+    hasGuessedOrder(machine, callsUpTo(calls, ended[index]!.end!.rank), items),
+  );
+  return ended[first]!;
 }
 
 /** A model need not cope with calls in an order that the history rules out, or with some of them missing. */

@@ -78,9 +78,3 @@ export function noteSeen(read: Call, writes: readonly CallIndex[], { calls }: Hi
   const seenTicks = (calls[writes[0]!]!.seenTicks ??= new Map());
   if (!seenTicks.has(read.node)) seenTicks.set(read.node, read.endTick);
 }
-
-/** The entry of a map, which is made if it is missing. */
-export function ensureEntry<Key, Entry>(map: Map<Key, Entry>, key: Key, create: () => NoInfer<Entry>): Entry {
-  if (!map.has(key)) map.set(key, create());
-  return map.get(key)!;
-}

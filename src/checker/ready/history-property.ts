@@ -8,6 +8,7 @@ import { classifyDecline, withErrorAsDecline } from '../../faults/calls/expected
 import { isProbe } from '../../faults/calls/plan.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { ensureEntry } from '../../kernel/collections/maps.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import {
@@ -23,7 +24,7 @@ import { fromPlain } from '../../kernel/values/rich-values.ts';
 import { HistoryRefused } from '../history/calls.ts';
 import { tokenOf, tokenWords } from '../history/tokens.ts';
 import { reportAnomaly } from './anomalies.ts';
-import { ensureEntry, isFinal, type Anomaly, type Call, type CallIndex, type History, type Tick } from './calls.ts';
+import { isFinal, type Anomaly, type Call, type CallIndex, type History, type Tick } from './calls.ts';
 import { isReading, type Mapping } from './mapping.ts';
 import { isError, isNegative, type ResultReader } from './results.ts';
 

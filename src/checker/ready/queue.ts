@@ -1,18 +1,11 @@
 /** Judges a queue, after Jepsen's `total-queue`: what goes in comes out, in any order, and nothing else does. */
 import type { CallEnd } from '../../faults/calls/plan.ts';
+import { ensureEntry } from '../../kernel/collections/maps.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { counted } from '../../kernel/text/plain-words.ts';
 import { fromPlain } from '../../kernel/values/rich-values.ts';
 import { describeCall, unexpectedItem } from './anomalies.ts';
-import {
-  ensureEntry,
-  isAcknowledgedBy,
-  isFinal,
-  type Anomaly,
-  type Call,
-  type CallIndex,
-  type History,
-} from './calls.ts';
+import { isAcknowledgedBy, isFinal, type Anomaly, type Call, type CallIndex, type History } from './calls.ts';
 import type { Checker, Evidence } from './history-property.ts';
 import type { MappedOperation, Mapping } from './mapping.ts';
 import type { ResultReader } from './results.ts';

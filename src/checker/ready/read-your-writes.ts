@@ -1,8 +1,8 @@
 /** Judges that a client's reads reflect its own acknowledged writes, in a store or a set. */
+import { ensureEntry } from '../../kernel/collections/maps.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { describeCall, unexpectedItem } from './anomalies.ts';
 import {
-  ensureEntry,
   isAcknowledgedBy,
   mayShow,
   noteSeen,

@@ -1,8 +1,8 @@
 /** Judges the reads of a set, after Jepsen's `set-full`: no item is lost, unexpected, duplicated or back again. */
+import { ensureEntry } from '../../kernel/collections/maps.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { describeCall, unexpectedItem } from './anomalies.ts';
 import {
-  ensureEntry,
   isAcknowledgedBy,
   isFinal,
   mayShow,

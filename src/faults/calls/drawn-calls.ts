@@ -7,12 +7,13 @@ import type { OperationDefinition, OperationDefinitions, RoleDefinition } from '
 import type { HostedOperation } from '../../authoring/actors/role-definition.ts';
 import { SectionRefused } from '../../authoring/protocols/define.ts';
 import { memoizeByIdentity } from '../../authoring/protocols/remembered.ts';
+import { fits } from '../../host/own-commands.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { drawUniform, purposes, seedKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { UserMistake } from '../../kernel/user-code/user-calls.ts';
 import { toPlain } from '../../kernel/values/rich-values.ts';
-import { drawValue, fits, NotDrawn, pickOf, type Drawing } from './drawn-values.ts';
+import { drawValue, NotDrawn, pickOf, type Drawing } from './drawn-values.ts';
 import { operationOf, operationsOf, type CallEnd, type FieldChoice, type Workload } from './plan.ts';
 import { admitted, readValue } from './written-values.ts';
 

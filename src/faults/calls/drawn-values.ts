@@ -1,8 +1,8 @@
 /** Makes a value of a schema that stands for a number: different numbers give different values, where bounds allow. */
-import * as Schema from 'effect/Schema';
 import type * as SchemaAST from 'effect/SchemaAST';
 import { findCollectionSchema, type CollectionSchema } from '../../authoring/protocols/schemas/rich-schemas.ts';
 import { constraintsOf, integerRange } from '../../authoring/protocols/schemas/value-constraints.ts';
+import { fits } from '../../host/own-commands.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { repeated } from './written-values.ts';
 
@@ -34,14 +34,6 @@ const triesMax = 100;
 
 export const pickOf = <Item>(items: readonly Item[], random: () => number): Item =>
   items[Math.floor(random() * items.length)]!;
-
-const validators = new WeakMap<AST, (value: unknown) => boolean>();
-
-export function fits(ast: AST, value: unknown): boolean {
-  let accepts = validators.get(ast);
-  if (accepts === undefined) validators.set(ast, (accepts = Schema.is(Schema.make<Schema.Codec<unknown>>(ast))));
-  return accepts(value);
-}
 
 function firstFitting(ast: AST, candidates: Iterable<unknown>): unknown {
   for (const candidate of candidates) {

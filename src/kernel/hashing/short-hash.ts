@@ -50,7 +50,8 @@ export class ShortHash {
   }
 }
 
-function avalanche(word: number): number {
+/** The finalizer of MurmurHash3: every bit of the word affects every bit of the result. */
+export function avalanche(word: number): number {
   const once = Math.imul(word ^ (word >>> 16), 0x85ebca6b);
   const twice = Math.imul(once ^ (once >>> 13), 0xc2b2ae35);
   return twice ^ (twice >>> 16);

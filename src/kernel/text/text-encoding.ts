@@ -1,4 +1,4 @@
-/** Tells the encoding of a text file from its bytes, and decodes it. */
+/** Tells the encoding of a text file from its bytes, and decodes it. Also decodes the escapes of URLs. */
 
 /** A large file is validated in pieces of this size, so that its text is never in memory at once. */
 const pieceBytes = 1024 * 1024;
@@ -61,4 +61,13 @@ export function decodeText(bytes: Uint8Array): DecodedText {
   const sign = `0x${byte.toString(16).toUpperCase()}, which is "${letter}" in Windows-1252`;
   const message = `is not UTF-8 text: found the byte ${sign}; save the file as UTF-8`;
   return { kind: 'refused', message, at: { line: lines.length, column: lines.at(-1)!.length + 1 } };
+}
+
+/** Decodes the percent escapes of a part of a URL. Text with an invalid escape is taken literally. */
+export function decodePercents(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
 }

@@ -178,3 +178,12 @@ export function nameFieldInError(error: unknown, value: unknown, path: string, r
   const found = unencodableIn(value, path);
   return found === undefined ? error : new UserMistake(`${found}${remark}`, {}, { cause: error });
 }
+
+/** The value of a JSON text, or undefined if the text is missing or is not JSON. */
+export function parseJson(text: string | undefined): unknown {
+  try {
+    return JSON.parse(text ?? '');
+  } catch {
+    return undefined;
+  }
+}

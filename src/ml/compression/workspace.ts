@@ -54,12 +54,6 @@ export function workspace(): Workspace {
   return kept;
 }
 
-/** a + b, as a new vector. */
-export const sumOf = (a: Float32Array, b: Float32Array): Float32Array => combined('add', a, b);
-
-/** a − b, as a new vector. */
-export const differenceOf = (a: Float32Array, b: Float32Array): Float32Array => combined('subtract', a, b);
-
 /** Writes a − b into `result`, and returns its greatest magnitude, in one pass over the memory. */
 export function subtractInto(result: Float32Array, a: Float32Array, b: Float32Array): number {
   const { kernels, strips } = workspace();
@@ -85,13 +79,14 @@ function loadStrip(strip: Float32Array, vector: Float32Array, first: number): nu
 
 const floatOfBits = (bits: number): number => new Float32Array(Int32Array.of(bits).buffer)[0]!;
 
-function combined(operation: 'add' | 'subtract', a: Float32Array, b: Float32Array): Float32Array {
+/** a + b, as a new vector. */
+export function sumOf(a: Float32Array, b: Float32Array): Float32Array {
   const result = new Float32Array(a.length);
   const { kernels, values, others } = workspace();
   for (let first = 0; first < a.length; first += blockLength) {
     values.set(a.subarray(first, first + blockLength));
     others.set(b.subarray(first, first + blockLength));
-    kernels[operation](0, others.byteOffset, blockLength);
+    kernels.add(0, others.byteOffset, blockLength);
     result.set(values.subarray(0, a.length - first), first);
   }
   return result;

@@ -3,6 +3,7 @@
  * Model files carry it as JSON.
  */
 import * as Schema from 'effect/Schema';
+import { parseJson } from '../../kernel/values/plain-values.ts';
 import type { DatasetSplit, Scale } from './dataset.ts';
 import type { OwnOptions } from './own-options.ts';
 import { fewOf, type OwnSamples } from './own-samples.ts';
@@ -99,15 +100,6 @@ export function encodingOf(samples: OwnSamples, { scales, fills }: DatasetSplit,
     targets: scalingOf(scales?.targets),
     ...(durations.length > 0 && { durations }),
   };
-}
-
-/** The value of a JSON text; undefined if there is none. */
-export function parseJson(text: string | undefined): unknown {
-  try {
-    return JSON.parse(text ?? '');
-  } catch {
-    return undefined;
-  }
 }
 
 /** Undefined for a text that is missing, damaged or contradicts itself. */

@@ -72,12 +72,6 @@ export function samplesOfShares(division: Division, data: Labels): Shares {
   return shares;
 }
 
-/** The share of one of the division's workers. */
-export function samplesOfShare(division: Division, data: Labels, worker: NodeId): readonly number[] {
-  assert(division.workers.includes(worker), `worker ${worker} is not among those that share the data`);
-  return samplesOfShares(division, data).get(worker)!;
-}
-
 /**
  * The owner of each sample, as an index into the workers, which are in id order; `workers.length` if its worker is
  * absent.

@@ -66,15 +66,6 @@ export function exemptTensorsOf({ personal }: Strategy, model: Model): readonly 
   return strategyTensorsOf(model).filter(({ name, trainable }) => !trainable || personal.includes(name));
 }
 
-/** Sets the values of some tensors to 0, in place. */
-export function clearTensors<Values extends Float32Array | Float64Array>(
-  vector: Values,
-  tensors: readonly StrategyTensor[],
-): Values {
-  for (const { offset, length } of tensors) vector.fill(0, offset, offset + length);
-  return vector;
-}
-
 /** Copies of the vectors of a state under their names. */
 export function namedState(names: readonly string[], vectors: readonly Float32Array[]): Record<string, Float32Array> {
   return Object.fromEntries(names.map((name, place) => [name, vectors[place]!.slice()]));

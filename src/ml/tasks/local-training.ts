@@ -25,7 +25,6 @@ import { Answer } from '../strategies/checks.ts';
 import type { BeforeTraining } from '../strategies/definition.ts';
 import type { Hyperparameters } from '../strategies/schedules.ts';
 import {
-  clearTensors,
   definitionOf,
   exemptTensorsOf,
   namedState,
@@ -284,7 +283,7 @@ function objectiveOf(strategy: Strategy, input: Input, weights: Float32Array, co
   return {
     ...(answer.has('proximal') && { proximal: answer.numberFromZero('proximal') }),
     ...(answer.has('correction') && {
-      correction: clearTensors(answer.vector('correction'), exemptTensorsOf(strategy, input.model)),
+      correction: clearRanges(answer.vector('correction'), exemptTensorsOf(strategy, input.model)),
     }),
   };
 }
@@ -426,7 +425,7 @@ function afterTraining(
   const { workerState: names = [], reports = false } = definition;
   const exempt = exemptTensorsOf(strategy, input.model);
   const view = workerView(strategy, names, input, begun.weights, context);
-  const given = clearTensors(change.slice(), exempt);
+  const given = clearRanges(change.slice(), exempt);
   const keys = reports ? ['update', 'report', 'state'] : ['update', 'state'];
   const answer = new Answer(`strategy ${strategy.name}: afterTraining`, strategyTensorsOf(input.model), keys, () =>
     definition.afterTraining!({
@@ -440,6 +439,6 @@ function afterTraining(
   );
   const update = answer.vector('update', given, coordinateMax);
   for (const { offset, length } of exempt) update.set(change.subarray(offset, offset + length), offset);
-  const sent = reports ? [update, clearTensors(answer.vector('report', undefined, coordinateMax), exempt)] : [update];
+  const sent = reports ? [update, clearRanges(answer.vector('report', undefined, coordinateMax), exempt)] : [update];
   return { sent, state: answer.state(names, view.state) };
 }

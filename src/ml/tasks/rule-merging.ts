@@ -16,7 +16,7 @@ import { aggregationWork } from '../rules/rule-work.ts';
 import { trimmedMean } from '../rules/trimmed-mean.ts';
 import { aggregateBeside, scalesUpdates, unmovedRanges, withoutRanges } from '../rules/untrained-tensors.ts';
 import { hyperparametersOf } from '../strategies/schedules.ts';
-import { clearTensors, personalTensorsOf, type Strategy } from '../strategies/strategy.ts';
+import { personalTensorsOf, type Strategy } from '../strategies/strategy.ts';
 import { streamOf } from '../streams.ts';
 import { trainLocally } from '../training/local-training.ts';
 import { inSteps } from './local-training.ts';
@@ -132,5 +132,5 @@ function rootUpdateOf(
   }
   return strategy === undefined || strategy.averagePersonal
     ? update
-    : clearTensors(update, personalTensorsOf(strategy, model));
+    : clearRanges(update, personalTensorsOf(strategy, model));
 }

@@ -3,11 +3,10 @@ import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { bytesOfFloats } from '../floats.ts';
 import type { Model } from '../models/models.ts';
-import { settleModel } from '../models/tensor-kinds.ts';
+import { clearRanges, settleModel } from '../models/tensor-kinds.ts';
 import { Answer } from '../strategies/checks.ts';
 import type { ServerStep } from '../strategies/definition.ts';
 import {
-  clearTensors,
   definitionOf,
   exemptTensorsOf,
   namedState,
@@ -71,11 +70,11 @@ export function stepServer(
     options: { ...strategy.options },
     tensors: strategyTensorsOf(model),
     weights: before.slice(),
-    update: clearTensors(aggregate.slice(0, before.length), exempt),
+    update: clearRanges(aggregate.slice(0, before.length), exempt),
     report:
       strategy.updateVectors === 1
         ? new Float64Array(before.length)
-        : clearTensors(aggregate.slice(before.length), exempt),
+        : clearRanges(aggregate.slice(before.length), exempt),
     share: strategy.share ?? Math.min(1, samples / strategy.samples),
   };
   const answer = new Answer(
@@ -87,7 +86,7 @@ export function stepServer(
   const weights = answer.vector('weights');
   // Exempt tensors are averaged or left alone: momentum on a running variance could make it negative.
   const withheld = strategy.averagePersonal ? [] : personalTensorsOf(strategy, model);
-  const change = withheld.length === 0 ? aggregate : clearTensors(aggregate.slice(), withheld);
+  const change = withheld.length === 0 ? aggregate : clearRanges(aggregate.slice(), withheld);
   for (const { offset, length } of exempt) {
     for (let index = offset; index < offset + length; index += 1) weights[index] = before[index]! + change[index]!;
   }

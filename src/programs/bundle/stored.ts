@@ -5,6 +5,7 @@
 import { hash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import * as Schema from 'effect/Schema';
+import { parseJson } from '../../kernel/values/plain-values.ts';
 import { programLimits } from '../limits.ts';
 import { isImage, type Bundle } from '../program.ts';
 import { digestOfBundle, type FoundBundle } from './cache.ts';
@@ -55,14 +56,6 @@ export function storedBytesOf({ bundle, texts, source }: StoredBundle): Uint8Arr
   return bytes.length > programLimits.storedBundleBytesMax ? undefined : bytes;
 }
 
-function parsed(line: string): unknown {
-  try {
-    return JSON.parse(line);
-  } catch {
-    return undefined;
-  }
-}
-
 /** The bundle in a file, or what is wrong with the file, as the end of a sentence. */
 export function readStoredBundle(path: string): StoredBundle | string {
   const advice = "copy the run folder again, or run the project's scenario";
@@ -75,14 +68,14 @@ export function readStoredBundle(path: string): StoredBundle | string {
   const [first = '', second = '', ...rest] = readFileSync(path, 'utf8')
     .trim()
     .split(/[\r\n]+/u);
-  const head = parsed(first);
+  const head = parseJson(first);
   const written = Number((head as { format?: unknown } | null | undefined)?.format);
   if (written > formats.shell) {
     return `was written by a later Orrery, in format ${written}, and this one reads format ${formats.shell}: upgrade Orrery`;
   }
   if (!Schema.is(Head)(head)) return `is not a program that Orrery has stored: ${advice}`;
   const isWhole = rest.length === 0 && hash('sha256', second.trim(), 'hex') === head.sha256;
-  const body = isWhole ? parsed(second) : undefined;
+  const body = isWhole ? parseJson(second) : undefined;
   if (!Schema.is(Body)(body)) return `is damaged or was edited: ${advice}`;
   const digest = body.bundle.withheld?.wholeDigest ?? digestOfBundle(body.bundle);
   return { bundle: body.bundle, texts: body.texts, digest, source: head.source };

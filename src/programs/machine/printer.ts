@@ -3,6 +3,7 @@ import { InvariantViolation } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { RecordCommand } from '../../kernel/contract.ts';
 import { groupDigits } from '../../kernel/text/plain-words.ts';
+import { parseJson } from '../../kernel/values/plain-values.ts';
 import { programLimits } from '../limits.ts';
 import { isReservedKind, logKind } from '../protocol.ts';
 
@@ -23,19 +24,11 @@ export function unfitIn(value: Value, depth: number): string | undefined {
   return undefined;
 }
 
-function objectIn(line: string): ValueMap | undefined {
-  try {
-    return JSON.parse(line) as ValueMap;
-  } catch {
-    return undefined; // Text that only begins like JSON is logged.
-  }
-}
-
 /** The observation of a line, or why a line that looks like one is none. */
 function observationIn(line: string): RecordCommand | string | undefined {
   if (!line.startsWith('{') || !line.includes('"kind"')) return undefined;
   if (line.length > observationBytesMax) return tooLong;
-  const object = objectIn(line);
+  const object = parseJson(line) as ValueMap | undefined; // Text that only begins like JSON is logged.
   if (typeof object?.['kind'] !== 'string' || object['kind'] === '') return undefined;
   if (isReservedKind(object['kind'])) return "kinds that begin with world- or program- are Orrery's own";
   if (object['kind'] === '__proto__') return 'it has the kind __proto__';

@@ -5,6 +5,7 @@
 import * as Schema from 'effect/Schema';
 import {
   between,
+  numberBetween,
   SectionRefused,
   type PrepareInput,
   type SectionDefinition,
@@ -59,7 +60,7 @@ const AsynchronousWords = Schema.Struct({
     'How many buffers the server applies. Workers do not wait for them.',
   ),
   momentum: described(
-    withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })), 0),
+    withDefault(numberBetween(0, 1), 0),
     'Momentum of sgd. Staleness acts like momentum too, and the two together often diverge.',
   ),
   buffer: described(
@@ -75,7 +76,7 @@ const AsynchronousWords = Schema.Struct({
     'By how many versions an update may lag before it is discarded.',
   ),
   stalenessExponent: described(
-    withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 4 })), 0.5),
+    withDefault(numberBetween(0, 4), 0.5),
     'An update that lags by τ versions is divided by (1 + τ) to this power.',
   ),
   concurrency: described(

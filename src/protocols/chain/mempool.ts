@@ -4,6 +4,7 @@
  * Each sender has a queue in nonce order. Queues are sorted by account and kept in pages, and a page knows its best
  * price and its first victim. So a change copies one queue, one page and the list of pages. A price is a fee per byte.
  */
+import { partitionPoint } from '../../kernel/collections/binary-search.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { toBigInt, type Unsigned } from '../../kernel/numbers/integers.ts';
 import { transactionId, transactionSize, type Transaction } from './ledger/transactions.ts';
@@ -68,14 +69,7 @@ function pagesOf(queues: readonly Queue[]): Page[] {
 
 /** The index of the first item that `isBefore` denies. */
 function boundaryIn<Item>(items: readonly Item[], isBefore: (item: Item) => boolean): number {
-  let low = 0;
-  let high = items.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (isBefore(items[middle]!)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(items.length, (index) => isBefore(items[index]!));
 }
 
 /** Where the account's queue is, or belongs. */

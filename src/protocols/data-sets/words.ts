@@ -1,13 +1,12 @@
 /** Scenario options for training data and their partition among workers (docs/learning/data.md). */
 import * as Schema from 'effect/Schema';
-import { SectionRefused } from '../../authoring/protocols/define.ts';
+import { between, numberBetween, SectionRefused } from '../../authoring/protocols/define.ts';
 import { withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import { classesMax, sampleSideMax } from '../../ml/data/dataset.ts';
 import { datasets } from '../../ml/data/datasets.ts';
 import { ownFormats, ownName, type OwnFormat, type OwnOptions } from '../../ml/data/own-options.ts';
 import { alphaBounds } from '../../ml/data/partitions.ts';
 
-const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 const about = (text: string) => ({ description: text });
 
 /** A path below a folder: names of any script, with "/" between them, and no ".." that would lead out of it. */
@@ -22,9 +21,9 @@ const matching = (pattern: string, form: string): Schema.String =>
 const OwnDataset = matching(`^(?:${ownFormats.join('|')}):${filePath}$`, ownForm);
 export const FilePath = matching(`^${filePath}$`, pathForm);
 export const imageSideMax = 1_024;
-const Side = integer(1, imageSideMax);
+const Side = between(1, imageSideMax);
 /** A column by its name, or by its number from 1 where the columns have none. */
-const Column = Schema.Union([Schema.String, integer(1, sampleSideMax)]);
+const Column = Schema.Union([Schema.String, between(1, sampleSideMax)]);
 const Columns = Schema.Array(Column).check(Schema.isMinLength(1), Schema.isMaxLength(classesMax));
 
 /** Options for user-supplied data; omitted ones are inferred. */
@@ -119,7 +118,7 @@ export const dataWords = {
   alpha: withDefault(Schema.Finite.check(Schema.isBetween(alphaBounds)), 0.5).annotateKey(
     about('Concentration of the dirichlet partition: the smaller, the more unlike the workers.'),
   ),
-  gamma: withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })), 0.5).annotateKey(
+  gamma: withDefault(numberBetween(0, 1), 0.5).annotateKey(
     about('Share of the samples that the similarity partition divides at random.'),
   ),
 } as const;

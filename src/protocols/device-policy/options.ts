@@ -1,5 +1,6 @@
 /** What a scenario or a node's configuration may set about the use of batteries, hot devices and metered links. */
 import * as Schema from 'effect/Schema';
+import { numberBetween } from '../../authoring/protocols/define.ts';
 import {
   described,
   Off,
@@ -9,9 +10,8 @@ import {
   withDefault,
 } from '../../authoring/protocols/schemas/quantities.ts';
 
-const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 /** The product of two stays below the cost of a device that declines (rules.ts). */
-const Cost = number(1, 30);
+const Cost = numberBetween(1, 30);
 
 export const DevicePolicyWords = Schema.Struct({
   declineBelow: described(withDefault(Share, '20%'), 'Charge below which an unplugged device takes no new work.'),
@@ -20,7 +20,7 @@ export const DevicePolicyWords = Schema.Struct({
     'Charge below which an unplugged device also hands over the work that it has.',
   ),
   headroom: described(
-    withDefault(number(0, 50), 2),
+    withDefault(numberBetween(0, 50), 2),
     'A device that is fewer degrees Celsius from throttling takes no new work.',
   ),
   reserve: described(withDefault(SizeBytes, '10 MiB'), "What is to remain of a metered link's allowance."),

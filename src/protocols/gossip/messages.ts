@@ -9,6 +9,7 @@ import * as Schema from 'effect/Schema';
 import {
   CountSchema,
   defineMessage,
+  listOf,
   NodeIdSchema,
   type MessageIn,
   type Writable,
@@ -42,7 +43,7 @@ const rumourPassed = defineMessage(
  */
 export type HeardCompared = Writable<typeof heardCompared.Type>;
 const heardCompared = defineMessage('HeardCompared', {
-  heard: Schema.Array(HeardCountSchema).check(Schema.isMaxLength(tellersMax)),
+  heard: listOf(HeardCountSchema, tellersMax),
   back: Schema.Boolean,
 });
 
@@ -53,7 +54,7 @@ const rumoursRepeated = defineMessage(
   {
     teller: NodeIdSchema,
     first: CountSchema,
-    texts: Schema.Array(TextSchema).check(Schema.isMaxLength(textsPerFrameMax)),
+    texts: listOf(TextSchema, textsPerFrameMax),
   },
   ['teller', 'first'],
 );

@@ -6,6 +6,7 @@ import {
   defineMessage,
   DigestSchema,
   listOf,
+  numberBetween,
   type MessageIn,
 } from '../../authoring/protocols/define.ts';
 import { limits } from '../../kernel/limits.ts';
@@ -18,9 +19,9 @@ export const stepTokensMax = 256;
 export type Chunks = readonly Uint8Array[];
 
 export const samplingFields = {
-  temperature: Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 100 })),
+  temperature: numberBetween(0, 100),
   topK: between(0, 0xffff_ffff),
-  topP: Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })),
+  topP: numberBetween(0, 1),
   seed: between(0, 0xffff_ffff),
 };
 

@@ -1,6 +1,6 @@
 /** What a scenario may set under `inference`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
-import { between, SectionRefused, type SectionDefinition } from '../../authoring/protocols/define.ts';
+import { between, listOf, SectionRefused, type SectionDefinition } from '../../authoring/protocols/define.ts';
 import { described, DurationUs, Off, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import { notWith, onlyOfNodes } from '../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
@@ -17,7 +17,7 @@ const Period = DurationUs.check(Schema.makeFilter((us: number) => us >= 1_000, {
 const Words = Schema.Struct({
   ...modelWords,
   requests: key(
-    Schema.Array(RequestWords).check(Schema.isMaxLength(1_000)),
+    listOf(RequestWords, 1_000),
     [],
     'What to generate; dealt to the clients in turn. Without any, clients stay up for the requests of their owners.',
   ),

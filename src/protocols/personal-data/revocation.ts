@@ -5,6 +5,7 @@ import { ActRefused, defineAct, type ActContext, type ActDefinition } from '../.
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { parseJson } from '../../kernel/values/plain-values.ts';
 import { isPrivateRef, type VaultCall } from '../../kernel/vault.ts';
 import { isConsent, type AnyConsent } from './consent.ts';
 import { Name, timestampOf } from './documents.ts';
@@ -82,20 +83,12 @@ export const revocationRefusals: Readonly<Record<string, string>> = {
   wrongWithdrawal: 'the withdrawal is unsigned, or of another person, key, site or use, or older than the consent',
 };
 
-function parseOrNull(json: string): unknown {
-  try {
-    return JSON.parse(json);
-  } catch {
-    return null;
-  }
-}
-
 /** The input of `privacy.revoke`. */
 export type RevocationInput = (typeof revocationOperations)['privacy.revoke']['input']['Type'];
 
 /** Revokes the consent that a signed withdrawal concerns, and keeps the withdrawal against all that was signed before. */
 function takeWithdrawal(vault: ActContext, { subject, dataProduct: only }: RevocationInput, json: string): Revocation {
-  const given = parseOrNull(json);
+  const given = parseJson(json);
   if (!isConsent(given) || hasWrongSignature(vault.primitives, given)) throw new ActRefused('wrongWithdrawal');
   const { dataProduct } = given;
   const handle = personalHandles.consent({ subject, dataProduct });

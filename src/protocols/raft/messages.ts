@@ -31,7 +31,7 @@ export interface AddedFields {
   readonly large?: boolean;
 }
 
-const CrashVectorSchema = Schema.Array(CountSchema).check(Schema.isMaxLength(membersMax + 2 * limits.nodesMax));
+const CrashVectorSchema = listOf(CountSchema, membersMax + 2 * limits.nodesMax);
 /** The field by which an entry, a checkpoint or the end of a log names a configuration. */
 const configurationField = {
   configuration: Schema.optionalKey(
@@ -94,7 +94,7 @@ function entriesAppended({ entry, announced = {}, sentWith = {}, largestBlob, la
       ...ofLeader(announced),
       previousIndex: CountSchema,
       previousTerm: CountSchema,
-      entries: Schema.Array(EntrySchema).check(Schema.isMaxLength(entriesPerFrameMax)),
+      entries: listOf(EntrySchema, entriesPerFrameMax),
       commitIndex: CountSchema,
       ...sentWith,
     },

@@ -6,6 +6,7 @@ import {
   CountSchema,
   defineMessage,
   DigestSchema,
+  numberBetween,
   type MessageIn,
   type Writable,
 } from '../../authoring/protocols/define.ts';
@@ -40,7 +41,7 @@ const status = {
   /** The state is that of the last round, and on its disk: it will not need the others again. */
   hasFinished: Schema.Boolean,
   /** Samples a second; 0 before its first training. */
-  speed: Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: speedMax })),
+  speed: numberBetween(0, speedMax),
   /** How many states it has asked for in vain since its last group. */
   misses: between(0, missesMax),
   site: Schema.optionalKey(PeerSiteStatusSchema),

@@ -1,6 +1,6 @@
 /** What a scenario may set under `swarm`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
-import { between, SectionRefused } from '../../authoring/protocols/define.ts';
+import { between, numberBetween, SectionRefused } from '../../authoring/protocols/define.ts';
 import { BitsPerSecond, described, DurationUs, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import type {
   CarriedTimeout,
@@ -38,7 +38,6 @@ import { stepsFactorMax } from './rules.ts';
 
 const key = <S extends Schema.Top>(schema: S, fallback: S['Encoded'], about: string) =>
   described(withDefault(schema, fallback), about);
-const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 const Period = DurationUs.check(Schema.makeFilter((us: number) => us >= 1_000, { expected: 'at least 1ms' }));
 const Bandwidth = BitsPerSecond.check(
   Schema.makeFilter((bits: number) => bits >= 1_000, { expected: 'at least 1 kbit/s' }),
@@ -59,8 +58,8 @@ const Words = Schema.Struct({
     'adamw',
     'The inner optimiser of diloco, or the shared one of synchronous steps.',
   ),
-  outerRate: key(number(0, 1_000), 0.7, 'Learning rate of the outer step of diloco.'),
-  outerMomentum: key(number(0, 1), 0.9, 'Nesterov momentum of the outer step of diloco.'),
+  outerRate: key(numberBetween(0, 1_000), 0.7, 'Learning rate of the outer step of diloco.'),
+  outerMomentum: key(numberBetween(0, 1), 0.9, 'Nesterov momentum of the outer step of diloco.'),
   divideBySpeed: key(
     Schema.Boolean,
     false,

@@ -102,20 +102,17 @@ function rateLine({ name, rate }: SometimesRate): string {
   return `${name}: ${rate.mean.toFixed(3)} of ${counted(rate.n, 'run')} (${rate.low.toFixed(3)}–${rate.high.toFixed(3)})`;
 }
 
-/**
- * The result of a hunt, which also determines its exit code: an early end, and runs that do not repeat, take
- * precedence over failures.
- */
-function wordOf(results: HuntResults): string {
-  if (results.interrupted) return 'interrupted';
-  return runsOfClass(results, 'nondeterministic') > 0 ? 'nondeterministic' : huntClass(results);
-}
-
 /** `hunt=clean scenario=NAME runs=200 known=0 failed=0 distinct=0 virtual=3000.000000 wall=12.500` */
 export function huntLastLine(results: HuntResults): string {
   const { runs, failed, distinct, virtualSeconds } = huntCounts(results);
   const names = results.plan.scenarios.map(({ name }) => name).join(',');
   const counts = `runs=${runs} known=${results.known} failed=${failed} distinct=${distinct}`;
   const times = `virtual=${virtualSeconds.toFixed(6)} wall=${results.wallSeconds.toFixed(3)}`;
-  return `hunt=${wordOf(results)} scenario=${names} ${counts} ${times}`;
+  return `hunt=${huntResultOf(results)} scenario=${names} ${counts} ${times}`;
+}
+
+/** The outcome of a hunt in one word. */
+export function huntResultOf(results: HuntResults): ReturnType<typeof huntClass> | 'interrupted' | 'nondeterministic' {
+  if (results.interrupted) return 'interrupted';
+  return runsOfClass(results, 'nondeterministic') > 0 ? 'nondeterministic' : huntClass(results);
 }

@@ -15,19 +15,10 @@ import type { TraceRecord } from '../../judge/trace-reader.ts';
 import { decode, encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import { forEachBlobRef, namesBlobs } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { passingFates } from '../../run/folder/event-format.ts';
 import { carriedBlobsMax } from '../../simulator/network/connections.ts';
 import { FramesByContent, type Entry, type SentMessage } from './frames-by-content.ts';
 import { isMap, type RunReader } from './reading.ts';
-
-/** Fates after which a frame still continues; any other one ends it. */
-const passingFates: ReadonlySet<string> = new Set([
-  'retransmitted',
-  'stalled',
-  'held',
-  'altered',
-  'reordered',
-  'duplicated',
-]);
 
 /**
  * Maximum number of frames that are followed at once; above it the oldest are dropped, as frames that will never

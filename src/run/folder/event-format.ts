@@ -118,3 +118,13 @@ export function eventBlockOf(buffer: ArrayBuffer, count: number): EventBlock {
     origin: new Uint8Array(buffer, 30 * count, count),
   };
 }
+
+/** Fates after which a frame is still in transit; any other fate drops it. */
+export const passingFates: ReadonlySet<string> = new Set([
+  'retransmitted',
+  'stalled',
+  'held',
+  'altered',
+  'reordered',
+  'duplicated',
+]);

@@ -7,6 +7,7 @@
 import * as Schema from 'effect/Schema';
 import type { ByteSource } from '../../judge/trace-reader.ts';
 import { assert } from '../../kernel/assert.ts';
+import { partitionPoint } from '../../kernel/collections/binary-search.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { FolderRefused } from '../../platform/refused.ts';
@@ -140,15 +141,9 @@ export class EventReader {
 
   /** The index of the first event whose number or time is not below a value; `length` where there is none. */
   firstFrom(column: 'sequence' | 'at', value: number): number {
-    let low = 0;
-    let high = this.blocks;
-    while (low < high) {
-      const middle = Math.floor((low + high) / 2);
-      if (this.block(middle)[column].at(-1)! < value) low = middle + 1;
-      else high = middle;
-    }
-    if (low === this.blocks) return this.length;
-    return low * eventsPerBlock + firstNotBelow(this.block(low)[column], value);
+    const first = partitionPoint(this.blocks, (index) => this.block(index)[column].at(-1)! < value);
+    if (first === this.blocks) return this.length;
+    return first * eventsPerBlock + firstNotBelow(this.block(first)[column], value);
   }
 
   close(): void {
@@ -159,14 +154,7 @@ export class EventReader {
 
 /** The index of the first element of an ascending array that is not below `value`. */
 function firstNotBelow(numbers: Float64Array, value: number): number {
-  let low = 0;
-  let high = numbers.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (numbers[middle]! < value) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(numbers.length, (index) => numbers[index]! < value);
 }
 
 const text = new TextDecoder();

@@ -23,6 +23,7 @@ import {
   listedCallsMax,
   livesMax,
   noCause,
+  passingFates,
   type EventOrigin,
   type EventTail,
 } from './event-format.ts';
@@ -31,16 +32,6 @@ const text = new TextEncoder();
 const { isKind } = observing<WorldData>();
 /** A copy, because a part of a long text would keep all of it in memory. */
 const briefly = (value: Value): string => structuredClone(abridged(valueText(value), 20));
-
-/** Fates after which a frame is still in transit; any other fate drops it. */
-const passingFates: ReadonlySet<string> = new Set([
-  'retransmitted',
-  'stalled',
-  'held',
-  'altered',
-  'reordered',
-  'duplicated',
-]);
 
 const originOf: Readonly<Record<CauseKind, EventOrigin>> = {
   none: 'world',

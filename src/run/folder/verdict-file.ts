@@ -6,6 +6,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { exitCodes, type VerdictClass } from '../../judge/verdict.ts';
+import { parseJson } from '../../kernel/values/plain-values.ts';
 import { timelineOutcomes } from '../../kernel/verdicts/call-timeline.ts';
 
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
@@ -139,12 +140,8 @@ const decodeVerdict = Schema.decodeUnknownSync(VerdictFile, { onExcessProperty: 
 
 /** Reads verdict.json: the verdict, or what is wrong with the text, as the end of a sentence. */
 export function parseVerdictFile(text: string): { readonly verdict: VerdictFile } | { readonly wrong: string } {
-  let json: unknown;
-  try {
-    json = JSON.parse(text);
-  } catch {
-    return { wrong: 'it is not JSON' };
-  }
+  const json = parseJson(text);
+  if (json === undefined) return { wrong: 'it is not JSON' };
   const format = (json as { readonly format?: unknown } | null)?.format;
   if (Number(format) > verdictFormat) {
     return { wrong: `it has format ${Number(format)}, and this version reads format ${verdictFormat}` };

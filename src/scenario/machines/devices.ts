@@ -1,6 +1,6 @@
 /** The key `devices` of a scenario: its schema, its profiles, the models that it means, and the words of given ones. */
 import * as Schema from 'effect/Schema';
-import { listOf } from '../../authoring/protocols/define.ts';
+import { listOf, numberBetween } from '../../authoring/protocols/define.ts';
 import {
   DurationUs,
   FlopsPerSecond,
@@ -18,10 +18,9 @@ import { shortSelector } from '../faults/short-words.ts';
 import type { KeyPath } from '../problems.ts';
 import { waysOf, type ResolveContext } from '../resolve-context.ts';
 
-const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 const key = <S extends Schema.Constraint>(schema: S, about: string) => described(Schema.optionalKey(schema), about);
 const orOff = <S extends Schema.Constraint>(schema: S) => Schema.Union([schema, Off]);
-const Amount = number(0, 1_000_000);
+const Amount = numberBetween(0, 1_000_000);
 const groupsMax = 1_000;
 
 const settingWords = {
@@ -31,7 +30,7 @@ const settingWords = {
   compute: key(Amount, 'Further watts for each task at full speed.'),
   send: key(Amount, 'Joules for each byte sent.'),
   receive: key(Amount, 'Joules for each byte received.'),
-  battery: key(orOff(number(0.001, 1_000_000_000)), 'Capacity in joules. An empty battery stops its node.'),
+  battery: key(orOff(numberBetween(0.001, 1_000_000_000)), 'Capacity in joules. An empty battery stops its node.'),
   charge: key(
     Schema.Union([
       Share,

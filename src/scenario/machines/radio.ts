@@ -1,7 +1,7 @@
 /** The key `radio` of a scenario: its schema, the environment that it means, and the words of a given one. */
 import * as Schema from 'effect/Schema';
 import { radioUseOf } from '../../authoring/actors/define.ts';
-import { between, listOf, type ProtocolDefinition } from '../../authoring/protocols/define.ts';
+import { between, listOf, numberBetween, type ProtocolDefinition } from '../../authoring/protocols/define.ts';
 import {
   BitsPerSecond,
   described,
@@ -17,10 +17,9 @@ import type { KeyPath } from '../problems.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 
-const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
-const Meters = number(0, 1_000_000);
-const Speed = number(0.01, 1_000);
-const Amount = number(0, 1_000_000_000);
+const Meters = numberBetween(0, 1_000_000);
+const Speed = numberBetween(0.01, 1_000);
+const Amount = numberBetween(0, 1_000_000_000);
 const spanUsMax = 24 * 3_600_000_000;
 
 const Place = Schema.Struct({
@@ -48,7 +47,7 @@ const Battery = Schema.Struct({
 export const radioWords = Schema.Struct({
   width: described(withDefault(Meters, 100), 'Width of the area in metres.'),
   height: described(withDefault(Meters, 100), 'Height of the area in metres.'),
-  range: described(withDefault(number(1, 1_000_000), 30), 'Greatest length of a link in metres.'),
+  range: described(withDefault(numberBetween(1, 1_000_000), 30), 'Greatest length of a link in metres.'),
   places: described(
     withDefault(listOf(Place, 1_000), []),
     'Where crowds gather. Without places, devices start and walk anywhere.',

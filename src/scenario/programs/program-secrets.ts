@@ -1,5 +1,6 @@
 /** The credentials that a scenario gives its programs, roles, trainer or project, so that they can be masked. */
 import type { Value } from '../../kernel/codec.ts';
+import { decodePercents } from '../../kernel/text/text-encoding.ts';
 import { isRecord } from '../../kernel/values/rich-values.ts';
 import { listKnownSecrets, mayHoldCredentials } from '../../platform/masking.ts';
 import { findCredentials, isHarmless, isSecretName } from '../../programs/wire/credentials.ts';
@@ -26,14 +27,6 @@ function isSecretSetting(name: string, value: string): boolean {
   // `wandb-key` holds a credential, and `label-key` the name of a column.
   if (name.endsWith('_KEY')) return looksLikeToken(value);
   return /\w(?:[_-]k|K)ey$/u.test(name) && /^(?=.*\d)\S{16,}$/u.test(value);
-}
-
-function decodePercents(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text; // Its percent signs are no escapes.
-  }
 }
 
 /** The credentials within a text. Of a URL's `user:password`, only the password is secret elsewhere. */

@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import { shrinkScenario, type Shrunk } from '../../../src/analysis/shrink/shrink.ts';
 import { Trials } from '../../../src/analysis/shrink/trials.ts';
-import { nodesOf } from '../../../src/analysis/shrink/without-nodes.ts';
+import { nodesOf } from '../../../src/analysis/time-travel/branch.ts';
 import { trialEnd } from '../../../src/run/trial.ts';
 import type { ResolvedScenario } from '../../../src/scenario/resolved.ts';
 import { buriedBug, type BuriedBug } from '../../support/bugs/buried-bugs.ts';

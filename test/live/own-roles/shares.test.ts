@@ -6,10 +6,10 @@ import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { systems } from '../../../src/actors/systems.ts';
 import { readNodeConfiguration } from '../../../src/live/service/configuration/node-configuration.ts';
-import { loadNode } from '../../../src/live/service/start/load-node.ts';
 import { copyImage, filesUnder, type Project } from '../../deploy/project.ts';
 import { skipWithout } from '../../support/platform.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { loadNode } from '../service/start/loading.ts';
 import { makeProject, rowCount, tableRows } from './project.ts';
 import { dealRows, findOwners } from './rows.ts';
 

@@ -2,7 +2,8 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
 import type { Labels } from '../../../src/ml/data/dataset.ts';
-import { samplesOfShare, type Partition } from '../../../src/ml/data/partitions.ts';
+import type { Partition } from '../../../src/ml/data/partitions.ts';
+import { samplesOfShare } from './one-share.ts';
 
 const workersUpTo = (count: number) => Array.from({ length: count }, (_, index) => makeNodeId('worker', index));
 

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { inIdOrder, makeNodeId } from '../../../src/kernel/ids.ts';
-import { samplesOfShare } from '../../../src/ml/data/partitions.ts';
 import { ownersByHash } from '../../../src/ml/data/sharding.ts';
+import { samplesOfShare } from './one-share.ts';
 
 const workersUpTo = (count: number) => Array.from({ length: count }, (_, index) => makeNodeId('worker', index));
 

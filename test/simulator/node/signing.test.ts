@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { isFrameSignedBy, type SignedFrame } from '../../../src/authoring/protocols/signed-frames.ts';
 import { ed25519Pure } from '../../../src/crypto/ed25519.ts';
 import { SimulatedIdentities } from '../../../src/crypto/simulated-identities.ts';
-import { encodeCommands, Fold } from '../../../src/host/fold.ts';
+import { Fold } from '../../../src/host/fold.ts';
 import type { SignerPort } from '../../../src/host/ports.ts';
 import { encode, type Value } from '../../../src/kernel/codec.ts';
 import { concatBytes, toHex } from '../../../src/kernel/encoding/bytes.ts';
@@ -11,6 +11,7 @@ import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { TracedInputs } from '../../../src/run/traced-input.ts';
 import { CachingSigner } from '../../../src/simulator/node/signing.ts';
+import { encodeCommands } from '../../host/folding.ts';
 import { pledgeRounds, witnesses } from '../../support/actors/witness.ts';
 import {
   fault,

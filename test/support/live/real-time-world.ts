@@ -7,7 +7,6 @@
  * must be alike is each journal and its fold.
  */
 import { secretBytes, type Signer } from '../../../src/crypto/identity.ts';
-import type { FoldedStep, Incarnation } from '../../../src/host/fold.ts';
 import { decodeMessage, messageEvent, type Frame } from '../../../src/host/frames.ts';
 import { HostedNode, type NodeSpecification } from '../../../src/host/node.ts';
 import type { HostPorts } from '../../../src/host/ports.ts';
@@ -24,6 +23,7 @@ import { TaskRefused } from '../../../src/kernel/node/tasks.ts';
 import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
+import type { FoldedStep, Incarnation } from '../../host/folding.ts';
 import { randomBytes, randomFraction, randomInt } from '../random.ts';
 
 /** What an actor answered; the snapshot is put in once the step's commands have been carried out. */

@@ -5,6 +5,7 @@
 import type { ViewObservation } from '../../../authoring/actors/system-view.ts';
 import { readIntegerField, readTextField } from '../../../authoring/actors/view-fields.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { ensureEntry } from '../../../kernel/collections/maps.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { eventWords } from '../../../protocols/chain/ledger/events.ts';
 import { signersOf, validatorsMax, type Digest } from '../../../protocols/chain/simplex/votes.ts';
@@ -39,11 +40,6 @@ export type FinalBlock = {
 };
 
 export const viewKey = (epoch: number, view: number): string => `${epoch}/${view}`;
-
-function entryOf<Key, Entry>(map: Map<Key, Entry>, key: Key, make: () => Entry): Entry {
-  if (!map.has(key)) map.set(key, make());
-  return map.get(key)!;
-}
 
 function membersIn(members: Value | undefined): SeenMember[] {
   const list = Array.isArray(members) ? (members as readonly (ValueMap | null)[]) : [];
@@ -88,32 +84,36 @@ export class History {
     else if (kind === 'proof-verified' || kind === 'proof-refused' || kind === 'head-refused') {
       this.proofs.push(observation);
     } else if (kind === 'double-vote-found') {
-      entryOf(this.doubleVotes, `${viewKey(epoch, view)}/${readTextField(data, 'accused')}`, () => observation);
+      ensureEntry(this.doubleVotes, `${viewKey(epoch, view)}/${readTextField(data, 'accused')}`, () => observation);
     } else if (kind === 'epoch-entered') {
-      entryOf(this.epochs, epoch, () => ({ epoch, members: membersIn(data['members']), entered: { at, sequence } }));
+      ensureEntry(this.epochs, epoch, () => ({
+        epoch,
+        members: membersIn(data['members']),
+        entered: { at, sequence },
+      }));
     } else if (kind === 'block-finalized') {
       const digest = readTextField(data, 'digest');
-      entryOf(this.finals, digest, () => ({
+      ensureEntry(this.finals, digest, () => ({
         digest,
         height,
         epoch,
         view,
         first: observation,
-        holders: new Set(),
+        holders: new Set<string>(),
       })).holders.add(node);
       this.heights.set(node, Math.max(height, this.heights.get(node) ?? 0));
       // The votes of this view may be missing, as in a live run whose journals were cut.
       const { blocks } = this.#viewOf(data);
-      entryOf(blocks, digest, () => ({ digest, parent: -1 }));
+      ensureEntry(blocks, digest, () => ({ digest, parent: -1 }));
     } else if (Object.hasOwn(eventWords, kind) && 'index' in data) {
-      entryOf(this.events, `${height}/${readIntegerField(data, 'index')}`, () => observation);
+      ensureEntry(this.events, `${height}/${readIntegerField(data, 'index')}`, () => observation);
     }
   }
 
   #viewOf(data: ValueMap): SeenView {
     const epoch = readIntegerField(data, 'epoch');
     const view = readIntegerField(data, 'view');
-    return entryOf(this.views, viewKey(epoch, view), () => ({
+    return ensureEntry(this.views, viewKey(epoch, view), () => ({
       epoch,
       view,
       blocks: new Map(),
@@ -125,13 +125,13 @@ export class History {
 
   #blockOf(data: ValueMap): SeenBlock {
     const digest = readTextField(data, 'digest');
-    return entryOf(this.#viewOf(data).blocks, digest, () => ({ digest, parent: readIntegerField(data, 'parent') }));
+    return ensureEntry(this.#viewOf(data).blocks, digest, () => ({ digest, parent: readIntegerField(data, 'parent') }));
   }
 
   #vote({ node, data, at, sequence }: ViewObservation): void {
     const vote = readTextField(data, 'vote');
     const digest = vote === 'nullify' ? '' : this.#blockOf(data).digest;
-    const votes = entryOf(this.#viewOf(data).votes, node, (): SeenVote[] => []);
+    const votes = ensureEntry(this.#viewOf(data).votes, node, (): SeenVote[] => []);
     if (!votes.some((cast) => cast.vote === vote && cast.digest === digest)) votes.push({ vote, digest, at, sequence });
   }
 

@@ -2,7 +2,7 @@
 import * as Schema from 'effect/Schema';
 import { makeFieldsError } from '../../../authoring/actors/handlers/mistakes.ts';
 import { jobStepKey, type JobStep } from '../../../authoring/actors/jobs.ts';
-import { between, CountSchema, listOf } from '../../../authoring/protocols/define.ts';
+import { between, CountSchema, listOf, numberBetween } from '../../../authoring/protocols/define.ts';
 import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
@@ -20,7 +20,7 @@ import type { DeliverJob, DrawJob, EvaluateJob, LearningNode, MergeJob, SumJob, 
 export const jobRunner: JobRunner = new JobRunner(learningJobKinds);
 
 const optional = Schema.optionalKey;
-const Rate = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1_000 }));
+const Rate = numberBetween(0, 1_000);
 
 /** The name becomes that of a file, also where the file system ignores case. */
 const ModelName = Schema.String.check(

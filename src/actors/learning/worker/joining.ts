@@ -11,7 +11,7 @@ import { whyNoUpdate } from '../../../protocols/learning/learner/releases.ts';
 import { toShortText } from '../../../protocols/learning/training/messages.ts';
 import { rendezvousAvoiding } from '../../../protocols/learning/training/rules.ts';
 import { siteDataOf } from '../../../protocols/learning/training/site-options.ts';
-import { askForPeers } from '../presence.ts';
+import { askForPeers, avoidAggregator, confirmReach, resetRedirects, seekAggregator } from '../presence.ts';
 import {
   afterAnAnswer,
   aggregatorOf,
@@ -29,11 +29,6 @@ import type { EventOf, WorkerStep } from './step.ts';
 
 // Finding an aggregator.
 
-function seekAggregator(step: WorkerStep): void {
-  step.set({ attempt: step.state.attempt + 1 });
-  askForPeers(step, 'aggregator', step.state.attempt);
-}
-
 function chooseAggregator(step: WorkerStep, { message: { peers } }: EventOf<'PeersFound'>): void {
   // An aggregator that did not answer may be dead or cut off, although bootstraps have yet to notice.
   const { chosen, avoided } = rendezvousAvoiding(step.state.presence.self, peers, step.state.avoided);
@@ -41,19 +36,9 @@ function chooseAggregator(step: WorkerStep, { message: { peers } }: EventOf<'Pee
   step.observe('peers-found', { role: 'aggregator', peers });
 }
 
-/** Leaves a silent aggregator out of the next choice. That aggregator gets heartbeats until another one is found. */
-function avoidAggregator(step: WorkerStep): void {
-  step.set({ avoided: [...step.state.avoided, aggregatorOf(step.state)] });
-}
-
 /** The target of a redirect may be down, so a redirect does not reset `avoided` and `redirects` as an answer does. */
 function followRedirect(step: WorkerStep, { message }: EventOf<'Redirected'>): void {
   step.set({ aggregator: message.to, unheard: 0, wondering: false, redirects: step.state.redirects + 1 });
-}
-
-/** Each attempt may follow a limited number of redirects at once. */
-function resetRedirects(step: WorkerStep): void {
-  step.set({ redirects: 0 });
 }
 
 // Getting a shard.
@@ -184,10 +169,6 @@ function askAnother(step: WorkerStep, { message }: EventOf<'PeersFound'>): void 
   const isStuck = (submitted?.tries ?? 0) >= submissionsUnansweredMax;
   step.send(other, { ...nextHeartbeat(step.state), round: isStuck ? round - 1 : round });
   step.set({ wondering: false, heartbeats: heartbeats + 1 });
-}
-
-function confirmReach(step: WorkerStep, { from }: EventOf<'ReachProbed'>): void {
-  step.send(from, { kind: 'ReachConfirmed' });
 }
 
 // Under `selection.devices`, the leader selects the workers of a round by the state of their devices.

@@ -1,6 +1,6 @@
 /** What the operations of the part `work` share. */
 import * as Schema from 'effect/Schema';
-import { BlobRefSchema } from '../../../authoring/protocols/define.ts';
+import { BlobRefSchema, listOf } from '../../../authoring/protocols/define.ts';
 import { onlyIntroduced } from '../../../protocols/peers/sessions/contacts.ts';
 import type { Operation, PeerName } from '../part.ts';
 import { laterRecords } from './records.ts';
@@ -33,7 +33,7 @@ export const FileContent = BlobRefSchema;
 export const Name = Schema.String.check(Schema.isMaxLength(128));
 export const Peer = field(Name, 'The name of a peer.');
 export const surveyedMax = 100;
-export const Peers = Schema.Array(Name).check(Schema.isMaxLength(surveyedMax));
+export const Peers = listOf(Name, surveyedMax);
 
 /** The contacts that may be given work, and with it data. */
 export const candidateKeys = (node: WorkNode): string[] =>

@@ -1,6 +1,6 @@
 /** The owner's six operations of learning. */
 import * as Schema from 'effect/Schema';
-import { between, CountSchema, DigestSchema } from '../../../authoring/protocols/define.ts';
+import { between, CountSchema, DigestSchema, listOf } from '../../../authoring/protocols/define.ts';
 import { encode, type ValueMap } from '../../../kernel/codec.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -54,7 +54,7 @@ function oversizeOf(file: BlobRef | undefined): string | undefined {
     : undefined;
 }
 
-const Columns = Schema.Array(Name).check(Schema.isMaxLength(1_000));
+const Columns = listOf(Name, 1_000);
 
 const datasetDistribute = operation({
   name: 'dataset.distribute',
@@ -287,7 +287,7 @@ const gradientSubmit = operation({
     'A worker forwards it to its coordinator.',
   input: {
     gradient: optional(
-      Schema.Array(Schema.Finite).check(Schema.isMaxLength(trainingLimits.listedGradientMax)),
+      listOf(Schema.Finite, trainingLimits.listedGradientMax),
       'One number for each parameter, with the tensors in the order of their names.',
     ),
     safetensors: optional(FileContent, 'The gradient as a file with the tensors of the model.'),

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { unescape } from 'node:querystring';
 import * as Schema from 'effect/Schema';
-import { parseJson } from '../../../ml/data/encoding.ts';
+import { parseJson } from '../../../kernel/values/plain-values.ts';
 import { isFolder } from '../../../platform/site-folders.ts';
 
 const batchBytesMax = 256 * 1024 * 1024;

@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import type { RunOutcome } from '../../../authoring/protocols/define.ts';
 import type { RunStatistics } from '../../../authoring/protocols/results/statistics.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { parseJson } from '../../../ml/data/encoding.ts';
+import { parseJson } from '../../../kernel/values/plain-values.ts';
 import { removeVersion } from '../../../platform/model-version.ts';
 import { version } from '../../../platform/version.ts';
 import { publishDraft, replaceThrough, writing } from '../../../platform/whole-file.ts';

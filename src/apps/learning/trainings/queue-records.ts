@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
+import { parseJson } from '../../../kernel/values/plain-values.ts';
 import { NodeRefused } from '../../../live/service/node-refused.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
 import { orRefuse } from '../../../platform/refused.ts';
@@ -28,11 +29,7 @@ function readJson(path: string): unknown {
   if (!stats.isFile() || stats.size > fileBytesMax) return null;
 
   const text = new TextDecoder().decode(orRefuse('read', path, () => readFileSync(path)));
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
+  return parseJson(text) ?? null;
 }
 
 /** Throws `NodeRefused`. */

@@ -3,7 +3,7 @@ import { InvalidArgumentError, Option, type Command } from 'commander';
 import type { HttpSettings } from '../../../platform/http/limits.ts';
 import { examples, type Example } from '../../../terminal/examples.ts';
 import { httpLimitsOption } from '../../../terminal/http-limits-option.ts';
-import { parsePort } from '../../../terminal/port-option.ts';
+import { parsePort } from '../../../terminal/shared-options.ts';
 import type { Surroundings } from '../../../terminal/surroundings.ts';
 import type { Verbs } from '../../../terminal/verbs.ts';
 import type { DiscoveryFlags } from '../discovery/settings.ts';

@@ -3,7 +3,7 @@
  */
 import { ByteQueue } from './byte-queue.ts';
 import { Malformed } from './cursor.ts';
-import { parseClientHello, parseServerHello, type ClientHello, type Hello } from './hello.ts';
+import { parseClientHello, parseServerHello, type Hello } from './hello.ts';
 
 /** A hello with post-quantum key shares has about 2,000 bytes. */
 export const helloBytesMax = 65_536;
@@ -61,14 +61,4 @@ export class HandshakeReader {
       yield header[0] === 1 ? parseClientHello(body) : parseServerHello(body);
     }
   }
-}
-
-/**
- * The hello in the first bytes that a client sent over TCP, or undefined while it is incomplete. Throws `Malformed`.
- */
-export function clientHelloOf(bytes: Uint8Array): ClientHello | undefined {
-  if (bytes.length > 0 && !beginsHello(bytes)) throw new Malformed('the bytes do not begin with a TLS hello');
-  const [hello] = new HandshakeReader('records').push(bytes);
-  if (hello?.kind === 'server') throw new Malformed('the bytes hold a ServerHello');
-  return hello;
 }

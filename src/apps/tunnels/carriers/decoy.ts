@@ -4,6 +4,7 @@
  */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { extname, join } from 'node:path';
+import { decodePercents } from '../../../kernel/text/text-encoding.ts';
 import { CarrierFailure } from './carrier.ts';
 
 const filesMax = 2_000;
@@ -71,14 +72,6 @@ async function readSite(folder: string): Promise<Map<string, Page>> {
   return pages;
 }
 
-function decoded(path: string): string {
-  try {
-    return decodeURIComponent(path);
-  } catch {
-    return path; // A stray percent sign stands for itself.
-  }
-}
-
 export async function loadDecoy(folder: string | undefined): Promise<Decoy> {
   const plainSite = new Map([['/index.html', notice(200, 'It works!')]]);
   const pages =
@@ -95,7 +88,7 @@ export async function loadDecoy(folder: string | undefined): Promise<Decoy> {
   const notAllowed = { ...refusal, headers: { ...refusal.headers, allow: 'GET, HEAD' } };
   return (method, path) => {
     if (method !== 'GET' && method !== 'HEAD') return notAllowed;
-    const page = pages.get(decoded(path.endsWith('/') ? `${path}index.html` : path)) ?? missing;
+    const page = pages.get(decodePercents(path.endsWith('/') ? `${path}index.html` : path)) ?? missing;
     return method === 'HEAD' ? { ...page, body: Buffer.alloc(0) } : page;
   };
 }

@@ -1,4 +1,5 @@
 /** The rules on when an end sends: pings, padding, and what a client does when QUIC fails. */
+import { partitionPoint } from '../../../kernel/collections/binary-search.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { carrierLabel } from '../disguise/labels.ts';
 import { resumes } from './outer-rules.ts';
@@ -106,14 +107,7 @@ function judgeBackOff({ attempt, retry }: Fallback, giveUpMs: number): Finding {
 
 /** The index of the first connection that began at `timeMs` or later. */
 function firstFrom(byStart: readonly Connection[], timeMs: number): number {
-  let low = 0;
-  let high = byStart.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (byStart[middle]!.startMs < timeMs) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(byStart.length, (index) => byStart[index]!.startMs < timeMs);
 }
 
 const coversExaminedMax = 100;

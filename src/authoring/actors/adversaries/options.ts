@@ -5,20 +5,20 @@
  * adversaries may read any of them, so the list does not depend on the systems.
  */
 import * as Schema from 'effect/Schema';
+import { between, listOf, numberBetween } from '../../protocols/define.ts';
 import { DurationUs } from '../../protocols/schemas/quantities.ts';
 
 const about = (description: string) => ({ description });
-const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 const Sides = Schema.Array(Schema.Array(Schema.String)).check(Schema.isMinLength(2), Schema.isMaxLength(2));
 
 /** Every option by name; all are optional in a file. */
 export const optionSchemas = {
-  factor: number(0, 1e6).annotate(about('The factor by which the attack multiplies an update.')),
-  deviation: number(0, 1e6).annotate(about('Standard deviation of the noise, for each coordinate.')),
-  deviations: Schema.NullOr(number(-100, 100)).annotate(
+  factor: numberBetween(0, 1e6).annotate(about('The factor by which the attack multiplies an update.')),
+  deviation: numberBetween(0, 1e6).annotate(about('Standard deviation of the noise, for each coordinate.')),
+  deviations: Schema.NullOr(numberBetween(-100, 100)).annotate(
     about('Distance from the honest mean in standard deviations; null: the most that stays hidden.'),
   ),
-  share: number(0, 1).annotate(
+  share: numberBetween(0, 1).annotate(
     about(
       'Share of the coordinates that are not finite numbers, of which there is at least one; for a backdoor, of the rows that are poisoned.',
     ),
@@ -27,10 +27,7 @@ export const optionSchemas = {
     about('The name of the class that a backdoor gives to rows with its trigger; null: the first class.'),
   ),
   trigger: Schema.NullOr(
-    Schema.Union([
-      Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 64 })),
-      Schema.Record(Schema.String, Schema.Union([Schema.Finite, Schema.String])),
-    ]),
+    Schema.Union([between(1, 64), Schema.Record(Schema.String, Schema.Union([Schema.Finite, Schema.String]))]),
   ).annotate(
     about(
       'The side of the patch in an image, the number of features in a table, or values by column; null: a small one.',
@@ -45,15 +42,13 @@ export const optionSchemas = {
   against: Schema.NullOr(Schema.Literals(['krum', 'trimmed-mean'])).annotate(
     about('The rule that the attack is made for; null: chosen by training.aggregate.'),
   ),
-  evaluations: Schema.Int.check(Schema.isBetween({ minimum: 2, maximum: 100 })).annotate(
+  evaluations: between(2, 100).annotate(
     about('How many factors the line search tries against the rule in each round.'),
   ),
   search: Schema.Literals(['line', 'wide']).annotate(
     about('line: the line search of ByzFL; wide: also six small factors, which it can step over.'),
   ),
-  lag: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000 })).annotate(
-    about('How many rounds old an update is that is sent again.'),
-  ),
+  lag: between(1, 1_000).annotate(about('How many rounds old an update is that is sent again.')),
   patience: DurationUs.annotate(about('How long it waits for what its tap may still bring.')),
   options: Schema.Record(Schema.String, Schema.Union([Schema.Finite, Schema.String, Schema.Boolean])).annotate(
     about('What the attack of a TypeScript file gets as its options.'),
@@ -62,13 +57,11 @@ export const optionSchemas = {
   sides: Schema.NullOr(Sides).annotate(
     about('Which peers speak with which copy; null: halves, drawn. A peer on no side speaks with both.'),
   ),
-  sidesByView: Schema.Array(Sides)
-    .check(Schema.isMaxLength(64))
-    .annotate(
-      about(
-        'For each of the first views, all peers with which each copy exchanges its votes. Other messages go by `sides`.',
-      ),
+  sidesByView: listOf(Sides, 64).annotate(
+    about(
+      'For each of the first views, all peers with which each copy exchanges its votes. Other messages go by `sides`.',
     ),
+  ),
 } as const;
 
 export type OptionName = keyof typeof optionSchemas;

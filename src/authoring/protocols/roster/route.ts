@@ -4,7 +4,7 @@
  * `orrery deploy` writes it beside the roster, an invitation brings it to the site, and `join` writes it there.
  */
 import * as Schema from 'effect/Schema';
-import { AnyValueSchema } from '../define.ts';
+import { AnyValueSchema, listOf } from '../define.ts';
 import {
   Addresses,
   decodeJsonText,
@@ -16,7 +16,7 @@ import {
   type SignedRoster,
 } from './signed-roster.ts';
 
-const Ids = Schema.Array(Id).check(Schema.isMaxLength(entriesMax));
+const Ids = listOf(Id, entriesMax);
 const FileName = Schema.String.check(
   Schema.isPattern(/^[a-z]{1,40}\.crt$/u, { expected: 'a name such as tunnel.crt' }),
 );
@@ -30,7 +30,7 @@ export const CarrierRoute = Schema.Struct({
   draws: Schema.optionalKey(Schema.Int),
   machines: Schema.Array(Ids),
   carry: Schema.Array(Schema.Struct({ nodes: Ids, over: Schema.String, carriers: Ids.check(Schema.isMinLength(1)) })),
-  certificates: Schema.Array(Schema.Struct({ name: FileName, text: Schema.String })).check(Schema.isMaxLength(4)),
+  certificates: listOf(Schema.Struct({ name: FileName, text: Schema.String }), 4),
   /** In an invitation, the members of those roles. A site has no roster yet. */
   contacts: Schema.optionalKey(Schema.Array(Schema.Struct({ id: Id, publicKey: KeyHex, addresses: Addresses }))),
 });

@@ -14,6 +14,7 @@ import type { RosterState } from '../../../kernel/contract.ts';
 import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
 import { compareNodeIds, compareText, parseNodeId, type NodeId, type KeyedNode } from '../../../kernel/ids.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
+import { parseJson } from '../../../kernel/values/plain-values.ts';
 import { formatMisfits } from '../schemas/json-form.ts';
 
 export const signedRosterFormat = 2;
@@ -124,12 +125,9 @@ export function signRoster(signer: Signer, { version, registrar, roles, nodes }:
 
 /** Decodes a JSON text, or says what is wrong in words that follow the name of its source. */
 export function decodeJsonText<Type>(schema: Schema.Codec<Type>, text: string): Type | string {
-  let value: unknown;
-  try {
-    value = JSON.parse(text.trim());
-  } catch {
-    return 'is no JSON, or is cut short'; // The parser's message would quote the text, which may hold a secret.
-  }
+  const value = parseJson(text.trim());
+  // The parser's message would quote the text, which may hold a secret.
+  if (value === undefined) return 'is no JSON, or is cut short';
   const decoded = Parser.decodeUnknownResult(schema, { onExcessProperty: 'error' })(value);
   if (Result.isSuccess(decoded)) return decoded.success;
 

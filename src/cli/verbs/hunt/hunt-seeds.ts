@@ -18,9 +18,9 @@ import { digestLines, shownFailuresMax } from '../../../report/hunt/digest-text.
 import { huntFiles, huntResultsKind } from '../../../report/hunt/files.ts';
 import { storeHuntFailure } from '../../../report/hunt/latest-failure.ts';
 import { defaultLedger, huntSummaryOf, storeRecentHunt } from '../../../report/hunt/recent.ts';
-import { huntClass, huntJson, runsOfClass, type HuntResults, type PasteLines } from '../../../report/hunt/results.ts';
+import { huntJson, type HuntResults, type PasteLines } from '../../../report/hunt/results.ts';
 import { seedsDigest } from '../../../report/hunt/seeds-digest.ts';
-import { huntLastLine, huntLines } from '../../../report/hunt/text.ts';
+import { huntLastLine, huntLines, huntResultOf } from '../../../report/hunt/text.ts';
 import { refuseForeignFolder, writeFolder } from '../../../report/study/files.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import type { HuntFlags } from '../../../terminal/surroundings.ts';
@@ -108,7 +108,7 @@ async function writeResults(
   if (flags.coverage !== undefined) writeCoverage(flags.coverage, results.coverage, terminal.words);
   if (flags.ledger === defaultLedger) storeSummary(results, terminal);
 
-  const result = resultOf(results);
+  const result = huntResultOf(results);
   const areProjects = results.plan.scenarios.every(({ isProject }) => isProject);
   const showsAll = digests.every(({ failures }) => failures.length <= shownFailuresMax);
   const isBrief =
@@ -128,11 +128,6 @@ function storeSummary(results: HuntResults, terminal: Terminal): void {
     if (!(error instanceof FolderRefused)) throw error;
     terminal.words(`The explorer will not list this hunt: ${error.message}`);
   }
-}
-
-function resultOf(results: HuntResults): HuntReport['result'] {
-  if (results.interrupted) return 'interrupted';
-  return runsOfClass(results, 'nondeterministic') > 0 ? 'nondeterministic' : huntClass(results);
 }
 
 /** The seeds that the flags name, or the slice of them. */

@@ -2,6 +2,7 @@
  * Reads where and how to send traces from OpenTelemetry's standard variables (its specification, "Environment Variable
  * Specification" and "OTLP Exporter"). As it demands, a value that is not understood is reported and then ignored.
  */
+import { decodePercents } from '../../../kernel/text/text-encoding.ts';
 import type { SpanExporterOptions } from '../../node/telemetry/span-exporter.ts';
 import type { Environment } from './node-layers.ts';
 
@@ -108,14 +109,6 @@ function sampledShareOf(variables: Variables): number {
 function pairsIn(text = ''): (readonly [string, string])[] {
   return text.split(',').flatMap((pair) => {
     const at = pair.indexOf('=');
-    return at < 1 ? [] : [[pair.slice(0, at).trim(), decoded(pair.slice(at + 1).trim())] as const];
+    return at < 1 ? [] : [[pair.slice(0, at).trim(), decodePercents(pair.slice(at + 1).trim())] as const];
   });
-}
-
-function decoded(value: string): string {
-  try {
-    return decodeURIComponent(value);
-  } catch {
-    return value; // A value with an invalid escape is taken literally.
-  }
 }

@@ -87,12 +87,6 @@ export interface LoadNodeOptions extends Pick<LoadRequest, 'variables' | 'givenR
 
 const refused = (...problems: readonly Problem[]): NodeLoaded => ({ kind: 'refused', problems });
 
-/** Reads the files that the configuration names, and prepares the node. */
-export async function loadNode(configuration: NodeConfiguration, options: LoadNodeOptions): Promise<NodeLoaded> {
-  const loaded = await loadOwnScenario(configuration, options);
-  return loaded.kind === 'refused' ? loaded : loadNodeOf(loaded, configuration, options);
-}
-
 export async function loadOwnScenario(
   { id, scenario: file, set: overrides, seed }: NodeConfiguration,
   { systems, variables, givenRoles = [] }: LoadNodeOptions,

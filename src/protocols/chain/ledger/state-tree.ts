@@ -11,7 +11,7 @@
  * layout does not enter the root.
  */
 import * as Schema from 'effect/Schema';
-import { AnyValueSchema } from '../../../authoring/protocols/define.ts';
+import { AnyValueSchema, listOf } from '../../../authoring/protocols/define.ts';
 import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
 import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
@@ -77,7 +77,7 @@ const HashSchema = Schema.Uint8Array.check(Schema.isMinLength(digestBytes), Sche
 
 /** At most 9 KiB. */
 export const StateProofSchema = Schema.Struct({
-  siblings: Schema.Array(Schema.NullOr(HashSchema)).check(Schema.isMaxLength(pathBits)),
+  siblings: listOf(Schema.NullOr(HashSchema), pathBits),
   other: Schema.NullOr(Schema.Struct({ path: HashSchema, value: HashSchema })),
 });
 

@@ -5,6 +5,7 @@
 import * as Schema from 'effect/Schema';
 import {
   between,
+  numberBetween,
   SectionRefused,
   type PrepareInput,
   type SectionDefinition,
@@ -40,11 +41,7 @@ const Words = Schema.Struct({
   rounds: option(between(1, roundsMax), 10, 'Rounds of the job.'),
   localEpochs: option(between(1, 1_000), 1, 'Passes over its shard that a contributor makes a round.'),
   batch: option(between(1, 65_536), 32, 'Samples of one step.'),
-  momentum: option(
-    Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })),
-    0.9,
-    'Momentum, reset each round.',
-  ),
+  momentum: option(numberBetween(0, 1), 0.9, 'Momentum, reset each round.'),
   roundTimeout: option(DurationUs, '4s', 'When the sponsor closes a round although some contributors are missing.'),
   reward: option(
     between(1, Number.MAX_SAFE_INTEGER),

@@ -2,9 +2,10 @@
  * The keys that all ways of training in local steps share, and their preparation. They have the names and meanings of
  * `training`.
  */
-import * as Schema from 'effect/Schema';
+import type * as Schema from 'effect/Schema';
 import {
   between,
+  numberBetween,
   SectionRefused,
   type PrepareInput,
   type ProgramDefinition,
@@ -76,10 +77,7 @@ export const learnerOptionFields = {
   ),
   batch: described(withDefault(between(1, 65_536), 32), 'Samples of one step.'),
   optimizer: described(strategyOptionFields.optimizer, 'The optimiser of the workers; sgd where it is left out.'),
-  momentum: described(
-    withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })), 0.9),
-    'Momentum of sgd.',
-  ),
+  momentum: described(withDefault(numberBetween(0, 1), 0.9), 'Momentum of sgd.'),
   weightDecay: strategyOptionFields.weightDecay,
   rateSchedule: strategyOptionFields.rateSchedule,
   evaluateEvery: described(

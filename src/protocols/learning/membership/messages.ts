@@ -12,6 +12,7 @@ import * as Schema from 'effect/Schema';
 import {
   CountSchema,
   defineMessage,
+  listOf,
   NodeIdSchema,
   type MessageIn,
   type Writable,
@@ -66,7 +67,7 @@ const peersFound = defineMessage(
   {
     role: RoleSchema,
     attempt: CountSchema,
-    peers: Schema.Array(NodeIdSchema).check(Schema.isMaxLength(peersPerAnswerMax)),
+    peers: listOf(NodeIdSchema, peersPerAnswerMax),
   },
   ['role', 'attempt'],
 );
@@ -89,7 +90,7 @@ const peersExchanged = defineMessage(
   {
     round: CountSchema,
     part: CountSchema,
-    entries: Schema.Array(PassedEntrySchema).check(Schema.isMaxLength(entriesPerExchangeMax)),
+    entries: listOf(PassedEntrySchema, entriesPerExchangeMax),
   },
   ['round', 'part'],
 );

@@ -2,7 +2,7 @@
  * The keys `secureAggregation`, `privacy` and `consent` of every way of training, and which combinations they refuse.
  */
 import * as Schema from 'effect/Schema';
-import { SectionRefused, type SectionDefinition } from '../../../authoring/protocols/define.ts';
+import { listOf, numberBetween, SectionRefused, type SectionDefinition } from '../../../authoring/protocols/define.ts';
 import { memoizeByText } from '../../../authoring/protocols/remembered.ts';
 import {
   described,
@@ -32,8 +32,6 @@ import type { EnrolledWeights } from './enrolled-weights.ts';
 
 const optional = <Word extends Schema.Top>(word: Word, description: string): Schema.optionalKey<Word> =>
   Schema.optionalKey(word).annotateKey({ description });
-const number = (minimum: number, maximum: number): Schema.Finite =>
-  Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 const Positive = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1));
 
 /** A charge may halve it (`chargeOf`), and must stay within the accountant's range. */
@@ -50,11 +48,11 @@ const RawPrivacy = Schema.Struct({
   ),
   delta: described(withDefault(Delta, 1e-5), 'δ of the guarantee; keep it well below 1 / persons.'),
   clip: described(
-    withDefault(number(clipRange.minimum, clipRange.maximum), 1),
+    withDefault(numberBetween(clipRange.minimum, clipRange.maximum), 1),
     "The largest norm of a row's gradient, or of an update.",
   ),
   noiseMultiplier: optional(
-    number(...noiseRange),
+    numberBetween(...noiseRange),
     'Deviation of the noise / clip; by default the least with which the budget lasts.',
   ),
   samplingRate: optional(
@@ -65,7 +63,7 @@ const RawPrivacy = Schema.Struct({
     switchable(
       Schema.Struct({
         quantile: described(withDefault(Share, '50%'), 'The share of updates that are to stay unclipped.'),
-        rate: described(withDefault(number(0, 10), 0.2), 'How fast the norm moves.'),
+        rate: described(withDefault(numberBetween(0, 10), 0.2), 'How fast the norm moves.'),
       }),
       { share: 'quantile' },
     ),
@@ -102,7 +100,7 @@ const RawConsent = Schema.Struct({
     "Of enrolled rows: how many each worker has, by its id; under dp-sgd, how many persons. It limits the worker's weight; by default to 131,071 / workers.",
   ),
   tables: optional(
-    Schema.Array(Table).check(Schema.isMaxLength(10_000)),
+    listOf(Table, 10_000),
     'Of dealt rows: your own persons in place of made-up ones, one table for each worker in order.',
   ),
   date: optional(
@@ -111,10 +109,7 @@ const RawConsent = Schema.Struct({
   ),
   rowsPerPerson: optional(Positive, "Of dealt rows: by default 1 under dp-sgd, and otherwise a worker's whole share."),
   retention: optional(DurationUs, 'Of dealt rows: how long the made-up consents last; by default a year.'),
-  withdrawals: optional(
-    Schema.Array(Withdrawal).check(Schema.isMaxLength(1_000)),
-    'Of dealt rows: persons who revoke their consent.',
-  ),
+  withdrawals: optional(listOf(Withdrawal, 1_000), 'Of dealt rows: persons who revoke their consent.'),
 });
 
 export const privateOptionFields = {

@@ -3,6 +3,7 @@
  * unmasked totals.
  */
 import * as Schema from 'effect/Schema';
+import { numberBetween } from '../../../authoring/protocols/define.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -26,9 +27,7 @@ import { sumClientsMax, type SecureSumOptions } from '../secure-sum/options.ts';
 import { addMasked } from '../secure-sum/server.ts';
 import { wordBytes } from '../secure-sum/words.ts';
 
-const number = (minimum: number, maximum: number): Schema.Finite =>
-  Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
-const Clip = number(clipRange.minimum, clipRange.maximum);
+const Clip = numberBetween(clipRange.minimum, clipRange.maximum);
 
 /** Drawing one integer of noise takes as long as this many floating-point operations of a kernel. */
 const operationsOfNoise = 500;
@@ -37,8 +36,8 @@ const PrivateTrainInput = Schema.Struct({
   ...TrainInput.fields,
   privacy: Schema.Struct({
     clip: Clip,
-    noiseMultiplier: number(0, 1_000),
-    samplingRate: number(0, 1),
+    noiseMultiplier: numberBetween(0, 1_000),
+    samplingRate: numberBetween(0, 1),
     steps: integer(1, 100_000_000),
     /** Left out at a site, whose shard names its persons if it has any. */
     rowsOfPersons: Schema.optionalKey(Schema.Array(integer(1, 10_000_000))),
@@ -112,7 +111,11 @@ const MergeTotalsInput = Schema.Struct({
   totals: Schema.Array(Blob).check(Schema.isMinLength(1), Schema.isMaxLength(sumClientsMax)),
   /** Under DP-FedAvg. */
   clipping: Schema.optionalKey(
-    Schema.Struct({ clip: Clip, expected: number(1, sumClientsMax), countShare: Schema.optionalKey(number(0, 0.5)) }),
+    Schema.Struct({
+      clip: Clip,
+      expected: numberBetween(1, sumClientsMax),
+      countShare: Schema.optionalKey(numberBetween(0, 0.5)),
+    }),
   ),
 });
 

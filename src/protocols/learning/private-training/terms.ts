@@ -1,6 +1,6 @@
 /** The terms of a training: all settings on which its artifact rests. Records and model files keep them. */
 import * as Schema from 'effect/Schema';
-import { CountSchema, DigestSchema } from '../../../authoring/protocols/define.ts';
+import { CountSchema, DigestSchema, numberBetween } from '../../../authoring/protocols/define.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { accountingRanges } from '../../../ml/privacy/mechanism.ts';
@@ -9,8 +9,7 @@ import type { TrainingConfig } from '../training/options.ts';
 import { provenanceMetadataKeys, trainedModelFile } from '../training/provenance.ts';
 import { isAtSites, maySharePersons } from './options.ts';
 
-const within = ([minimum, maximum]: readonly [number, number]): Schema.Finite =>
-  Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
+const within = ([minimum, maximum]: readonly [number, number]): Schema.Finite => numberBetween(minimum, maximum);
 
 const NoiseTerms = Schema.Struct({
   mechanism: Schema.Literals(['dp-sgd', 'dp-fedavg']),

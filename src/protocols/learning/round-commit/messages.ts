@@ -5,7 +5,15 @@
  * model are called evidence. Evidence is sent with the entry but is not part of what is committed.
  */
 import * as Schema from 'effect/Schema';
-import { BlobRefSchema, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../../authoring/protocols/define.ts';
+import {
+  between,
+  BlobRefSchema,
+  CountSchema,
+  DigestSchema,
+  listOf,
+  NodeIdSchema,
+  numberBetween,
+} from '../../../authoring/protocols/define.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -35,7 +43,7 @@ export const workersPerEntryMax = 32;
 export type ModelName = typeof ModelNameSchema.Type;
 const ModelNameSchema = Schema.Struct({
   digest: DigestSchema,
-  bytes: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limits.modelBlobBytesMax })),
+  bytes: between(0, limits.modelBlobBytesMax),
 });
 
 /** Where a training continues an earlier one. */
@@ -183,7 +191,7 @@ export const MergeEvidenceSchema = Schema.Union([
     exposed: CountSchema,
     clip: optionalClip,
     /** Under DP-FedAvg at sites: by how many updates each total is divided, in place of the planned number. */
-    expected: Schema.optionalKey(Schema.Finite.check(Schema.isBetween({ minimum: 1, maximum: sumClientsMax }))),
+    expected: Schema.optionalKey(numberBetween(1, sumClientsMax)),
   }),
   Schema.Struct({ kind: Schema.Literal('model'), model: BlobRefSchema, ...serverStateFields }),
 ]);

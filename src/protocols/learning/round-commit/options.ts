@@ -1,6 +1,11 @@
 /** What a scenario may set under `committee`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
-import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../../authoring/protocols/define.ts';
+import {
+  between,
+  SectionRefused,
+  type PrepareInput,
+  type SectionDefinition,
+} from '../../../authoring/protocols/define.ts';
 import { withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import type { TimedTransfer, TransferInput } from '../../../authoring/protocols/sections/carried-timeouts.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -33,7 +38,7 @@ export const committeeSection: SectionDefinition = {
   schema: Schema.Struct({
     electionTimeout: raftOptionFields.electionTimeout,
     heartbeatEvery: raftOptionFields.heartbeatEvery,
-    checkpointEvery: withDefault(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000 })), 5).annotateKey(
+    checkpointEvery: withDefault(between(1, 1_000), 5).annotateKey(
       about('Rounds between two checkpoints on disk. A model above 256 MiB has one in every round.'),
     ),
     quorum: withDefault(

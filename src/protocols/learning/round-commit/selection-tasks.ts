@@ -1,6 +1,6 @@
 /** The leader's selection tasks: drawing the workers of a round, and recording their utilities and durations. */
 import * as Schema from 'effect/Schema';
-import { CountSchema, NodeIdSchema } from '../../../authoring/protocols/define.ts';
+import { between, CountSchema, NodeIdSchema } from '../../../authoring/protocols/define.ts';
 import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
 import { decode, encode } from '../../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
@@ -55,7 +55,7 @@ const isHistory = Schema.is(
     trials: Schema.Array(
       Schema.Tuple([NodeIdSchema, Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)), Schema.Finite, CountSchema]),
     ),
-    percentile: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 100 })),
+    percentile: between(0, 100),
     gained: Schema.Finite,
     gainedBefore: Schema.Finite,
   }),

@@ -1,6 +1,6 @@
 /** What a scenario may set for a secure sum, and the calculation that its thresholds must pass. */
 import * as Schema from 'effect/Schema';
-import { SectionRefused } from '../../../authoring/protocols/define.ts';
+import { between, SectionRefused } from '../../../authoring/protocols/define.ts';
 import { DurationUs, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { sharesMax } from '../../../crypto/shamir.ts';
 import { limits } from '../../../kernel/limits.ts';
@@ -10,7 +10,7 @@ import { wordBytes } from './words.ts';
 export const sumClientsMax = 1024;
 export const shareHoldersMax = sharesMax;
 
-const count = (minimum: number): Schema.Int => Schema.Int.check(Schema.isBetween({ minimum, maximum: sumClientsMax }));
+const count = (minimum: number): Schema.Int => between(minimum, sumClientsMax);
 const about = (description: string): { description: string } => ({ description });
 
 export const RawSecureSumOptions = Schema.Struct({

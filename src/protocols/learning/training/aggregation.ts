@@ -5,7 +5,7 @@
  * its rule needs, even if the quorum is smaller.
  */
 import * as Schema from 'effect/Schema';
-import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
+import { between, listOf, SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import { withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
@@ -67,7 +67,7 @@ export const aggregationOptionFields = {
     about('Geometric median: steps a round.'),
   ),
   preAggregate: optional(
-    Schema.Union([Step, Schema.Array(Step).check(Schema.isMaxLength(preAggregationsMax))]),
+    Schema.Union([Step, listOf(Step, preAggregationsMax)]),
     'Steps that updates pass before the rule.',
   ),
   bucketSize: optional(aggregationFields.bucketSize, 'Bucketing: updates in a bucket; 2 by default.'),
@@ -85,10 +85,7 @@ export const aggregationOptionFields = {
     Schema.String,
     'MoNNA: the worker whose update is trusted; by default the one nearest to the median.',
   ),
-  rootSamples: optional(
-    Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000_000 })),
-    'FLTrust: samples of the root data set; 100 by default.',
-  ),
+  rootSamples: optional(between(1, 1_000_000), 'FLTrust: samples of the root data set; 100 by default.'),
   aggregateOptions: optional(aggregationFields.options, 'What the rule of a TypeScript file gets as its options.'),
 } as const;
 

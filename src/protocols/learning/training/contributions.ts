@@ -1,6 +1,6 @@
 /** Counts which sites a model has learned from. The count travels and is saved with the weights that it describes. */
 import * as Schema from 'effect/Schema';
-import { CountSchema, listOf, NodeIdSchema } from '../../../authoring/protocols/define.ts';
+import { CountSchema, listOf, NodeIdSchema, numberBetween } from '../../../authoring/protocols/define.ts';
 import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
 
 /** The most sites that a result lists. A frame holds the lists of eight rounds. */
@@ -12,7 +12,7 @@ export type SiteContribution = typeof ContributionSchema.Type;
 const ContributionSchema = Schema.Struct({
   site: NodeIdSchema,
   rounds: CountSchema,
-  weight: Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1e15 })),
+  weight: numberBetween(0, 1e15),
   reason: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(512))),
 });
 

@@ -5,7 +5,7 @@
  * their paths under the scenario's folder or a data folder (docs/learning/data.md), never outside of them.
  */
 import * as Schema from 'effect/Schema';
-import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
+import { between, numberBetween, SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import { withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -23,7 +23,6 @@ import { withMisfit } from './provenance.ts';
 import type { SiteOptions, WithWay } from './site-options.ts';
 import { modelOfTrainer } from './trainer.ts';
 
-const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 const about = (text: string) => ({ description: text });
 
 const startForm = 'drawn, or the path of a .safetensors file under the folder of the scenario or of the data';
@@ -40,15 +39,12 @@ export const learningOptionFields = {
       'What learns: two layers, one layer, two small convolutions, a surrogate without data, your own layers or file.',
     ),
   ),
-  hidden: withDefault(integer(1, 10_000), 100).annotateKey(about('Width of the hidden layer of the mlp.')),
-  dimensions: withDefault(integer(1, 1_000_000), 1_000).annotateKey(about('Dimensions of the quadratic model.')),
+  hidden: withDefault(between(1, 10_000), 100).annotateKey(about('Width of the hidden layer of the mlp.')),
+  dimensions: withDefault(between(1, 1_000_000), 1_000).annotateKey(about('Dimensions of the quadratic model.')),
   start: withDefault(Start, 'drawn').annotateKey(
     about('The first weights: drawn from the training seed, or those of a .safetensors file.'),
   ),
-  rate: withDefault(
-    Schema.Union([Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1_000 })), Schema.Literal('auto')]),
-    'auto',
-  ).annotateKey(
+  rate: withDefault(Schema.Union([numberBetween(0, 1_000), Schema.Literal('auto')]), 'auto').annotateKey(
     about('Learning rate; auto is 0.001 with Adam, else 0.01 for mse, 0.03 for the cnn and layers, 0.1 for others.'),
   ),
 } as const;

@@ -1,6 +1,6 @@
 /** The keys of `training` that say how many steps a worker takes in a round, and what it remembers of earlier rounds. */
 import * as Schema from 'effect/Schema';
-import { SectionRefused } from '../../../authoring/protocols/define.ts';
+import { between, SectionRefused } from '../../../authoring/protocols/define.ts';
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
@@ -11,9 +11,9 @@ import { isFlower } from './flower.ts';
 
 /** The part of the section `training` that this file is about. */
 export const localWorkOptionFields = {
-  localSteps: Schema.optionalKey(
-    Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: localStepsMax })),
-  ).annotateKey({ description: 'Steps that a worker takes a round, in place of localEpochs.' }),
+  localSteps: Schema.optionalKey(between(1, localStepsMax)).annotateKey({
+    description: 'Steps that a worker takes a round, in place of localEpochs.',
+  }),
   workerMomentum: Schema.optionalKey(WorkerMomentum).annotateKey({
     description: 'β of a momentum that each worker keeps between rounds, and sends: m ← βm + (1 − β) · update.',
   }),

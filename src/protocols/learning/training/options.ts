@@ -5,7 +5,13 @@
  * aggregation.ts. The training seed decides data and initial weights and is separate from the seed of the run.
  */
 import * as Schema from 'effect/Schema';
-import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../../authoring/protocols/define.ts';
+import {
+  between,
+  numberBetween,
+  SectionRefused,
+  type PrepareInput,
+  type SectionDefinition,
+} from '../../../authoring/protocols/define.ts';
 import {
   DurationUs,
   DurationUsOrOff,
@@ -108,8 +114,6 @@ import { simulatedTrainerKeys, trainerProgram, trainerOptionFields } from './tra
 import { prepareWeighing, weighingAdvice, withShareOfRound } from './weighing.ts';
 import { prepareWithoutData, whyAllHoldData, type WithoutDataOptions } from './without-data.ts';
 
-const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
-const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 const about = (text: string) => ({ description: text });
 
 const RawTrainingOptions = Schema.Struct({
@@ -117,10 +121,10 @@ const RawTrainingOptions = Schema.Struct({
   ...siteOptionFields,
   ...statisticsOptionFields,
   ...trainerOptionFields,
-  seed: withDefault(integer(0, Number.MAX_SAFE_INTEGER), 1).annotateKey(
+  seed: withDefault(between(0, Number.MAX_SAFE_INTEGER), 1).annotateKey(
     about('Seed of data, first weights and batches.'),
   ),
-  rounds: withDefault(integer(1, 1_000_000), 20).annotateKey(about('How many rounds are committed.')),
+  rounds: withDefault(between(1, 1_000_000), 20).annotateKey(about('How many rounds are committed.')),
   quorum: withDefault(Share, '70%').annotateKey(
     about('Share of the admitted, or selected, workers without which no round closes.'),
   ),
@@ -134,17 +138,17 @@ const RawTrainingOptions = Schema.Struct({
   ...earlyStoppingOptionFields,
   ...resumeOptionFields,
   ...aggregationOptionFields,
-  localEpochs: withDefault(integer(1, 1_000), 2).annotateKey(
+  localEpochs: withDefault(between(1, 1_000), 2).annotateKey(
     about('Passes over its shard that a worker makes a round.'),
   ),
   ...localWorkOptionFields,
-  batch: withDefault(integer(1, 65_536), 32).annotateKey(about('Samples of one step.')),
-  momentum: withDefault(number(0, 1), 0.9).annotateKey(about('Momentum, reset each round.')),
+  batch: withDefault(between(1, 65_536), 32).annotateKey(about('Samples of one step.')),
+  momentum: withDefault(numberBetween(0, 1), 0.9).annotateKey(about('Momentum, reset each round.')),
   ...strategyOptionFields,
   ...compressionOptionFields,
   ...privateOptionFields,
   heartbeatEvery: withDefault(DurationUsOrOff, '1s').annotateKey(about('How often a worker says that it lives.')),
-  suspectAt: withDefault(Schema.Union([number(0.1, 1_000), Off]), 8).annotateKey(
+  suspectAt: withDefault(Schema.Union([numberBetween(0.1, 1_000), Off]), 8).annotateKey(
     about('How unlikely a silence must be, as the power of ten φ, before a node is not waited for.'),
   ),
   deviationMin: withDefault(DurationUs, '250ms').annotateKey(

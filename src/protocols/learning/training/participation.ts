@@ -1,6 +1,6 @@
 /** Scenario options for selecting the workers of a round. The algorithms are in src/ml/selection. */
 import * as Schema from 'effect/Schema';
-import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
+import { numberBetween, SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import { Share, switchable, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { present } from '../../../kernel/assert.ts';
 import { encode } from '../../../kernel/codec.ts';
@@ -22,7 +22,7 @@ const RawSelection = Schema.Struct({
   by: withDefault(Schema.Literals(['random', 'oort']), 'random').annotateKey(
     about('By the seed of the training, or by Oort utility.'),
   ),
-  stragglerPenalty: Schema.optionalKey(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 10 }))).annotateKey(
+  stragglerPenalty: Schema.optionalKey(numberBetween(0, 10)).annotateKey(
     about("Oort's α, 2 unless it is set: how much slowness lowers a worker's utility."),
   ),
   availability: Schema.optionalKey(Schema.String.check(Schema.isMinLength(1))).annotateKey(

@@ -4,7 +4,8 @@ import { checkpointFile } from '../../../authoring/protocols/results/checkpoints
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { fillForm } from '../../../kernel/text/stored-forms.ts';
-import { parseEncoding, parseJson, type Encoding } from '../../../ml/data/encoding.ts';
+import { parseJson } from '../../../kernel/values/plain-values.ts';
+import { parseEncoding, type Encoding } from '../../../ml/data/encoding.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
 import { modelFileMarks, modelFileOf } from '../../../ml/models/model-file.ts';
 import type { Model } from '../../../ml/models/models.ts';

@@ -4,7 +4,7 @@
  * A folder without a checkpoint, such as one of the first version, gives its model and the last round of its measures.
  */
 import * as Schema from 'effect/Schema';
-import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
+import { between, SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
@@ -27,7 +27,7 @@ export const resumeOptionFields = {
   resume: Schema.optionalKey(Folder).annotateKey({
     description: 'The folder of a run or checkpoint from which the training continues.',
   }),
-  saveEvery: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000_000 }))).annotateKey({
+  saveEvery: Schema.optionalKey(between(1, 1_000_000)).annotateKey({
     description: 'Rounds between the checkpoints in the folder of the run; the last round always has one.',
   }),
 } as const;

@@ -1,6 +1,6 @@
 /** The keys of a site's policy.yaml, and the trainings that a policy declines before any file is read. */
 import * as Schema from 'effect/Schema';
-import { between } from '../../../authoring/protocols/define.ts';
+import { between, listOf, numberBetween } from '../../../authoring/protocols/define.ts';
 import { described, Share, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import { allows, defaultPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
@@ -8,7 +8,7 @@ import { flowerStrategyName, type RawFlowerOptions } from './flower.ts';
 
 const optional = Schema.optionalKey;
 const Name = Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(4_096));
-const Names = Schema.Array(Name).check(Schema.isMaxLength(10_000));
+const Names = listOf(Name, 10_000);
 const Demand = Schema.Literals(['required', 'optional']);
 
 /** Decodes to a `SitePolicy`. */
@@ -37,12 +37,7 @@ export const RawSitePolicy = Schema.Struct({
   masks: described(optional(Demand), 'Whether updates must be masked.'),
   leaseMasks: described(optional(Demand), 'Replaces masks for data leases, which have noise but no masks.'),
   epsilonMax: described(
-    optional(
-      Schema.Union([
-        Schema.Finite.check(Schema.isBetween({ minimum: 0.001, maximum: 1_000_000 })),
-        Schema.Literal('off'),
-      ]),
-    ),
+    optional(Schema.Union([numberBetween(0.001, 1_000_000), Schema.Literal('off')])),
     'The most ε that all trainings together may spend.',
   ),
   approval: described(optional(Demand), 'Whether each training waits for the owner.'),

@@ -5,7 +5,7 @@
  * tasks get no strategy.
  */
 import * as Schema from 'effect/Schema';
-import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
+import { numberBetween, SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import { Share } from '../../../authoring/protocols/schemas/quantities.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { TaskRefused } from '../../../kernel/node/tasks.ts';
@@ -27,7 +27,7 @@ import { unitField, type SiteOptions } from './site-options.ts';
 
 const optional = <Word extends Schema.Top>(word: Word, description: string): Schema.optionalKey<Word> =>
   Schema.optionalKey(word).annotateKey({ description });
-const Rate = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1_000 }));
+const Rate = numberBetween(0, 1_000);
 const ModulePath = Schema.String.check(
   Schema.makeFilter(isModulePath, { expected: 'the path of a TypeScript file, such as ./mine.ts' }),
 );

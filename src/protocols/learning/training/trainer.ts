@@ -3,7 +3,12 @@
  * (docs/learning/trainers.md).
  */
 import * as Schema from 'effect/Schema';
-import { SectionRefused, type PrepareInput, type ProgramDefinition } from '../../../authoring/protocols/define.ts';
+import {
+  between,
+  SectionRefused,
+  type PrepareInput,
+  type ProgramDefinition,
+} from '../../../authoring/protocols/define.ts';
 import { DurationUs } from '../../../authoring/protocols/schemas/quantities.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -41,7 +46,7 @@ const Command = Schema.String.annotate({ expected: commandForm }).check(
   Schema.isPattern(/^[^\s\p{Cc}][^\p{Cc}]{0,4095}$/u, { expected: commandForm }),
 );
 
-const ProcessCount = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 256 }));
+const ProcessCount = between(1, 256);
 const timeoutUsMax = 86_400_000_000;
 
 export const trainerOptionFields = {

@@ -13,6 +13,7 @@ import {
   DigestSchema,
   listOf,
   NodeIdSchema,
+  numberBetween,
   type MessageIn,
   type Writable,
 } from '../../../authoring/protocols/define.ts';
@@ -74,9 +75,7 @@ const partOffered = defineMessage(
      * For selection by utility, in the order of the counted updates: the utility of each, and how long it took to
      * arrive.
      */
-    utilities: Schema.optionalKey(
-      listOf(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: utilityMax })), trialsPerPartMax),
-    ),
+    utilities: Schema.optionalKey(listOf(numberBetween(0, utilityMax), trialsPerPartMax)),
     tookUs: Schema.optionalKey(listOf(CountSchema, trialsPerPartMax)),
     ...spendingFields,
   },

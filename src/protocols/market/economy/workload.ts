@@ -6,6 +6,7 @@ import * as Schema from 'effect/Schema';
 import {
   between,
   CountSchema,
+  numberBetween,
   SectionRefused,
   type Misbehaviour,
   type PrepareInput,
@@ -64,7 +65,7 @@ const strategiesOfRules2: readonly Strategy[] = ['non-planter', 'alarmist', 'sec
 
 const option = <S extends Schema.Top>(schema: S, usual: S['Encoded'], about: string) =>
   described(withDefault(schema, usual), about);
-const upTo = (maximum: number, minimum = 0) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
+const upTo = (maximum: number, minimum = 0) => numberBetween(minimum, maximum);
 const ShareText = Schema.String.check(Schema.isPattern(percentagePattern, { expected: 'a share such as 25%' }));
 const HeadsSchema = Schema.Union([CountSchema, ShareText]);
 

@@ -4,6 +4,7 @@
 import * as Schema from 'effect/Schema';
 import {
   between,
+  numberBetween,
   SectionRefused,
   type PrepareInput,
   type SectionDefinition,
@@ -57,11 +58,7 @@ const Words = Schema.Struct({
   seed: option(between(0, 0xffff_ffff), 1, "Seed of the data, and of each job's rows and first weights."),
   batch: option(between(1, networkLimits.batch), jobDefaults.batch, 'Samples of one step.'),
   hidden: option(between(1, networkLimits.hidden), jobDefaults.hidden, 'Width of the hidden layer of an mlp.'),
-  rate: option(
-    Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: networkLimits.rate })),
-    jobDefaults.rate,
-    'Learning rate.',
-  ),
+  rate: option(numberBetween(0, networkLimits.rate), jobDefaults.rate, 'Learning rate.'),
   inFlight: option(between(1, jobsPerSponsorMax), 16, 'Jobs that one requester has open at a time. Later ones wait.'),
   purpose: option(Name, 'training', 'What the consents allow, and the jobs declare.'),
   retention: option(DurationUs, '24h', "How long a consent is valid, by the requester's clock."),

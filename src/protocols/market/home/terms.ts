@@ -1,6 +1,6 @@
 /** The training that a requester wants on an owner's data. A lease holds its digest, and a message the terms. */
 import * as Schema from 'effect/Schema';
-import { between, DigestSchema, listOf } from '../../../authoring/protocols/define.ts';
+import { between, DigestSchema, listOf, numberBetween } from '../../../authoring/protocols/define.ts';
 import { described } from '../../../authoring/protocols/schemas/quantities.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { encode } from '../../../kernel/codec.ts';
@@ -9,9 +9,6 @@ import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
 import { optimizerNames } from '../../../ml/training/optimizer.ts';
 import { OrderedModel } from '../../learning/learner/installed-models.ts';
 import { Delta, Epsilon } from '../../personal-data/budget.ts';
-
-const number = (minimum: number, maximum: number): Schema.Finite =>
-  Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 
 /** The most products of one joint lease. */
 export const jointProductsMax = 8;
@@ -30,13 +27,13 @@ export const LeaseTraining = Schema.Struct({
   rounds: described(between(1, 1_000), 'Each round is charged to the budgets, and paid, by itself.'),
   localEpochs: described(between(1, 100), 'A round has localEpochs / samplingRate steps.'),
   optimizer: described(Schema.Literals(optimizerNames), 'Its state is reset in each round.'),
-  rate: described(number(0, 1_000), 'Learning rate.'),
-  momentum: described(number(0, 1), 'Momentum of sgd.'),
+  rate: described(numberBetween(0, 1_000), 'Learning rate.'),
+  momentum: described(numberBetween(0, 1), 'Momentum of sgd.'),
   seed: described(between(0, 0xffff_ffff), 'Seed of the first weights.'),
   epsilon: described(Epsilon, 'What all rounds together cost each person. The noise follows from it.'),
   delta: described(Delta, 'δ of the guarantee.'),
-  clip: described(number(clipRange.minimum, clipRange.maximum), "The largest norm of a row's gradient."),
-  samplingRate: described(number(0.001, 1), 'Each step takes each person with this probability.'),
+  clip: described(numberBetween(clipRange.minimum, clipRange.maximum), "The largest norm of a row's gradient."),
+  samplingRate: described(numberBetween(0.001, 1), 'Each step takes each person with this probability.'),
   start: described(Schema.NullOr(DigestSchema), 'The SHA-256 of a .safetensors file with the first weights.'),
   joint: described(Schema.optionalKey(JointTerms), 'Present if several owners train one model.'),
 });

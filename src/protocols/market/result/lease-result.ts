@@ -1,8 +1,9 @@
 /** The result of a data lease. Its figures come from rows of the requester, or else with noise from the owners. */
 import * as Schema from 'effect/Schema';
+import { parseJson } from '../../../kernel/values/plain-values.ts';
 import { DatasetRefused, encodeDataset, type Dataset, type NamedFile } from '../../../ml/data/dataset.ts';
 import type { Gunzip } from '../../../ml/data/datasets.ts';
-import { parseJson, type Encoding } from '../../../ml/data/encoding.ts';
+import type { Encoding } from '../../../ml/data/encoding.ts';
 import { firstWeights } from '../../../ml/models/first-weights.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { ModelRefused } from '../../../ml/models/model-refused.ts';

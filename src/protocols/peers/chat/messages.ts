@@ -1,6 +1,13 @@
 /** The messages of chat. All travel sealed in a session. */
 import * as Schema from 'effect/Schema';
-import { defineMessage, DigestSchema, PrivateRefSchema, type MessageIn } from '../../../authoring/protocols/define.ts';
+import {
+  between,
+  defineMessage,
+  DigestSchema,
+  listOf,
+  PrivateRefSchema,
+  type MessageIn,
+} from '../../../authoring/protocols/define.ts';
 import { keyBytes, tagBytes } from '../../../crypto/primitives.ts';
 import { chatModes } from '../sessions/contacts.ts';
 import { pieceBytes, type Envelope } from './modes.ts';
@@ -21,7 +28,7 @@ export const ChatIdSchema = Schema.String.check(Schema.isPattern(/^[0-9a-f]{16}$
 
 const bytes = (minimum: number, maximum = minimum): Schema.Uint8Array =>
   Schema.Uint8Array.check(Schema.isMinLength(minimum), Schema.isMaxLength(maximum));
-const upTo = (maximum: number): Schema.Int => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum }));
+const upTo = (maximum: number): Schema.Int => between(0, maximum);
 
 const key = bytes(keyBytes);
 const rsaBlock = bytes(256);
@@ -29,9 +36,7 @@ const nonce = bytes(nonceBytes);
 const count = upTo(0xffff_ffff);
 const member = upTo(membersMax - 1);
 const rsaKey = Schema.NullOr(rsaBlock);
-const sealed = Schema.Array(bytes(1, pieceBytes)).check(
-  Schema.isMaxLength(Math.ceil((textBytesMax + tagBytes) / pieceBytes)),
-);
+const sealed = listOf(bytes(1, pieceBytes), Math.ceil((textBytesMax + tagBytes) / pieceBytes));
 const optional = Schema.optionalKey;
 const header = { key: optional(key), previous: optional(count), index: optional(count) };
 const envelope: Schema.Codec<Envelope> = Schema.Struct({ ...header, nonce, sealed, wrapped: optional(rsaBlock) });

@@ -1,6 +1,6 @@
 /** What a scenario or a node's configuration may set under `chat`. */
 import * as Schema from 'effect/Schema';
-import { SectionRefused, type SectionDefinition } from '../../../authoring/protocols/define.ts';
+import { between, SectionRefused, type SectionDefinition } from '../../../authoring/protocols/define.ts';
 import { DurationUs, described, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { notWith } from '../../../authoring/protocols/sections/idle-keys.ts';
 import type { Micros } from '../../../kernel/time.ts';
@@ -19,8 +19,6 @@ export type ChatOptions = ChatLimits & {
   readonly close: boolean;
 };
 
-const between = (minimum: number, maximum: number): Schema.Int =>
-  Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 const Period = DurationUs.check(Schema.isGreaterThanOrEqualTo(1_000, { expected: 'at least 1ms' }));
 
 export const chatSection: SectionDefinition = {

@@ -12,6 +12,7 @@ import {
 } from '../../../authoring/protocols/define.ts';
 import { described, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { onlyBeside } from '../../../authoring/protocols/sections/idle-keys.ts';
+import { sometimesObserved } from '../../../authoring/protocols/sometimes.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
@@ -68,13 +69,7 @@ const nothingGoesAround: Property<{ deadSince: Micros | null }> = property({
   },
 });
 
-const dialFailed: Property<null> = {
-  name: 'a dial failed at the proxy',
-  kind: 'sometimes',
-  watches: ['world-proxy-failed'],
-  start: () => null,
-  observe: () => satisfied,
-};
+const dialFailed: Property<null> = sometimesObserved('a dial failed at the proxy', 'world-proxy-failed');
 
 export const proxyProtocol: ProtocolDefinition = defineProtocol({
   name: 'proxy',

@@ -8,6 +8,7 @@ import {
   CountSchema,
   defineMessage,
   DigestSchema,
+  listOf,
   type MessageDefinition,
   type TypedMessage,
 } from '../../../authoring/protocols/define.ts';
@@ -54,7 +55,7 @@ const Id = Schema.String.check(Schema.isPattern(/^[\w.-]{1,64}$/u));
 export const ownMiner = 'training';
 export const minersMax = 32;
 /** The names of the running miners. Only a go-p2p node gives them. */
-export const minersField = { miners: Schema.optionalKey(Schema.Array(Line).check(Schema.isMaxLength(minersMax))) };
+export const minersField = { miners: Schema.optionalKey(listOf(Line, minersMax)) };
 
 function isJsonObject(text: string): boolean {
   try {
@@ -90,7 +91,7 @@ const requestFields = {
 
 const replyFields = {
   Stats: { ...statisticsFields, ...minersField },
-  Logs: { lines: Schema.Array(Line).check(Schema.isMaxLength(logLinesMax)) },
+  Logs: { lines: listOf(Line, logLinesMax) },
   WorkAck: { state: WorkState },
   DeployAck: { root: DigestSchema },
   Gradient: { update: BlobRefSchema },

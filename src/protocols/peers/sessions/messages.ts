@@ -3,7 +3,7 @@
  * session.
  */
 import * as Schema from 'effect/Schema';
-import { CountSchema, defineMessage, type MessageDefinition } from '../../../authoring/protocols/define.ts';
+import { between, CountSchema, defineMessage, type MessageDefinition } from '../../../authoring/protocols/define.ts';
 import { MacSchema, NonceSchema, PublicKeySchema, sealedSchema } from '../../../authoring/protocols/security.ts';
 import type { HandshakeFields } from '../handshake/steps.ts';
 
@@ -39,7 +39,7 @@ export function fieldsOf(message: HandshakeMessage): HandshakeFields {
 
 const session = Schema.String.check(Schema.isPattern(/^[\w.-]{1,80}$/u));
 const reason = Schema.String.check(Schema.isPattern(/^[A-Za-z]{1,40}$/u));
-const code = Schema.Int.check(Schema.isBetween({ minimum: 1000, maximum: 4999 }));
+const code = between(1000, 4999);
 const hello = { session, version: Schema.String.check(Schema.isMaxLength(16)) };
 const ephemeral = PublicKeySchema;
 const sealedKey = sealedSchema([['publicKey']]);

@@ -3,6 +3,8 @@
  */
 import * as Schema from 'effect/Schema';
 import {
+  between,
+  listOf,
   NodeIdSchema,
   SectionRefused,
   type PrepareInput,
@@ -22,27 +24,25 @@ import { makeNodeId } from '../../../kernel/ids.ts';
 import { DiscoverySchema } from '../discovery/options.ts';
 import { AddressSchema, chatModes, contactsMax, handshakes, KeySchema, PeerNameSchema } from './contacts.ts';
 
-const count = (minimum: number, maximum: number): Schema.Codec<number> =>
-  Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 const Span = DurationUs.check(
   Schema.isBetween({ minimum: 1, maximum: 86_400_000_000 }, { expected: 'a duration from 1us to 24h' }),
 );
 const RateSchema = Schema.Struct({
-  burst: described(count(1, 10_000), 'How many tokens the bucket holds.'),
+  burst: described(between(1, 10_000), 'How many tokens the bucket holds.'),
   every: described(Span, 'The time in which it gains one.'),
 });
 
 const LimitsSchema = Schema.Struct({
-  connections: described(withDefault(count(1, 1_000), 100), 'Peers with an open session.'),
-  handshakes: described(withDefault(count(1, 1_000), 64), 'Incoming handshakes under way.'),
+  connections: described(withDefault(between(1, 1_000), 100), 'Peers with an open session.'),
+  handshakes: described(withDefault(between(1, 1_000), 64), 'Incoming handshakes under way.'),
   perAddress: described(
-    withDefault(count(1, 1_000), 8),
+    withDefault(between(1, 1_000), 8),
     'Incoming handshakes and sessions of strangers from one address.',
   ),
-  requests: described(withDefault(count(1, 1_000), 16), 'Strangers that wait to be accepted.'),
-  queue: described(withDefault(count(1, 10_000), 1_024), 'Messages that wait to be sent to one peer.'),
+  requests: described(withDefault(between(1, 1_000), 16), 'Strangers that wait to be accepted.'),
+  queue: described(withDefault(between(1, 10_000), 1_024), 'Messages that wait to be sent to one peer.'),
   remembered: described(
-    withDefault(count(1, 10_000), 512),
+    withDefault(between(1, 10_000), 512),
     'Entries in each table of buckets, bans and past handshakes, and addresses at a seed.',
   ),
   messageRate: described(withDefault(RateSchema, { burst: 100, every: '20ms' }), 'Messages in one session.'),
@@ -92,10 +92,7 @@ const OptionsSchema = Schema.Struct({
     withDefault(Schema.Literals(['ask', 'accept', 'refuse']), 'ask'),
     'What to do when an unknown key calls.',
   ),
-  contacts: described(
-    withDefault(Schema.Array(ContactSchema).check(Schema.isMaxLength(contactsMax)), []),
-    'The allowlist.',
-  ),
+  contacts: described(withDefault(listOf(ContactSchema, contactsMax), []), 'The allowlist.'),
   advertise: described(Schema.optionalKey(AddressSchema), 'The address at which dialled peers may call back.'),
   discovery: described(
     Schema.optionalKey(DiscoverySchema),
@@ -110,13 +107,10 @@ const OptionsSchema = Schema.Struct({
     'scenario: two or more peers derive INSECURE keys from their ids, and so know each other. own, and any single peer: a random key.',
   ),
   outsiders: described(
-    withDefault(count(0, 100_000), 0),
+    withDefault(between(0, 100_000), 0),
     'How many peers of a scenario, the last ones, are strangers to all.',
   ),
-  dials: described(
-    withDefault(Schema.Array(DialSchema).check(Schema.isMaxLength(100)), []),
-    'Handshakes that begin at the start.',
-  ),
+  dials: described(withDefault(listOf(DialSchema, 100), []), 'Handshakes that begin at the start.'),
   answers: described(
     withDefault(CountOrOff, 'off'),
     'How many handshakes a node answers in one incarnation, for the model checker.',

@@ -3,7 +3,7 @@
  * keys.
  */
 import * as Schema from 'effect/Schema';
-import { SectionRefused } from '../../../authoring/protocols/define.ts';
+import { numberBetween, SectionRefused } from '../../../authoring/protocols/define.ts';
 import { described, DurationUs, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Compression } from '../../../ml/compression/compression.ts';
@@ -44,7 +44,7 @@ export const allReduceWords = {
     "Whether each member tests the result against the others' sketches; on if byzantine is above 0.",
   ),
   crossCheckTolerance: described(
-    withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0.01, maximum: 100 })), 1),
+    withDefault(numberBetween(0.01, 100), 1),
     'How far a result may lie from the centre of the contributions, as a multiple of their spread.',
   ),
   lostParts: described(

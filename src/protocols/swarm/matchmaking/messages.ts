@@ -9,6 +9,7 @@ import {
   defineMessage,
   listOf,
   NodeIdSchema,
+  numberBetween,
   type MessageIn,
   type Writable,
 } from '../../../authoring/protocols/define.ts';
@@ -19,7 +20,7 @@ export const peersMax = 256;
 export const groupSizeMax = 64;
 
 const text = (lengthMax: number) => Schema.String.check(Schema.isMaxLength(lengthMax));
-const Amount = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1e18 }));
+const Amount = numberBetween(0, 1e18);
 const Peers = listOf(NodeIdSchema, peersMax);
 
 /** What a member tells its group. Matchmaking reads only `digest`. */

@@ -7,7 +7,7 @@
  * flow is gone.
  */
 import * as Schema from 'effect/Schema';
-import { between, DigestSchema, listOf, PrivateRefSchema } from '../../../authoring/protocols/define.ts';
+import { between, DigestSchema, listOf, numberBetween, PrivateRefSchema } from '../../../authoring/protocols/define.ts';
 
 /** The most bytes of one `tunnel-write`. */
 export const writeBytesMax = 16_384;
@@ -46,7 +46,7 @@ export const tunnelInputs = {
   /** Aborts both directions. Answers null. */
   'tunnel-reset': Schema.Struct({ flow }),
   /** Of the client: the charge from 0 to 1. Answers null. */
-  'tunnel-battery': Schema.Struct({ level: Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })) }),
+  'tunnel-battery': Schema.Struct({ level: numberBetween(0, 1) }),
   /** Answers `ClientStatus` or `ServerStatus`. */
   'tunnel-status': Schema.Struct({}),
 };

@@ -1,6 +1,12 @@
 /** The section `tunnels` of a scenario, or of a live end. Durations are decoded to microseconds. */
 import * as Schema from 'effect/Schema';
-import { between, listOf, SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
+import {
+  between,
+  listOf,
+  numberBetween,
+  SectionRefused,
+  type PrepareInput,
+} from '../../../authoring/protocols/define.ts';
 import {
   described,
   DurationUs,
@@ -33,7 +39,7 @@ export type Policy = (typeof policies)[number];
 
 const option = <S extends Schema.Constraint>(schema: S, words: S['Encoded'], about: string) =>
   described(withDefault(schema, words), about);
-const Amount = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1e9 }));
+const Amount = numberBetween(0, 1e9);
 const Period = DurationUs.check(Schema.isGreaterThanOrEqualTo(1_000, { expected: 'at least 1ms' }));
 const Buffer = SizeBytes.check(
   Schema.isBetween({ minimum: 2 * writeBytesMax, maximum: 4_194_304 }, { expected: '32 KiB to 4 MiB' }),

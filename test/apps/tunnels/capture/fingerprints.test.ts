@@ -4,11 +4,11 @@ import { delimiter, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { fingerprintsOf, type Fingerprints } from '../../../../src/apps/tunnels/capture/fingerprints.ts';
 import { readFlows } from '../../../../src/apps/tunnels/capture/flows.ts';
-import { clientHelloOf } from '../../../../src/apps/tunnels/capture/handshake.ts';
 import { knownClientOf, knownClients } from '../../../../src/apps/tunnels/capture/known-clients.ts';
 import { looseHellos } from '../../../../src/apps/tunnels/capture/loose-bytes.ts';
 import { browserBytes, helloMessage, record, type HelloFields } from '../../../support/tunnels/made-captures.ts';
 import { readVectors } from '../../../support/values/vectors.ts';
+import { clientHelloOf } from './client-hello.ts';
 
 const printsOf = (fields: HelloFields): Fingerprints => fingerprintsOf(clientHelloOf(record(helloMessage(fields)))!);
 const values = (text: string): number[] => text.split(',').map((value) => Number.parseInt(value, 16));

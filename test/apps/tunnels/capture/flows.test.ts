@@ -5,7 +5,6 @@ import { describe, expect, test } from 'vitest';
 import { Malformed } from '../../../../src/apps/tunnels/capture/cursor.ts';
 import { fingerprintsOf } from '../../../../src/apps/tunnels/capture/fingerprints.ts';
 import { FlowTable, readFlows } from '../../../../src/apps/tunnels/capture/flows.ts';
-import { clientHelloOf } from '../../../../src/apps/tunnels/capture/handshake.ts';
 import type { Hello } from '../../../../src/apps/tunnels/capture/hello.ts';
 import { looseHellos } from '../../../../src/apps/tunnels/capture/loose-bytes.ts';
 import { endpointText, tcpFlags, type Packet } from '../../../../src/apps/tunnels/capture/packets.ts';
@@ -26,6 +25,7 @@ import {
   udpPacket,
   type Timed,
 } from '../../../support/tunnels/made-captures.ts';
+import { clientHelloOf } from './client-hello.ts';
 
 const client = { address: '192.0.2.1', port: 50_000 };
 const server = { address: '198.51.100.7', port: 443 };

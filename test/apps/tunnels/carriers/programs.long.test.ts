@@ -9,7 +9,6 @@ import { promisify } from 'node:util';
 import { QUICClient } from '@matrixai/quic';
 import { Impit } from 'impit';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { clientHelloOf } from '../../../../src/apps/tunnels/capture/handshake.ts';
 import type { ClientHello } from '../../../../src/apps/tunnels/capture/hello.ts';
 import { knownClientOf } from '../../../../src/apps/tunnels/capture/known-clients.ts';
 import { trusting } from '../../../../src/apps/tunnels/carriers/browser-client.ts';
@@ -23,6 +22,7 @@ import { messageBytesMax, recordHeaderBytes } from '../../../../src/apps/tunnels
 import type { CarrierName, Look } from '../../../../src/protocols/tunnels/tunnel/addresses.ts';
 import { chromiumPath, launchChromium, openPage } from '../../../report/chromium.ts';
 import { randomBytes } from '../../../support/random.ts';
+import { clientHelloOf } from '../capture/client-hello.ts';
 import { addressOf, carries, certificate, forgedTicket, read, serve, validTicket, zone } from './served.ts';
 
 const run = promisify(execFile);

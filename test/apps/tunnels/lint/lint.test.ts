@@ -1,7 +1,6 @@
 /** Each rule against a case that meets it and one that breaks it, and all of them against a real carrier. */
 import { once } from 'node:events';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { clientHelloOf } from '../../../../src/apps/tunnels/capture/handshake.ts';
 import type { ClientHello } from '../../../../src/apps/tunnels/capture/hello.ts';
 import { parseAddress } from '../../../../src/apps/tunnels/carriers/carrier.ts';
 import { dial } from '../../../../src/apps/tunnels/carriers/dial.ts';
@@ -28,6 +27,7 @@ import {
   type HelloFields,
   type Timed,
 } from '../../../support/tunnels/made-captures.ts';
+import { clientHelloOf } from '../capture/client-hello.ts';
 import { certificate } from '../carriers/served.ts';
 
 const key = 'a'.repeat(64);

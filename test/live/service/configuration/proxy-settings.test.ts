@@ -5,12 +5,12 @@ import { systems } from '../../../../src/actors/systems.ts';
 import { readNodeConfiguration } from '../../../../src/live/service/configuration/node-configuration.ts';
 import type { NodeFlags } from '../../../../src/live/service/configuration/node-layers.ts';
 import { nodeIdsOf, rosterText } from '../../../../src/live/service/network/roster.ts';
-import { loadNode } from '../../../../src/live/service/start/load-node.ts';
 import { ed25519Node } from '../../../../src/platform/ed25519.ts';
 import { problemText } from '../../../../src/scenario/problems.ts';
 import { secretOf } from '../../../support/live/live-nodes.ts';
 import { checkWith } from '../../../support/platform.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
+import { loadNode } from '../start/loading.ts';
 
 const [proxy, secret, onion] = [
   'socks5://proxy.test:9050',

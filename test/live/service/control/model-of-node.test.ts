@@ -7,12 +7,13 @@ import { packModel } from '../../../../src/apps/inference/language-models/model-
 import { decode, encode, type ValueMap } from '../../../../src/kernel/codec.ts';
 import { readNodeConfiguration } from '../../../../src/live/service/configuration/node-configuration.ts';
 import { rosterText } from '../../../../src/live/service/network/roster.ts';
-import { loadNode, preparedFileName } from '../../../../src/live/service/start/load-node.ts';
+import { preparedFileName } from '../../../../src/live/service/start/load-node.ts';
 import { weightBlobs } from '../../../../src/ml/transformer/manifest.ts';
 import { ed25519Node } from '../../../../src/platform/ed25519.ts';
 import { inferenceOptionsOf } from '../../../../src/protocols/inference/options.ts';
 import { alterModel, modelProject } from '../../../support/inference/model-project.ts';
 import { secretOf } from '../../../support/live/live-nodes.ts';
+import { loadNode } from '../start/loading.ts';
 
 const [fetcher, holder, client] = ['layer-server-00', 'layer-server-01', 'inference-client-00'];
 const manifest = await packModel('tiny', 'float32', { environment: {} }, false);

@@ -5,10 +5,10 @@ import { expect, it } from 'vitest';
 import { systems } from '../../../../src/actors/systems.ts';
 import { readNodeConfiguration } from '../../../../src/live/service/configuration/node-configuration.ts';
 import { nodeIdsOf, rosterText } from '../../../../src/live/service/network/roster.ts';
-import { loadNode } from '../../../../src/live/service/start/load-node.ts';
 import { ed25519Node } from '../../../../src/platform/ed25519.ts';
 import { secretOf } from '../../../support/live/live-nodes.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
+import { loadNode } from './loading.ts';
 
 const network = `name: small
 nodes: { bootstrap: 1, aggregator: 1, worker: 1, client: 1 }

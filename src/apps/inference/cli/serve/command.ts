@@ -3,7 +3,7 @@ import { Option, type Command } from 'commander';
 import { precisions } from '../../../../ml/transformer/shape.ts';
 import { examples } from '../../../../terminal/examples.ts';
 import { httpLimitsOption } from '../../../../terminal/http-limits-option.ts';
-import { parsePort } from '../../../../terminal/port-option.ts';
+import { parsePort } from '../../../../terminal/shared-options.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import type { Verbs } from '../../../../terminal/verbs.ts';
 import type { ServeFlags } from './serve.ts';

@@ -4,6 +4,7 @@
  */
 import { Option, type Command } from 'commander';
 import { examples } from '../../../../terminal/examples.ts';
+import { setOption } from '../../../../terminal/shared-options.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import type { Verbs } from '../../../../terminal/verbs.ts';
 import type { AccessFlags } from './access.ts';
@@ -18,10 +19,6 @@ import type { WithdrawalFlags } from './withdraw.ts';
 
 type End = (exitCode: number) => void;
 
-const setOption = (): Option =>
-  new Option('--set <path=value>', 'replace one value of the scenario; may be repeated')
-    .argParser((value: string, values: readonly string[]) => [...values, value])
-    .default([], 'none');
 const idFlag = [
   '--id <worker>',
   'the worker whose folder this is (default: by its journal, the node.yaml beside it, or its name)',

@@ -1,6 +1,6 @@
 /** What the terms in a model file allow its artifact to claim. */
 import * as Schema from 'effect/Schema';
-import { parseJson } from '../../../../ml/data/encoding.ts';
+import { parseJson } from '../../../../kernel/values/plain-values.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../../ml/models/safetensors-reader.ts';
 import type { Metadata } from '../../../../ml/models/safetensors.ts';
 import { findSteps } from '../../../../protocols/learning/private-training/artifact-steps.ts';

@@ -1,7 +1,7 @@
 /** Finds what each column of a Parquet file means, from its schema and from the metadata of Arrow, pandas and Spark. */
 import * as Schema from 'effect/Schema';
 import { parquetSchema, type FileMetaData, type SchemaElement, type SchemaTree } from 'hyparquet';
-import { parseJson } from '../../../../ml/data/encoding.ts';
+import { parseJson } from '../../../../kernel/values/plain-values.ts';
 import type { ColumnMeaning } from '../../../../ml/data/table/typed-table.ts';
 import { readArrowFields } from './arrow-schema.ts';
 

@@ -4,6 +4,7 @@ import { scenarioSignatures } from '../../../../crypto/scenario-keys.ts';
 import { standInPrimitives } from '../../../../crypto/stand-in-primitives.ts';
 import { Vault, type VaultEntry } from '../../../../crypto/vault.ts';
 import { encode, type Value } from '../../../../kernel/codec.ts';
+import { ensureEntry } from '../../../../kernel/collections/maps.ts';
 import { drawWord, numberedKey, seedKey, type DrawKey } from '../../../../kernel/draws.ts';
 import { toHex } from '../../../../kernel/encoding/bytes.ts';
 import { makeNodeId } from '../../../../kernel/ids.ts';
@@ -85,11 +86,6 @@ const code = { name: 'client', acts: [answerSumRequest, mask] };
 const hash = (bytes: Uint8Array): Uint8Array => standInPrimitives.hash('SHA256', bytes);
 const absent: Advertised = { id: '', entries: [], advert: null };
 
-function remembered<Key, Item>(known: Map<Key, Item>, key: Key, make: () => Item): Item {
-  if (!known.has(key)) known.set(key, make());
-  return known.get(key)!;
-}
-
 export class Clients {
   readonly group: SumGroup;
   readonly #setting: Setting;
@@ -141,7 +137,7 @@ export class Clients {
 
   #intern(client: Omit<Client, 'id'>): Client {
     const content = toHex(hash(encode({ ...client, dealt: client.dealt?.id ?? null })));
-    return remembered(
+    return ensureEntry(
       this.#byContent,
       content,
       () => this.#all[this.#all.push({ ...client, id: this.#all.length }) - 1]!,
@@ -170,7 +166,7 @@ export class Clients {
 
   /** Asks for fresh keys in the sum of this number. Without an `id`, the client has an empty vault. */
   advertise(seat: number, id: number | undefined, sum: number, attempt: number, restarts: boolean): Advertised {
-    return remembered(this.#adverts, `${seat} ${id} ${sum} ${attempt} ${restarts}`, () => {
+    return ensureEntry(this.#adverts, `${seat} ${id} ${sum} ${attempt} ${restarts}`, () => {
       const before = id === undefined ? [] : this.client(id).entries;
       const kept = before.filter(({ keep }) => !restarts || (keep === 'disk' && this.#setting.bug !== 'forgetful'));
       this.#entropy = { sum, draws: 0 };
@@ -182,7 +178,7 @@ export class Clients {
 
   /** Publishes the keys, and lets every client deal. Gives the honest ones. */
   deal(honest: readonly Advertised[], sum: number, attempt: number): readonly number[] {
-    return remembered(this.#sums, `${sum} ${attempt} ${honest.map(({ id }) => id).join()}`, () => {
+    return ensureEntry(this.#sums, `${sum} ${attempt} ${honest.map(({ id }) => id).join()}`, () => {
       const { options } = this.#setting;
       const all = this.group.members.map(
         (_, seat) => honest[seat] ?? this.advertise(seat, undefined, sum, attempt, false),
@@ -216,7 +212,7 @@ export class Clients {
 
   /** The requests that change a client: of all inboxes, all lists of survivors, and the one to mask. */
   movesOf(id: number): readonly Move[] {
-    return remembered(this.#moves, id, () => {
+    return ensureEntry(this.#moves, id, () => {
       const { id: _, ...client } = this.client(id);
       const { seat, entries, dealt, signed } = client;
       if (dealt === null) return [];
@@ -255,7 +251,7 @@ export class Clients {
     const list = client.signed.at(-1)?.[0];
     if (list === undefined) return [];
     const rows = honest.map(({ signed }) => signed.find(([other]) => other === list) ?? signed[0]);
-    return remembered(this.#bestAnswers, `${client.id} ${rows.map((row) => row?.[0]).join()}`, () => {
+    return ensureEntry(this.#bestAnswers, `${client.id} ${rows.map((row) => row?.[0]).join()}`, () => {
       const statement = survivorsStatement(client.dealt!.context, seatsIn(list));
       const all = this.#signatures.map(({ sign }, seat) =>
         seat < honest.length ? rows[seat] : ([list, sign(statement)] as const),
@@ -263,7 +259,7 @@ export class Clients {
       const answers = Array.from({ length: 1 << all.length }, (_, seats) =>
         seatsIn(seats).filter((seat) => all[seat] !== undefined),
       ).map((seats) =>
-        remembered(this.#answers, `${client.id} ${seats.map((seat) => `${seat}:${all[seat]![0]}`).join()}`, () =>
+        ensureEntry(this.#answers, `${client.id} ${seats.map((seat) => `${seat}:${all[seat]![0]}`).join()}`, () =>
           this.#reveal(client, new Map(seats.map((seat) => [seat, all[seat]![1]]))),
         ),
       );

@@ -22,6 +22,7 @@ import { readerOf } from '../../../../chain/cli/reader.ts';
 import { handoversBefore } from '../../../../chain/cli/trusting.ts';
 import { notVerified } from '../../../../chain/cli/verifier.ts';
 import { readBytes } from '../../../../learning/cli/privacy/document-files.ts';
+import type { ModelFlags } from '../posting/model.ts';
 import { jointFiles, jointFormat, leaseFiles } from './folder.ts';
 import { followJointLinks } from './joint-links.ts';
 import { followLinks } from './links.ts';
@@ -35,12 +36,6 @@ import {
   type LeasingNode,
 } from './reports.ts';
 
-type LeaseModelFlags = {
-  readonly out?: string;
-  readonly state?: string;
-  readonly unfinished?: boolean;
-  readonly testData?: string;
-};
 type File = { readonly sha256: string; readonly size: number };
 
 async function fetchFile(node: LeasingNode, lease: string, { sha256, size }: File): Promise<Uint8Array> {
@@ -107,7 +102,7 @@ async function fetchJoint(call: Call, lease: string): Promise<Fetched> {
 
 const testMebibytesMax = 256;
 
-function readTestTable({ testData: name }: LeaseModelFlags): TestTable {
+function readTestTable({ testData: name }: ModelFlags): TestTable {
   if (name === undefined) return 'For exact figures, give rows of your own with --test-data.';
   return { name, bytes: readBytes(name, testMebibytesMax), gunzip: gunzipData };
 }
@@ -143,7 +138,7 @@ function refuseExisting(folder: string): void {
 }
 
 /** Waits for the end of the lease. The requester's node has verified the proof, and `--checkpoint` does so again. */
-export async function leaseModel(call: Call<LeaseModelFlags>, first: LeaseReport): Promise<Shown> {
+export async function leaseModel(call: Call<ModelFlags>, first: LeaseReport): Promise<Shown> {
   const { lease } = first;
   const { out: folder = `lease-${shortHex(lease)}`, state, unfinished, checkpoint } = call.flags;
   if (state !== undefined) throw new CommandRefused('a data lease has no state of the VM: leave out --state');

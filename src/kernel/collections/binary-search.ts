@@ -1,0 +1,13 @@
+/** Binary search over anything that is sorted and has indices. */
+
+/** The first index below `length` for which `isBefore` is false, or `length`. It must be false from there on. */
+export function partitionPoint(length: number, isBefore: (index: number) => boolean): number {
+  let low = 0;
+  let high = length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (isBefore(middle)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
