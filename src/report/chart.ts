@@ -6,12 +6,14 @@
  * specification or its tables are reported before drawing.
  */
 import { readFile } from 'node:fs/promises';
+import { crc32 } from 'node:zlib';
 import type { LoggerInterface, Spec } from 'vega';
 import type { TopLevelSpec } from 'vega-lite';
 import type { Table } from '../kernel/text/table.ts';
+import { fileStampOf, remembered } from '../platform/code-cache/store.ts';
 import { recordsOf } from './table.ts';
 import { chartConfiguration, withColours, type ThemeName } from './theme.ts';
-import { vega, vegaLite } from './vega.ts';
+import { bundlePath, loadVegaLite, vega } from './vega.ts';
 
 /** A vega-lite 6 specification, as in its file. */
 export type ChartSpecification = Readonly<Record<string, unknown>> & { readonly $schema: string };
@@ -87,11 +89,40 @@ export function withParameters(
   return params === undefined ? specification : { ...specification, params };
 }
 
-/** Compiles a specification to vega, `width` pixels wide. Throws `ChartRefused` where vega-lite warns or fails. */
+/** Titles and axes make many variants of a specification. The code cache keeps at most this many, of about 10 kB each. */
+const cachedChartsMax = 1_024;
+
+/**
+ * Compiles a specification to vega, `width` pixels wide. Throws `ChartRefused` where vega-lite warns or fails.
+ *
+ * Compiling takes longer than a tiny run, so the result is kept in the code cache. Numeric parameters, such as the end of
+ * the time axis, differ from run to run. They are compiled as 0, and then set in the signals that vega-lite makes of them.
+ */
 export function compileChart(specification: ChartSpecification, width?: number): Spec {
-  const sized = { ...specification, ...(width === undefined ? {} : { width }) } as unknown as TopLevelSpec;
+  const numbers = readNumericParameters(specification);
+  const zeros = Object.fromEntries([...numbers.keys()].map((name) => [name, 0]));
+  const general = { ...withParameters(specification, zeros), ...(width !== undefined && { width }) };
+
+  const text = JSON.stringify(general);
+  const stamp = `${fileStampOf(bundlePath('vega-lite'))} ${JSON.stringify(chartConfiguration)} ${text}`;
+  const compile = (): Uint8Array => Buffer.from(JSON.stringify(compileWithVegaLite(general)));
+  const compiled = JSON.parse(remembered(`chart ${crc32(text) % cachedChartsMax}`, stamp, compile).toString()) as Spec;
+
+  for (const signal of compiled.signals ?? []) {
+    if (numbers.has(signal.name)) Object.assign(signal, { value: numbers.get(signal.name) });
+  }
+  return compiled;
+}
+
+function readNumericParameters(specification: ChartSpecification): Map<string, number> {
+  const parameters = (specification['params'] ?? []) as readonly { readonly name: string; readonly value?: unknown }[];
+  return new Map(parameters.flatMap(({ name, value }) => (typeof value === 'number' ? [[name, value]] : [])));
+}
+
+function compileWithVegaLite(specification: ChartSpecification): Spec {
+  const options = { config: chartConfiguration as never, logger: refusingLogger };
   try {
-    return vegaLite.compile(sized, { config: chartConfiguration as never, logger: refusingLogger }).spec as Spec;
+    return loadVegaLite().compile(specification as unknown as TopLevelSpec, options).spec as Spec;
   } catch (error) {
     if (error instanceof ChartRefused) throw error;
     throw new ChartRefused(`the chart cannot be compiled: ${(error as Error).message}`);

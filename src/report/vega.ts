@@ -14,4 +14,11 @@ export function bundlePath(name: 'vega' | 'vega-lite'): string {
 }
 
 export const vega = loadBundle(bundlePath('vega')) as typeof Vega;
-export const vegaLite = loadBundle(bundlePath('vega-lite'), { vega }) as typeof VegaLite;
+
+let vegaLite: typeof VegaLite | undefined;
+
+/** Loads the compiler of specifications, which a command needs only for a chart that is not in the code cache. */
+export function loadVegaLite(): typeof VegaLite {
+  vegaLite ??= loadBundle(bundlePath('vega-lite'), { vega }) as typeof VegaLite;
+  return vegaLite;
+}

@@ -1,8 +1,10 @@
 /** Charts: the specifications that ship, what drawing refuses, and that the same tables give the same bytes. */
+import { randomUUID } from 'node:crypto';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { Table } from '../../src/kernel/text/table.ts';
+import { hasStore } from '../../src/platform/code-cache/store.ts';
 import {
   checkTables,
   compileChart,
@@ -11,8 +13,11 @@ import {
   parseChart,
   readChart,
   tableNamesOf,
+  withParameters,
   type ChartSpecification,
 } from '../../src/report/chart.ts';
+import { chartConfiguration } from '../../src/report/theme.ts';
+import { loadVegaLite } from '../../src/report/vega.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 const folder = join(repositoryRoot, 'reports', 'charts');
@@ -44,6 +49,23 @@ describe.each(names)('the chart %s', (name) => {
     expect(readFileSync(join(folder, `${name}.json`), 'utf8')).not.toMatch(/"(?:values|url)": ?(?:\[\s*\{|")/u);
     expect(compileChart(chart).marks?.length).toBeGreaterThan(0);
   });
+
+  it('comes from the cache as vega-lite compiles it, with the parameters of this run', async () => {
+    const chart = withParameters(await readChart(name), { end_s: 7.25, end_min: 9, warm_min: 2 });
+    const { spec } = loadVegaLite().compile(chart, { config: chartConfiguration });
+    expect(JSON.stringify(compileChart(chart))).toBe(JSON.stringify(spec));
+  });
+});
+
+it('compiles a chart again for another width or title, but not for another parameter', () => {
+  const compile = vi.spyOn(loadVegaLite(), 'compile');
+  const chart = { ...specification, title: randomUUID(), params: [{ name: 'end_s', value: 1 }] };
+  compileChart(chart, 100);
+  compileChart(withParameters(chart, { end_s: 2 }), 100);
+  expect(compile).toHaveBeenCalledTimes(hasStore ? 1 : 2);
+  expect(compileChart(chart, 200).width).toBe(200);
+  expect(compileChart({ ...chart, title: 'other' }, 100).title.text).toBe('other');
+  compile.mockRestore();
 });
 
 describe('drawing', () => {
