@@ -215,6 +215,14 @@ entries:
     retention: As long as the worker's folder exists.
     deletion: Remove the worker's folder.
   - kind: vault
+    names: [site/scores]
+    roles: [worker, async-worker, swarm-peer, gossip-learner]
+    holds: What the scores of a site's last private training have spent, and the secret seeds of their noise
+    personal: no
+    purpose: A score that is asked for again gets the same noise, and so reveals nothing new.
+    retention: Until the next private training is scored.
+    deletion: Run `orrery privacy reset`, or remove the worker's folder.
+  - kind: vault
     names: [secure-sum/last-masked, secure-sum/training]
     roles: [worker]
     holds: The last training and round whose update the worker masked

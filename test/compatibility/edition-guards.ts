@@ -54,6 +54,10 @@ export const guards: Readonly<Record<string, Pins | NamedTest>> = {
   tunnelQueuesAreShort: pinnedBy('slow-tunnel'),
   tunnelsWaitForLines: pinnedBy('slow-tunnel'),
 
+  privateModelsAreScored: {
+    file: 'protocols/learning/private-training/private-sites.test.ts',
+    title: 'edition 5 keeps its results, and is told what edition 6 offers',
+  },
   riskedViolationsCrash: { file: 'testing/dropped-violations.test.ts', title: 'is a crash from edition 6 on' },
   chartObservationsAreChecked: { file: 'authoring/actors/chart/chart.test.ts', title: 'is a crash from edition 6 on' },
 };

@@ -32,6 +32,7 @@ import {
 import { taskFailed } from '../../protocols/learning/learner/observations.ts';
 import { localLearnerProtocol } from '../../protocols/learning/learner/protocol.ts';
 import { endsRevocation } from '../../protocols/learning/learner/row-access.ts';
+import { answersScore } from '../../protocols/learning/private-training/site-score.ts';
 import { spendingOf } from '../../protocols/learning/private-training/spending.ts';
 import { learnerRole, learnerTasks } from '../learning/learner-role.ts';
 import { spoilUpdateTask } from './adversaries.ts';
@@ -218,7 +219,7 @@ const machine = roleSetup<Worker, AsynchronousEvent>()
       isForSite: (given) => isFromServer(given) && given.context.site !== undefined,
       isForEvaluator: (given) => isFromServer(given) && given.context.options.sites !== undefined,
       isLeftOut: ({ context }) => (context.site?.leftOut ?? null) !== null,
-      isTrainingRefused: ({ event }) => event.type === 'vaultRefused' && !endsRevocation(event),
+      isTrainingRefused: ({ event }) => event.type === 'vaultRefused' && !endsRevocation(event) && !answersScore(event),
       needsShard: ({ context }) => ownShardOf(context.options) === null,
       isOfAnother: (given) => assignmentIn(given) !== undefined && !isOfResult(given),
       isLatestMissed: (given) =>

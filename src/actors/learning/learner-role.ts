@@ -6,6 +6,7 @@ import type { RecoveryRule } from '../../kernel/storage/recovery.ts';
 import { notesOnDeclining, whySiteDeclines } from '../../protocols/learning/learner/site-limit.ts';
 import { guardsRows } from '../../protocols/learning/learner/site.ts';
 import { lostStepsNotice, workerRecovery } from '../../protocols/learning/private-training/recovery.ts';
+import { grantScore } from '../../protocols/learning/private-training/site-score.ts';
 import { countSpending, countSteps } from '../../protocols/learning/private-training/step-count.ts';
 import {
   applyWithdrawals,
@@ -40,7 +41,7 @@ export function learnerRole(
   ownRecovery: Pick<RecoveryRule, 'about' | 'omits'>,
 ): Pick<RoleDefinition, LearnerFields> {
   return {
-    acts: [sealShard, applyWithdrawals, openShard, chargeSite, countSpending, countSteps, revokeSubject],
+    acts: [sealShard, applyWithdrawals, openShard, chargeSite, grantScore, countSpending, countSteps, revokeSubject],
     operations: revocationOperations,
     hasOwnToken: true,
     adaptedAdversaries: makeLearnerAttacks(sectionKey),

@@ -2,6 +2,7 @@
 import { makeValidator } from '../../authoring/protocols/schemas/acceptance.ts';
 import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import { leakageTask } from '../../ml/tasks/leakage-task.ts';
+import { evaluatePrivatelyTask } from '../../protocols/learning/private-training/site-score.ts';
 import {
   addMaskedTask,
   mergeTotalsTask,
@@ -18,6 +19,7 @@ export const roleTasks: readonly TaskDefinition[] = frequentTasks;
 export const workerTasks: readonly TaskDefinition[] = [
   ...roleTasks,
   trainPrivatelyTask.checkedBy(makeValidator),
+  evaluatePrivatelyTask,
   zeroUpdateTask,
   tryTrainerTask,
 ];

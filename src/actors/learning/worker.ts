@@ -30,6 +30,7 @@ import { membershipProtocol } from '../../protocols/learning/membership/protocol
 import { isAtSites, isPrivate } from '../../protocols/learning/private-training/options.ts';
 import { privateTrainingProtocol } from '../../protocols/learning/private-training/protocol.ts';
 import { workerRecovery } from '../../protocols/learning/private-training/recovery.ts';
+import { grantScore } from '../../protocols/learning/private-training/site-score.ts';
 import { countSpending } from '../../protocols/learning/private-training/step-count.ts';
 import { workerActs } from '../../protocols/learning/private-training/worker-acts.ts';
 import { trainingOptionsOf } from '../../protocols/learning/training/options.ts';
@@ -298,11 +299,12 @@ const working = {
   left: { type: 'final' },
 } as const;
 
-/** Answers of the vault that may come in any state: about a secure sum, a revoked consent, or the spent budget. */
+/** Answers of the vault that may come in any state: about a secure sum, a revoked consent, the spent budget, or a score. */
 const vaultAnswers = [
   { guard: 'isOfSum', actions: 'answerSum' },
   { guard: 'isRevocation', actions: 'answerRevocation' },
   { guard: 'isCounting', actions: 'takeSpending' },
+  { guard: 'isOfScore', actions: 'computeScore' },
 ] as const;
 
 function workerChart() {
@@ -363,7 +365,7 @@ export const worker = defineRole({
   ticks: true,
   tasks: workerTasks,
   makeFileAdversary: attackWorkerByFile,
-  acts: [...workerActs, countSpending, revokeSubject],
+  acts: [...workerActs, grantScore, countSpending, revokeSubject],
   operations: revocationOperations,
   hasOwnToken: true,
   needsVault: (config) => isPrivate(config) || isAtSites((config['training'] ?? {}) as ValueMap),

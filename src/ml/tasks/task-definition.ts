@@ -37,7 +37,7 @@ interface LearningTask<Input extends { readonly model: Model }> {
 }
 
 /** The tasks that run the model, and so may be delegated to a trainer process. */
-const tasksOfTrainers: ReadonlySet<string> = new Set(['train', 'train-privately', 'evaluate']);
+const tasksOfTrainers: ReadonlySet<string> = new Set(['train', 'train-privately', 'evaluate', 'evaluate-privately']);
 
 /** The tasks that take the step of a strategy, which may run in that process too. */
 const tasksOfSteps: ReadonlySet<string> = new Set(['merge', 'merge-sums', 'apply-sum', 'merge-totals']);

@@ -27,4 +27,10 @@ export const { behaviours, isEnabled } = defineBehaviours({
     since: 5,
     about: 'A training that a simulation submits has the edition of its scenario, instead of the first.',
   },
+  privateModelsAreScored: {
+    since: 6,
+    about:
+      'A training at sites under `dp-sgd` has `siteMetrics: noised`, so its model gets ' +
+      '[a pooled score](../learning/privacy.md#the-score-of-a-private-model) within the same ε.',
+  },
 });

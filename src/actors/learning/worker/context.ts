@@ -74,6 +74,8 @@ export type SiteEvaluation = {
   readonly asker: NodeId;
   readonly phase: 'computing' | 'interrupted' | 'done';
   readonly report: SiteReport;
+  /** Holds the model while the vault is asked for the noise of its score. */
+  readonly weights?: BlobRef;
 };
 
 export interface WorkerContext extends WithPresence, HostSettings {

@@ -25,6 +25,7 @@ import {
   type Access,
 } from '../../../protocols/learning/learner/row-access.ts';
 import { countingTicket, requestSpending, spendingCalls } from '../../../protocols/learning/learner/site-limit.ts';
+import { answersScore } from '../../../protocols/learning/private-training/site-score.ts';
 import { spendingOf } from '../../../protocols/learning/private-training/spending.ts';
 import type { OwnSpending } from '../../../protocols/learning/private-training/step-count.ts';
 import { zeroUpdateTask } from '../../../protocols/learning/private-training/tasks.ts';
@@ -49,7 +50,7 @@ import { trainingInput, trainTaskName } from './training.ts';
 
 type VaultAnswer = EventOf<'vaultDone' | 'vaultRefused'>;
 
-/** The ticket of a step of the secure sum: who has asked, and for which step. All other tickets are strings. */
+/** The ticket of a step of the secure sum: who has asked, and for which step. Apart from that of a score, all other tickets are strings. */
 type SumTicket = SumPlace & { readonly from: NodeId };
 
 const isOfVault = (event: WorkerEvent): event is VaultAnswer =>
@@ -65,7 +66,9 @@ export const isWithdrawal = hasTicket('withdraw');
 export const isOpening = hasTicket('withdraw', 'open');
 export const isCounting = hasTicket(countingTicket);
 export const isOfMask = hasTicket('mask');
-export const isOfSum = ({ event }: WorkerArguments): boolean => typeof ticketOf(event) === 'object';
+export const isOfScore = ({ event }: WorkerArguments): boolean => isOfVault(event) && answersScore(event);
+export const isOfSum = (given: WorkerArguments): boolean =>
+  typeof ticketOf(given.event) === 'object' && !isOfScore(given);
 export const hasSecureAggregation = ({ context }: WorkerArguments): boolean =>
   context.options.secureAggregation !== undefined;
 
@@ -74,7 +77,7 @@ export const isRevocation = ({ event }: WorkerArguments): boolean => isOfVault(e
 /** Whether the vault could not save what joining or a round needs. Unlike other refusals, that one may not recur. */
 export function diskRefused(given: WorkerArguments): boolean {
   const hasDiskFailed = given.event.type === 'vaultRefused' && given.event.call < 0;
-  return hasDiskFailed && !isOfSum(given) && !isRevocation(given) && !isCounting(given);
+  return hasDiskFailed && !isOfSum(given) && !isRevocation(given) && !isCounting(given) && !isOfScore(given);
 }
 
 // Keeping rows.

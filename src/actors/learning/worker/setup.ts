@@ -28,6 +28,7 @@ import { isSiteRefused, joiningActions } from './joining.ts';
 import {
   diskRefused,
   isCounting,
+  isOfScore,
   isOfMask,
   isOfSum,
   isOpening,
@@ -105,6 +106,7 @@ const privacyGuards = {
   isOfSum,
   isRevocation,
   isCounting,
+  isOfScore,
   diskRefused,
   sumsSecurely: hasSecureAggregation,
   reopensSavedSum: (given: WorkerArguments): boolean => hasSecureAggregation(given) && reopensSavedRound(given),

@@ -13,6 +13,7 @@ import {
   siteEvaluationCommand,
 } from '../../../protocols/learning/learner/site-evaluation.ts';
 import { requestSpending } from '../../../protocols/learning/learner/site-limit.ts';
+import { continueScore } from '../../../protocols/learning/private-training/site-score.ts';
 import { joinSpending, replaceSpending } from '../../../protocols/learning/private-training/spending.ts';
 import { modelReceived } from '../../../protocols/learning/training/site-delivery.ts';
 import type { SiteReport } from '../../../protocols/learning/training/site-figures.ts';
@@ -66,8 +67,12 @@ function beginEvaluation(step: WorkerStep, asker: NodeId, round: number, weights
     kept: kept?.trainer,
   });
   if (task === undefined) return finishEvaluation(step, evaluation, {});
-  step.set({ evaluation });
+  step.set({ evaluation: task.type === 'vault' ? { ...evaluation, weights } : evaluation });
   step.issue(task);
+}
+
+function computeScore(step: WorkerStep, event: EventOf<'vaultDone' | 'vaultRefused'>): void {
+  step.issue(continueScore(event));
 }
 
 function evaluateSentModel(step: WorkerStep, { from, message }: EventOf<'EvaluationRequested'>): void {
@@ -143,6 +148,7 @@ function confirmKept(step: WorkerStep, to: NodeId, round: number): void {
 export const siteRequestActions = {
   hearAnnouncement: answerAnnouncement,
   evaluateSent: evaluateSentModel,
+  computeScore,
   takeFigures,
   noteFailedEvaluation,
   beginComputing,

@@ -15,7 +15,7 @@ import {
   roundPooled,
 } from '../../../protocols/learning/learner/pooling.ts';
 import type { PooledEvaluation, SiteReport } from '../../../protocols/learning/training/site-figures.ts';
-import { sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
+import { poolsMetrics, sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
 import { sendStatus, othersOf } from './presence.ts';
 import { changeSite, isLeftOut } from './site.ts';
 import { holdsLastState, takeTaskKey, type Evaluation, type Peer, type PeerStep } from './step.ts';
@@ -60,7 +60,7 @@ export function takeEvaluation(step: PeerStep, key: string, outcome: { result: V
 /** An empty report is sent too, so that no pool waits for this site. */
 function shareReport(step: PeerStep, { round, weights }: Evaluation, report: SiteReport): void {
   const { self, site, options } = step.state;
-  if (options.sites === undefined || !sharesMetrics(options)) return;
+  if (options.sites === undefined || !poolsMetrics(options)) return;
   const own = { round, weights: weights.blob, report };
   changeSite(step, { reports: addSiteReport(site!.reports, self, own, options.sites) });
   sendStatus(step);

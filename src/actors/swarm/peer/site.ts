@@ -9,7 +9,7 @@ import { siteRefused } from '../../../protocols/learning/learner/delivery.ts';
 import { addSiteReport } from '../../../protocols/learning/learner/pooling.ts';
 import { joinCounts, replaceSpending } from '../../../protocols/learning/private-training/spending.ts';
 import { addReasons, failingReason, type ModelLineage } from '../../../protocols/learning/training/contributions.ts';
-import { hasFullResult, sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
+import { hasFullResult, poolsMetrics } from '../../../protocols/learning/training/site-metrics.ts';
 import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
 import type { PeerSiteStatus } from '../../../protocols/swarm/messages.ts';
 import type { Peer, SiteState, PeerStep } from './step.ts';
@@ -63,7 +63,7 @@ export const knownSpending = ({ site, local, held }: Peer) => joinCounts([site, 
 
 /** Whether the others should stay for figures that this site is still computing. */
 export const owesFigures = ({ options, evaluations }: Peer): boolean =>
-  options.sites !== undefined && sharesMetrics(options) && Object.keys(evaluations).length > 0;
+  options.sites !== undefined && poolsMetrics(options) && Object.keys(evaluations).length > 0;
 
 /** What a site adds to its heartbeats. */
 export function siteStatusOf(peer: Peer, { leftOut, reports, chargedFailures }: SiteState): PeerSiteStatus {

@@ -16,14 +16,17 @@ import type { Split } from '../splits.ts';
 import { dropRowsWithGaps, fillFeatures, rowsOfSmallGroups, type FillRules } from './column-filling.ts';
 import { scaledPart } from './scaled-part.ts';
 import { openSite, type Misfits, type OpenedSite, type SiteReading } from './site-opening.ts';
+import { allows } from './site-policy.ts';
 import { SiteRefused } from './site-refused.ts';
-import { countPersons, countRowsByPerson } from './site-split.ts';
+import { countPersons, countRowsByPerson, type Persons } from './site-split.ts';
 
 export interface SiteParts {
   /** Under DP-SGD with named persons it has `owners`, and each person's rows follow each other. */
   readonly train: Dataset;
   /** It may have no sample. */
   readonly test: Dataset;
+  /** With `wantsScoredRows`: the held-out rows behind a noised score, in the form of `train`. None if too few. */
+  readonly scored?: Dataset;
   /** Whether enough persons are behind the figures of `test` for them to leave the site. */
   readonly isTestReleasable: boolean;
   /** Whether each class of `test` has at least `groupMin` persons. */
@@ -96,22 +99,47 @@ function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
 
   const source = treatsRowsSingly === true ? withDrawnLabels(opened, reading) : samples;
   const isByPerson = reading.splitsByContent === true && persons.ids !== undefined;
-  const ordered = isByPerson ? split.train.toSorted((a, b) => persons.of(a) - persons.of(b)) : split.train;
-  const owners = isByPerson && { owners: Uint32Array.from(ordered, persons.of) };
-  const train = treatsRowsSingly === true ? ordered : withCopies(ordered, isUsable);
+  const arrange = (rows: readonly number[]): { readonly rows: readonly number[]; readonly data: Dataset } => {
+    const ordered = isByPerson ? rows.toSorted((a, b) => persons.of(a) - persons.of(b)) : rows;
+    const owners = isByPerson && { owners: Uint32Array.from(ordered, persons.of) };
+    const filled = treatsRowsSingly === true ? ordered : withCopies(ordered, isUsable);
+    return { rows: filled, data: { ...scaledPart(source, filled, encoding, vocabulary), ...owners } };
+  };
+  const train = arrange(split.train);
+  const scored = chooseScoredRows(chosen.train, split.test, isUsable, reading, persons);
   const test = treatsRowsSingly === true ? split.test.filter(isUsable) : withCopies(split.test, isUsable);
   const testedClasses = [...Map.groupBy(split.test.filter(isUsable), (row) => samples.labels[row]).values()];
   const ofPersons =
     persons.ids === undefined ? [] : [`These are of ${counted(trained, 'person')} and ${tested} others.`];
   return {
-    train: { ...scaledPart(source, train, encoding, vocabulary), ...owners },
+    train: train.data,
     test: scaledPart(source, test, encoding, vocabulary),
-    ...(persons.ids && countRowsMin(train, rules)),
+    ...(scored && { scored: arrange(scored).data }),
+    ...(persons.ids && countRowsMin(train.rows, rules)),
     isTestReleasable,
     areClassesReleasable: testedClasses.every((rows) => countPersons(rows, persons) >= policy.groupMin),
     notes: [...ofPersons, ...opened.notes],
     warnings,
   };
+}
+
+/**
+ * The held-out rows behind a noised score; undefined if none may leave. A site's own test file may have persons who are
+ * also trained on. They are left out, because they would pay twice.
+ */
+function chooseScoredRows(
+  train: readonly number[],
+  test: readonly number[],
+  isUsable: (row: number) => boolean,
+  { wantsScoredRows, treatsRowsSingly, policy }: SiteReading,
+  persons: Persons,
+): readonly number[] | undefined {
+  if (wantsScoredRows !== true || !allows(policy.metrics, 'accuracy')) return undefined;
+  const trained = new Set(train.map(persons.of));
+  const rows = test.filter((row) => !trained.has(persons.of(row)));
+  // Where noise protects each row, no row's class may decide whether there is a score.
+  const counting = treatsRowsSingly === true ? rows : rows.filter(isUsable);
+  return countPersons(counting, persons) >= policy.personsMin ? rows : undefined;
 }
 
 function countRowsMin(

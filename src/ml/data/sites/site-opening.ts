@@ -43,6 +43,8 @@ export interface SiteReading extends SplitRules, PersonRules {
   readonly treatsRowsSingly?: boolean;
   /** Whether the scenario asks to hold nothing out. */
   readonly wantsAllRows?: boolean;
+  /** Whether the site is to release a noised score of the model. */
+  readonly wantsScoredRows?: boolean;
   readonly gunzip: Gunzip;
 }
 

@@ -41,7 +41,8 @@ export function readUnprotected(site: FolderEntry, reading: SiteReading, chosen:
     const { samples, split, notes, warnings } = openUnprotected(site, reading, chosen);
     const train = scaledPart(samples, split.train, reading.encoding, reading.vocabulary);
     const test = scaledPart(samples, split.test, reading.encoding, reading.vocabulary);
-    return { train, test, isTestReleasable: true, areClassesReleasable: true, notes, warnings };
+    const scored = reading.wantsScoredRows === true && split.test.length > 0 && { scored: test };
+    return { train, test, ...scored, isTestReleasable: true, areClassesReleasable: true, notes, warnings };
   });
 }
 

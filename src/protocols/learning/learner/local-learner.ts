@@ -17,6 +17,7 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall, VaultEvent } from '../../../kernel/vault.ts';
 import type { Revoked } from '../../personal-data/revocation.ts';
 import { personalRowsKey } from '../../personal-data/store.ts';
+import { answersScore, continueScore } from '../private-training/site-score.ts';
 import { replaceSpending, spendingOf } from '../private-training/spending.ts';
 import { countSteps, type OwnSpending } from '../private-training/step-count.ts';
 import { describeActRefusal, type Paid } from '../private-training/worker-acts.ts';
@@ -195,6 +196,7 @@ export function handleLearnerEvent(step: LocalStep, event: LearnerEvent): Learne
   if (event.type === 'restored') restore(step, event.records);
   else if (event.type === 'operation') step.commands.push(beginRevocation(localOf(step).sealedRows, event, step.at));
   else if (endsRevocation(event)) takeRevocation(step, event);
+  else if (answersScore(event)) step.commands.push(continueScore(event));
   else if (event.type === 'vaultDone') takeVaultResults(step, event.ticket, event.results);
   else if (event.ticket !== countingTicket) return takeVaultRefusal(step, event);
   return undefined;
@@ -274,9 +276,11 @@ type Evaluated = { readonly round: number; readonly weights: BlobRef; readonly o
 
 /** Begins an evaluation, at a site on its held-out rows. False if there is nothing to evaluate on, and so no task. */
 export function requestEvaluation({ state, commands }: LocalStep, key: string, model: Evaluated): boolean {
-  const { options } = state;
-  const isAtSite = options.sites !== undefined;
-  const command = isAtSite ? siteEvaluationCommand(state, key, model) : evaluateCommand(options, key, model.weights);
+  const { self, options, local } = state;
+  const command =
+    options.sites === undefined
+      ? evaluateCommand(options, key, model.weights)
+      : siteEvaluationCommand({ self, options, host: local?.host ?? {} }, key, model);
   if (command !== undefined) commands.push(command);
   return command !== undefined;
 }

@@ -5,7 +5,7 @@
  * one who is trained on, and one ε holds for both.
  */
 import * as Schema from 'effect/Schema';
-import { between, listOf } from '../../../authoring/protocols/define.ts';
+import { between, CountSchema, listOf } from '../../../authoring/protocols/define.ts';
 import { samplesMax, type Dataset } from '../../../ml/data/dataset.ts';
 import { allows, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { addDiscreteGaussian, poissonSample, type Entropy } from '../../../ml/privacy/samplers.ts';
@@ -23,6 +23,30 @@ export const NoisedScores = Schema.Struct({
   sums: listOf(Schema.Finite, summedOutputsMax + 3),
   /** Of the error of each sum. */
   variance: Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0)),
+});
+
+/** No sum of such numbers over all sites overflows. */
+const Bounded = Schema.Finite.check(Schema.isBetween({ minimum: -1e15, maximum: 1e15 }));
+
+/** What a site of a private training tells of its last model. Its counts of persons are public under DP-SGD. */
+export type NoisedReport = typeof NoisedReport.Type;
+export const NoisedReport = Schema.Struct({
+  trainedPersons: between(0, samplesMax),
+  scores: Schema.optionalKey(
+    Schema.Struct({
+      ...NoisedScores.fields,
+      sums: listOf(Bounded, summedOutputsMax + 3),
+      variance: Bounded.check(Schema.isGreaterThanOrEqualTo(0)),
+    }),
+  ),
+});
+
+/** The sum of the reports of so many `sites`. Some of them may have given no scores. */
+export type NoisedPool = typeof NoisedPool.Type;
+export const NoisedPool = Schema.Struct({
+  sites: CountSchema,
+  trainedPersons: CountSchema,
+  scores: Schema.optionalKey(Schema.Struct({ ...NoisedScores.fields, persons: CountSchema })),
 });
 
 /** Scales the one-hot class in a row's score vector, so that most of the clipping norm is left for the accuracy. */
@@ -60,7 +84,11 @@ function clipPerson(rows: readonly (readonly number[])[], clip: number): number[
 }
 
 /** `charge` is what each person has paid, and `entropy` is secret. */
-type Protection = { readonly charge: Charge; readonly policy: SitePolicy; readonly entropy: Entropy };
+type Protection = {
+  readonly charge: Charge;
+  readonly policy: Pick<SitePolicy, 'groupMin' | 'metrics'>;
+  readonly entropy: Entropy;
+};
 
 /** Scores the `outputs` of a model for the rows of some persons. */
 export function scorePrivately(
@@ -99,6 +127,27 @@ export function scorePrivately(
   };
 }
 
+/** Adds the scores of one or more sites. A sum is dropped unless all of them have released it. */
+function joinScores(all: readonly NoisedScores[]): NoisedScores {
+  const vectors = all.map(({ sums }) => sums);
+  return {
+    persons: addUp(all.map(({ persons }) => persons)),
+    isRegression: all.some(({ isRegression }) => isRegression),
+    sums: addVectors(vectors, Math.min(...vectors.map(({ length }) => length))),
+    variance: addUp(all.map(({ variance }) => variance)),
+  };
+}
+
+/** Adds the pools of different sites. */
+export function joinNoisedPools(pools: readonly NoisedPool[]): NoisedPool {
+  const all = pools.flatMap(({ scores }) => scores ?? []);
+  return {
+    sites: addUp(pools.map(({ sites }) => sites)),
+    trainedPersons: addUp(pools.map(({ trainedPersons }) => trainedPersons)),
+    ...(all.length > 0 && { scores: joinScores(all) }),
+  };
+}
+
 /** `margin` is twice the deviation that noise and sampling give the accuracy, or about that for R². */
 export type EstimatedScores = { readonly scores: ModelFigures; readonly margin: number };
 
@@ -109,14 +158,12 @@ const asShare = (value: number): number => Math.max(0, Math.min(1, value));
 
 /** Pools the scores of one or more sites. Undefined if the noise hides the spread of a regression's targets. */
 export function estimateScores(all: readonly NoisedScores[], names: readonly string[]): EstimatedScores | undefined {
-  const total = (key: 'persons' | 'variance'): number => addUp(all.map((scores) => scores[key]));
-  const persons = total('persons');
-  const deviation = Math.sqrt(total('variance'));
+  const { persons, isRegression, sums, variance } = joinScores(all);
+  const deviation = Math.sqrt(variance);
   const size = { samples: persons, unit: 'person' } as const;
-  const vectors = all.map(({ sums }) => sums);
-  const [first = 0, ...rest] = addVectors(vectors, Math.min(...vectors.map(({ length }) => length)));
+  const [first = 0, ...rest] = sums;
 
-  if (all.some(({ isRegression }) => isRegression)) {
+  if (isRegression) {
     const [squaredError = 0, squares = 0, ...targets] = rest;
     const spread = squares - sumSquares(targets) / first;
     const isClear = Math.min(first, spread) > 3 * deviation;

@@ -58,7 +58,7 @@ export function poolReports(reports: ReportsBySite, model: ModelName): PooledEva
       reports[site]!.filter((one) => isSameModel(one, model)).map(({ report }) => poolOfSite(site, report)),
     );
   const evaluation = evaluationOf(model.round, joinPools(pools));
-  return evaluation.means.length === 0 ? undefined : evaluation;
+  return evaluation.means.length === 0 && evaluation.noised === undefined ? undefined : evaluation;
 }
 
 /** `round-evaluated` with pooled figures, and with how many `sites` and `samples` they cover. */

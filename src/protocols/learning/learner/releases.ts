@@ -11,7 +11,7 @@ import { counted } from '../../../kernel/text/plain-words.ts';
 import { allows, defaultPolicy } from '../../../ml/data/sites/site-policy.ts';
 import type { HeldOutSums } from '../../../ml/training/held-out-sums.ts';
 import { figuresByName, type MeasuredFigures, type SiteReport } from '../training/site-figures.ts';
-import { sharesMetrics } from '../training/site-metrics.ts';
+import { noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
 import { faultOfCount, policyOf, siteDataOf } from '../training/site-options.ts';
 import { observation } from './observations.ts';
 import type { CommonTrainingOptions, TrainingNode } from './site.ts';
@@ -51,13 +51,26 @@ export function whyNoUpdate(options: CommonTrainingOptions, samples?: number): s
 
 /** The figures that the scenario and the policy let out. */
 export function releasableReport(options: CommonTrainingOptions, report: SiteReport): SiteReport {
-  if (!sharesMetrics(options) || whyNoUpdate(options) !== undefined) return {};
+  if (whyNoUpdate(options) !== undefined) return {};
+  if (noisesMetrics(options)) return releasableScores(options, report);
+  if (!sharesMetrics(options)) return {};
   const mayTest = siteDataOf(options).keepsTestFigures !== true;
   const test = mayTest ? releasableFigures(options, report.test, '') : undefined;
   const training = releasableFigures(options, report.training, 'train.');
   // A loss that overflows fails the evaluation, so that is a figure too.
   const hasFailed = mayTest && allows(policyOf(options).metrics, 'loss') && report.hasFailed;
   return { ...(training && { training }), ...(test && { test }), ...(hasFailed === true && { hasFailed }) };
+}
+
+/** The count of trained persons goes with every update anyway. Behind masks, it leaves only beside a score. */
+function releasableScores(options: CommonTrainingOptions, { noised }: SiteReport): SiteReport {
+  if (noised === undefined) return {};
+  const { trainedPersons, scores } = noised;
+  const isAllowed = (name: string): boolean => allows(policyOf(options).metrics, name);
+  // An R² needs the spread of the targets.
+  const mayLeave = scores !== undefined && isAllowed('accuracy') && (!scores.isRegression || isAllowed('trivial'));
+  if (mayLeave) return { noised };
+  return options.secureAggregation === undefined ? { noised: { trainedPersons } } : {};
 }
 
 /** The policy names the figures of a training with `prefix`. A count leaves only beside a figure. */
@@ -127,7 +140,11 @@ export function updateEntry(
 
 /** The log's entry for a releasable report; undefined for an empty one. */
 export function reportEntry(round: number, report: SiteReport): ValueMap | undefined {
-  const { test, training, hasFailed } = report;
+  const { test, training, hasFailed, noised } = report;
+  if (noised !== undefined) {
+    const { trainedPersons: samples, scores } = noised;
+    return scores ? { what: 'noised scores', round, samples, scores } : { what: 'count of persons', round, samples };
+  }
   if ((test ?? training ?? hasFailed) === undefined) return undefined;
   return {
     what: 'metrics',

@@ -1,39 +1,74 @@
 /** A site evaluates a model on the rows that it has held out. releases.ts decides which figures may leave it. */
 import { present } from '../../../kernel/assert.ts';
-import type { Value } from '../../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand, RecordCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import type { VaultCommand } from '../../../kernel/vault.ts';
 import type { TrainerReport } from '../../../ml/training/trainer-reports.ts';
+import { evaluatePrivatelyTask, requestScore, type ScoreResult } from '../private-training/site-score.ts';
 import { figuresRefused } from '../training/site-delivery.ts';
 import { figuresByName, faultOfFigures, measuredFiguresOf, type SiteReport } from '../training/site-figures.ts';
-import { hasFullResult, sharesMetrics } from '../training/site-metrics.ts';
-import { siteDataOf } from '../training/site-options.ts';
-import { observation } from './observations.ts';
+import { hasFullResult, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
+import { policyOf, siteDataOf } from '../training/site-options.ts';
+import { observation, taskFailed } from './observations.ts';
 import { warnOfSmallCount } from './releases.ts';
-import type { TrainingNode } from './site.ts';
+import { siteUseOf } from './site-limit.ts';
+import type { CommonTrainingOptions, TrainingNode } from './site.ts';
 
-/** The task; undefined if the site has no test data. `kept` is the state of the site's trainer. */
+type Evaluator = Pick<TrainingNode, 'self' | 'options' | 'host'>;
+
+/** Under `siteMetrics: noised`, only the last round's model gets a score, which can then spend the whole budget. */
+const isScoredWithNoise = (options: CommonTrainingOptions, round: number): boolean =>
+  noisesMetrics(options) && round >= options.rounds;
+
+/** Begins the evaluation of such a model. `input` is that of `learning/evaluate`. */
+function beginScore(site: Evaluator, key: string, round: number, input: ValueMap): ComputeCommand | VaultCommand {
+  const { options } = site;
+  const { scored: rows } = siteDataOf(options);
+  if (rows === undefined) return { type: 'compute', task: evaluatePrivatelyTask.name, key, input };
+
+  const { groupMin, metrics } = policyOf(options);
+  const scoring = { rows, policy: { groupMin, ...(metrics && { metrics }) } };
+  // Gossiping sites end with different models, and each site scores them all.
+  const models = options.learners?.role === 'gossip-learner' ? options.learners.count : 1;
+  return requestScore({ key, input, scoring }, { ...siteUseOf(site), round, models });
+}
+
+/**
+ * The task, or the request to the vault that precedes a noised score; undefined if the site has nothing to evaluate.
+ * `kept` is the state of the site's trainer.
+ */
 export function siteEvaluationCommand(
-  { self, options }: Pick<TrainingNode, 'self' | 'options'>,
+  evaluator: Evaluator,
   key: string,
   { round, weights, kept }: { readonly round: number; readonly weights: BlobRef; readonly kept?: BlobRef | undefined },
-): ComputeCommand | undefined {
+): ComputeCommand | VaultCommand | undefined {
+  const { self, options } = evaluator;
   const { model, seed, sites, site = {} } = options;
   const { test } = siteDataOf(options);
   const trainerHasData = sites?.format === null && !('refused' in site);
-  if (test === null && !trainerHasData) return undefined;
   const sums = hasFullResult(options) && sharesMetrics(options) && { wantsSums: true };
   const input = { model, weights, test, seed, worker: self, round, ...(kept && { kept }), ...sums };
+  if (isScoredWithNoise(options, round)) return beginScore(evaluator, key, round, input);
+  if (test === null && !trainerHasData) return undefined;
   return { type: 'compute', task: 'learning/evaluate', key, input };
 }
 
+type Judged = { readonly report: SiteReport; readonly warnings: readonly RecordCommand[] };
+
 /** Takes the figures from the task's result, unless they are absurd. */
-export function judgeEvaluation(
-  site: Pick<TrainingNode, 'self' | 'options'>,
-  round: number,
-  result: Value,
-): { readonly report: SiteReport; readonly warnings: readonly RecordCommand[] } {
+export function judgeEvaluation(site: Pick<TrainingNode, 'self' | 'options'>, round: number, result: Value): Judged {
+  if (!isScoredWithNoise(site.options, round)) return judgeFigures(site, round, result);
+
+  const { evaluation, scores, failures } = result as ScoreResult;
+  const own = evaluation === undefined ? undefined : judgeFigures(site, round, evaluation);
+  const noised = { trainedPersons: siteDataOf(site.options).samples, ...(scores && { scores }) };
+  const ofFailures = failures.map((reason) => taskFailed(evaluatePrivatelyTask.name, reason, round));
+  return { report: { ...own?.report, noised }, warnings: [...ofFailures, ...(own?.warnings ?? [])] };
+}
+
+function judgeFigures(site: Pick<TrainingNode, 'self' | 'options'>, round: number, result: Value): Judged {
   const measured = result as TrainerReport;
   const test = measuredFiguresOf(measured, measured.samples ?? siteDataOf(site.options).testSamples);
   // A trainer that evaluates nothing counts no samples.

@@ -12,7 +12,9 @@ export type CommonTrainingOptions = SiteOptions &
     readonly dataset: string;
     readonly model: Model;
     readonly seed: number;
-    readonly siteMetrics?: 'shared' | 'local';
+    readonly rounds: number;
+    readonly learners?: { readonly role: string; readonly count: number };
+    readonly siteMetrics?: 'shared' | 'noised' | 'local';
     readonly result?: 'full' | 'brief';
   };
 

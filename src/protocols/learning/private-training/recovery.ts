@@ -7,14 +7,14 @@ import { withoutPrefixes, type RecoveryRule } from '../../../kernel/storage/reco
 import { timestampOf } from '../../personal-data/documents.ts';
 import { entriesAfterRestore, personalRowsKey } from '../../personal-data/store.ts';
 import { everyRoundMasked } from '../secure-sum/client.ts';
-import { siteAccountHandle } from './site-budget.ts';
+import { siteAccountHandle, siteScoresHandle } from './site-budget.ts';
 import { stepCountHandle } from './step-count.ts';
 
 /** Another network counts its trainings and rounds from 1 again. The charges and the limit of the site stay. */
 function withoutTrainingNumbers(vault: ValueMap): ValueMap {
   const account = vault[siteAccountHandle] as ValueMap | undefined;
   return {
-    ...withoutPrefixes(vault, ['secure-sum/', stepCountHandle]),
+    ...withoutPrefixes(vault, ['secure-sum/', stepCountHandle, siteScoresHandle]),
     ...(account !== undefined && { [siteAccountHandle]: { ...account, training: 0, chargesOfTraining: [] } }),
   };
 }

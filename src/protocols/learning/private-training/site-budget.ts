@@ -32,6 +32,9 @@ export type SiteAccount = typeof SiteAccount.Type;
 
 export const siteAccountHandle = 'site/account';
 
+/** The entry with the scores that have spent `chargesOfTraining` (site-score.ts). It ends with those charges. */
+export const siteScoresHandle = 'site/scores';
+
 const newAccount: SiteAccount = {
   format: 1,
   limit: null,
@@ -119,5 +122,6 @@ export function resetSiteAccount(vault: ActContext): boolean {
   const acceptedRestore = lastRestoreIn(vault);
   if (account === newAccount && acceptedRestore === null) return false;
   vault.put(siteAccountHandle, { ...account, training: 0, chargesOfTraining: [], acceptedRestore }, 'disk');
+  if (vault.get(siteScoresHandle) !== undefined) vault.forget(siteScoresHandle);
   return acceptedRestore !== account.acceptedRestore;
 }

@@ -8,12 +8,13 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { inIdOrder, makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { parseEncoding } from '../../../ml/data/encoding.ts';
 import { addUp, HeldOutSums } from '../../../ml/training/held-out-sums.ts';
+import { estimateScores, NoisedPool, type EstimatedScores } from '../learner/noised-scores.ts';
 import type { Learners } from '../learner/options.ts';
 import { defined } from '../round-commit/carried.ts';
 import { findContribution, LineageSchema, sumWeights } from '../training/contributions.ts';
 import { asTrainedSection } from '../training/provenance.ts';
 import { siteMeanNames } from '../training/site-figures.ts';
-import { hasFullResult, sharesMetrics } from '../training/site-metrics.ts';
+import { hasFullResult, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
 import type { WeighUpdates } from './observed-rounds.ts';
 import { listWarnings } from './warnings.ts';
 
@@ -107,6 +108,7 @@ const Received = Schema.Struct({
   evaluation: optional(ResultFigures),
   sums: optional(HeldOutSums),
   evaluators: optional(Schema.Array(Schema.String)),
+  noised: optional(NoisedPool),
   lineage: optional(Schema.Struct({ ...LineageSchema.fields, hasMoved: optional(Schema.Boolean) })),
 });
 
@@ -134,7 +136,7 @@ export function makeResult(received: Received, section: ValueMap, way: ResultWay
   const evaluation = makeFigures(received, section, way);
   const sites = listSites(received, section, evaluation);
   const resumedRounds = sites && (section['resumed'] as { readonly round: number } | undefined)?.round;
-  const note = writeNote(section, way, evaluation);
+  const note = writeNote(received, section, way, evaluation);
   const details = defined({ resumedRounds, bestRound, stopped, evaluation, note, hasMoved: lineage?.hasMoved, sites });
   const result = { format: 1, round, ...details } as const;
 
@@ -165,13 +167,21 @@ export function listMisnamed(section: ValueMap, way: ResultWay): (keyof typeof s
   return parseEncoding(asTrainedSection(section).modelProvenance?.encoding)?.predicts === 'numbers' ? ['accuracy'] : [];
 }
 
-function makeFigures(
-  { round, evaluation, sums }: Received,
-  section: ValueMap,
-  way: ResultWay,
-): ResultFigures | undefined {
+const listOutputs = (section: ValueMap): readonly string[] =>
+  parseEncoding(asTrainedSection(section).modelProvenance?.encoding)?.outputs ?? [];
+
+/** Undefined if no site has given noised scores, or if their noise hides the score. */
+const estimateNoised = ({ noised }: Received, section: ValueMap): EstimatedScores | undefined =>
+  noised?.scores && estimateScores([noised.scores], listOutputs(section));
+
+function makeFigures(received: Received, section: ValueMap, way: ResultWay): ResultFigures | undefined {
+  const { round, evaluation, sums } = received;
   // A training that stops may have evaluated only an earlier model.
   if (evaluation?.round !== round) return undefined;
+  if (noisesMetrics(section)) {
+    const estimated = estimateNoised(received, section);
+    return estimated && { ...estimated.scores, round, sites: evaluation.sites };
+  }
 
   const figures = { ...evaluation };
   for (const name of listMisnamed(section, way)) {
@@ -179,10 +189,7 @@ function makeFigures(
     if (mean !== undefined) figures.metrics = { ...figures.metrics, [siteMeanNames[name]]: mean };
     delete figures[name];
   }
-  if (sums === undefined) return figures;
-
-  const names = parseEncoding(asTrainedSection(section).modelProvenance?.encoding)?.outputs ?? [];
-  return { ...figures, ...readSums(sums, names) };
+  return sums === undefined ? figures : { ...figures, ...readSums(sums, listOutputs(section)) };
 }
 
 /** The trivial score and the recall by class that follow from sums. `names` are those of the classes. */
@@ -231,10 +238,31 @@ function listSites(
   });
 }
 
-function writeNote(section: ValueMap, way: ResultWay, figures: ResultFigures | undefined): string | undefined {
+function writeNote(
+  received: Received,
+  section: ValueMap,
+  way: ResultWay,
+  figures: ResultFigures | undefined,
+): string | undefined {
   if (section['sites'] === undefined) return undefined;
-  const notes = [noteOnFigures(section, way, figures) ?? [], noteOnMasks(section) ?? []].flat();
+  const ofFigures = noisesMetrics(section) ? noteOnNoise(received, section) : noteOnFigures(section, way, figures);
+  const notes = [ofFigures ?? [], noteOnMasks(section) ?? []].flat();
   return notes.length === 0 ? undefined : notes.join(' ');
+}
+
+function noteOnNoise(received: Received, section: ValueMap): string {
+  const ofSites = "Each site's exact figures are in its log, in the lines site-evaluated.";
+  const estimated = estimateNoised(received, section);
+  if (estimated !== undefined) {
+    return `That score has noise of ±${estimated.margin.toFixed(3)}, and is within the training's ε. ${ofSites}`;
+  }
+  if (received.noised?.scores !== undefined) return `Noise hides the score on so few held-out persons. ${ofSites}`;
+  if (received.round < Number(section['rounds'])) {
+    return `Sites score only the model of the last round, which this training did not reach. ${ofSites}`;
+  }
+  const ofTrainer = section['trainer'] === undefined ? '' : 'a trainer that gives its outputs (predict), ';
+  const needs = `${ofTrainer}held-out persons, and a policy that allows accuracy (for R², also trivial)`;
+  return `No site has scored the model. That needs ${needs}. ${ofSites}`;
 }
 
 function noteOnMasks(section: ValueMap): string | undefined {

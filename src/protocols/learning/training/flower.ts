@@ -16,7 +16,7 @@ export type RawFlowerOptions = RawStrategyOptions &
     readonly preAggregate?: unknown;
     readonly secureAggregation?: unknown;
     readonly privacy?: unknown;
-    readonly siteMetrics?: unknown;
+    readonly siteMetrics?: 'shared' | 'noised' | 'local';
   };
 
 const prefix = 'flower:';

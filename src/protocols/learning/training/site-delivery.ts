@@ -58,7 +58,7 @@ export function modelReceived(model: FinishedModel): RecordCommand {
     ...(best && { best: best.weights.blob, bestRound: best.round }),
     ...(evaluation && { evaluation: shownEvaluation(evaluation) }),
     ...(stopped !== undefined && { stopped }),
-    ...defined({ lineage, sums: evaluation?.sums, evaluators: evaluation?.evaluators }),
+    ...defined({ lineage, sums: evaluation?.sums, evaluators: evaluation?.evaluators, noised: evaluation?.noised }),
     ...spendingOf(model),
   };
   return { type: 'record', kind: 'model-received', data };

@@ -7,6 +7,7 @@ import { CountSchema, listOf, NodeIdSchema } from '../../../authoring/protocols/
 import { compareText, inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { areSumsPossible, computeRSquared, HeldOutSums, joinSums } from '../../../ml/training/held-out-sums.ts';
 import { OwnMetrics, type TrainerReport } from '../../../ml/training/trainer-reports.ts';
+import { estimateScores, joinNoisedPools, NoisedPool, NoisedReport } from '../learner/noised-scores.ts';
 import { defined } from '../round-commit/carried.ts';
 import { listedSitesMax } from './contributions.ts';
 import { faultOfCount, type Sites } from './site-options.ts';
@@ -37,6 +38,8 @@ export const SiteReportSchema = Schema.Struct({
   test: Schema.optionalKey(FiguresSchema),
   training: Schema.optionalKey(FiguresSchema),
   hasFailed: Schema.optionalKey(Schema.Literal(true)),
+  /** Under `siteMetrics: noised`, this is all that leaves the site. */
+  noised: Schema.optionalKey(NoisedReport),
 });
 
 type Total = typeof TotalSchema.Type;
@@ -50,6 +53,7 @@ const counts = {
   sums: FiguresSchema.fields.sums,
   /** Those sites by name, unless they are too many. */
   evaluators: Schema.optionalKey(listOf(NodeIdSchema, listedSitesMax)),
+  noised: Schema.optionalKey(NoisedPool),
 } as const;
 
 /** The sums of some sites' reports. */
@@ -113,8 +117,14 @@ const isOfTraining = ({ name }: Total): number => Number(name.startsWith(ofTrain
 const byImportance = (a: Total, b: Total): number =>
   isCommon(b) - isCommon(a) || b.sites - a.sites || isOfTraining(a) - isOfTraining(b) || compareText(a.name, b.name);
 
+function poolOfNoised(site: NodeId, noised: NoisedReport): Pool {
+  const scored = noised.scores && { sites: 1, samples: noised.scores.persons, evaluators: [site] };
+  return { sites: 0, samples: 0, failed: 0, totals: [], ...scored, noised: { sites: 1, ...noised } };
+}
+
 /** The pool of one site's report, with its sums and its name if it has given them. */
 export function poolOfSite(site: NodeId, report: SiteReport): Pool {
+  if (report.noised !== undefined) return poolOfNoised(site, report.noised);
   const { sums, isNamed } = report.test ?? {};
   return { ...poolOf(report), ...(sums && { sums }), ...(isNamed && { evaluators: [site] }) };
 }
@@ -131,10 +141,12 @@ export function joinPools(pools: readonly Pool[]): Pool {
   }));
   const sums = pools.flatMap((pool) => pool.sums ?? []);
   const evaluators = inIdOrder(pools.flatMap((pool) => pool.evaluators ?? []));
+  const noised = pools.flatMap((pool) => pool.noised ?? []);
   const areAllNamed = evaluators.length > 0 && evaluators.length === sumOf(pools, 'sites');
   return {
     ...(sums.length > 0 && { sums: joinSums(sums) }),
     ...(areAllNamed && evaluators.length <= listedSitesMax && { evaluators }),
+    ...(noised.length > 0 && { noised: joinNoisedPools(noised) }),
     sites: sumOf(pools, 'sites'),
     samples: sumOf(pools, 'samples'),
     failed: sumOf(pools, 'failed'),
@@ -161,8 +173,14 @@ export function asOwnFigures({ round, sites, samples, failed, means }: PooledEva
   return { round, sites, samples, failed, means: renamed };
 }
 
+function estimateMeans(scores: NonNullable<NoisedPool['scores']>): Mean[] {
+  const accuracy = estimateScores([scores], [])?.scores.accuracy;
+  return accuracy === undefined ? [] : [{ name: 'accuracy', mean: accuracy }];
+}
+
 export function evaluationOf(round: number, { totals, ...counted }: Pool): PooledEvaluation {
-  const means = totals.map((total) => meanOf(total, counted.sums));
+  const { scores } = counted.noised ?? {};
+  const means = scores ? estimateMeans(scores) : totals.map((total) => meanOf(total, counted.sums));
   return { round, ...counted, means: means.filter(({ mean }) => Number.isFinite(mean)) };
 }
 

@@ -1,6 +1,6 @@
 /**
  * Decides whether the metrics that a site measures may leave the site. Neither secure aggregation nor differential
- * privacy protects those metrics.
+ * privacy protects exact metrics, so a private training releases a noised score in their place.
  */
 import * as Schema from 'effect/Schema';
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
@@ -9,10 +9,13 @@ import type { SiteRules } from '../../../authoring/protocols/sections/sites.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { isEnabled } from '../editions.ts';
 import type { EarlyStopping } from './early-stopping.ts';
+import { formatOf, type SiteDataShape } from './site-shape.ts';
 
 export const siteMetricsOptionFields = {
-  siteMetrics: Schema.optionalKey(Schema.Literals(['shared', 'local'])).annotateKey({
-    description: 'Whether sites send their metrics to be pooled; local with privacy, and otherwise shared.',
+  siteMetrics: Schema.optionalKey(Schema.Literals(['shared', 'noised', 'local'])).annotateKey({
+    description:
+      'What sites send to be pooled: their metrics, a score of the last model within the privacy budget, or nothing. ' +
+      'Without privacy it is shared. With dp-sgd it is noised from edition 6 on, and otherwise local.',
   }),
   result: Schema.optionalKey(Schema.Literals(['full', 'brief'])).annotateKey({
     description: "With full, sites pool sums and each one's share is counted. From edition 5 on, that is the default.",
@@ -30,23 +33,49 @@ type RawOptions = Schema.Struct.Type<typeof siteMetricsOptionFields> & {
 export const sharesMetrics = ({ siteMetrics, privacy }: RawOptions): boolean =>
   siteMetrics === undefined ? privacy === undefined : siteMetrics === 'shared';
 
+/** Whether each site releases a noised score of the last model, and no other figure. */
+export const noisesMetrics = ({ siteMetrics }: Pick<RawOptions, 'siteMetrics'>): boolean => siteMetrics === 'noised';
+
+/** Whether any figure leaves the sites. */
+export const poolsMetrics = (raw: RawOptions): boolean => sharesMetrics(raw) || noisesMetrics(raw);
+
+/** Why sites cannot release a noised score, with a remedy; undefined if they can. */
+function whyNotNoised({ privacy, sites, result }: RawOptions): string | undefined {
+  const { mechanism } = (privacy ?? {}) as { readonly mechanism?: string };
+  if (mechanism === undefined) return 'a noised score spends the budget of privacy: add privacy with dp-sgd';
+  if (mechanism !== 'dp-sgd') {
+    return "dp-fedavg hides a site's whole data, and a score hides only single persons: take dp-sgd, or write local";
+  }
+  if (formatOf(sites as SiteDataShape | undefined) === null) {
+    return 'Orrery cannot score the rows that a trainer reads itself: declare their shape under sites, or write local';
+  }
+  return result === 'full' ? undefined : 'a noised score needs result: full';
+}
+
 /** Whether nodes exchange what a full result needs. Those of a release without edition 5 cannot. */
 export const hasFullResult = ({ result }: Pick<RawOptions, 'result'>): boolean => result === 'full';
 
-/** Adds the default of `result` to a section. */
+/** Adds the defaults of `result` and `siteMetrics` to a section. */
 export function withDefaultResult(section: ValueMap, { draws }: DefaultsInput): ValueMap {
   const isWanted =
     isEnabled('sitesPoolResults', draws) && section['dataset'] === 'sites' && section['statistics'] === undefined;
-  return isWanted ? { result: 'full', ...section } : section;
+  if (!isWanted) return section;
+
+  const withResult = { result: 'full', ...section };
+  const isScored = isEnabled('privateModelsAreScored', draws) && whyNotNoised(withResult as RawOptions) === undefined;
+  return isScored ? { siteMetrics: 'noised', ...withResult } : withResult;
 }
 
 /** Throws `SectionRefused`. */
 export function refuseUnmeasurable(raw: RawOptions): void {
   const { dataset, siteMetrics, earlyStopping } = raw;
   if (dataset === 'sites') {
+    const whyNot = noisesMetrics(raw) ? whyNotNoised(raw) : undefined;
+    if (whyNot !== undefined) throw new SectionRefused(whyNot, ['siteMetrics']);
     if (earlyStopping === undefined || sharesMetrics(raw)) return;
-    const cause = siteMetrics === undefined ? 'privacy' : 'siteMetrics: local';
-    const why = `early stopping needs the sites' metrics, and with ${cause} none leave a site`;
+    const cause = siteMetrics === 'local' ? 'siteMetrics: local' : 'privacy';
+    const leaving = noisesMetrics(raw) ? 'only the last model gets a score' : 'none leave a site';
+    const why = `early stopping needs the sites' metrics, and with ${cause} ${leaving}`;
     throw new SectionRefused(`${why}: leave it out, and choose the number of rounds`, ['earlyStopping']);
   }
   if (siteMetrics !== undefined) throw new SectionRefused('needs dataset: sites', ['siteMetrics']);
@@ -69,11 +98,14 @@ export function heldOutAdvice({ sites: { heldOut = 0 } = {} }: Pick<RawOptions, 
   ];
 }
 
-function sharingAdvice({ siteMetrics, privacy, secureAggregation }: RawOptions): string[] {
+function sharingAdvice(raw: RawOptions): string[] {
+  const { siteMetrics, privacy, secureAggregation } = raw;
   if (siteMetrics !== undefined) return [];
   if (privacy !== undefined) {
     const remedy = 'Write siteMetrics: local to confirm that, or shared to pool them in a simulation.';
-    return [`training.privacy adds no noise to metrics, so each site keeps its own. ${remedy}`];
+    const canScore = whyNotNoised({ ...raw, result: 'full' }) === undefined;
+    const ofScore = canScore ? ' With edition: 6, the model gets a pooled score within the same ε.' : '';
+    return [`training.privacy adds no noise to metrics, so each site keeps its own. ${remedy}${ofScore}`];
   }
   if (secureAggregation === undefined) return [];
   const remedy = 'Write siteMetrics: shared to confirm that, or local to keep them at the sites.';

@@ -46,6 +46,8 @@ export type SiteData = {
   /** Rows, or under DP-SGD the persons that its policy names. */
   readonly samples: number;
   readonly testSamples: number;
+  /** Under `siteMetrics: noised`: the held-out rows behind a score, if the policy lets one out. */
+  readonly scored?: BlobRef;
   /** The fewest rows behind an update of local steps, where a person may have several. */
   readonly rowsMin?: number;
   /** The fewest rows of a step, where a person may have several. */

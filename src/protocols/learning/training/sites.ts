@@ -36,7 +36,7 @@ import { ownOptionsOf } from '../../data-sets/words.ts';
 import { expandDay } from '../../personal-data/documents.ts';
 import { tableFiles, type RawPrivateOptions } from '../private-training/options.ts';
 import { readStartMetadata, encodingIn, asTrainedSection, type RawStartOptions } from './provenance.ts';
-import { hasFullResult, heldOutAdvice } from './site-metrics.ts';
+import { hasFullResult, heldOutAdvice, noisesMetrics } from './site-metrics.ts';
 import {
   batchAtSite,
   samplesForDistinct,
@@ -64,6 +64,7 @@ type RawOptions = RawSiteOptions &
   RawJudgedOptions &
   Pick<RawPrivateOptions, 'consent'> &
   Parameters<typeof hasFullResult>[0] &
+  Parameters<typeof noisesMetrics>[0] &
   RawStatisticsOptions & { readonly seed: number; readonly batch?: number; readonly localSteps?: number };
 type Files = WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRules'>>;
 
@@ -206,6 +207,7 @@ function readOneSite(
     scaledColumns: scaledColumnsOf(raw),
     splitsByContent: privacy?.mechanism === 'dp-sgd',
     treatsRowsSingly: privacy?.mechanism === 'dp-sgd' && Number(privacy.epsilon) <= protectingEpsilonMax,
+    wantsScoredRows: noisesMetrics(raw),
     wantsAllRows: raw.sites?.heldOut === 0,
     policy: policy === 'none' ? openPolicy : policy,
     erased,
@@ -284,6 +286,7 @@ function simulatedSites(
     raw.sites,
     ownOptionsOf(raw),
     raw.privacy,
+    noisesMetrics(raw),
     policies,
     refusals,
     input.way,
@@ -324,7 +327,9 @@ function writeSiteData(
   const classes = hasFullResult(raw) && parts.areClassesReleasable && ({ releasesClasses: true } as const);
   const { rowsMin = 0, batchMin } = parts;
   const least = { ...(rowsMin > plannedRows && { rowsMin }), ...(batchMin !== undefined && { batchMin }) };
-  return { train: write(encodeDataset(parts.train)), test, samples, testSamples, ...kept, ...classes, ...least };
+  const scored = parts.scored && { scored: write(encodeDataset(parts.scored)) };
+  const train = write(encodeDataset(parts.train));
+  return { train, test, samples, testSamples, ...kept, ...classes, ...least, ...scored };
 }
 
 /** Gives each worker of a run its site. Throws `SectionRefused`. */

@@ -17,7 +17,7 @@ import {
 } from '../private-training/options.ts';
 import { flowerStrategy, flowerStrategyName, type RawFlowerOptions } from './flower.ts';
 import type { TrainingConfig } from './options.ts';
-import { hasFullResult, sharesMetrics } from './site-metrics.ts';
+import { hasFullResult, noisesMetrics, sharesMetrics } from './site-metrics.ts';
 import type { RawStatisticsOptions } from './statistics.ts';
 import { keepsWorkerState, vectorsOfUpdate } from './strategy.ts';
 
@@ -85,7 +85,7 @@ export function contradictedProtection<Written extends RawPrivateOptions & Param
     privacy: isSame(prepared.privacy, expected.privacy),
     secureAggregation: isSame(secureAggregationWithoutTimeout(prepared), secureAggregationWithoutTimeout(expected)),
     consent: prepared.consent === undefined,
-    siteMetrics: sharesMetrics(prepared) === sharesMetrics(raw),
+    siteMetrics: sharesMetrics(prepared) === sharesMetrics(raw) && noisesMetrics(prepared) === noisesMetrics(raw),
     result: hasFullResult(prepared) === hasFullResult(raw),
   });
 }

@@ -89,6 +89,9 @@ export function poolScores(learner: Learner): PooledEvaluation | undefined {
 
   const scores = { ...scoring.scores, [self]: reports[self] ?? [] };
   const pooled = poolReports(scores, { round });
+  // Noise would hide how the sites' own models differ from this one.
+  if (pooled?.noised !== undefined) return pooled;
+
   // The two pools are compared, so they need the same rows. A site without a last model counts with this one.
   const atHome = Object.entries(scores).map(([site, ofThisModel]) => {
     const isScore = (one: ModelReport): boolean => one.round === round && one.report.test !== undefined;

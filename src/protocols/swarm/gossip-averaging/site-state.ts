@@ -12,7 +12,7 @@ import { judgeSilence, ruleInPeriods, silentBeatsMax } from '../../learning/lear
 import { joinSpending } from '../../learning/private-training/spending.ts';
 import { listedSitesMax, type Contributions } from '../../learning/training/contributions.ts';
 import type { PooledEvaluation } from '../../learning/training/site-figures.ts';
-import { hasFullResult, sharesMetrics } from '../../learning/training/site-metrics.ts';
+import { hasFullResult, poolsMetrics } from '../../learning/training/site-metrics.ts';
 import type { GossipStep, Learner } from './learner.ts';
 import type { MixInput } from './mixing.ts';
 import type { GossipOptions } from './options.ts';
@@ -102,7 +102,7 @@ export function startSite(learner: Learner, config: ValueMap): Learner {
     savedRound: 0,
     isDelivered: false,
     ...(hasFullResult(options) && options.learners.count <= listedSitesMax && { contributions: [] }),
-    ...(hasFullResult(options) && sharesMetrics(options) && { scoring: { copies: {}, scores: {}, taken: {} } }),
+    ...(hasFullResult(options) && poolsMetrics(options) && { scoring: { copies: {}, scores: {}, taken: {} } }),
   };
   return { ...learner, local, site };
 }

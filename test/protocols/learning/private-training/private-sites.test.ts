@@ -1,0 +1,119 @@
+/** Private trainings on the tables of sites, in all four ways of training. */
+import { describe, expect, test } from 'vitest';
+import { runScenario } from '../../../../src/testing/run-scenario.ts';
+import { patients, SiteProject, tableSites, visits } from '../../../support/learning/site-project.ts';
+import { capturePrinted } from '../../../support/printed.ts';
+
+const ways = {
+  training: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 },
+  swarm: { 'swarm-peer': 3 },
+  asynchronous: { 'parameter-server': 1, 'async-worker': 3 },
+  'gossip-averaging': { 'gossip-learner': 3 },
+};
+const privacy = { mechanism: 'dp-sgd', epsilon: 3 };
+const large = [1000, 1200, 800].map(patients);
+
+async function train({ way = 'training', tables = large, section = {}, words = {}, files = {} }) {
+  const project = new SiteProject(tableSites, tables);
+  for (const [name, text] of Object.entries(files)) project.write(name, text);
+  const training = { dataset: 'sites', ...tableSites, rounds: 3, privacy, ...section };
+  const served =
+    way === 'gossip-averaging' ? { sometimes: 'round-opened' } : { eventually: 'every site has the model' };
+  project.write(
+    'small.yaml',
+    JSON.stringify({ name: 'small', edition: 6, nodes: ways[way], [way]: training, expect: [served], ...words }),
+  );
+  const { verdict, stderr } = await project.run();
+  expect(verdict, stderr).toBe('pass');
+  return { project, stderr, result: JSON.parse(project.read('run/metrics.json')) };
+}
+
+/** Gives a function that lists the data of the sites' observations of one kind. */
+async function readObservations(project: SiteProject) {
+  const all = (await project.events('"site-')).flatMap((line) => JSON.parse(line).observations ?? []);
+  return (kind: string) => all.filter(({ observation }) => observation === kind).map(({ data }) => data);
+}
+
+/** A multiplier of 4 keeps ε = 3 for 8 steps on all rows. It spares these tests the search for one. */
+const quickly = { privacy: { ...privacy, samplingRate: '100%', noiseMultiplier: 4 }, rate: 1, momentum: 0 };
+
+describe('the pooled score', () => {
+  test.each(Object.keys(ways))('of %s is near the exact accuracy, and no exact figure leaves a site', async (way) => {
+    const section = { ...quickly, ...(way !== 'training' && { localSteps: 1 }) };
+    const { project, result } = await train({ way, section, files: { 'sites/policy.yaml': 'groupMin: 3' } });
+    expect(result.evaluation).toMatchObject({ round: 3, sites: 3, samples: 600, unit: 'person' });
+
+    const dataOf = await readObservations(project);
+    const own = dataOf('site-evaluated').filter(({ round, owner }) => round === 3 && owner === undefined);
+    const exact = own.reduce((sum, { samples, figures }) => sum + samples * figures.accuracy, 0) / 600;
+    const margin = Number(/±([\d.]+)/u.exec(result.note)[1]);
+    expect(margin).toBeLessThan(0.04);
+    expect(Math.abs(result.evaluation.accuracy - exact)).toBeLessThan(2 * margin);
+    const released = dataOf('site-released').filter(({ what }) => what !== 'update' && what !== 'refusal');
+    expect(new Set(released.map(({ what }) => what))).toEqual(new Set(['noised scores']));
+  });
+
+  test('counts persons, and leaves out those of a test file who are also trained on', async () => {
+    const ofTest = visits(1000)
+      .split('\n')
+      .filter((_, row) => row <= 250)
+      .join('\n');
+    const files = { 'sites/policy.yaml': 'person: patient', 'sites/site-0/test.csv': ofTest };
+    const { result } = await train({ tables: [visits(800), visits(400), visits(400)], section: quickly, files });
+    expect(result.evaluation).toMatchObject({ samples: 50 + 20 + 20, sites: 3 });
+  });
+
+  test('survives a restart of a site after its score, with the same noise', async () => {
+    const faults = [
+      {
+        id: 'kill',
+        at: { observe: 'site-released', where: { what: 'noised scores' } },
+        kill: { worker: 'all' },
+        restart: '1s',
+      },
+    ];
+    const { project, result } = await train({
+      section: quickly,
+      words: { faults },
+      files: { 'sites/policy.yaml': 'groupMin: 3' },
+    });
+    expect(result.evaluation).toMatchObject({ sites: 3, samples: 600 });
+    const released = (await readObservations(project))('site-released').flatMap(({ scores }) => scores ?? []);
+    expect(released.length).toBeGreaterThan(3);
+    expect(new Set(released.map(({ sums }) => String(sums))).size).toBe(3);
+  });
+
+  test.each([
+    [{ siteMetrics: 'local' }, 'groupMin: 3', 'No figures leave a site'],
+    [{}, 'metrics: [loss]', 'No site has scored the model'],
+    [{}, 'heldOut: 0%', 'No site has scored the model'],
+  ])('is missing with %j and the policy %s, and the result says why', async (section, policy, note) => {
+    const { result } = await train({ section: { ...quickly, ...section }, files: { 'sites/policy.yaml': policy } });
+    expect([result.evaluation?.accuracy, result.note]).toEqual([undefined, expect.stringContaining(note)]);
+  });
+
+  test.each([
+    [{ privacy: undefined }, 'add privacy'],
+    [{ privacy: { mechanism: 'dp-fedavg', epsilon: 3 } }, "hides a site's whole data"],
+    [{ result: 'brief' }, 'needs result: full'],
+    [{ earlyStopping: { patience: 2 } }, 'only the last model gets a score'],
+  ])('is refused beside %j', async (section, reason) => {
+    capturePrinted();
+    const training = { dataset: 'sites', ...tableSites, ...quickly, siteMetrics: 'noised', ...section };
+    const scenario = {
+      name: 'small',
+      edition: 6,
+      nodes: ways.training,
+      training,
+      expect: [{ sometimes: 'round-opened' }],
+    };
+    const { folder } = new SiteProject(tableSites, large);
+    await expect(runScenario(JSON.parse(JSON.stringify(scenario)), { folder })).rejects.toThrow(reason);
+  });
+});
+
+test('edition 5 keeps its results, and is told what edition 6 offers', async () => {
+  const { result, stderr } = await train({ section: { privacy: quickly.privacy }, words: { edition: 5 } });
+  expect(result.evaluation.accuracy).toBeUndefined();
+  expect(stderr).toContain('With edition: 6, the model gets a pooled score');
+});
