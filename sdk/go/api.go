@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input fdef2e01fa62066c62bea3624711d275d58ab1f374eb0648cf7f27c477faa0a8.
+// Written by `npm run freeze` from the input e537d751d4dd0a02d223212102b8b0739fced3d8290a160add09cafa1fde06d5.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -15255,11 +15255,26 @@ type MarketModelResponse struct {
 				BestRound  *int64 `json:"bestRound,omitempty"`
 				Evaluation *struct {
 					Accuracy *float64 `json:"accuracy,omitempty"`
+					Auc      *float64 `json:"auc,omitempty"`
 					Classes  *[]struct {
 						Class   string  `json:"class"`
 						Recall  float64 `json:"recall"`
 						Samples float64 `json:"samples"`
 					} `json:"classes,omitempty"`
+					Curves *struct {
+						Calibration []struct {
+							Observed  float64 `json:"observed"`
+							Predicted float64 `json:"predicted"`
+							Samples   float64 `json:"samples"`
+						} `json:"calibration"`
+						CalibrationError float64 `json:"calibrationError"`
+						PositiveClass    string  `json:"positiveClass"`
+						Roc              *struct {
+							FalsePositiveRates []float64 `json:"falsePositiveRates"`
+							TruePositiveRates  []float64 `json:"truePositiveRates"`
+						} `json:"roc,omitempty"`
+						Samples float64 `json:"samples"`
+					} `json:"curves,omitempty"`
 					IsRegression *bool               `json:"isRegression,omitempty"`
 					Loss         *float64            `json:"loss,omitempty"`
 					Metrics      *map[string]float64 `json:"metrics,omitempty"`
@@ -15340,11 +15355,26 @@ func (r MarketModelResponse) GetJSON200() *struct {
 			BestRound  *int64 `json:"bestRound,omitempty"`
 			Evaluation *struct {
 				Accuracy *float64 `json:"accuracy,omitempty"`
+				Auc      *float64 `json:"auc,omitempty"`
 				Classes  *[]struct {
 					Class   string  `json:"class"`
 					Recall  float64 `json:"recall"`
 					Samples float64 `json:"samples"`
 				} `json:"classes,omitempty"`
+				Curves *struct {
+					Calibration []struct {
+						Observed  float64 `json:"observed"`
+						Predicted float64 `json:"predicted"`
+						Samples   float64 `json:"samples"`
+					} `json:"calibration"`
+					CalibrationError float64 `json:"calibrationError"`
+					PositiveClass    string  `json:"positiveClass"`
+					Roc              *struct {
+						FalsePositiveRates []float64 `json:"falsePositiveRates"`
+						TruePositiveRates  []float64 `json:"truePositiveRates"`
+					} `json:"roc,omitempty"`
+					Samples float64 `json:"samples"`
+				} `json:"curves,omitempty"`
 				IsRegression *bool               `json:"isRegression,omitempty"`
 				Loss         *float64            `json:"loss,omitempty"`
 				Metrics      *map[string]float64 `json:"metrics,omitempty"`
@@ -19220,11 +19250,26 @@ func ParseMarketModelResponse(rsp *http.Response) (*MarketModelResponse, error) 
 					BestRound  *int64 `json:"bestRound,omitempty"`
 					Evaluation *struct {
 						Accuracy *float64 `json:"accuracy,omitempty"`
+						Auc      *float64 `json:"auc,omitempty"`
 						Classes  *[]struct {
 							Class   string  `json:"class"`
 							Recall  float64 `json:"recall"`
 							Samples float64 `json:"samples"`
 						} `json:"classes,omitempty"`
+						Curves *struct {
+							Calibration []struct {
+								Observed  float64 `json:"observed"`
+								Predicted float64 `json:"predicted"`
+								Samples   float64 `json:"samples"`
+							} `json:"calibration"`
+							CalibrationError float64 `json:"calibrationError"`
+							PositiveClass    string  `json:"positiveClass"`
+							Roc              *struct {
+								FalsePositiveRates []float64 `json:"falsePositiveRates"`
+								TruePositiveRates  []float64 `json:"truePositiveRates"`
+							} `json:"roc,omitempty"`
+							Samples float64 `json:"samples"`
+						} `json:"curves,omitempty"`
 						IsRegression *bool               `json:"isRegression,omitempty"`
 						Loss         *float64            `json:"loss,omitempty"`
 						Metrics      *map[string]float64 `json:"metrics,omitempty"`

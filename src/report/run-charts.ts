@@ -52,7 +52,7 @@ export async function runChartsOf(
   };
   const curves = planLearningCurve(scenario, tables);
   return {
-    training: await read([...curves, planSiteShares(tables, result)]),
+    training: await read([...curves, ...planResultCharts(result), planSiteShares(tables, result)]),
     timeline: await read([timelinePlan(tables)]),
     rounds: await read(roundPlans(scenario, tables, clock).filter(({ name }) => name !== curves[0]?.name)),
     nodeMetrics: await read(tables.nodeMetrics.flatMap(nodeMetricsPlans)),
@@ -79,6 +79,16 @@ function planLearningCurve(scenario: StoredScenario, tables: RunTables): Plan[] 
   const title = `Learning curve: ${measured.measure.name}`;
   const caption = `A point is the mean of a round's evaluations.${faults.rows.length > 0 ? ' A bar is a fault.' : ''}`;
   return [{ ...plan, file: 'learning-curve', title, caption, tables: { ...plan.tables, faults } }];
+}
+
+function planResultCharts({ charts = [] }: Partial<ResultSummary> = {}): Plan[] {
+  return charts.map(({ file, title, caption, table }) => ({
+    name: file,
+    title,
+    caption,
+    span: 'half',
+    tables: { values: table },
+  }));
 }
 
 function timelinePlan({ timeline }: RunTables): Plan {

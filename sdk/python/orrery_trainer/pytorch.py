@@ -148,7 +148,16 @@ class _Trainer:
 
     def predict(self, model, job):
         outputs = self.torch.cat([self._forward(model, x) for x in job.x.split(job.batch)])
+        if job.predict == "classes" and outputs.numel() == len(job.x) and self._gives_probabilities(model, job):
+            outputs = outputs.logit(eps=1e-7)
         return self._as_columns(outputs, len(job.x), job).cpu().numpy()
+
+    def _gives_probabilities(self, model, job):
+        """A user's own loops may train a model that ends in a sigmoid. Only the graph of its gradient shows that."""
+        from . import single_output
+
+        with self.torch.enable_grad():
+            return single_output.ends_in_sigmoid(self._forward(model, job.x[: job.batch]))
 
     def _as_columns(self, outputs, rows, job):
         """One column for each class or target."""

@@ -38,7 +38,7 @@ def serve(initialize, train, evaluate, *, predict=None, normalisation=(), fixed=
     initialize(job) -> weights
     train(weights, job) -> weights, {"loss": ...}, optionally with "accuracy", "loss_rms" and "steps"
     evaluate(weights, job) -> {"loss": ..., "accuracy": ...}
-    predict(weights, job) -> logits of the shape (len(job.x), job.classes), for recall, R² and an AUC across sites
+    predict(weights, job) -> logits of the shape (len(job.x), job.classes), for recall, R², AUC and calibration
 
     Metrics may hold the count "samples" and numbers of your own, such as "auc". A loss that is not measured is None.
     `normalisation` names the tensors that FedBN leaves with each worker, and `fixed` those that no optimiser moves.
@@ -76,7 +76,7 @@ class Server:
         seed_all(job.seed)
         weights = split(arrays["weights"], head["tensors"], self._complex)
         if head["call"] == "evaluate":
-            return {**reported(self._evaluate(weights, job), "evaluate"), **self._base}, self._outputs(weights, job, head)
+            return self._evaluate_with_outputs(weights, job, head, arrays)
         if head["call"] == "predict":
             if self._predict is None:
                 raise ValueError("an AUC needs the outputs for each row: give serve a function predict(weights, job)")
@@ -84,15 +84,20 @@ class Server:
         reply, body = _trained(self._train(weights, job), head["tensors"], job)
         return {**reply, **self._base, **job.stated}, body
 
-    def _outputs(self, weights, job, head):
-        """They only add recall and R² to an evaluation, which stays valid without them."""
-        if self._predict is None or not head.get("wantsOutputs"):
-            return []
+    def _evaluate_with_outputs(self, weights, job, head, arrays):
+        """The outputs only add recall, R² and AUC to an evaluation, which stays valid without them."""
+        wants_outputs = self._predict is not None and head.get("wantsOutputs")
+        # The user's evaluate may replace the samples of its job, or change them in place.
+        samples = {name: arrays[name].copy() for name in ("x", "y") if name in arrays} if wants_outputs else {}
+        reply = {**reported(self._evaluate(weights, job), "evaluate"), **self._base}
+        if not wants_outputs:
+            return reply, []
         try:
-            return [_floats(self._predict(weights, job))]
-        except Exception:
+            fresh_job = Job(head, {**arrays, **samples}, self._untrained, self._complex)
+            return reply, [_floats(self._predict(weights, fresh_job))]
+        except Exception as error:
             traceback.print_exc()
-            return []
+            return {**reply, "warning": f"the trainer failed to predict the held-out rows: {_words(error)}"}, []
 
     def _initialize(self, origin, privacy=None):
         job = Job({**origin, "privacy": privacy}, {})

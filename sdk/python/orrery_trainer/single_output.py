@@ -6,11 +6,16 @@ from torch.nn import functional
 _RESHAPES = ("Squeeze", "Unsqueeze", "View", "Reshape", "Select", "Split", "ToCopy")
 
 
-def _refuse_probabilities(outputs):
+def ends_in_sigmoid(outputs):
+    """Whether a sigmoid has made these outputs. It is False for outputs without a gradient."""
     step = outputs.grad_fn
     while step is not None and step.name().startswith(_RESHAPES):
         step = step.next_functions[0][0]
-    if step is not None and step.name().startswith("Sigmoid"):
+    return step is not None and step.name().startswith("Sigmoid")
+
+
+def _refuse_probabilities(outputs):
+    if ends_in_sigmoid(outputs):
         raise ValueError("a single output is read as log-odds: remove the model's last sigmoid, and use BCEWithLogitsLoss")
 
 

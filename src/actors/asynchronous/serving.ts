@@ -475,7 +475,7 @@ export function isEvaluationDue(server: Server): boolean {
 export function evaluateModel(step: ServerStep): void {
   const { version, weights } = step.state.model!;
   step.set({ evaluated: { version, weights } });
-  step.issue(evaluateCommand(step.state.options, 'evaluation', weights));
+  step.issue(evaluateCommand(step.state.options, 'evaluation', weights, version));
 }
 
 export function report(step: ServerStep, { result }: EventOf<'computed'>): void {

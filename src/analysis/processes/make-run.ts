@@ -17,7 +17,7 @@ import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { countEvidence } from '../results/evidence.ts';
 import { sketchFailure } from '../results/sketch.ts';
 import { figureName, type ChosenMeasure, type MeasureWatch } from '../study/measures/define.ts';
-import { studyMeasures } from '../study/measures/registry.ts';
+import { findStudyMeasure } from '../study/measures/registry.ts';
 import { refusedFigures } from './lost.ts';
 import type { RunFigures } from './process-messages.ts';
 
@@ -70,10 +70,13 @@ function startWatch(
   { nodes }: ResolvedScenario,
 ): MeasureWatch {
   // Systems end their rounds with different observations, so the roles of this run decide.
-  const { progress = registry.progress } = vocabularyOf(registry, Object.keys(nodes));
-  return present(studyMeasures(registry).get(measure), `the measure "${measure}"`).start(parameters, {
+  const { progress = registry.progress, measures: ofRun } = vocabularyOf(registry, Object.keys(nodes));
+  // Several systems have measures named `metrics.NAME`, and the first one in this map is taken.
+  const measures = new Map([...ofRun, ...registry.measures]);
+  return present(findStudyMeasure(registry, measure), `the measure "${measure}"`).start(parameters, {
     ...registry,
     progress,
+    measures,
   });
 }
 

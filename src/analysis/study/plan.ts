@@ -25,7 +25,7 @@ import { warningText } from '../../scenario/warnings.ts';
 import type { RunKey } from '../results/entry.ts';
 import { cellText, cellsOf, type Axis, type Cell } from './grid.ts';
 import type { ChosenMeasure } from './measures/define.ts';
-import { passedMeasure, studyMeasures } from './measures/registry.ts';
+import { findStudyMeasure, passedMeasure, studyMeasures } from './measures/registry.ts';
 import { changesOf, inSection, plainChange, sectionWord } from './settings.ts';
 import { columnOf, type StudyFile } from './study-file.ts';
 import type { ChartWords, ContrastWords, MeasureChoiceWords, PublishedWords } from './words.ts';
@@ -277,11 +277,10 @@ function measureOf(
   path: KeyPath,
   report: ReportProblem,
 ): ChosenMeasure | undefined {
-  const known = studyMeasures(registry);
   const name = typeof choice === 'string' ? choice : choice.measure;
-  const measure = known.get(name);
+  const measure = findStudyMeasure(registry, name);
   if (measure === undefined) {
-    report(path, `unknown measure "${name}"`, nearestWord(name, known.keys()));
+    report(path, `unknown measure "${name}"`, nearestWord(name, studyMeasures(registry).keys()));
     return undefined;
   }
   const given = typeof choice === 'string' ? {} : (choice.with ?? {});

@@ -20,6 +20,13 @@ const Name = Schema.String.check(
   Schema.isMaxLength(80),
 );
 
+const columnForm = `${nameForm}, or a trainer's metric such as metrics.auc`;
+/** The name of a column, which may also be that of a trainer's metric. */
+const Column = Schema.String.check(
+  Schema.isPattern(/^[a-z0-9][a-zA-Z0-9]*(?:(?:-[a-zA-Z0-9]+)*|\.[\w@./+ -]{1,70})$/u, { expected: columnForm }),
+  Schema.isMaxLength(80),
+);
+
 const pathForm = 'a path by keys such as training.rounds';
 const Path = Schema.String.check(Schema.isPattern(/^[^.\s=]+(?:\.[^.\s=]+)*$/u, { expected: pathForm }));
 
@@ -58,7 +65,7 @@ const Seeds = Schema.Union([
 ]).annotate({ expected: seedsForm, description: 'The seeds of each cell.' });
 
 const MeasureWords = Schema.Union([
-  Name,
+  Column,
   Schema.Struct({
     measure: Schema.String.annotate(about('The name of a measure; `orrery study --measures` lists them.')),
     as: optional(Name.annotate(about('What the table calls it; the name of the measure when left out.'))),
@@ -68,22 +75,22 @@ const MeasureWords = Schema.Union([
 
 const Contrast = Schema.Struct({
   as: Name.annotate(about('What the table calls it.')),
-  of: Schema.Union([Name, Schema.Array(Name).check(Schema.isMinLength(1))]).annotate(
+  of: Schema.Union([Column, Schema.Array(Column).check(Schema.isMinLength(1))]).annotate(
     about('A measure; of several, the greatest.'),
   ),
-  minus: optional(Name.annotate(about('A measure that is subtracted in each run.'))),
+  minus: optional(Column.annotate(about('A measure that is subtracted in each run.'))),
   baseline: optional(
     Schema.Record(Schema.String, Label).annotate(about('By axis, the label of the cell whose figure is subtracted.')),
   ),
   relative: optional(Schema.Boolean.annotate(about('Divides by the figure of the baseline instead.'))),
   over: optional(
-    Name.annotate(about('A measure by which it is divided; with a baseline, by the difference of that measure.')),
+    Column.annotate(about('A measure by which it is divided; with a baseline, by the difference of that measure.')),
   ),
 });
 
 const Claim = Schema.Struct({
   label: Schema.String,
-  of: Name.annotate(about('A measure or a contrast.')),
+  of: Column.annotate(about('A measure or a contrast.')),
   above: optional(Schema.Finite),
   below: optional(Schema.Finite),
 });
@@ -122,7 +129,7 @@ const Chart = Schema.Struct({
 /** Figures from elsewhere, such as a paper, that are shown beside those of the full grid. */
 const Published = Schema.Struct({
   source: Schema.String.annotate(about('Where the figures are from, and what they are.')),
-  of: Name.annotate(about('The measure or contrast that they correspond to.')),
+  of: Column.annotate(about('The measure or contrast that they correspond to.')),
   figures: Schema.Array(
     Schema.Struct({
       cell: Schema.Record(Schema.String, Label).annotate(about('By axis, the label of the cell.')),

@@ -1,5 +1,5 @@
 /** Measures whose names are known only once a run reports them, such as a trainer's `metrics.auc`. */
-import type { ValueMap } from '../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Measure } from './define.ts';
 
 /** A run's tables and charts show the first so many. */
@@ -24,6 +24,14 @@ export function namedValuesIn(source: Source, data: ValueMap): (readonly [Measur
       const value = (values as ValueMap)[entry];
       return typeof value === 'number' && Number.isFinite(value) ? [[namedMeasure(source, entry), value] as const] : [];
     });
+}
+
+/** The value that the data of an observation have for a declared or a named measure. */
+export function readMeasuredValue(
+  { field, entry }: Pick<Measure, 'field' | 'entry'>,
+  data: ValueMap,
+): Value | undefined {
+  return entry === undefined ? data[field] : (data[field] as ValueMap | null | undefined)?.[entry];
 }
 
 /** A declared measure, or a named one beside a declared one. */

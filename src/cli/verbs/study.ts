@@ -36,6 +36,9 @@ export async function study(
     for (const { name, unit, about } of studyMeasures(createRegistry(systems)).values()) {
       terminal.result(`${name}${unit === '' ? '' : ` (${unit})`}: ${about}`);
     }
+    terminal.result(
+      "metrics.NAME: A trainer's own metric, or a figure such as metrics.auc. The last value of the run.",
+    );
     return exitCodes.pass;
   }
   refuseContradictions(files, flags);

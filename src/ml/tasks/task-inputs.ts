@@ -199,4 +199,7 @@ export const EvaluateInput = Schema.Struct({
   round: Schema.optionalKey(Round),
   /** Whether the result also has `HeldOutSums`. */
   wantsSums: Schema.optionalKey(Schema.Boolean),
+  /** These two count only beside `wantsSums`. See `WantedScores`. */
+  wantsAllFigures: Schema.optionalKey(Schema.Boolean),
+  groupMin: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))),
 });

@@ -13,7 +13,7 @@ import { firstWeights } from '../models/first-weights.ts';
 import { forwardOperations, inputsOf, parameterCount, type Model } from '../models/models.ts';
 import { quadraticSamplesPerWorker, evaluateQuadratic, trainQuadratic } from '../models/quadratic.ts';
 import { sumAtSite } from '../statistics/site-sums.ts';
-import { sumHeldOut } from '../training/held-out-sums.ts';
+import { scoreHeldOut } from '../training/held-out-scores.ts';
 import { evaluateLocally, outputsOf, trainLocally } from '../training/local-training.ts';
 import { isPlainSgd } from '../training/optimizer.ts';
 import { evaluateByProcess } from '../training/trainer-calls.ts';
@@ -91,19 +91,23 @@ export const evaluateTask = defineLearningTask({
   input: EvaluateInput,
   work: ({ model, test, wantsSums }) =>
     (wantsSums === true ? 2 : 1) * forwardOperations(model) * samplesOf(model, test),
-  run({ model, weights, test, seed, worker, round = 0, kept, wantsSums = false }, context) {
+  run(input, context) {
+    const { model, weights, test, seed, worker, round = 0, kept, wantsSums = false } = input;
     const parameters = readVector(model, weights, 'weights', context);
     if (model.name === 'statistics') throw new TaskRefused('statistics have no accuracy');
     if (model.name === 'bowl') return { ...evaluateQuadratic(parameters, seed) };
     if (model.name === 'process' && worker !== undefined) {
       const rows = test === null ? undefined : readDataset(model, test, 'test set', context);
       const place = { worker, round, ...(wantsSums && { wantsOutputs: rows !== undefined }) };
-      return evaluateByProcess(model, parameters, rows ?? {}, seed, place, kept && { kept: context.read(kept) });
+      return evaluateByProcess(model, parameters, rows ?? {}, seed, place, kept && { kept: context.read(kept) }, input);
     }
 
     const data = readDataset(model, test, 'test set', context);
+    if (model.name === 'process' && wantsSums) {
+      return evaluateByProcess(model, parameters, data, seed, { wantsOutputs: true }, undefined, input);
+    }
     const evaluation = evaluateLocally(model, parameters, data, seed);
     if (!wantsSums) return { ...evaluation };
-    return { ...evaluation, sums: sumHeldOut(data, evaluation, () => outputsOf(model, parameters, data, seed)) };
+    return { ...evaluation, ...scoreHeldOut(data, evaluation, () => outputsOf(model, parameters, data, seed), input) };
   },
 });

@@ -1,6 +1,7 @@
-/** Sums over held-out rows. Unlike ratios they add up across sites, and give R², recall and the trivial score. */
+/** Sums over held-out rows. Unlike ratios they add up across sites, and give R², recall, AUC and the trivial score. */
 import * as Schema from 'effect/Schema';
 import type { Dataset } from '../data/dataset.ts';
+import { countGroupedRows, countPairs, joinScoreGroups, ScoreGroups } from './score-groups.ts';
 
 /** A model with more classes or targets has no sums, so that a frame can hold those of eight rounds. */
 export const summedOutputsMax = 100;
@@ -26,6 +27,8 @@ export const HeldOutSums = Schema.Struct({
   /** By class: the rows that were predicted, and the correct ones among them. */
   recall: Schema.optionalKey(Schema.Struct({ rows: Counts, correct: Counts })),
   targets: Schema.optionalKey(TargetSums),
+  /** Only of two classes, and only of a model that may be the last. */
+  scoreGroups: Schema.optionalKey(ScoreGroups),
 });
 
 /** The sum of some numbers. */
@@ -94,6 +97,7 @@ export function joinSums(all: readonly HeldOutSums[]): HeldOutSums {
   const classRows = all.map((sums) => sums.classRows).filter((rows) => rows !== undefined);
   const recall = all.flatMap((sums) => sums.recall ?? []);
   const targets = all.flatMap((sums) => sums.targets ?? []);
+  const scoreGroups = all.flatMap((sums) => sums.scoreGroups ?? []);
   return {
     isRegression: all.every(({ isRegression }) => isRegression),
     ...(classRows.length > 0 && { classRows: addVectors(classRows) }),
@@ -111,14 +115,21 @@ export function joinSums(all: readonly HeldOutSums[]): HeldOutSums {
         squaredError: addUp(targets.map(({ squaredError }) => squaredError)),
       },
     }),
+    ...(scoreGroups.length > 0 && { scoreGroups: joinScoreGroups(scoreGroups) }),
   };
 }
 
 /** Above any sum of squares of float32 numbers, and far from an overflow. */
 const sumMax = 1e100;
 
-/** Whether these can be the sums of so many rows. */
-export function areSumsPossible({ classRows, recall, targets }: HeldOutSums, rows: number): boolean {
+function areGroupsPossible(groups: ScoreGroups, rows: number): boolean {
+  const grouped = countGroupedRows(groups.negatives) + countGroupedRows(groups.positives);
+  return groups.sites === 1 && grouped === rows && groups.wins <= countPairs(groups);
+}
+
+/** Whether these can be one site's sums of so many rows. */
+export function areSumsPossible({ classRows, recall, targets, scoreGroups }: HeldOutSums, rows: number): boolean {
+  if (scoreGroups !== undefined && !areGroupsPossible(scoreGroups, rows)) return false;
   if (classRows !== undefined && addUp(classRows) !== rows) return false;
   if (recall !== undefined) {
     if (addUp(recall.rows) !== rows || recall.correct.length !== recall.rows.length) return false;

@@ -19,7 +19,8 @@ import { sizeOf } from '../models/layers.ts';
 import { parameterCount, ProcessModel, tensorsOf } from '../models/models.ts';
 import { faultOfTensors, untrainedTensorsOf } from '../models/tensor-kinds.ts';
 import { detach, type Attachments } from './attachments.ts';
-import { sumHeldOut, TargetSums } from './held-out-sums.ts';
+import { scoreHeldOut, type WantedScores } from './held-out-scores.ts';
+import { TargetSums } from './held-out-sums.ts';
 import { nameTrainer, trainerMistakes } from './public-failures.ts';
 import { Reported, reportOf, type TrainerReport } from './trainer-reports.ts';
 import { requireBase, requireNoise } from './trainer-statements.ts';
@@ -179,10 +180,11 @@ export function evaluateByProcess(
   weights: Float32Array,
   data: TrainerData,
   seed?: number,
-  place?: { readonly worker: string; readonly round: number; readonly wantsOutputs?: boolean },
+  place?: { readonly worker?: string; readonly round?: number; readonly wantsOutputs?: boolean },
   attached?: Attachments,
+  wanted: WantedScores = {},
 ): TrainerReport {
-  const who = `the trainer${place ? ` of ${place.worker}` : ''}, asked to evaluate,`;
+  const who = `the trainer${place?.worker === undefined ? '' : ` of ${place.worker}`}, asked to evaluate,`;
   const head = { call: 'evaluate', ...(seed !== undefined && { seed }), ...place };
   const reply = ask(() => requestOf(head, model, data, { weights, ...attached }), who);
   requireBase(reply, model.base, who);
@@ -194,12 +196,28 @@ export function evaluateByProcess(
   if (!hasSamples(data)) return { ...report, samples: samplesOf(report, data, who) };
   if (place?.wantsOutputs !== true) return report;
 
+  const whyUnscored = wanted.wantsAllFigures === true ? findFaultOfOutputs(reply, report, data) : undefined;
+  const explained = { ...report, ...(whyUnscored !== undefined && { whyUnscored }) };
   // A trainer need not give its outputs, and one that counts other rows has evaluated those.
   const rows = data.labels.length;
-  if ((report.samples ?? rows) !== rows) return { ...report, sums: { isRegression: data.targets !== undefined } };
+  if ((report.samples ?? rows) !== rows) return { ...explained, sums: { isRegression: data.targets !== undefined } };
   const outputs = reply.body.length === 4 * rows * data.classes ? floatsOfBytes(reply.body) : undefined;
   const stated = report.unmeasured?.includes('accuracy') === true ? {} : report;
-  return { ...report, sums: sumHeldOut(data, stated, () => outputs) };
+  return { ...explained, ...scoreHeldOut(data, stated, () => outputs, wanted) };
+}
+
+const quotedWarningMax = 500;
+
+/** Why a trainer's outputs cannot be scored. A trainer that gives none has no fault, unless its reply has a warning. */
+function findFaultOfOutputs({ head, body }: ProgramReply, report: TrainerReport, data: Dataset): string | undefined {
+  const { warning } = head;
+  if (body.length === 0) {
+    return typeof warning === 'string' ? printable(warning.slice(0, quotedWarningMax).toWellFormed()) : undefined;
+  }
+  const rows = data.labels.length;
+  if ((report.samples ?? rows) !== rows) return `evaluate counts ${report.samples} samples, but it was given ${rows}`;
+  if (body.length === 4 * rows * data.classes) return undefined;
+  return `predict gave ${body.length / 4} numbers, but ${rows} rows need ${data.classes} each`;
 }
 
 /** The outputs of a trainer's model, sample after sample. */

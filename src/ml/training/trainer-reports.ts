@@ -1,6 +1,6 @@
 /** What a trainer may say about a training or an evaluation, beside its weights. */
 import * as Schema from 'effect/Schema';
-import type { HeldOutSums } from './held-out-sums.ts';
+import type { HeldOutScores } from './held-out-scores.ts';
 
 const ownMetricsMax = 32;
 const metricName = /^(?!__proto__$)[\w@./+-][\w@./+ -]{0,63}$/u;
@@ -22,14 +22,13 @@ export const Reported = Schema.Struct({
   metrics: Schema.optionalKey(OwnMetrics),
 });
 
-export type TrainerReport = {
+/** Only an evaluation that asked for them has `HeldOutScores`. */
+export type TrainerReport = Partial<HeldOutScores> & {
   readonly loss: number;
   readonly accuracy: number;
   /** The trainer's own count, or −1 if that is no finite number. No bound has been applied to it. */
   readonly samples?: number;
   readonly metrics?: typeof OwnMetrics.Type;
-  /** Only of an evaluation that asked for them. */
-  readonly sums?: HeldOutSums;
   /** The measures that the trainer did not take. They are 0 here. */
   readonly unmeasured?: readonly ('loss' | 'accuracy')[];
 };

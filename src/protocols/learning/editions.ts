@@ -33,4 +33,10 @@ export const { behaviours, isEnabled } = defineBehaviours({
       'A training at sites under `dp-sgd` has `siteMetrics: noised`, so its model gets ' +
       '[a pooled score](../learning/privacy.md#the-score-of-a-private-model) within the same ε.',
   },
+  trainingsStateAllFigures: {
+    since: 6,
+    about:
+      'A training has `figures: all`, and so states the ' +
+      '[AUC and calibration](../learning/evaluation.md#auc-and-calibration) of two classes.',
+  },
 });

@@ -33,7 +33,7 @@ async function studyChart(summary: StudySummary, words: ChartWords, index: numbe
     const x = titleOf(summary, words.x);
     const y = titleOf(summary, words.y);
     return {
-      name: `${index + 1}-${words.y}`,
+      name: nameChart(index, words.y),
       title: words.title ?? `${words.y} against ${words.x}`,
       caption:
         `${y} against ${x}: a point for each cell, the mean over ${seeds}${plan.seeds.length > 1 ? ' with 95 % intervals' : ''}. ` +
@@ -64,7 +64,7 @@ async function studyChart(summary: StudySummary, words: ChartWords, index: numbe
     const y = axis(words.y);
     const column = words.colour!;
     return {
-      name: `${index + 1}-${column}`,
+      name: nameChart(index, column),
       title: words.title ?? `${column} by ${x.title} and ${y.title}`,
       caption: `${titleOf(summary, column)}: the mean over ${seeds}; the fuller the colour, the higher.${missingWords(summary, column)}`,
       specification: withWords(specification, { x: x.title, y: y.title }),
@@ -76,7 +76,7 @@ async function studyChart(summary: StudySummary, words: ChartWords, index: numbe
   const isNumeric = x.values.every(({ label }) => typeof label === 'number');
   const series = new Set(table.rows.map((row) => row.at(-1)));
   return {
-    name: `${index + 1}-${words.y}`,
+    name: nameChart(index, words.y),
     title: words.title ?? `${words.y} by ${x.title}`,
     caption:
       `${titleOf(summary, words.y)}: the mean over ${seeds}${plan.seeds.length > 1 ? ' with its 95 % interval' : ''}.` +
@@ -93,6 +93,9 @@ async function studyChart(summary: StudySummary, words: ChartWords, index: numbe
     tables: { table, missing: missingTable(summary, fields) },
   };
 }
+
+/** The name is also that of the chart's files, and a trainer's metric may have slashes and spaces. */
+const nameChart = (index: number, column: string): string => `${index + 1}-${column.replaceAll(/[^\w-]/gu, '-')}`;
 
 /** The reasons why some settings have no point; empty where all of them have one. */
 function missingWords({ estimates }: StudySummary, column: string): string {

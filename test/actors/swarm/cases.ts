@@ -30,12 +30,12 @@ export const cases: SystemCases = {
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
       evaluateEvery compression topology neighbours aggregate byzantine preAggregate clippingNorm clippingRadius
       clippingIterations smoothing smoothingIterations mixing wait staleness saveEvery
-      sites siteMetrics privacy consent secureAggregation awaitSites result`,
+      sites siteMetrics privacy consent secureAggregation awaitSites result figures`,
     'shared-checkpoints': 'every vouchers keep retryAfter shareTimeout attempts',
     swarm: `method dataset label ignore categories verbatim
       decimal missing predict targets features testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
-      trainerConfig trainerTimeout trainerProcesses result joinTimeout
+      trainerConfig trainerTimeout trainerProcesses result figures joinTimeout
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
       evaluateEvery compression outerRate outerMomentum divideBySpeed topology aggregate byzantine clippingRadius
       clippingIterations smoothing smoothingIterations preAggregate bucketSize clippingNorm crossCheck crossCheckTolerance

@@ -2,12 +2,13 @@
 import { describe, expect, it } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
 import { figureName } from '../../../src/analysis/study/measures/define.ts';
-import { studyMeasures } from '../../../src/analysis/study/measures/registry.ts';
+import { findStudyMeasure, studyMeasures } from '../../../src/analysis/study/measures/registry.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { Observation } from '../../../src/kernel/properties.ts';
-import { createRegistry } from '../../../src/scenario/registry.ts';
+import { createRegistry, vocabularyOf } from '../../../src/scenario/registry.ts';
 
 const registry = createRegistry(systems);
+const ofTraining = { ...registry, measures: vocabularyOf(registry, ['aggregator']).measures };
 
 /** One observation, with how much had been sent and delivered by then. */
 interface Moment {
@@ -51,7 +52,7 @@ const story: readonly Moment[] = [
 ];
 
 function measured(name: string, parameters: ValueMap = {}, moments: readonly Moment[] = story): number | null {
-  const watch = studyMeasures(registry).get(name)!.start(parameters, registry);
+  const watch = findStudyMeasure(registry, name)!.start(parameters, ofTraining);
   for (const { atSeconds, kind, data, honest = true, bytes = 0, messages = 0 } of moments) {
     const who = { node: 'aggregator-00', role: 'aggregator', honest };
     const observation: Observation = { sequence: 0, at: atSeconds * 1_000_000, ...who, kind, data };
@@ -62,7 +63,13 @@ function measured(name: string, parameters: ValueMap = {}, moments: readonly Mom
     const counters = { inputs: 0, messages, bytesByKind, rejected: new Map(), faultHits: new Map() };
     watch.observe?.(observation, counters);
   }
-  const outcome = { rounds: 3, quality: 0.95, measures: { accuracy: 0.95 }, modelHash: null, modelFile: null };
+  const outcome = {
+    rounds: 3,
+    quality: 0.95,
+    measures: { accuracy: 0.95, 'metrics.f1': 0.7 },
+    modelHash: null,
+    modelFile: null,
+  };
   return watch.end(
     { outcome, rejected: { late: 3, unknown: 1 }, virtualUs: 12_500_000, events: 700, messages: 200 },
     true,
@@ -143,6 +150,26 @@ describe('measures', () => {
     expect(measured('seconds-to', { of: 'accuracy', atLeast: 0.9 })).toBe(8.5);
     expect(measured('reached', { of: 'accuracy', atLeast: 0.9 })).toBe(1);
     expect(measured('reached', { of: 'accuracy', atLeast: 0.96 })).toBe(0);
+  });
+
+  it("take a trainer's metric wherever they take the accuracy", () => {
+    const moments = [0.5, 0.75, 1].map((f1, at) => ({
+      atSeconds: at,
+      kind: 'round-evaluated',
+      data: { round: at + 1, accuracy: 0, metrics: { f1 } },
+    }));
+    expect([measured('metrics.f1'), measured('metrics.other'), findStudyMeasure(registry, 'metric.f1')]).toEqual([
+      0.7,
+      null,
+      undefined,
+    ]);
+    for (const [name, parameters, value] of [
+      ['rounds-to', { of: 'metrics.f1', atLeast: 0.6 }, 2],
+      ['mean-of', { of: 'metrics.f1', fromRound: 2 }, 0.875],
+    ] as const) {
+      expect(findStudyMeasure(registry, name)!.refuse!(parameters, registry)).toBeUndefined();
+      expect(measured(name, parameters, [...story, ...moments])).toBe(value);
+    }
   });
 
   it('of recovery go from the first death to what was not known before', () => {

@@ -1537,6 +1537,28 @@ MarketModelResultResultEvaluationClassesItem = TypedDict("MarketModelResultResul
 })
 
 
+class MarketModelResultResultEvaluationCurvesCalibrationItem(TypedDict):
+    predicted: float
+    observed: float
+    samples: float
+
+
+class MarketModelResultResultEvaluationCurvesRoc(TypedDict):
+    falsePositiveRates: List[float]
+    truePositiveRates: List[float]
+
+
+class _MarketModelResultResultEvaluationCurves(TypedDict, total=False):
+    roc: MarketModelResultResultEvaluationCurvesRoc
+
+
+class MarketModelResultResultEvaluationCurves(_MarketModelResultResultEvaluationCurves):
+    positiveClass: str
+    samples: float
+    calibrationError: float
+    calibration: List[MarketModelResultResultEvaluationCurvesCalibrationItem]
+
+
 class _MarketModelResultResultEvaluation(TypedDict, total=False):
     unit: Literal["person"]
     loss: float
@@ -1545,6 +1567,8 @@ class _MarketModelResultResultEvaluation(TypedDict, total=False):
     metrics: Dict[str, float]
     trivial: MarketModelResultResultEvaluationTrivial
     classes: List[MarketModelResultResultEvaluationClassesItem]
+    auc: float
+    curves: MarketModelResultResultEvaluationCurves
 
 
 class MarketModelResultResultEvaluation(_MarketModelResultResultEvaluation):

@@ -9,6 +9,7 @@
 import { assert, present } from '../../../kernel/assert.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
+import { askTrainerForOutputs } from '../../../protocols/learning/learner/observations.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { giveUpLead } from '../../../protocols/learning/round-commit/committee.ts';
 import { describeEarlyStop, type RoundEvaluation } from '../../../protocols/learning/training/early-stopping.ts';
@@ -76,7 +77,8 @@ function evaluate(step: AggregatorStep): void {
   const { model, test, seed } = options;
   step.set({ evaluating: ledger.round });
   const weights = present(ledger.model, 'the model of a decided round');
-  step.compute(evaluateTaskName, `evaluate-${ledger.round}`, { model, weights, test, seed });
+  const input = { model, weights, test, seed, ...askTrainerForOutputs(options, ledger.round) };
+  step.compute(evaluateTaskName, `evaluate-${ledger.round}`, input);
 }
 
 export const isEvaluation = ({ event }: AggregatorArguments): boolean =>

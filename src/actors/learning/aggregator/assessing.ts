@@ -6,6 +6,7 @@ import { present } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { nextClip } from '../../../ml/privacy/adaptive-clipping.ts';
 import type { Trial } from '../../../ml/selection/oort.ts';
+import { readTrainerScores } from '../../../protocols/learning/learner/observations.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import type { RoundFindings } from '../../../protocols/learning/round-commit/messages.ts';
 import { noteTrialsTask, type NoteTrialsInput } from '../../../protocols/learning/round-commit/selection-tasks.ts';
@@ -83,8 +84,9 @@ export function roundFindingsOf(
 }
 
 /** Emits the evaluation of a committed round and sends it to the clients. */
-export function reportEvaluation(step: AggregatorStep, round: number, { accuracy, loss }: RoundEvaluation): void {
-  step.observe('round-evaluated', { round, accuracy, loss });
+export function reportEvaluation(step: AggregatorStep, round: number, evaluation: RoundEvaluation): void {
+  const { accuracy, loss } = evaluation;
+  step.observe('round-evaluated', { round, accuracy, loss, ...readTrainerScores(evaluation) });
   for (const client of step.state.followers) {
     step.send(client, { kind: 'RoundReported', round, accuracy });
   }

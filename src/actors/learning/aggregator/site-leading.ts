@@ -6,7 +6,12 @@ import { stampOf } from '../../../authoring/actors/define.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { countTakingPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { progressOf } from '../../../protocols/learning/training/early-stopping.ts';
-import { evaluationOf, joinPools, shownEvaluation } from '../../../protocols/learning/training/site-figures.ts';
+import {
+  countReporters,
+  evaluationOf,
+  joinPools,
+  shownEvaluation,
+} from '../../../protocols/learning/training/site-figures.ts';
 import { hasQuorum } from '../../../protocols/learning/work-sharing/rules.ts';
 import { rowCountOf } from '../roster-tree.ts';
 import { rowOf } from '../roster.ts';
@@ -41,7 +46,7 @@ function proposeEvaluation(step: AggregatorStep): void {
   const joined = joinPools(currentPools(step.state).map(({ pool }) => pool));
   const evaluation = evaluationOf(ledger.round, joined);
   const watched = (earlyStopping?.metric ?? 'loss').replace(/^metrics\./u, '');
-  const reporters = joined.totals.find(({ name }) => name === watched)?.sites ?? 0;
+  const reporters = countReporters(joined, watched);
   // The figure of a few sites cannot be compared with that of all.
   const isComparable = hasQuorum(reporters, countTakingPart(ledger), options.quorum);
   const score = isComparable ? evaluation.means.find(({ name }) => name === watched)?.mean : undefined;

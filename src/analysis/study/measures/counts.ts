@@ -5,6 +5,7 @@
  */
 import * as Schema from 'effect/Schema';
 import type { Measure } from '../../../authoring/protocols/define.ts';
+import { findMeasure, readMeasuredValue } from '../../../authoring/protocols/named-measures.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import { nearestWord } from '../../../scenario/nearest-word.ts';
 import type { LooseSchema } from '../../../scenario/words.ts';
@@ -40,12 +41,14 @@ class KindCount implements MeasureWatch {
   }
 }
 
-function meanOf({ kind, field, roundField = '' }: Measure, fromRound: number | undefined): MeasureWatch {
+function meanOf(measure: Measure, fromRound: number | undefined): MeasureWatch {
+  const { kind, roundField = '' } = measure;
   let sum = 0;
   let count = 0;
   return {
     observe(observation) {
-      const value = observation.honest && observation.kind === kind ? observation.data[field] : undefined;
+      const value =
+        observation.honest && observation.kind === kind ? readMeasuredValue(measure, observation.data) : undefined;
       const isTooEarly = fromRound !== undefined && Number(observation.data[roundField]) < fromRound;
       if (typeof value === 'number' && !isTooEarly) [sum, count] = [sum + value, count + 1];
     },
@@ -90,18 +93,19 @@ export const countMeasures: readonly StudyMeasure[] = [
       fromRound: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))),
     }),
     refuse({ of, fromRound }, { measures }) {
-      const measure = measures.get(String(of));
+      const measure = findMeasure(measures, String(of));
       if (fromRound !== undefined && measure !== undefined && measure.roundField === undefined) {
         return { message: `"${String(of)}" is not reported per round: remove fromRound` };
       }
       const reported = [...measures.values()]
         .filter(({ scorer, ofAdversary }) => (scorer ?? ofAdversary) === undefined)
         .map(({ name }) => name);
-      if (reported.includes(String(of))) return undefined;
+      if (reported.includes(String(of)) || measure?.entry !== undefined) return undefined;
       const nearest = nearestWord(String(of), reported);
       return { message: `no role reports a measure "${String(of)}"`, ...(nearest === undefined ? {} : { nearest }) };
     },
-    start: ({ of, fromRound }, { measures }) => meanOf(measures.get(String(of))!, fromRound as number | undefined),
+    start: ({ of, fromRound }, { measures }) =>
+      meanOf(findMeasure(measures, String(of))!, fromRound as number | undefined),
   },
   atTheEnd(
     'rejected',

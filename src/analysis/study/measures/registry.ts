@@ -4,6 +4,8 @@
  * The numbers that protocols and roles define (accuracy, loss…) are here under their own names, as the last value that
  * was reported; built-in measures are beside them.
  */
+import type { Measure } from '../../../authoring/protocols/define.ts';
+import { findMeasure } from '../../../authoring/protocols/named-measures.ts';
 import type { Registry } from '../../../scenario/registry.ts';
 import { adversaryScore } from './adversaries.ts';
 import { countMeasures } from './counts.ts';
@@ -26,9 +28,8 @@ const builtInMeasures = [
   adversaryScore,
 ];
 
-/** Measures by name. A built-in name takes precedence over a role's. */
-export function studyMeasures(registry: Registry): ReadonlyMap<string, StudyMeasure> {
-  const ofRoles = [...registry.measures.values()].map(({ name, about, unit, bounds }): StudyMeasure => ({
+function takeLastValue({ name, about, unit, bounds }: Measure): StudyMeasure {
+  return {
     name,
     about: `${about} The last value of the run.`,
     unit: unit ?? '',
@@ -36,7 +37,18 @@ export function studyMeasures(registry: Registry): ReadonlyMap<string, StudyMeas
     ...(bounds === undefined ? {} : { bounds }),
     parameters: noParameters,
     start: () => ({ end: ({ outcome }) => outcome.legacyMeasures?.[name] ?? outcome.measures[name] ?? null }),
-  }));
+  };
+}
+
+/** Measures by name. A built-in name takes precedence over a role's. */
+export function studyMeasures(registry: Registry): ReadonlyMap<string, StudyMeasure> {
+  const ofRoles = [...registry.measures.values()].map(takeLastValue);
   const builtIn = builtInMeasures.map((measure): StudyMeasure => ({ bounds: { min: 0 }, ...measure }));
   return new Map([...ofRoles, ...builtIn].map((measure) => [measure.name, measure]));
+}
+
+/** One of `studyMeasures`, or a measure whose name only a run knows, such as a trainer's `metrics.auc`. */
+export function findStudyMeasure(registry: Registry, name: string): StudyMeasure | undefined {
+  const named = findMeasure(registry.measures, name);
+  return studyMeasures(registry).get(name) ?? (named && takeLastValue(named));
 }

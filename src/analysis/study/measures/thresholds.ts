@@ -6,6 +6,7 @@
  */
 import * as Schema from 'effect/Schema';
 import type { Measure } from '../../../authoring/protocols/define.ts';
+import { findMeasure, readMeasuredValue } from '../../../authoring/protocols/named-measures.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Observation } from '../../../kernel/properties.ts';
@@ -30,7 +31,7 @@ function refuse(parameters: ValueMap, registry: Registry): ReturnType<NonNullabl
   const byRound = [...registry.measures.values()]
     .filter(({ roundField }) => roundField !== undefined)
     .map(({ name }) => name);
-  if (!byRound.includes(of)) {
+  if (findMeasure(registry.measures, of)?.roundField === undefined) {
     const nearest = nearestWord(of, byRound);
     return { message: `no measure "${of}" is reported per round`, ...(nearest === undefined ? {} : { nearest }) };
   }
@@ -64,7 +65,7 @@ class FirstRound implements MeasureWatch {
     if (honest && kind === this.#parameters['after']) this.#fromUs = at;
     if (!honest || kind !== this.#measure.kind) return;
     const round = data[this.#measure.roundField ?? ''];
-    const value = data[this.#measure.field];
+    const value = readMeasuredValue(this.#measure, data);
     if (typeof round !== 'number' || typeof value !== 'number' || !this.#reaches(value)) return;
     if (this.#reached !== null && round >= this.#reached.round) return;
     this.#reached = { round, atUs: at - this.#fromUs, bytes: bytesSent(counters, this.#parameters) };
@@ -83,7 +84,7 @@ class FirstRound implements MeasureWatch {
 function starting(give: (reached: Reached | null) => number | null): StudyMeasure['start'] {
   return (parameters, registry) => {
     const of = String(parameters['of']);
-    return new FirstRound(present(registry.measures.get(of), `the measure "${of}"`), parameters, give);
+    return new FirstRound(present(findMeasure(registry.measures, of), `the measure "${of}"`), parameters, give);
   };
 }
 

@@ -3,11 +3,21 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Observation, Property } from '../../../kernel/properties.ts';
 import type { Table } from '../../../kernel/text/table.ts';
 
+/** A chart of a result. */
+export interface ResultChart {
+  /** The file of the chart's specification in reports/charts. The specification calls its data `values`. */
+  readonly file: string;
+  readonly title: string;
+  readonly caption: string;
+  readonly table: Table;
+}
+
 /** A result for a reader. All texts are safe to print. */
 export interface ResultSummary {
   readonly sentences: readonly string[];
   readonly tables: readonly Table[];
   readonly warnings: readonly string[];
+  readonly charts?: readonly ResultChart[];
 }
 
 type Measures = Readonly<Record<string, number>>;

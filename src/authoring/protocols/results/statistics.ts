@@ -1,6 +1,7 @@
 /** How a protocol whose rounds compute statistics, and train no model, presents them in files and reports. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Table } from '../../../kernel/text/table.ts';
+import type { ResultChart } from './result.ts';
 
 /** Statistics as a section of a run's report. */
 export interface StatisticsSection {
@@ -9,13 +10,7 @@ export interface StatisticsSection {
   readonly notes: readonly string[];
   /** Lines of YAML for a scenario. */
   readonly block: readonly string[];
-  readonly charts: readonly {
-    /** The file of the chart's specification in reports/charts. The specification calls its data `values`. */
-    readonly file: string;
-    readonly title: string;
-    readonly caption: string;
-    readonly table: Table;
-  }[];
+  readonly charts: readonly ResultChart[];
 }
 
 /** The content of statistics.json, and the lines of statistics.txt and the terminal. */

@@ -27,6 +27,8 @@ export interface SiteParts {
   readonly test: Dataset;
   /** With `wantsScoredRows`: the held-out rows behind a noised score, in the form of `train`. None if too few. */
   readonly scored?: Dataset;
+  /** The person of each row of `test`. A copy of a row belongs to the person of its original. */
+  readonly testedPersons?: Uint32Array;
   /** Whether enough persons are behind the figures of `test` for them to leave the site. */
   readonly isTestReleasable: boolean;
   /** Whether each class of `test` has at least `groupMin` persons. */
@@ -114,6 +116,7 @@ function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
   return {
     train: train.data,
     test: scaledPart(source, test, encoding, vocabulary),
+    testedPersons: Uint32Array.from(test, persons.of),
     ...(scored && { scored: arrange(scored).data }),
     ...(persons.ids && countRowsMin(train.rows, rules)),
     isTestReleasable,

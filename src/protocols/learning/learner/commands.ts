@@ -8,6 +8,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import type { TrainResult } from '../../../ml/tasks/local-training.ts';
+import { askTrainerForOutputs } from './observations.ts';
 import { learnersOf, type LearnerOptions } from './options.ts';
 
 const command = (name: string, key: string, input: object): ComputeCommand => ({
@@ -65,9 +66,16 @@ export function trainCommand(options: LearnerOptions, key: string, steps: LocalS
   });
 }
 
-/** Gives what `roundEvaluated` takes. */
-export const evaluateCommand = ({ model, test, seed }: LearnerOptions, key: string, weights: BlobRef): ComputeCommand =>
-  command('evaluate', key, { model, weights, test, seed });
+/** Gives what `roundEvaluated` takes. `round` is that of the weights. */
+export function evaluateCommand(
+  options: LearnerOptions,
+  key: string,
+  weights: BlobRef,
+  round: number = 0,
+): ComputeCommand {
+  const { model, test, seed } = options;
+  return command('evaluate', key, { model, weights, test, seed, ...askTrainerForOutputs(options, round) });
+}
 
 /** Only a method with error feedback gives a residual. */
 export type Compressed = { readonly update: BlobRef; readonly residual?: BlobRef };

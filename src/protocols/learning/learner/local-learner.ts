@@ -279,7 +279,7 @@ export function requestEvaluation({ state, commands }: LocalStep, key: string, m
   const { self, options, local } = state;
   const command =
     options.sites === undefined
-      ? evaluateCommand(options, key, model.weights)
+      ? evaluateCommand(options, key, model.weights, model.round)
       : siteEvaluationCommand({ self, options, host: local?.host ?? {} }, key, model);
   if (command !== undefined) commands.push(command);
   return command !== undefined;

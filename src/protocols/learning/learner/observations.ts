@@ -6,6 +6,7 @@ import type { Measure, RunOutcome } from '../../../authoring/protocols/define.ts
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import type { TrainerReport } from '../../../ml/training/trainer-reports.ts';
 import { trainedModelFile, asTrainedSection } from '../training/provenance.ts';
 
 /** Federated rounds have these too. */
@@ -75,11 +76,30 @@ export const roundOpened = (round: number): RecordCommand => observation('round-
 
 export const roundFinished = (round: number): RecordCommand => observation('round-finished', { round });
 
+type ScoredTraining = { readonly model: { readonly name: string }; readonly rounds: number; readonly figures?: string };
+
+/**
+ * Further keys for the evaluation of a round on dealt data. A trainer's process cannot be asked after the run, so its
+ * last evaluation must give the figures that the run computes itself for any other model.
+ */
+export function askTrainerForOutputs({ model, rounds, figures }: ScoredTraining, round: number): ValueMap {
+  const isWanted = model.name === 'process' && figures === 'all' && round >= rounds;
+  return isWanted ? { wantsSums: true, wantsAllFigures: true, groupMin: 1 } : {};
+}
+
+/** The further keys of `round-evaluated` after such an evaluation; none after any other. */
+export function readTrainerScores({ sums, probabilities, metrics, whyUnscored }: Partial<TrainerReport>): ValueMap {
+  if (sums === undefined) return {};
+  const warning = whyUnscored && { warning: `The model has no recall or AUC: ${whyUnscored}.` };
+  return { sums, metrics: { ...probabilities, ...metrics }, ...warning };
+}
+
 /** `result` is that of `evaluateCommand` for these weights. */
 export function roundEvaluated(round: number, weights: BlobRef, result: Value): RecordCommand {
-  const { accuracy, loss } = result as { readonly accuracy: number; readonly loss: number };
+  const report = result as TrainerReport;
+  const { accuracy, loss } = report;
   const data = { round, weights: weights.blob, accuracy, ...(Number.isFinite(loss) && { loss }) };
-  return { type: 'record', kind: 'round-evaluated', data };
+  return { type: 'record', kind: 'round-evaluated', data: { ...data, ...readTrainerScores(report) } };
 }
 
 /** The report lists these by their reason. */

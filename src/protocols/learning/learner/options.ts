@@ -107,7 +107,8 @@ export interface Learners {
   readonly indices?: readonly number[];
 }
 
-interface Prepared extends LearningOptions, PrivateOptions, Pick<RawLocalOptions, 'siteMetrics' | 'result'> {
+interface Prepared
+  extends LearningOptions, PrivateOptions, Pick<RawLocalOptions, 'siteMetrics' | 'result' | 'figures'> {
   readonly compression: Compression | null;
   /** The nodes of this role share the training set. */
   readonly learners: Learners;

@@ -9,6 +9,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { allows, defaultPolicy } from '../../../ml/data/sites/site-policy.ts';
+import type { ProbabilityScores } from '../../../ml/training/held-out-scores.ts';
 import type { HeldOutSums } from '../../../ml/training/held-out-sums.ts';
 import { figuresByName, type MeasuredFigures, type SiteReport } from '../training/site-figures.ts';
 import { noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
@@ -81,24 +82,48 @@ function releasableFigures(
 ): MeasuredFigures | undefined {
   const { metrics: allowed } = policyOf(options);
   if (figures === undefined || figures.samples < samplesMinOf(options)) return undefined;
-  const { samples, metrics = {}, sums, isNamed, ...common } = figures;
-  const beside = { ...(sums && { sums: releasableSums(options, sums) }), ...(isNamed && { isNamed }) };
-  if (allowed === undefined) return { ...figures, ...beside };
+  const { samples, metrics = {}, sums, isNamed, probabilities: _, ...common } = figures;
+  const probabilities = releasableProbabilities(options, figures.probabilities);
+  const beside = {
+    ...(sums && { sums: releasableSums(options, sums) }),
+    ...(isNamed && { isNamed }),
+    ...(probabilities && { probabilities }),
+  };
+  if (allowed === undefined) return { samples, ...common, ...(figures.metrics && { metrics }), ...beside };
 
   const allowedOf = (all: Readonly<Record<string, number>>): Record<string, number> =>
     Object.fromEntries(Object.entries(all).filter(([name]) => allowed.includes(prefix + name)));
   const kept = allowedOf(common);
   const own = allowedOf(metrics);
-  return Object.keys({ ...kept, ...own }).length === 0 ? undefined : { samples, ...kept, metrics: own, ...beside };
+  const isEmpty = Object.keys({ ...kept, ...own, ...probabilities }).length === 0;
+  return isEmpty ? undefined : { samples, ...kept, metrics: own, ...beside };
+}
+
+/**
+ * The AUC of a small class would show the ranks of its few persons. A site's own calibration error never leaves, because
+ * its bins may hold single persons.
+ */
+function releasableProbabilities(
+  options: CommonTrainingOptions,
+  { auc, brier }: ProbabilityScores = {},
+): ProbabilityScores | undefined {
+  const isAllowed = (name: string): boolean => allows(policyOf(options).metrics, name);
+  const { releasesClasses = false } = siteDataOf(options);
+  const released = {
+    ...(auc !== undefined && releasesClasses && isAllowed('auc') && { auc }),
+    ...(brier !== undefined && (isAllowed('brier') || isAllowed('calibration')) && { brier }),
+  };
+  return Object.keys(released).length === 0 ? undefined : released;
 }
 
 /**
  * The metric `trivial` allows the sums that describe the labels. If one class is small, all class counts are withheld,
- * since subtraction would reveal the small one.
+ * since subtraction would reveal the small one. Groups of scores give both the AUC and the calibration, so a policy must
+ * allow both.
  */
 function releasableSums(
   options: CommonTrainingOptions,
-  { isRegression, classRows, recall, targets }: HeldOutSums,
+  { isRegression, classRows, recall, targets, scoreGroups }: HeldOutSums,
 ): HeldOutSums {
   const isAllowed = (name: string): boolean => allows(policyOf(options).metrics, name);
   const { releasesClasses = false } = siteDataOf(options);
@@ -107,6 +132,7 @@ function releasableSums(
     ...(classRows && releasesClasses && isAllowed('trivial') && { classRows }),
     ...(recall && releasesClasses && isAllowed('recall') && { recall }),
     ...(targets && isAllowed('trivial') && isAllowed('accuracy') && { targets }),
+    ...(scoreGroups && releasesClasses && isAllowed('auc') && isAllowed('calibration') && { scoreGroups }),
   };
 }
 

@@ -7,14 +7,26 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { VaultCommand } from '../../../kernel/vault.ts';
 import type { TrainerReport } from '../../../ml/training/trainer-reports.ts';
 import { evaluatePrivatelyTask, requestScore, type ScoreResult } from '../private-training/site-score.ts';
-import { figuresRefused } from '../training/site-delivery.ts';
+import { figuresRefused, scoringFailed } from '../training/site-delivery.ts';
 import { figuresByName, faultOfFigures, measuredFiguresOf, type SiteReport } from '../training/site-figures.ts';
-import { hasFullResult, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
+import { hasAllFigures, hasFullResult, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
 import { policyOf, siteDataOf } from '../training/site-options.ts';
 import { observation, taskFailed } from './observations.ts';
 import { warnOfSmallCount } from './releases.ts';
 import { siteUseOf } from './site-limit.ts';
 import type { CommonTrainingOptions, TrainingNode } from './site.ts';
+
+/**
+ * The keys of the task that choose its figures. Groups of scores say more of the rows than any other figure, so a site
+ * makes them only for a model that may be the last.
+ */
+function chooseFigures(options: CommonTrainingOptions, round: number): ValueMap {
+  if (!hasAllFigures(options)) return hasFullResult(options) && sharesMetrics(options) ? { wantsSums: true } : {};
+
+  const mayBeLast = round >= options.rounds || options.earlyStopping !== undefined;
+  const grouping = mayBeLast && sharesMetrics(options) && { groupMin: policyOf(options).groupMin };
+  return { wantsSums: true, wantsAllFigures: true, ...grouping };
+}
 
 type Evaluator = Pick<TrainingNode, 'self' | 'options' | 'host'>;
 
@@ -48,8 +60,16 @@ export function siteEvaluationCommand(
   const { model, seed, sites, site = {} } = options;
   const { test } = siteDataOf(options);
   const trainerHasData = sites?.format === null && !('refused' in site);
-  const sums = hasFullResult(options) && sharesMetrics(options) && { wantsSums: true };
-  const input = { model, weights, test, seed, worker: self, round, ...(kept && { kept }), ...sums };
+  const input = {
+    model,
+    weights,
+    test,
+    seed,
+    worker: self,
+    round,
+    ...(kept && { kept }),
+    ...chooseFigures(options, round),
+  };
   if (isScoredWithNoise(options, round)) return beginScore(evaluator, key, round, input);
   if (test === null && !trainerHasData) return undefined;
   return { type: 'compute', task: 'learning/evaluate', key, input };
@@ -77,7 +97,8 @@ function judgeFigures(site: Pick<TrainingNode, 'self' | 'options'>, round: numbe
   const fault = faultOfFigures(test, present(site.options.sites, 'the options of sites'));
   if (fault !== undefined) return { report: { hasFailed: true }, warnings: [figuresRefused(round, site.self, fault)] };
   const named = hasFullResult(site.options) && { isNamed: true as const };
-  return { report: { test: { ...test, ...named } }, warnings: warnOfSmallCount(site, test.samples) };
+  const ofScoring = measured.whyUnscored === undefined ? [] : [scoringFailed(round, site.self, measured.whyUnscored)];
+  return { report: { test: { ...test, ...named } }, warnings: [...warnOfSmallCount(site, test.samples), ...ofScoring] };
 }
 
 /**

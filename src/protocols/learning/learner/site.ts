@@ -16,6 +16,8 @@ export type CommonTrainingOptions = SiteOptions &
     readonly learners?: { readonly role: string; readonly count: number };
     readonly siteMetrics?: 'shared' | 'noised' | 'local';
     readonly result?: 'full' | 'brief';
+    readonly figures?: 'all' | 'basic';
+    readonly earlyStopping?: object;
   };
 
 /** What the host of a deployed node adds to its configuration, or its site's policy, and no scenario can set. */

@@ -6,7 +6,7 @@ import { compareText, type NodeId } from '../../../kernel/ids.ts';
 import { observing, type Observation } from '../../../kernel/properties.ts';
 import { learnerOutcome } from '../learner/observations.ts';
 import { scoreDeliveredModel, type DealtOptions, type TestScores } from '../result/dealt-data.ts';
-import { replaceScores } from '../result/dealt-watch.ts';
+import { addNamedMeasures, replaceScores } from '../result/dealt-watch.ts';
 import { describeResult, isTrainingResult, listBriefLines } from '../result/description.ts';
 import { makeResult, type TrainingResult } from '../result/training-result.ts';
 import { defined } from '../round-commit/carried.ts';
@@ -22,6 +22,7 @@ const { isKind } = observing<LearningData>();
 
 class OwnRolesWatch implements ResultWatch {
   readonly #section: Section;
+  readonly #edition: number;
   /** Undefined where the result lists no learners, because they are too many. */
   readonly #lineage: VectorLineage | undefined;
   /** The models of the highest round, by their SHA-256. Each node of a decentralised training may deliver its own. */
@@ -29,8 +30,9 @@ class OwnRolesWatch implements ResultWatch {
   readonly #named = new Map<string, ModelEvaluated>();
   #round = 0;
 
-  constructor(section: ValueMap) {
+  constructor(section: ValueMap, edition: number) {
     this.#section = section as Section;
+    this.#edition = edition;
     const { learners, firstWeights } = this.#section;
     this.#lineage = learners.count <= listedSitesMax ? new VectorLineage(firstWeights.blob) : undefined;
   }
@@ -65,7 +67,7 @@ class OwnRolesWatch implements ResultWatch {
 
     const round = models.reduce((highest, named) => Math.max(highest, named.round), 0);
     const result: TrainingResult = { format: 1, round, ...ofModel, ...(models.length > 0 && { models }) };
-    return { ...measured, stated: { document: result, lines: listBriefLines(result) } };
+    return { ...addNamedMeasures(measured, result), stated: { document: result, lines: listBriefLines(result) } };
   }
 
   /** Undefined for the quadratic model, which has no rows, and for a model that no node has kept. */
@@ -75,7 +77,12 @@ class OwnRolesWatch implements ResultWatch {
     if (weights === undefined || section.test === null) return undefined;
 
     const { round } = delivery;
-    const scored = scoreDeliveredModel(section as ValueMap & DealtOptions, { round, weights, scores: delivery }, read);
+    const scored = scoreDeliveredModel(
+      section as ValueMap & DealtOptions,
+      { round, weights, scores: delivery },
+      read,
+      this.#edition,
+    );
     const lineage = { sites: this.#countLearners(model), hasMoved: model !== section.firstWeights.blob };
     return makeResult({ round, ...scored, lineage }, section, { key: 'training' });
   }
@@ -105,7 +112,7 @@ export const learningOutcome: RunOutcome = {
   prefersFirstNode: true,
   namedKind: 'model-evaluated',
   result: {
-    watch: (section) => new OwnRolesWatch(section),
+    watch: (section, edition) => new OwnRolesWatch(section, edition),
     describe: (document) => (isTrainingResult(document) ? describeResult(document) : undefined),
   },
 };

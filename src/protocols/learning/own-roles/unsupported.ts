@@ -47,6 +47,7 @@ const keysByReason: readonly (readonly [reason: string, keys: readonly string[]]
       'resendAfter',
     ],
   ],
+  ['the edition decides which figures the model of your own roles gets: leave this key out', ['figures']],
   ['your own roles write no checkpoint: to go on from a model, name its file under start', ['resume', 'saveEvery']],
   ['a merge of your own roles need not have this worker: leave this key out', ['trustedWorker']],
 ];

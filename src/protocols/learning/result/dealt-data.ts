@@ -8,17 +8,29 @@ import { samplesOfShares } from '../../../ml/data/partitions.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../ml/floats.ts';
 import { firstWeights } from '../../../ml/models/first-weights.ts';
 import type { DataModel } from '../../../ml/models/models.ts';
-import { computeRSquared, sumHeldOut, type HeldOutSums } from '../../../ml/training/held-out-sums.ts';
+import { scoreHeldOut, type WantedScores } from '../../../ml/training/held-out-scores.ts';
+import { computeRSquared, type HeldOutSums } from '../../../ml/training/held-out-sums.ts';
 import { evaluateLocally, outputsOf } from '../../../ml/training/local-training.ts';
+import { isEnabled } from '../editions.ts';
 import { defined } from '../round-commit/carried.ts';
 import type { LearningOptions } from '../training/learning.ts';
 import type { Received } from './training-result.ts';
 
 /** The part of a prepared section that is read here. */
-export type DealtOptions = Omit<LearningOptions, 'model'> & { readonly model: DataModel; readonly seed: number };
+export type DealtOptions = Omit<LearningOptions, 'model'> & {
+  readonly model: DataModel;
+  readonly seed: number;
+  readonly figures?: 'all' | 'basic';
+};
 
-/** What an evaluation has measured. */
-export type TestScores = { readonly accuracy?: number; readonly loss?: number };
+/** What an evaluation has measured. A node observes `sums` and `warning` only of a trainer's last model. */
+export type TestScores = {
+  readonly accuracy?: number;
+  readonly loss?: number;
+  readonly metrics?: Readonly<Record<string, number>>;
+  readonly sums?: HeldOutSums;
+  readonly warning?: string;
+};
 
 /** The data set in a blob of the run; undefined if there is none. */
 export function readData(ref: BlobRef | null, read: BlobReader): Dataset | undefined {
@@ -40,28 +52,46 @@ export function measureModel(
   model: DataModel,
   weights: Float32Array,
   data: Dataset,
-  { seed = 0, observed }: { readonly seed?: number; readonly observed?: TestScores | undefined },
-): { readonly sums: HeldOutSums; readonly figures: TestScores & { readonly samples: number } } | undefined {
+  {
+    seed = 0,
+    observed,
+    ...wanted
+  }: WantedScores & { readonly seed?: number; readonly observed?: TestScores | undefined },
+):
+  | {
+      readonly sums: HeldOutSums;
+      readonly figures: Omit<TestScores, 'sums' | 'warning'> & { readonly samples: number };
+    }
+  | undefined {
   const scores = observed ?? tryModel(model, () => evaluateLocally(model, weights, data, seed));
   if (scores === undefined) return undefined;
 
-  const sums = sumHeldOut(data, scores, () => tryModel(model, () => outputsOf(model, weights, data, seed)));
+  const predict = (): Float32Array | undefined => tryModel(model, () => outputsOf(model, weights, data, seed));
+  const scored = scoreHeldOut(data, scores, predict, wanted);
+  const sums = observed?.sums ?? scored.sums;
+  const metrics = observed?.metrics ?? scored.probabilities;
   // Nodes observe 0 for what a trainer does not measure, and for a negative R².
   const ifMeasured = (figure: number | undefined): number | undefined =>
     Number.isFinite(figure) && (figure !== 0 || model.name !== 'process') ? figure : undefined;
   const accuracy = ifMeasured(sums.targets === undefined ? scores.accuracy : computeRSquared(sums.targets));
-  return { sums, figures: { samples: data.labels.length, ...defined({ accuracy, loss: ifMeasured(scores.loss) }) } };
+  return {
+    sums,
+    figures: { samples: data.labels.length, ...defined({ accuracy, loss: ifMeasured(scores.loss), metrics }) },
+  };
 }
 
-/** Scores a delivered model on the test set. */
+/** Scores a delivered model on the test set. Its rows are no site's, so each score is a group of its own. */
 export function scoreDeliveredModel(
-  { model, test, seed }: DealtOptions,
+  { model, test, seed, figures }: DealtOptions,
   delivered: { readonly round: number; readonly weights: Uint8Array; readonly scores: TestScores | undefined },
   read: BlobReader,
+  edition?: number,
 ): Pick<Received, 'evaluation' | 'sums'> {
   const { round, weights, scores: observed } = delivered;
   const data = readData(test, read);
-  const measured = data && measureModel(model, floatsOfBytes(weights), data, { seed, observed });
+  const wantsAllFigures = figures === undefined ? isEnabled('trainingsStateAllFigures', edition) : figures === 'all';
+  const measured =
+    data && measureModel(model, floatsOfBytes(weights), data, { seed, observed, wantsAllFigures, groupMin: 1 });
   return measured ? { sums: measured.sums, evaluation: { round, sites: 0, ...measured.figures } } : {};
 }
 

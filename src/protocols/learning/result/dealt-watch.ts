@@ -11,7 +11,7 @@ import { listedSitesMax, type Contributions } from '../training/contributions.ts
 import { countRows, differsFromFirst, scoreDeliveredModel, type DealtOptions, type TestScores } from './dealt-data.ts';
 import { listBriefLines } from './description.ts';
 import { ObservedRounds, type WeighUpdates } from './observed-rounds.ts';
-import { listExpectedSites, makeResult, type ResultWay } from './training-result.ts';
+import { listExpectedSites, makeResult, type ResultWay, type TrainingResult } from './training-result.ts';
 
 type Measures = DeliveredResult['measures'];
 
@@ -97,12 +97,14 @@ export class DealtWatch implements ResultWatch {
       return scores === undefined ? { measures: latest } : replaceScores(latest, scores);
     }
 
-    const scored = scoreDeliveredModel(section, { round, weights, scores }, read);
+    const scored = scoreDeliveredModel(section, { round, weights, scores }, read, this.#edition);
     const hasMoved = differsFromFirst(section, weights, read);
     const lineage = { sites: this.#countWorkers(holder, read), ...defined({ hasMoved }) };
-    const result = makeResult({ round, ...scored, lineage }, section, this.#way);
+    const plain = makeResult({ round, ...scored, lineage }, section, this.#way);
+    const warning = scores?.warning;
+    const result = warning === undefined ? plain : { ...plain, warnings: [...(plain.warnings ?? []), warning] };
     const stated = { document: result, lines: listBriefLines(result) };
-    return { stated, ...replaceScores(latest, scores ?? scored.evaluation) };
+    return { stated, ...addNamedMeasures(replaceScores(latest, scores ?? scored.evaluation), result) };
   }
 
   #countWorkers(holder: NodeId, read: BlobReader): Contributions | null {
@@ -130,6 +132,12 @@ function weighByRows(rows: ReadonlyMap<NodeId, number>, { batch, privacy }: Valu
     const total = Math.max(1, addUp(counts));
     return counts.map((count) => count / total);
   };
+}
+
+/** Adds the figures that only the result has, such as `metrics.auc`, to the measures of the run. */
+export function addNamedMeasures(delivered: DeliveredResult, { evaluation }: TrainingResult): DeliveredResult {
+  const named = Object.entries(evaluation?.metrics ?? {}).map(([name, value]) => [`metrics.${name}`, value] as const);
+  return { ...delivered, measures: { ...delivered.measures, ...Object.fromEntries(named) } };
 }
 
 /** Puts the delivered model's `scores` in place of those in `latest`, which may be of another model. */

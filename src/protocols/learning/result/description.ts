@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { ResultSummary } from '../../../authoring/protocols/results/result.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { alignedLines, tableOf, type Table } from '../../../kernel/text/table.ts';
+import { chartCurves, describeCurves } from './curves.ts';
 import { BackdoorResult, TrainingResult, type ResultFigures, type SiteResult } from './training-result.ts';
 
 /** The rows of a table on a terminal. */
@@ -83,13 +84,20 @@ export function describeResult(result: TrainingResult): ResultSummary {
     recall: rounded(one.recall),
   }));
   return {
-    sentences: [describeFigures(evaluation), describeSuccess(result), note ?? [], privacy ?? []]
+    sentences: [
+      describeFigures(evaluation),
+      describeCurves(evaluation),
+      describeSuccess(result),
+      note ?? [],
+      privacy ?? [],
+    ]
       .flat()
       .map((text) => printable(text)),
     tables: [tableOf(['class', 'rows', 'recall'], classes), tabulateSites(sites), tabulateModels(models)].filter(
       ({ rows }) => rows.length > 0,
     ),
     warnings: warnings.map((text) => printable(text)),
+    charts: chartCurves(evaluation),
   };
 }
 

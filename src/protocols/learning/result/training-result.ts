@@ -14,7 +14,8 @@ import { defined } from '../round-commit/carried.ts';
 import { findContribution, LineageSchema, sumWeights } from '../training/contributions.ts';
 import { asTrainedSection } from '../training/provenance.ts';
 import { siteMeanNames } from '../training/site-figures.ts';
-import { hasFullResult, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
+import { hasAllFigures, hasFullResult, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
+import { readScoreGroups, ResultCurves } from './curves.ts';
 import type { WeighUpdates } from './observed-rounds.ts';
 import { listWarnings } from './warnings.ts';
 
@@ -33,11 +34,14 @@ const ResultFigures = Schema.Struct({
   /** R² for a regression. */
   accuracy: optional(Finite),
   isRegression: optional(Schema.Boolean),
-  /** Means of the sites' own figures. */
+  /** The figures that a scenario names `metrics.NAME`. A trainer's own are means over the sites. */
   metrics: optional(Schema.Record(Schema.String, Finite)),
   /** The score of always predicting the most common `class`, or the mean. */
   trivial: optional(Schema.Struct({ accuracy: Finite, samples: Finite, class: optional(Schema.String) })),
   classes: optional(Schema.Array(Schema.Struct({ class: Schema.String, samples: Finite, recall: Finite }))),
+  /** These two are of a model with two classes. The AUC describes the `samples` of the curves. */
+  auc: optional(Finite),
+  curves: optional(ResultCurves),
 });
 
 /** Masks and robust rules leave `share` unknown. `isEvaluated` says whether the figures include the site's rows. */
@@ -189,7 +193,11 @@ function makeFigures(received: Received, section: ValueMap, way: ResultWay): Res
     if (mean !== undefined) figures.metrics = { ...figures.metrics, [siteMeanNames[name]]: mean };
     delete figures[name];
   }
-  return sums === undefined ? figures : { ...figures, ...readSums(sums, listOutputs(section)) };
+  if (sums === undefined) return figures;
+
+  const names = listOutputs(section);
+  const ofGroups = sums.scoreGroups && readScoreGroups(sums.scoreGroups, names[1] ?? '1');
+  return { ...figures, ...readSums(sums, names), ...ofGroups };
 }
 
 /** The trivial score and the recall by class that follow from sums. `names` are those of the classes. */
@@ -246,7 +254,7 @@ function writeNote(
 ): string | undefined {
   if (section['sites'] === undefined) return undefined;
   const ofFigures = noisesMetrics(section) ? noteOnNoise(received, section) : noteOnFigures(section, way, figures);
-  const notes = [ofFigures ?? [], noteOnMasks(section) ?? []].flat();
+  const notes = [ofFigures ?? [], noteOnCurves(section, figures) ?? [], noteOnMasks(section) ?? []].flat();
   return notes.length === 0 ? undefined : notes.join(' ');
 }
 
@@ -263,6 +271,22 @@ function noteOnNoise(received: Received, section: ValueMap): string {
   const ofTrainer = section['trainer'] === undefined ? '' : 'a trainer that gives its outputs (predict), ';
   const needs = `${ofTrainer}held-out persons, and a policy that allows accuracy (for R², also trivial)`;
   return `No site has scored the model. That needs ${needs}. ${ofSites}`;
+}
+
+/** Says why the AUC and the calibration of two classes lack some of the evaluated rows. */
+function noteOnCurves(section: ValueMap, figures: ResultFigures | undefined): string | undefined {
+  if (figures === undefined || figures.sites === 0 || figures.isRegression === true) return undefined;
+  if (!hasAllFigures(section) || listOutputs(section).length !== 2) return undefined;
+  if (!sharesMetrics(section)) return 'The ε does not cover AUC and calibration, so they stay at the sites.';
+  const covered = figures.curves?.samples ?? 0;
+  if (covered === figures.samples) return undefined;
+
+  if (figures.round < Number(section['rounds']) && section['earlyStopping'] === undefined) {
+    return 'There is no AUC of all rows, because sites send their scores only in the last planned round.';
+  }
+  const ofTrainer = section['trainer'] === undefined ? '' : 'a trainer that gives its outputs (predict), and ';
+  const ofPolicy = "each site's policy to allow both (auc and calibration under metrics, and groupMin in each class)";
+  return `AUC and calibration cover ${covered} of ${figures.samples} rows. They need ${ofTrainer}${ofPolicy}.`;
 }
 
 function noteOnMasks(section: ValueMap): string | undefined {

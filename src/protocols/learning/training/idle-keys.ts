@@ -127,6 +127,12 @@ export const idleSiteKeys: readonly IdleKeys[] = [
     (settings) => isAtSites(settings) && Boolean(settings.at('sites.columns') && settings.at('sites.targets')),
     'sites.targets names what is learned',
   ),
+  idleIf(
+    ['figures'],
+    (settings) => isAtSites(settings) && settings.at('figures') === 'all' && settings.at('result') !== 'full',
+    'sites pool no sums under a brief result',
+    'set result to full',
+  ),
 ];
 
 /** Rules for `privacy` and `consent`. */

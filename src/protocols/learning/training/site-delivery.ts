@@ -50,6 +50,12 @@ export function figuresRefused(round: number, worker: string, reason: string): R
   return { type: 'record', kind: 'figures-refused', data: { round, worker, warning } };
 }
 
+/** A site has its loss and accuracy, but no figure that needs the model's outputs. The reason stays at the site. */
+export function scoringFailed(round: number, worker: string, reason: string): RecordCommand {
+  const warning = `${worker} cannot compute recall, R² or AUC: ${reason}`;
+  return { type: 'record', kind: 'figures-refused', data: { round, worker, warning } };
+}
+
 export function modelReceived(model: FinishedModel): RecordCommand {
   const { round, weights, best, evaluation, lineage, stopped } = model;
   const data = {

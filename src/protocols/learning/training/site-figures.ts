@@ -1,11 +1,13 @@
 /**
  * The figures that sites report of a model, and how they are pooled: each as a mean over the sites that report it,
- * weighted by their counts of samples. R² is no such mean, and follows from the sites' sums.
+ * weighted by their counts of samples. R² and the AUC are no such means, and follow from the sites' sums.
  */
 import * as Schema from 'effect/Schema';
 import { CountSchema, listOf, NodeIdSchema } from '../../../authoring/protocols/define.ts';
 import { compareText, inIdOrder, type NodeId } from '../../../kernel/ids.ts';
+import { ProbabilityScores } from '../../../ml/training/held-out-scores.ts';
 import { areSumsPossible, computeRSquared, HeldOutSums, joinSums } from '../../../ml/training/held-out-sums.ts';
+import { computeAuc, computeCalibrationError, type ScoreGroups } from '../../../ml/training/score-groups.ts';
 import { OwnMetrics, type TrainerReport } from '../../../ml/training/trainer-reports.ts';
 import { estimateScores, joinNoisedPools, NoisedPool, NoisedReport } from '../learner/noised-scores.ts';
 import { defined } from '../round-commit/carried.ts';
@@ -30,6 +32,8 @@ const FiguresSchema = Schema.Struct({
   /** These two come only with `result: full`. `isNamed` asks a pool to list the site. */
   sums: Schema.optionalKey(HeldOutSums),
   isNamed: Schema.optionalKey(Schema.Literal(true)),
+  /** Only with `figures: all`, and of two classes. */
+  probabilities: Schema.optionalKey(ProbabilityScores),
 });
 
 /** Of a round's model on held-out data, and of the site's training in that round. It is empty if none may leave. */
@@ -68,22 +72,24 @@ export const PooledEvaluationSchema = Schema.Struct({
   means: listOf(Schema.Struct({ name: Name, mean: Schema.Finite }), figuresMax),
 });
 
-/** The figures that a trainer or a built-in model has really measured. */
+/** The figures that a model has really measured. A trainer's own `auc`, for example, takes the place of Orrery's. */
 export function measuredFiguresOf(
-  { loss, accuracy, metrics, sums, unmeasured = [] }: TrainerReport,
+  { loss, accuracy, metrics, sums, probabilities, unmeasured = [] }: TrainerReport,
   samples: number,
 ): MeasuredFigures {
+  const unclaimed = Object.entries(probabilities ?? {}).filter(([name]) => metrics?.[name] === undefined);
   return {
     samples,
     ...(Number.isFinite(loss) && !unmeasured.includes('loss') && { loss }),
     ...(Number.isFinite(accuracy) && !unmeasured.includes('accuracy') && { accuracy }),
     ...(metrics && { metrics }),
     ...(sums && { sums }),
+    ...(unclaimed.length > 0 && { probabilities: Object.fromEntries(unclaimed) }),
   };
 }
 
-const entriesOf = ({ loss, accuracy, metrics }: MeasuredFigures): [string, number][] =>
-  Object.entries({ ...metrics, ...defined({ loss, accuracy }) });
+const entriesOf = ({ loss, accuracy, metrics, probabilities }: MeasuredFigures): [string, number][] =>
+  Object.entries({ ...probabilities, ...metrics, ...defined({ loss, accuracy }) });
 
 /** All figures of a report by name. Those of the training begin with `train.`. */
 export function figuresByName({ test, training }: SiteReport): Record<string, number> {
@@ -100,13 +106,21 @@ export function faultOfFigures(figures: MeasuredFigures, sites: Sites): string |
   return absurd === undefined ? faultOfCount(figures.samples, sites) : `its ${absurd[0]} is ${absurd[1]}`;
 }
 
+/** Of a site's own probability scores, only the Brier score has a mean that describes the rows of all sites. */
+function nameForPool({ probabilities = {}, ...figures }: MeasuredFigures): MeasuredFigures {
+  const { auc, brier } = probabilities;
+  return { ...figures, metrics: { ...defined({ meanSiteAuc: auc, brier }), ...figures.metrics } };
+}
+
 export function poolOf(report: SiteReport): Pool {
   const { test, training, hasFailed } = report;
   const trained = training ? figuresByName({ training }) : {};
-  const totals = Object.entries(figuresByName(report)).map(([name, figure]): Total => {
-    const { samples } = Object.hasOwn(trained, name) ? training! : test!;
-    return { name, sum: figure * samples, samples, sites: 1 };
-  });
+  const totals = Object.entries(figuresByName({ ...report, ...(test && { test: nameForPool(test) }) })).map(
+    ([name, figure]): Total => {
+      const { samples } = Object.hasOwn(trained, name) ? training! : test!;
+      return { name, sum: figure * samples, samples, sites: 1 };
+    },
+  );
   return { sites: test ? 1 : 0, samples: test?.samples ?? 0, failed: hasFailed ? 1 : 0, totals };
 }
 
@@ -178,9 +192,29 @@ function estimateMeans(scores: NonNullable<NoisedPool['scores']>): Mean[] {
   return accuracy === undefined ? [] : [{ name: 'accuracy', mean: accuracy }];
 }
 
+function listFiguresOfGroups(groups: ScoreGroups): Mean[] {
+  const figures = defined({ auc: computeAuc(groups), calibrationError: computeCalibrationError(groups) });
+  return Object.entries(figures).map(([name, mean]) => ({ name, mean }));
+}
+
+/** How many sites of a pool are behind the figure of this name in its evaluation. */
+export function countReporters({ totals, sums }: Pool, name: string): number {
+  const total = totals.find((one) => one.name === name);
+  const groups = sums?.scoreGroups;
+  if (total !== undefined || groups === undefined) return total?.sites ?? 0;
+  return listFiguresOfGroups(groups).some((one) => one.name === name) ? groups.sites : 0;
+}
+
+function listMeans(totals: readonly Total[], sums: HeldOutSums | undefined): Mean[] {
+  const ofGroups = sums?.scoreGroups === undefined ? [] : listFiguresOfGroups(sums.scoreGroups);
+  // A trainer's own metric keeps its name.
+  const unclaimed = ofGroups.filter(({ name }) => !totals.some((total) => total.name === name));
+  return [...unclaimed, ...totals.map((total) => meanOf(total, sums))].slice(0, figuresMax);
+}
+
 export function evaluationOf(round: number, { totals, ...counted }: Pool): PooledEvaluation {
   const { scores } = counted.noised ?? {};
-  const means = scores ? estimateMeans(scores) : totals.map((total) => meanOf(total, counted.sums));
+  const means = scores ? estimateMeans(scores) : listMeans(totals, counted.sums);
   return { round, ...counted, means: means.filter(({ mean }) => Number.isFinite(mean)) };
 }
 

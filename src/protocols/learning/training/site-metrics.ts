@@ -20,6 +20,10 @@ export const siteMetricsOptionFields = {
   result: Schema.optionalKey(Schema.Literals(['full', 'brief'])).annotateKey({
     description: "With full, sites pool sums and each one's share is counted. From edition 5 on, that is the default.",
   }),
+  figures: Schema.optionalKey(Schema.Literals(['all', 'basic'])).annotateKey({
+    description:
+      'With all, a model of two classes also gets its AUC and calibration. From edition 6 on, that is the default.',
+  }),
 } as const;
 
 type RawOptions = Schema.Struct.Type<typeof siteMetricsOptionFields> & {
@@ -55,8 +59,21 @@ function whyNotNoised({ privacy, sites, result }: RawOptions): string | undefine
 /** Whether nodes exchange what a full result needs. Those of a release without edition 5 cannot. */
 export const hasFullResult = ({ result }: Pick<RawOptions, 'result'>): boolean => result === 'full';
 
-/** Adds the defaults of `result` and `siteMetrics` to a section. */
-export function withDefaultResult(section: ValueMap, { draws }: DefaultsInput): ValueMap {
+/** Whether nodes compute every figure that follows from a model's outputs. At sites, that needs a full result. */
+export const hasAllFigures = (options: Pick<RawOptions, 'figures' | 'result' | 'dataset'>): boolean =>
+  options.figures === 'all' && (options.dataset !== 'sites' || hasFullResult(options));
+
+/** A built-in model on dealt data needs no such default, because the run itself scores that model at its end. */
+function withDefaultFigures(section: ValueMap, edition: DefaultsInput['draws']): ValueMap {
+  const areNodesScoring = section['dataset'] === 'sites' || section['trainer'] !== undefined;
+  const isWanted =
+    isEnabled('trainingsStateAllFigures', edition) && areNodesScoring && section['statistics'] === undefined;
+  return isWanted ? { figures: 'all', ...section } : section;
+}
+
+/** Adds the defaults of `result`, `figures` and `siteMetrics` to a section. */
+export function withDefaultResult(written: ValueMap, { draws }: DefaultsInput): ValueMap {
+  const section = withDefaultFigures(written, draws);
   const isWanted =
     isEnabled('sitesPoolResults', draws) && section['dataset'] === 'sites' && section['statistics'] === undefined;
   if (!isWanted) return section;

@@ -36,7 +36,7 @@ import { ownOptionsOf } from '../../data-sets/words.ts';
 import { expandDay } from '../../personal-data/documents.ts';
 import { tableFiles, type RawPrivateOptions } from '../private-training/options.ts';
 import { readStartMetadata, encodingIn, asTrainedSection, type RawStartOptions } from './provenance.ts';
-import { hasFullResult, heldOutAdvice, noisesMetrics } from './site-metrics.ts';
+import { hasAllFigures, hasFullResult, heldOutAdvice, noisesMetrics } from './site-metrics.ts';
 import {
   batchAtSite,
   samplesForDistinct,
@@ -63,7 +63,7 @@ type RawOptions = RawSiteOptions &
   RawStartOptions &
   RawJudgedOptions &
   Pick<RawPrivateOptions, 'consent'> &
-  Parameters<typeof hasFullResult>[0] &
+  Parameters<typeof hasAllFigures>[0] &
   Parameters<typeof noisesMetrics>[0] &
   RawStatisticsOptions & { readonly seed: number; readonly batch?: number; readonly localSteps?: number };
 type Files = WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRules'>>;
@@ -322,7 +322,9 @@ function writeSiteData(
   if ('packed' in parts) return { train: write(parts.packed), test: null, samples: 0, testSamples: 0 };
   const samples = countUnits(parts.train);
   const testSamples = parts.test.labels.length;
-  const test = testSamples === 0 ? null : write(encodeDataset(parts.test));
+  // Groups of scores count persons, so the evaluation must know whose each row is.
+  const owners = hasAllFigures(raw) && parts.testedPersons && { owners: parts.testedPersons };
+  const test = testSamples === 0 ? null : write(encodeDataset({ ...owners, ...parts.test }));
   const kept = test !== null && !parts.isTestReleasable && ({ keepsTestFigures: true } as const);
   const classes = hasFullResult(raw) && parts.areClassesReleasable && ({ releasesClasses: true } as const);
   const { rowsMin = 0, batchMin } = parts;

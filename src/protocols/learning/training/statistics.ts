@@ -49,6 +49,7 @@ const unusedKeys = [
   'clippingNorm',
   'compression',
   'earlyStopping',
+  'figures',
   'localSteps',
   'optimizer',
   'personal',

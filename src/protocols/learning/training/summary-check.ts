@@ -17,7 +17,7 @@ import {
 } from '../private-training/options.ts';
 import { flowerStrategy, flowerStrategyName, type RawFlowerOptions } from './flower.ts';
 import type { TrainingConfig } from './options.ts';
-import { hasFullResult, noisesMetrics, sharesMetrics } from './site-metrics.ts';
+import { hasAllFigures, hasFullResult, noisesMetrics, sharesMetrics } from './site-metrics.ts';
 import type { RawStatisticsOptions } from './statistics.ts';
 import { keepsWorkerState, vectorsOfUpdate } from './strategy.ts';
 
@@ -87,6 +87,7 @@ export function contradictedProtection<Written extends RawPrivateOptions & Param
     consent: prepared.consent === undefined,
     siteMetrics: sharesMetrics(prepared) === sharesMetrics(raw) && noisesMetrics(prepared) === noisesMetrics(raw),
     result: hasFullResult(prepared) === hasFullResult(raw),
+    figures: hasAllFigures(prepared) === hasAllFigures(raw),
   });
 }
 

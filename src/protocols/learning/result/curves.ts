@@ -1,0 +1,86 @@
+/** The AUC and the calibration in the result of a training with two classes, and how a reader sees them. */
+import * as Schema from 'effect/Schema';
+import type { ResultChart } from '../../../authoring/protocols/results/result.ts';
+import { counted, printable } from '../../../kernel/text/plain-words.ts';
+import { tableOf } from '../../../kernel/text/table.ts';
+import {
+  computeAuc,
+  computeCalibrationError,
+  countGroupedRows,
+  traceCalibration,
+  traceRocCurve,
+  type ScoreGroups,
+} from '../../../ml/training/score-groups.ts';
+import type { ResultFigures } from './training-result.ts';
+
+const { Finite } = Schema;
+
+/** The curves of the probability of `positiveClass`, on `samples` rows. Rows of a single class have no ROC curve. */
+export const ResultCurves = Schema.Struct({
+  positiveClass: Schema.String,
+  samples: Finite,
+  calibrationError: Finite,
+  calibration: Schema.Array(Schema.Struct({ predicted: Finite, observed: Finite, samples: Finite })),
+  roc: Schema.optionalKey(
+    Schema.Struct({ falsePositiveRates: Schema.Array(Finite), truePositiveRates: Schema.Array(Finite) }),
+  ),
+});
+
+/** The figures that follow from groups of scores. `name` is that of the second class. */
+export function readScoreGroups(groups: ScoreGroups, name: string): Pick<ResultFigures, 'auc' | 'curves'> {
+  const curves = {
+    positiveClass: name,
+    samples: countGroupedRows(groups.negatives) + countGroupedRows(groups.positives),
+    calibrationError: computeCalibrationError(groups),
+    calibration: traceCalibration(groups),
+  };
+  const auc = computeAuc(groups);
+  return auc === undefined ? { curves } : { auc, curves: { ...curves, roc: traceRocCurve(groups) } };
+}
+
+/** One sentence; none if the result has no curves. */
+export function describeCurves(figures: ResultFigures | undefined): string[] {
+  if (figures?.curves === undefined) return [];
+  const { auc, curves, samples, metrics } = figures;
+  const isOfAllRows = curves.samples === samples;
+  // Sites that withhold their groups may still send a Brier score, which then describes other rows than the curves.
+  const brier = isOfAllRows ? metrics?.['brier'] : undefined;
+  const parts = [
+    auc === undefined ? 'no AUC, as all rows have one class' : `AUC ${auc.toFixed(3)}`,
+    `calibration error ${curves.calibrationError.toFixed(3)}`,
+    ...(brier === undefined ? [] : [`Brier score ${brier.toFixed(3)}`]),
+  ];
+  const rows = isOfAllRows ? '' : `, on ${curves.samples} of these rows`;
+  return [`For "${curves.positiveClass}"${rows}: ${parts.join(', ')}.`];
+}
+
+/** The ROC curve and the calibration curve, as far as the result has them. */
+export function chartCurves(figures: ResultFigures | undefined): ResultChart[] {
+  if (figures?.curves === undefined) return [];
+  const { auc, curves, sites } = figures;
+  const name = printable(curves.positiveClass);
+  const rows = `On ${counted(curves.samples, 'held-out row')}.`;
+  const grouping = sites === 0 ? '' : ' Each site merges its scores into groups of at least groupMin persons.';
+
+  const calibration = {
+    file: 'calibration-curve',
+    title: `Calibration of "${name}"`,
+    caption: `${rows} A point has the rows in one tenth of the probabilities, and should lie on the diagonal.${grouping}`,
+    table: tableOf(['predicted', 'observed', 'samples'], curves.calibration),
+  };
+  if (curves.roc === undefined || auc === undefined) return [calibration];
+
+  const { falsePositiveRates, truePositiveRates } = curves.roc;
+  const points = falsePositiveRates.map((rate, step) => ({
+    step,
+    false_positive_rate: rate,
+    true_positive_rate: truePositiveRates[step] ?? null,
+  }));
+  const roc = {
+    file: 'roc-curve',
+    title: `ROC curve of "${name}": AUC ${auc.toFixed(3)}`,
+    caption: `${rows} Guessing gives the diagonal.${grouping}`,
+    table: tableOf(['step', 'false_positive_rate', 'true_positive_rate'], points),
+  };
+  return [roc, calibration];
+}
