@@ -80,15 +80,21 @@ export interface LocalOptions {
   readonly rateSchedule?: Schedule;
   readonly optimizer?: (typeof optimizerNames)[number];
   readonly weightDecay?: number;
+  readonly l2Penalty?: number;
+  readonly gradientNormMax?: number | null;
 }
 
-export type Hyperparameters = Pick<LocalOptions, 'batch' | 'rate' | 'momentum' | 'optimizer' | 'weightDecay'> & {
+export type Hyperparameters = Pick<
+  LocalOptions,
+  'batch' | 'rate' | 'momentum' | 'optimizer' | 'weightDecay' | 'l2Penalty'
+> & {
   readonly epochs: number;
+  readonly gradientNormMax?: number;
 };
 
 /** A worker's hyperparameters for a round, as passed to `learning/train`. */
 export function hyperparametersOf(options: LocalOptions, round: number): Hyperparameters {
-  const { localEpochs: epochs, batch, momentum, optimizer, weightDecay } = options;
+  const { localEpochs: epochs, batch, momentum, optimizer, weightDecay, l2Penalty, gradientNormMax } = options;
   const rate = options.rate * factorOf(options.rateSchedule, round, options.rounds);
   return {
     epochs,
@@ -97,5 +103,7 @@ export function hyperparametersOf(options: LocalOptions, round: number): Hyperpa
     momentum,
     ...(optimizer && { optimizer }),
     ...(weightDecay !== undefined && { weightDecay }),
+    ...(l2Penalty ? { l2Penalty } : {}),
+    ...(gradientNormMax ? { gradientNormMax } : {}),
   };
 }

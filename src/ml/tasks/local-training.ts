@@ -94,9 +94,10 @@ export type TrainResult = {
 };
 
 export function beginTraining(input: Input, context: TaskContext): BegunTraining {
-  const { model, strategy, seed, worker, round, epochs, batch, rate, momentum, optimizer, weightDecay } = input;
+  const { model, strategy, seed, worker, round, epochs, batch, rate, momentum, optimizer, gradientNormMax } = input;
   const shared = readVector(model, input.weights, 'weights', context);
   const weights = strategy === undefined ? shared : personalised(strategy, input, shared, context);
+  const rows = dataOf(input, context);
   const options = {
     seed,
     worker,
@@ -106,14 +107,24 @@ export function beginTraining(input: Input, context: TaskContext): BegunTraining
     rate,
     momentum,
     ...(optimizer && { optimizer }),
-    ...(weightDecay !== undefined && { weightDecay }),
+    ...decayOf(input, rows.samples),
+    ...(gradientNormMax !== undefined && { gradientNormMax }),
     ...(strategy && objectiveOf(strategy, input, weights, context)),
     ...pullOf(input, weights, context),
     ...carriedOf(input, context),
     ...attachedOf(input, context),
   };
-  const begun = { weights, options, ...dataOf(input, context) };
+  const begun = { weights, options, ...rows };
   return input.steps === undefined ? begun : inSteps(begun, input.steps, model, input.keepsOrder);
+}
+
+/**
+ * A merge weighs each worker by its rows. The decays of all workers therefore act as one of the sum of their penalties,
+ * divided by all rows, although no node knows that count.
+ */
+function decayOf({ weightDecay, l2Penalty }: Input, rows: number): { readonly weightDecay?: number } {
+  if (l2Penalty !== undefined && rows > 0) return { weightDecay: (weightDecay ?? 0) + l2Penalty / rows };
+  return weightDecay === undefined ? {} : { weightDecay };
 }
 
 /**

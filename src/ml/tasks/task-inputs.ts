@@ -39,6 +39,12 @@ export const localStepsMax = 100_000;
 /** β of a worker's momentum. At 1, the momentum would stay 0. */
 export const WorkerMomentum = Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0), Schema.isLessThan(1));
 
+/** See `OptimizerOptions`. */
+export const GradientNormMax = number(0.000_001, 1_000_000);
+
+/** The weight decay of a shard of one row. */
+export const L2Penalty = number(0, 1_000);
+
 /** The inputs that a backdoor's trigger sets. A value is a pixel from 0 to 255, or else a number as the model sees it. */
 export type Trigger = typeof Trigger.Type;
 const Trigger = Schema.Array(Schema.Struct({ input: integer(0, 1_000_000), value: Schema.Finite }));
@@ -83,6 +89,9 @@ export const TrainInput = Schema.Struct({
   backdoor: Schema.optionalKey(Backdoor),
   optimizer: Schema.optionalKey(Schema.Literals(optimizerNames)),
   weightDecay: Schema.optionalKey(number(0, 1_000)),
+  /** Divided by the rows of the shard, it adds to `weightDecay`. */
+  l2Penalty: Schema.optionalKey(L2Penalty),
+  gradientNormMax: Schema.optionalKey(GradientNormMax),
   strategy: Schema.optionalKey(Strategy),
   /** In place of a strategy: adds `strength / 2 · ‖w − weights‖²` to the loss. */
   near: Schema.optionalKey(Schema.Struct({ weights: Blob, strength: number(0, 1_000) })),

@@ -72,7 +72,8 @@ export const trainTask = defineLearningTask({
     const extra =
       input.strategy ?? input.measure ?? input.near ?? input.workerMomentum ?? input.backdoor ?? input.addsWeights;
     const givesOnlyUpdate = extra === undefined && input.optimizerState === undefined;
-    if (model.name === 'bowl' && givesOnlyUpdate && input.labels !== 'flipped' && isPlainSgd(input)) {
+    const isPlain = isPlainSgd(input) && input.l2Penalty === undefined;
+    if (model.name === 'bowl' && givesOnlyUpdate && input.labels !== 'flipped' && isPlain) {
       const training = input.steps === undefined ? input : { ...input, epochs: input.steps };
       const { update, loss } = trainQuadratic(readVector(model, input.weights, 'weights', context), training);
       return { update: context.write(bytesOfFloats(update)), samples: quadraticSamplesPerWorker, loss };

@@ -4,6 +4,7 @@
  *
  * They follow gradient + weightDecay · w + proximal · (w − w at the start) + correction. The third term is that of
  * FedProx (Li et al., MLSys 2020), and the fourth that of SCAFFOLD (Karimireddy et al., ICML 2020).
+ * `gradientNormMax` limits the length of the whole sum, so that it moves no point at which SCAFFOLD comes to rest.
  */
 import { assert } from '../../kernel/assert.ts';
 import type { PlacedTensor } from '../models/models.ts';
@@ -23,6 +24,8 @@ export interface OptimizerOptions {
   readonly momentum: number;
   readonly optimizer?: (typeof optimizerNames)[number] | undefined;
   readonly weightDecay?: number | undefined;
+  /** A longer gradient is scaled down to this Euclidean length. */
+  readonly gradientNormMax?: number | undefined;
   /** FedProx's μ. */
   readonly proximal?: number | undefined;
   /** Added to every gradient; one number for each parameter. */
@@ -47,10 +50,21 @@ export function isPlainSgd({
   proximal = 0,
   correction,
   carried,
+  gradientNormMax,
 }: OptimizerOptions): boolean {
-  return (
-    optimizer === 'sgd' && weightDecay === 0 && proximal === 0 && correction === undefined && carried === undefined
-  );
+  const hasNoOtherInput = (correction ?? carried ?? gradientNormMax) === undefined;
+  return optimizer === 'sgd' && weightDecay === 0 && proximal === 0 && hasNoOtherInput;
+}
+
+/** Scales a gradient down to `normMax`, in place. The `fixed` tensors take no step, so they do not count. */
+function clipGradient(gradient: Float32Array, fixed: readonly PlacedTensor[], normMax: number): void {
+  for (const { offset, length } of fixed) gradient.fill(0, offset, offset + length);
+  let squares = 0;
+  for (let at = 0; at < gradient.length; at += 1) squares += gradient[at]! * gradient[at]!;
+
+  const factor = normMax / Math.sqrt(squares);
+  if (factor >= 1) return;
+  for (let at = 0; at < gradient.length; at += 1) gradient[at]! *= factor;
 }
 
 /** Each call gives the rate and ε of Adam's next step, with both bias corrections folded into them. */
@@ -89,6 +103,7 @@ export function optimizerOf(
     gradients,
   } = loaded;
   const { optimizer = 'sgd', rate, momentum, weightDecay = 0, proximal = 0, correction, carried } = options;
+  const { gradientNormMax } = options;
   assert(
     correction === undefined || correction.length === start.length,
     'a correction has one number for each parameter',
@@ -113,6 +128,7 @@ export function optimizerOf(
     if (weightDecay !== 0 && optimizer === 'adamw') {
       kernels.addScaled(parameters, parameters, bytes, -rate * weightDecay);
     } else if (weightDecay !== 0) kernels.addScaled(gradients, parameters, bytes, weightDecay);
+    if (gradientNormMax !== undefined) clipGradient(memory.floatsAt(gradients, start.length), fixed, gradientNormMax);
     if (optimizer === 'sgd') {
       kernels.stepSgd(parameters, gradients, means, bytes, rate, momentum);
     } else {

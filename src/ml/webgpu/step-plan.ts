@@ -116,9 +116,9 @@ export function planStep(given: DeviceModel, loss: LossName, batch: number, opti
     ...stages.flatMap(({ forward }) => forward),
     lossKernel(loss, model.classes, output, gradient, inRecord(targetsAt, targets)),
     ...stages.toReversed().flatMap(({ learn, passBack }) => [...learn, ...passBack]),
-    optimizerKernel(given, options),
+    ...optimizerKernels(given, options, `batch[${batchFloats}]`),
   ];
-  return { kernels, batchFloats, targetsAt, drawsAt, draws };
+  return { kernels, batchFloats: batchFloats + 1, targetsAt, drawsAt, draws };
 }
 
 /** The value and the slope of each loss of numbers, at `error`. */
@@ -156,12 +156,13 @@ function lossKernel(name: LossName, outputs: number, output: Values, gradient: V
 
 /**
  * The optimisers of training/optimizer.ts. `terms` has the weights at the start and then the correction, where either
- * is needed.
+ * is needed. `clipFactor` is a spare place for the factor by which a long gradient is scaled down.
  */
-function optimizerKernel(
+function optimizerKernels(
   model: DeviceModel,
-  { optimizer = 'sgd', proximal = 0, correction }: OptimizerOptions,
-): Kernel {
+  { optimizer = 'sgd', proximal = 0, correction, gradientNormMax }: OptimizerOptions,
+  clipFactor: string,
+): Kernel[] {
   const count = parameterCount(model);
   const terms = `${proximal === 0 ? '' : ' + now.proximal * (weight - terms[at])'}${correction ? ` + terms[${count} + at]` : ''}`;
   const direction =
@@ -171,10 +172,16 @@ function optimizerKernel(
        let square = moments[${count} + at] + ${1 - beta2} * (slope * slope - moments[${count} + at]); moments[${count} + at] = square;
        let direction = mean / (sqrt(square) + now.epsilon);`;
   const fixed = tensorsOf(model).filter(({ trainable }) => trainable === false);
-  return forEach(
-    count,
-    `let weight = weights[at]; let slope = gradients[at]${terms} + now.decay * weight; ${direction}
-    ${fixed.map(({ offset, length }) => `if (at - ${offset} < ${length}) { return; }`).join(' ')}
-    weights[at] = weight - now.shrink * weight - now.rate * direction;`,
-  );
+  const ifFixed = (statement: string): string =>
+    fixed.map(({ offset, length }) => `if (at - ${offset} < ${length}) { ${statement} }`).join(' ');
+  const takeSlope = `let weight = weights[at]; var slope = gradients[at]${terms} + now.decay * weight;`;
+  const move = `${direction} ${ifFixed('return;')} weights[at] = weight - now.shrink * weight - now.rate * direction;`;
+  if (gradientNormMax === undefined) return [forEach(count, `${takeSlope} ${move}`)];
+
+  const sumSquares = loop('at', count, `${takeSlope} ${ifFixed('continue;')} squares += slope * slope;`);
+  const normMax = `f32(${gradientNormMax})`;
+  return [
+    forEach(1, `var squares = 0.0; ${sumSquares} ${clipFactor} = ${normMax} / max(${normMax}, sqrt(squares));`),
+    forEach(count, `${takeSlope} slope *= ${clipFactor}; ${move}`),
+  ];
 }

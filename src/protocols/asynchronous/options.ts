@@ -28,7 +28,7 @@ import {
   modelLengthOf,
   type LearnerOptions,
 } from '../learning/learner/options.ts';
-import { adviseOnSlowSteps, tableSteps, type SiteDefaultsInput } from '../learning/learner/site-defaults.ts';
+import { adviseOnSlowSteps, chooseTableSteps, type SiteDefaultsInput } from '../learning/learner/site-defaults.ts';
 import {
   aggregationAdvice,
   aggregationModules,
@@ -192,14 +192,15 @@ function refuseRoundBound(chosen: NonNullable<StrategyOptions['strategy']>): voi
 /** At the default rates, softmax on `digits` was measured to learn at this lag, and to diverge at 19. */
 const stableLagMax = 3;
 
-function siteDefaults(section: ValueMap, { isUntunedTable, isWritten, siteCount }: SiteDefaultsInput): ValueMap {
+function siteDefaults(section: ValueMap, input: SiteDefaultsInput): ValueMap {
+  const { isUntunedTable, isWritten, siteCount } = input;
   // Under label skew, a buffer without room for every site lacks classes.
   const mayGrow = section['aggregate'] === 'mean' && !isWritten('buffer') && !isWritten('concurrency');
   const buffer = Math.max(Number(section['buffer']), mayGrow ? Math.min(siteCount, bufferMax) : 0);
   // Staleness acts like momentum, and a strategy may bring its own.
   const takesMomentum = siteCount < 2 * buffer && (section['strategy'] ?? 'fedavg') === 'fedavg';
   const steps: ValueMap = isUntunedTable
-    ? { ...tableSteps, buffer, momentum: takesMomentum ? tableSteps.momentum : 0 }
+    ? { ...chooseTableSteps(section, input), buffer, ...(!takesMomentum && { momentum: 0 }) }
     : {};
   return section['aggregate'] === 'mean' ? { ...steps, weighting: 'across-buffers' } : steps;
 }

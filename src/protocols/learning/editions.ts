@@ -39,4 +39,10 @@ export const { behaviours, isEnabled } = defineBehaviours({
       'A training has `figures: all`, and so states the ' +
       '[AUC and calibration](../learning/evaluation.md#auc-and-calibration) of two classes.',
   },
+  tableDefaults: {
+    since: 6,
+    about:
+      'Built-in models on the tables of sites have [defaults for real tables](../learning/tables.md). ' +
+      'Federated rounds use SCAFFOLD there.',
+  },
 });

@@ -26,7 +26,7 @@ import {
   localLearnerOptionFields,
   type LearnerOptions,
 } from '../learning/learner/options.ts';
-import { adviseOnSlowSteps, tableSteps, type SiteDefaultsInput } from '../learning/learner/site-defaults.ts';
+import { adviseOnSlowSteps, chooseTableSteps, type SiteDefaultsInput } from '../learning/learner/site-defaults.ts';
 import { idleRuleKeys } from '../learning/training/idle-keys.ts';
 import { hasFullResult } from '../learning/training/site-metrics.ts';
 import { toEachPeer } from '../learning/training/timeouts.ts';
@@ -172,15 +172,16 @@ function groupAdvice({ dataset, minGroup: least }: typeof Words.Type, peers: num
 }
 
 /** DiLoCo's own settings suit language models and hundreds of rounds. In twenty, its outer momentum still swings. */
-function siteDefaults({ method }: ValueMap, { isUntunedTable, isWritten }: SiteDefaultsInput): ValueMap {
+function siteDefaults(section: ValueMap, input: SiteDefaultsInput): ValueMap {
+  const { isUntunedTable, isWritten } = input;
   const joinTimeout = 30 * microsPerSecond;
   if (!isUntunedTable) return { joinTimeout };
-  if (method === 'synchronous') {
+  if (section['method'] === 'synchronous') {
     // A round is one step.
     const length = !isWritten('rounds') && { rounds: 200, evaluateEvery: 10, rateSchedule: 'cosine' };
     return { joinTimeout, optimizer: 'sgd', ...length };
   }
-  return { ...tableSteps, joinTimeout, optimizer: 'sgd', outerMomentum: 0.5 };
+  return { ...chooseTableSteps(section, input), joinTimeout, optimizer: 'sgd', outerMomentum: 0.5 };
 }
 
 export const swarmSection = learnerSection({

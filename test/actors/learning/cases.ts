@@ -55,7 +55,7 @@ export const cases: SystemCases = {
       trainerConfig trainerTimeout trainerProcesses
       seed rounds quorum roundTimeout joinTimeout selection earlyStopping resume
       aggregate byzantine clippingRadius clippingIterations smoothing smoothingIterations preAggregate bucketSize
-      clippingNorm localSteps workerMomentum
+      clippingNorm localSteps localStepsMin workerMomentum gradientNormMax l2Penalty
       dncFilter dncCoordinates dncIterations trustedWorker rootSamples aggregateOptions localEpochs batch momentum
       strategy strategies serverRate serverRateSchedule rateSchedule optimizer weightDecay personal averagePersonal
       clientMetrics clientTest compression secureAggregation privacy consent heartbeatEvery suspectAt deviationMin
@@ -80,7 +80,7 @@ export const cases: SystemCases = {
       'one step a round',
       trainingNodes,
       { training: { ...arrays, localSteps: 1 } },
-      { training: { momentum: 0.5 } },
+      { training: { momentum: 0.5, localStepsMin: 50 } },
     ),
     idleCase('a shape without sites', trainingNodes, { training: arrays }, { training: { sites: { classes: 2 } } }),
     idleCase(

@@ -27,7 +27,7 @@ export const cases: SystemCases = {
       decimal missing predict targets features testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
       trainerConfig trainerTimeout trainerProcesses
-      seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
+      seed rounds localSteps batch optimizer momentum weightDecay rateSchedule gradientNormMax l2Penalty
       evaluateEvery compression topology neighbours aggregate byzantine preAggregate clippingNorm clippingRadius
       clippingIterations smoothing smoothingIterations mixing wait staleness saveEvery
       sites siteMetrics privacy consent secureAggregation awaitSites result figures`,
@@ -36,7 +36,7 @@ export const cases: SystemCases = {
       decimal missing predict targets features testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
       trainerConfig trainerTimeout trainerProcesses result figures joinTimeout
-      seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
+      seed rounds localSteps batch optimizer momentum weightDecay rateSchedule gradientNormMax l2Penalty
       evaluateEvery compression outerRate outerMomentum divideBySpeed topology aggregate byzantine clippingRadius
       clippingIterations smoothing smoothingIterations preAggregate bucketSize clippingNorm crossCheck crossCheckTolerance
       lostParts slack bandwidth minGroup groupWait requestTimeout heartbeatEvery stateTimeout linger awaitSites

@@ -11,6 +11,7 @@ import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import { makeStepsInput, type TrainResult } from '../../../ml/tasks/local-training.ts';
 import { warnOfSmallCount } from '../../../protocols/learning/learner/releases.ts';
 import { enrolledWeightOf, rowsMaxOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';
+import { chooseSteps } from '../../../protocols/learning/training/local-work.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
 import { measuredFiguresOf } from '../../../protocols/learning/training/site-figures.ts';
 import { batchAtSite, batchOfSteps, policyOf, siteDataOf } from '../../../protocols/learning/training/site-options.ts';
@@ -30,7 +31,7 @@ const evaluateTask = 'learning/evaluate';
 
 /** The input of `learning/train` for the present round. */
 export function trainingInput({ options, weights, round, held, presence, kept, broadcast }: WorkerContext): ValueMap {
-  const { model, seed, strategy, clientTest, localSteps, workerMomentum } = options;
+  const { model, seed, strategy, clientTest, workerMomentum } = options;
   const shard = options.sites ? siteDataOf(options).train : present(held, 'the shard of a worker that trains').shard;
   const { residual: _, ...ofTraining } = kept ?? {};
   const measure = whatToMeasure(options);
@@ -39,7 +40,9 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
   // DP-SGD draws its own batches, and so does a trainer that reads the data itself.
   const hasBatches = samples > 0 && options.privacy?.mechanism !== 'dp-sgd';
   const readsKept = Boolean(workerMomentum || strategy || kept?.trainer);
-  const takesSteps = localSteps !== undefined && options.privacy?.mechanism !== 'dp-sgd';
+  const rows = options.sites ? samples : held!.samples;
+  const knownRows = options.consent?.rows === 'enrolled' ? 0 : rows;
+  const steps = options.privacy?.mechanism === 'dp-sgd' ? undefined : chooseSteps(options, knownRows);
   return {
     model,
     weights,
@@ -49,7 +52,7 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
     round,
     ...stepping,
     ...(hasBatches && { batch: batchAtSite(stepping.batch, samples, policyOf(options), batchMin) }),
-    ...(takesSteps && planSteps(options, localSteps, options.sites ? samples : held!.samples)),
+    ...(steps !== undefined && planSteps(options, steps, rows)),
     ...(workerMomentum ? { workerMomentum } : {}),
     ...(options.withoutData?.includes(presence.self) && { claimedSamples: held!.samples }),
     ...(strategy && { strategy, ...(broadcast && { broadcast }) }),

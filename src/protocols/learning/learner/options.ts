@@ -47,6 +47,7 @@ import {
   type LearningOptions,
 } from '../training/learning.ts';
 import { modelModules } from '../training/model.ts';
+import { refuseUnfitRegularisers, regulariserOptionFields } from '../training/regularisers.ts';
 import {
   refuseUnmeasurable,
   siteMetricsAdvice,
@@ -94,6 +95,7 @@ export const localLearnerOptionFields = {
   ...learnerOptionFields,
   ...siteOptionFields,
   ...siteMetricsOptionFields,
+  ...regulariserOptionFields,
   ...privateOptionFields,
   secureAggregation: described(privateOptionFields.secureAggregation, 'Refused: only the section training has masks.'),
 } as const;
@@ -244,6 +246,7 @@ function refuseWhatCannotWork(raw: RawLocalOptions): void {
   }
   if (hasSites(raw)) refuseBesideSites(raw);
   refuseUnmeasurable(raw);
+  refuseUnfitRegularisers(raw);
 }
 
 function programOf(raw: RawLocalOptions, role: string): ProgramDefinition | undefined {

@@ -1,9 +1,11 @@
 /**
- * How sites learn from tables, from edition 5 on. test/protocols/learning/learner/pooled-study.long.test.ts compares
- * these defaults with training on pooled rows.
+ * How sites learn from tables, from edition 5 on. docs/learning/tables.md compares these defaults with training on
+ * pooled rows.
  */
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { isModulePath } from '../../../kernel/user-code/modules.ts';
+import { compressionOf, type RawCompressionOptions } from '../compression-options.ts';
 import { isEnabled } from '../editions.ts';
 
 /** What a section may consult for its own defaults at sites. */
@@ -12,14 +14,78 @@ export interface SiteDefaultsInput {
   readonly isWritten: (word: string) => boolean;
   /** Whether the rows are a table, there is no noise, and the scenario leaves the choice of a rate to Orrery. */
   readonly isUntunedTable: boolean;
+  /** From edition 6 on: whether it is also a built-in model, whose whole updates from few sites go into a mean. */
+  readonly isPlainTable: boolean;
   readonly siteCount: number;
+  /** What the scenario states of the sites' lines. */
+  readonly line: Pick<DefaultsInput, 'bandwidthBitsPerSecond' | 'latencyUs'>;
 }
 
 /** A section's defaults at sites. Written keys take precedence. */
 export type SiteDefaults = (section: ValueMap, input: SiteDefaultsInput) => ValueMap;
 
 /** Many steps reach the optimum in few rounds. The falling rate then ends each site's drift towards its own rows. */
-export const tableSteps = { localSteps: 40, momentum: 0.9, rateSchedule: 'cosine' } as const;
+const tableSteps = { localSteps: 40, momentum: 0.9, rateSchedule: 'cosine' } as const;
+
+/** More sites are devices, each with few rows, and longer trainings cost too much there. */
+const plainSitesMax = 100;
+
+const usualRounds = 40;
+/** In fewer rounds a site works more, up to this factor. With more steps, sites would drift too far apart. */
+const workFactorMax = 4;
+
+/** A line is slow from these figures on. */
+const slowLine = { bitsPerSecond: 1_000_000, latencyUs: 200_000 } as const;
+/** The rounds of earlier editions, in which each message had one vector. */
+const slowLineRounds = 20;
+
+/** Of all sites together. That of scikit-learn's linear models is between 1 and 2 in these terms. */
+const totalPenalty = 3;
+/** Standardised rows seldom give a longer gradient. A site whose values are far beyond the declared scales does. */
+const gradientNormMax = 3;
+
+/** On a slow line, a training takes no more round trips than in earlier editions, and sends no more bytes. */
+function chooseRounds({ model, bandwidth }: ValueMap, { line }: SiteDefaultsInput, vectorsSent: number): number {
+  const { bandwidthBitsPerSecond, latencyUs = 0 } = line;
+  const declared = [bandwidth ?? []].flat().map(Number);
+  const isNarrow = Math.min(bandwidthBitsPerSecond, ...declared) <= slowLine.bitsPerSecond;
+  // The weights of a linear model are a small part of a round's bytes.
+  if (isNarrow && model !== 'softmax') return slowLineRounds / vectorsSent;
+  return isNarrow || latencyUs >= slowLine.latencyUs ? slowLineRounds : usualRounds;
+}
+
+/**
+ * The defaults that all ways of training have for a plain table, and the factor by which the work of a round grows
+ * because there are few rounds. `vectorsSent` counts the vectors of the model's length in a message.
+ */
+export function planTableTraining(
+  section: ValueMap,
+  input: SiteDefaultsInput,
+  { vectorsSent }: { readonly vectorsSent: number },
+): { readonly defaults: ValueMap; readonly workFactor: number } {
+  const { isWritten, siteCount } = input;
+  const rounds = isWritten('rounds') ? Number(section['rounds']) : chooseRounds(section, input, vectorsSent);
+  const l2Penalty = Number((totalPenalty / Math.max(1, siteCount)).toPrecision(3));
+  return {
+    defaults: { rounds, gradientNormMax, ...(!isWritten('weightDecay') && { l2Penalty }) },
+    workFactor: Math.min(workFactorMax, Math.max(1, usualRounds / rounds)),
+  };
+}
+
+/** The local steps on a table, in the ways that do not correct the drift of sites. Shorter rounds limit it. */
+export function chooseTableSteps(section: ValueMap, input: SiteDefaultsInput): ValueMap {
+  if (!input.isPlainTable) return tableSteps;
+  const { defaults, workFactor } = planTableTraining(section, input, { vectorsSent: 1 });
+  const localSteps = Math.min(tableSteps.localSteps, Math.round((workFactor * tableSteps.localSteps) / 2));
+  return { ...tableSteps, ...defaults, localSteps };
+}
+
+/** Whether built-in steps make the updates, and their mean is taken without compression. */
+function isPlainTraining({ model, trainer, aggregate, preAggregate, ...others }: ValueMap): boolean {
+  const hasOwnCode = trainer !== undefined || (typeof model === 'string' && isModulePath(model));
+  const isCompressed = compressionOf(others as RawCompressionOptions) !== null;
+  return !hasOwnCode && aggregate === 'mean' && preAggregate === undefined && !isCompressed;
+}
 
 /** Adds the defaults to the section `key`, if it has sites. */
 export function withSiteDefaults(
@@ -35,7 +101,10 @@ export function withSiteDefaults(
   const isTuned = section['rate'] !== 'auto' || (isWritten('optimizer') && section['optimizer'] !== 'sgd');
   const isUntunedTable = isTable && !isTuned && section['privacy'] === undefined;
   const siteCount = input.nodes?.get(role)?.length ?? 0;
-  const defaults = Object.entries(siteDefaults(section, { isWritten, isUntunedTable, siteCount }));
+  const isPlainTable =
+    isEnabled('tableDefaults', input.draws) && isUntunedTable && isPlainTraining(section) && siteCount <= plainSitesMax;
+  const facts = { isWritten, isUntunedTable, isPlainTable, siteCount, line: input };
+  const defaults = Object.entries(siteDefaults(section, facts));
   return { ...section, ...Object.fromEntries(defaults.filter(([word]) => !isWritten(word))) };
 }
 

@@ -157,13 +157,20 @@ export const idlePrivacyKeys: readonly IdleKeys[] = [
   ),
 ];
 
+/** Whether a worker makes passes over rows that it has counted beforehand. */
+function countsStepsOfEpochs(settings: SectionSettings): boolean {
+  const { at } = settings;
+  if (at('localSteps') !== undefined || at('privacy.mechanism') === 'dp-sgd') return false;
+  return at('consent.rows') !== 'enrolled' && formatOf(settings) !== null;
+}
+
 export const idleTrainingKeys: readonly IdleKeys[] = [
   ...idleStatisticsKeys,
   ...idleSiteKeys,
   ...idleLearningKeys,
   ...idleRuleKeys,
   idleIf(
-    ['localEpochs', 'batch', 'rate', 'momentum', 'optimizer', 'weightDecay', 'rateSchedule'],
+    ['localEpochs', 'localStepsMin', 'batch', 'rate', 'momentum', 'optimizer', 'weightDecay', 'rateSchedule'],
     ({ at }) => isFlower(at('trainer')),
     'a Flower client has its own loop',
     'give it settings under trainerConfig',
@@ -173,6 +180,11 @@ export const idleTrainingKeys: readonly IdleKeys[] = [
     (settings) => settings.at('localSteps') === 1 && settings.at('momentum') !== 0 && !hasOwnCode(settings),
     'it is reset each round, and a round has one step',
     'set workerMomentum instead',
+  ),
+  idleIf(
+    ['localStepsMin'],
+    (settings) => !countsStepsOfEpochs(settings),
+    'localSteps or dp-sgd fixes the steps, or only a trainer or the vault knows the rows',
   ),
   idleIf(['batch'], ({ at }) => at('model') === 'bowl', 'the quadratic model has no samples', 'change model'),
   idleIf(

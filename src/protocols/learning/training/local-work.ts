@@ -14,6 +14,9 @@ export const localWorkOptionFields = {
   localSteps: Schema.optionalKey(between(1, localStepsMax)).annotateKey({
     description: 'Steps that a worker takes a round, in place of localEpochs.',
   }),
+  localStepsMin: Schema.optionalKey(between(1, localStepsMax)).annotateKey({
+    description: 'A worker whose localEpochs are fewer steps than this takes this many instead.',
+  }),
   workerMomentum: Schema.optionalKey(WorkerMomentum).annotateKey({
     description: 'β of a momentum that each worker keeps between rounds, and sends: m ← βm + (1 − β) · update.',
   }),
@@ -38,6 +41,16 @@ export function withoutIdleEpochs(section: ValueMap, { isWritten }: DefaultsInpu
 /** Tasks take a number of epochs also where steps replace it. */
 export const withEpochs = (section: ValueMap): ValueMap =>
   section['localSteps'] === undefined ? section : { ...section, localEpochs: 1 };
+
+type WorkOptions = Pick<RawOptions, 'localSteps' | 'localStepsMin' | 'batch'> & { readonly localEpochs: number };
+
+/** The steps that a worker with so many rows takes a round; undefined if it makes `localEpochs` passes instead. */
+export function chooseSteps(options: WorkOptions, rows: number): number | undefined {
+  const { localSteps, localStepsMin = 0, localEpochs, batch } = options;
+  if (localSteps !== undefined) return localSteps;
+  // A count of 0 stands for rows that only a trainer or the vault knows.
+  return rows > 0 && localEpochs * Math.ceil(rows / batch) < localStepsMin ? localStepsMin : undefined;
+}
 
 /** Throws `SectionRefused` if one of these keys cannot work beside the other keys. */
 export function refuseUnfitLocalWork(raw: RawOptions): void {

@@ -29,6 +29,7 @@ import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { takesEachUpdate } from '../../../ml/strategies/strategy.ts';
 import { partitionAdvice } from '../../data-sets/words.ts';
 import { compressionOptionFields, sparsityAdvice } from '../compression-options.ts';
+import { withSiteDefaults } from '../learner/site-defaults.ts';
 import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
 import {
   isPrivate,
@@ -78,6 +79,7 @@ import {
   workersPerRound,
   type ParticipationOptions,
 } from './participation.ts';
+import { refuseUnfitRegularisers, regulariserOptionFields } from './regularisers.ts';
 import { notesOnResume, resumeFiles, resumeOptionFields, withResumed } from './resume.ts';
 import { withoutResumedWorkers, type ResumeOptions } from './resumed.ts';
 import { countQuorum } from './rules.ts';
@@ -103,6 +105,7 @@ import {
   type StrategyOptions,
 } from './strategy.ts';
 import { contradictedKey } from './summary-check.ts';
+import { chooseRoundDefaults } from './table-defaults.ts';
 import {
   carriedTrainingTimeouts,
   timeoutOptionFields,
@@ -144,6 +147,7 @@ const RawTrainingOptions = Schema.Struct({
   ...localWorkOptionFields,
   batch: withDefault(between(1, 65_536), 32).annotateKey(about('Samples of one step.')),
   momentum: withDefault(numberBetween(0, 1), 0.9).annotateKey(about('Momentum, reset each round.')),
+  ...regulariserOptionFields,
   ...strategyOptionFields,
   ...compressionOptionFields,
   ...privateOptionFields,
@@ -220,6 +224,7 @@ function refuseWhatCannotWork(raw: RawOptions, counts: PrepareInput['counts']): 
   if (raw.earlyStopping !== undefined) refuseEndless(raw.earlyStopping);
   refuseUnmeasurable(raw);
   refuseUnfitLocalWork(raw);
+  refuseUnfitRegularisers(raw);
   if (raw.heartbeatEvery === null && raw.suspectAt !== null) {
     throw new SectionRefused('without heartbeats every worker would be suspected: set suspectAt: off too', [
       'heartbeatEvery',
@@ -300,7 +305,8 @@ export const trainingSection: SectionDefinition = {
   schema: RawTrainingOptions,
   sizes: ['rounds'],
   withDefaults: (section, input) => {
-    const local = withoutIdleEpochs(asStatistics(section), input);
+    const atSites = withSiteDefaults(section, input, { ...federatedRounds, siteDefaults: chooseRoundDefaults });
+    const local = withoutIdleEpochs(asStatistics(atSites), input);
     return withDefaultTimeouts(withDefaultResult(local, input), input);
   },
   dealsData: { role: 'worker', whyAllHoldData },

@@ -35,6 +35,7 @@ import { hasBase, unconfirmedSetting } from '../../../ml/training/trainer-statem
 import { ownOptionsOf } from '../../data-sets/words.ts';
 import { expandDay } from '../../personal-data/documents.ts';
 import { tableFiles, type RawPrivateOptions } from '../private-training/options.ts';
+import { chooseSteps } from './local-work.ts';
 import { readStartMetadata, encodingIn, asTrainedSection, type RawStartOptions } from './provenance.ts';
 import { hasAllFigures, hasFullResult, heldOutAdvice, noisesMetrics } from './site-metrics.ts';
 import {
@@ -65,7 +66,13 @@ type RawOptions = RawSiteOptions &
   Pick<RawPrivateOptions, 'consent'> &
   Parameters<typeof hasAllFigures>[0] &
   Parameters<typeof noisesMetrics>[0] &
-  RawStatisticsOptions & { readonly seed: number; readonly batch?: number; readonly localSteps?: number };
+  RawStatisticsOptions & {
+    readonly seed: number;
+    readonly batch?: number;
+    readonly localEpochs?: number;
+    readonly localSteps?: number;
+    readonly localStepsMin?: number;
+  };
 type Files = WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRules'>>;
 
 /** A round can weigh at least this many sites of the largest count, or four times those of the scenario. */
@@ -349,7 +356,7 @@ export function dealSites(
     return { ofNodes: Object.fromEntries(indices.map((index) => [makeNodeId(role, index), { siteRules }])) };
   }
 
-  const plannedRows = (raw.localSteps ?? Infinity) * (raw.batch ?? 1);
+  const plannedRows = (raw.localSteps ?? raw.localStepsMin ?? Infinity) * (raw.batch ?? 1);
   const entries = indices.map((index) => {
     const worker = makeNodeId(role, index);
     const site = sites[index];
@@ -376,8 +383,10 @@ function describeParts(parts: ReadSite, raw: RawOptions, policy: SitePolicy): st
   return [sizes, ...notes, ...notesOnBatch(raw, parts, policy), ...ofUnit].join(' ');
 }
 
-function notesOnBatch({ batch, privacy, localSteps }: RawOptions, parts: SiteParts, policy: SitePolicy): string[] {
+function notesOnBatch(raw: RawOptions, parts: SiteParts, policy: SitePolicy): string[] {
+  const { batch, privacy, localEpochs = 1 } = raw;
   if (batch === undefined || privacy?.mechanism === 'dp-sgd') return [];
+  const localSteps = chooseSteps({ ...raw, batch, localEpochs }, parts.train.labels.length);
   if (localSteps !== undefined) {
     const { groupMin, personsMin } = policy;
     const { rowsMin = personsMin, batchMin = groupMin } = parts;

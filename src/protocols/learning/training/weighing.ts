@@ -59,7 +59,10 @@ export function withShareOfRound<Options extends StrategyOptions>(
 export function weighingAdvice(raw: RawOptions): string[] {
   const { consent } = raw;
   const isTotalUnknown = hasSites(raw) || (hasRealPersons(consent) && raw.privacy !== undefined);
-  if (isTotalUnknown && strategyChoiceOf(raw)['name'] === 'scaffold' && !isDpFedAvg(raw)) {
+  const { name, repair } = strategyChoiceOf(raw);
+  // Full repair replaces the server's correction by the mean of those who answered, whatever their share is.
+  const needsShare = name === 'scaffold' && (repair !== 1 || raw.selection !== undefined);
+  if (isTotalUnknown && needsShare && !isDpFedAvg(raw)) {
     return [
       'training.strategy needs the share of all samples in a round, and takes the share of the sites that are asked.',
     ];

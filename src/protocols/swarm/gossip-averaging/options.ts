@@ -16,7 +16,7 @@ import {
   modelLengthOf,
   type LearnerOptions,
 } from '../../learning/learner/options.ts';
-import { tableSteps, type SiteDefaultsInput } from '../../learning/learner/site-defaults.ts';
+import { chooseTableSteps, type SiteDefaultsInput } from '../../learning/learner/site-defaults.ts';
 import { guardsRows } from '../../learning/learner/site.ts';
 import { aggregationOptionFields, ruleOf } from '../../learning/training/aggregation.ts';
 import { idleRuleKeys } from '../../learning/training/idle-keys.ts';
@@ -151,9 +151,10 @@ function transferOfModels({ sections, peers }: TransferInput): TimedTransfer {
 }
 
 /** Up to nine sites are all neighbours, and so end with one model. */
-function siteDefaults(_: ValueMap, { isWritten, isUntunedTable }: SiteDefaultsInput): ValueMap {
-  if (!isUntunedTable) return {};
-  return isWritten('topology') ? tableSteps : { ...tableSteps, neighbours: 8 };
+function siteDefaults(section: ValueMap, input: SiteDefaultsInput): ValueMap {
+  if (!input.isUntunedTable) return {};
+  const steps = chooseTableSteps(section, input);
+  return input.isWritten('topology') ? steps : { ...steps, neighbours: 8 };
 }
 
 export const gossipAveragingSection = learnerSection({

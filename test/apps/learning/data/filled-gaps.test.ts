@@ -95,10 +95,10 @@ describe('data show --sites', () => {
     expect(JSON.parse(stdout).training.sites.columns.dose.deviation).toBeCloseTo(10, 0);
   });
 
-  it('leaves ids out, and fills gaps only where they are many', async () => {
-    const [few, many] = [await draftOf(1), await draftOf(24)];
-    expect([few.missing, many.missing]).toEqual([undefined, 'fill']);
-    expect(few.sites.columns).toEqual({ lipid: expect.anything(), ward: ['a', 'b'] });
+  it('leaves ids out, and fills gaps however few they are', async () => {
+    const [none, few, many] = [await draftOf(0), await draftOf(1), await draftOf(24)];
+    expect([none.missing, few.missing, many.missing]).toEqual([undefined, 'fill', 'fill']);
+    expect(none.sites.columns).toEqual({ lipid: expect.anything(), ward: ['a', 'b'] });
     expect(many.sites.columns).toEqual({ lipid: expect.anything(), ward: { categories: ['a', 'b'], fill: 'b' } });
   });
 });

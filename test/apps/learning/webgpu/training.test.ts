@@ -21,6 +21,7 @@ describe.skipIf(!hasSwiftShader)(
       ['AdamW', { optimizer: 'adamw', weightDecay: 0.1 }],
       ["FedProx's term", { proximal: 2 }],
       ["SCAFFOLD's correction", { correction: wave(0.1) }],
+      ['a clipped gradient', { gradientNormMax: 0.05, weightDecay: 0.1, correction: wave(0.1) }],
       ['carried velocities', { carried: { moments: [wave(0.1)], steps: 3 } }],
       ["Adam's carried state", { optimizer: 'adam', carried: { moments: [wave(0.01), wave(0.001)], steps: 3 } }],
     ] as const)('for an mlp with %s', (_, change) => expectAgreement(device(), mlp, data, change));

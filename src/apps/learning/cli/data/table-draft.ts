@@ -11,9 +11,6 @@ import type { FoundFile } from '../../../../scenario/services.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { readGivenTables } from './given-tables.ts';
 
-/** Filling is suggested if at least this share of the rows has gaps. */
-const gapShareMin = 0.1;
-
 /** Such as `patient`, `visit_id`, and the row numbers that pandas leaves behind. */
 function namesIds(column: string): boolean {
   if (/^(?:unnamed: ?\d+|index|level_\d+)$/iu.test(column)) return true;
@@ -41,7 +38,7 @@ interface Loaded {
   readonly notes: readonly string[];
 }
 
-/** Loads a table without its ids, and with its gaps filled if they are many. Options that the user gave stay. */
+/** Loads a table without its ids, and with its gaps filled if it has any. Options that the user gave stay. */
 export async function loadDraft<Read extends Loaded>(
   given: ReadingWords,
   load: (words: ReadingWords) => Promise<Read>,
@@ -59,7 +56,7 @@ export async function loadDraft<Read extends Loaded>(
 
   const { rowsFilled } = filled.reading!;
   const { rows: gaps = 0, of: rows = 0 } = rowsFilled ?? {};
-  const fills = mayFill && gaps >= gapShareMin * rows;
+  const fills = mayFill && gaps > 0;
   const words = { ...(fills ? filling : given), ignore };
   const read = mayFill && !fills ? await load(words) : filled;
 

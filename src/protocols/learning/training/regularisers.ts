@@ -1,0 +1,34 @@
+/** The keys that keep local steps stable, and a model of few rows from overfitting. All ways of training have them. */
+import * as Schema from 'effect/Schema';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
+import { Off } from '../../../authoring/protocols/schemas/quantities.ts';
+import { GradientNormMax, L2Penalty } from '../../../ml/tasks/task-inputs.ts';
+
+/** A section spreads these into its schema. */
+export const regulariserOptionFields = {
+  gradientNormMax: Schema.optionalKey(Schema.Union([GradientNormMax, Off])).annotateKey({
+    description: 'The gradient of a local step is scaled down to this length if it is longer.',
+  }),
+  l2Penalty: Schema.optionalKey(L2Penalty).annotateKey({
+    description: 'A weight decay that weakens as the rows grow: each worker adds this number, divided by its rows.',
+  }),
+} as const;
+
+type RawOptions = Schema.Struct.Type<typeof regulariserOptionFields> & {
+  readonly trainer?: string;
+  readonly privacy?: { readonly mechanism: string };
+};
+
+/** Throws `SectionRefused` if one of these keys cannot work beside the other keys. */
+export function refuseUnfitRegularisers({ gradientNormMax, l2Penalty, trainer, privacy }: RawOptions): void {
+  if (trainer !== undefined && gradientNormMax) {
+    throw new SectionRefused('a trainer takes its own steps: remove this key, and clip there', ['gradientNormMax']);
+  }
+  if (!l2Penalty) return;
+
+  const remedy = 'remove this key, or write weightDecay instead';
+  if (trainer !== undefined) throw new SectionRefused(`a trainer may count its own rows: ${remedy}`, ['l2Penalty']);
+  if (privacy?.mechanism === 'dp-sgd') {
+    throw new SectionRefused(`it depends on the count of rows, which has no noise: ${remedy}`, ['l2Penalty']);
+  }
+}
