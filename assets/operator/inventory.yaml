@@ -131,6 +131,15 @@ entries:
     deletion: Remove the files.
     inNotices: false
   - kind: file
+    names: [personal-model.safetensors*, comparison.json*]
+    roles: [worker, async-worker, swarm-peer, gossip-learner]
+    holds: The model with a site's personal layers, and the site's figures beside those of a model of its own rows alone
+    personal: derived
+    purpose: They are the results of a training that stay at the site.
+    retention: Until the operator removes them.
+    deletion: Remove the files.
+    inNotices: false
+  - kind: file
     names: [vault.with-*, restore.unfinished]
     holds: The next vault during an enrolment, and a mark during a restore
     personal: no

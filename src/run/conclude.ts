@@ -68,7 +68,11 @@ export async function concludeRun(
     if (result !== undefined) folder.writeMetrics(result.document);
     if (statistics !== undefined) folder.writeStatistics(statistics);
     writeJobs(folder, scenario, jobs, verdict.virtualSeconds);
-    outputNotes = [...writeNamedModels(folder, execution.outcome), ...writeOutput(folder, execution.outcome)];
+    outputNotes = [
+      ...writeNamedModels(folder, execution.outcome),
+      ...writeFilesOfNodes(folder, modelsFolder, execution.outcome),
+      ...writeOutput(folder, execution.outcome),
+    ];
     folder.close(verdict, execution.hashes);
     reportLines = await reportWhatCanBe(options, folder.writtenPath, registry);
     const settled = folder.settle();
@@ -153,6 +157,17 @@ function writeNamedModels(folder: RunFolder, { namedModelFiles }: Outcome): stri
   return [`The run's folder ${modelsFolder} has ${counted(namedModelFiles.size, 'further model')}.`];
 }
 
+/** Writes the files that belong to single nodes below `parent`, and returns a note on where they are. */
+function writeFilesOfNodes(folder: RunFolder, parent: string, { filesOfNodes }: Outcome): string[] {
+  if (filesOfNodes === undefined) return [];
+
+  for (const [path, file] of filesOfNodes) {
+    folder.writeInput(`${parent}/${path}`, path.endsWith('.safetensors') ? addVersion(file) : file);
+  }
+  const names = new Set(Array.from(filesOfNodes.keys(), (path) => basename(path)));
+  return [`The run's folder ${parent} has each site's ${[...names].join(' and ')}.`];
+}
+
 /** Writes the files of a project, and returns notes on where its results are. */
 function writeOutput(folder: RunFolder, { files }: Outcome): string[] {
   if (files === undefined) return [];
@@ -177,6 +192,7 @@ function writeJobs(folder: RunFolder, scenario: ResolvedScenario, jobs: readonly
 
     const model = outcome.modelFile && addVersion(outcome.modelFile);
     if (model !== null) folder.writeInput(`${modelsFolder}/${name}/${runFiles.model}`, model);
+    writeFilesOfNodes(folder, `${modelsFolder}/${name}`, outcome);
 
     const artifact = artifactOf({ ...scenario, name }, { outcome }, virtualSeconds);
     const documents = {

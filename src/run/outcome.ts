@@ -31,7 +31,7 @@ import { findAdversary, vocabularyOf, type Registry } from '../scenario/registry
 import type { Expectation, ResolvedScenario } from '../scenario/resolved.ts';
 import type { RunProgress } from './result.ts';
 
-export interface Outcome extends Pick<DeliveredResult, 'legacyMeasures' | 'whyOmitted'> {
+export interface Outcome extends Pick<DeliveredResult, 'legacyMeasures' | 'whyOmitted' | 'filesOfNodes'> {
   /** Rounds that were finished; null where the scenario has none. */
   readonly rounds: number | null;
   /** The last value of the measure that says how good the result is; null where there is none. */
@@ -231,9 +231,9 @@ export class OutcomeWatch {
     return [...this.#named.values()].reduce((highest, { round }) => Math.max(highest, round), 0);
   }
 
-  /** The SHA-256 of each further model. */
+  /** The SHA-256 of each further model, and of the parts that the result makes further models from. */
   get namedModels(): readonly string[] {
-    return Array.from(this.#named.values(), ({ model }) => model);
+    return [...Array.from(this.#named.values(), ({ model }) => model), ...(this.#result?.neededBlobs ?? [])];
   }
 
   /** The latest model by its SHA-256; null where there is none yet. */
@@ -321,6 +321,8 @@ export class JobOutcomeWatch implements Pick<OutcomeWatch, keyof OutcomeWatch> {
   readonly #others: OutcomeWatch;
   /** By id. The world forgets the model of an ended job, so its bytes are kept here. */
   readonly #begun = new Map<string, { readonly watch: OutcomeWatch; model?: Uint8Array | undefined }>();
+  /** The same for the further models of all jobs, by SHA-256. */
+  readonly #further = new Map<string, Uint8Array | undefined>();
   #latest: OutcomeWatch;
 
   constructor(others: OutcomeWatch, jobs: JobWatch, registry: Registry, blobs: BlobStore | undefined) {
@@ -343,6 +345,9 @@ export class JobOutcomeWatch implements Pick<OutcomeWatch, keyof OutcomeWatch> {
     begun.watch.observe(observation);
     if (begun.watch.model !== before) begun.model = undefined;
     if (begun.watch.model !== null) begun.model ??= this.#blobs?.named(begun.watch.model);
+    for (const name of begun.watch.namedModels) {
+      if (!this.#further.has(name)) this.#further.set(name, this.#blobs?.named(name));
+    }
   }
 
   get model(): string | null {
@@ -373,7 +378,7 @@ export class JobOutcomeWatch implements Pick<OutcomeWatch, keyof OutcomeWatch> {
     const outcomes = new Map(
       [...this.#begun].map(([id, { watch, model }]) => [
         id,
-        watch.end({ named: (name) => (name === watch.model ? model : blobs.named(name)) }),
+        watch.end({ named: (name) => (name === watch.model ? model : (this.#further.get(name) ?? blobs.named(name))) }),
       ]),
     );
     const latest = [...outcomes.values()].at(-1) ?? others;
@@ -384,6 +389,8 @@ export class JobOutcomeWatch implements Pick<OutcomeWatch, keyof OutcomeWatch> {
     // A queue goes on after a job that has stopped before its first round, as when budgets are spent.
     const fruitless = [...outcomes.values()].filter((outcome) => outcome.whyFruitless !== undefined);
     const { whyFruitless } = fruitless.find(({ rounds }) => rounds !== 0 || fruitless.length === outcomes.size) ?? {};
-    return { ...latest, measures: { ...others.measures, ...latest.measures }, warnings, jobs, whyFruitless };
+    // The files of nodes are written with those of their job.
+    const { filesOfNodes: _, ...ofLatest } = latest;
+    return { ...ofLatest, measures: { ...others.measures, ...latest.measures }, warnings, jobs, whyFruitless };
   }
 }

@@ -59,6 +59,7 @@ export const guards: Readonly<Record<string, Pins | NamedTest>> = {
     title: 'edition 5 keeps its results, and is told what edition 6 offers',
   },
   tableDefaults: pinnedBy('sixth-edition'),
+  sitesCompare: pinnedBy('sixth-edition'),
   riskedViolationsCrash: { file: 'testing/dropped-violations.test.ts', title: 'is a crash from edition 6 on' },
   trainingsStateAllFigures: { file: 'protocols/learning/result/curves.test.ts', title: 'from edition 6 on' },
   chartObservationsAreChecked: { file: 'authoring/actors/chart/chart.test.ts', title: 'is a crash from edition 6 on' },

@@ -3,6 +3,7 @@ import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readErased, readLastSite } from '../../src/apps/learning/node/erased-persons.ts';
+import { describeComparison, replacesComparison } from '../../src/protocols/learning/result/site-results.ts';
 import { pooledStatistics } from '../../src/protocols/learning/training/statistics-results.ts';
 import { patients, SiteProject, tableSites } from '../support/learning/site-project.ts';
 
@@ -20,6 +21,18 @@ test('statistics.json is shown with all its columns', () => {
 test("a site's erased persons and the place of its data are read", () => {
   expect(readErased(stored('site-folder'))).toEqual(['007', 'José 9']);
   expect(readLastSite(stored('site-folder'))).toMatchObject({ site: '/srv/ward', isReadByTrainer: false });
+});
+
+test("a site's comparison is kept, and its personal model predicts for a named site", async () => {
+  const comparison = JSON.parse(readFileSync(stored('site-results/comparison.json'), 'utf8'));
+  expect(describeComparison(comparison)).toContain("on this site's 42 held-out rows");
+  expect(replacesComparison({ round: 6, weights: comparison.weights, whyNot: 'it restarted' }, comparison)).toBe(false);
+
+  const project = new SiteProject(tableSites, []);
+  project.write('new.csv', 'a,b,c,d,e,f\n1,1,0,0,0,0\n');
+  const model = stored('site-results/personal-model.safetensors');
+  const { stdout } = await project.orrery('data', 'predict', model, 'new.csv', '--site', 'b');
+  expect(Number(stdout.split(',').at(-1))).toBeCloseTo(2, 0);
 });
 
 test('the stored policies apply to the sites of their names', async () => {

@@ -44,18 +44,20 @@ def _run(command, marks, paths):
         )
 
 
-def command_inputs(encoding, paths, decimal, missing, version=None):
+def command_inputs(encoding, paths, decimal, missing, version=None, site=None):
     """The unscaled inputs, with NaN in the rows that are skipped. None where no Orrery has this command."""
     if (command := _command()) is None:
         return None
     options = ["--encode", "--missing", missing, *(["--decimal", decimal] if decimal else [])]
+    options += [] if site is None else [f"--site={site}"]
     marks = {"orrery.encoding": json.dumps(encoding), **({"orrery.version": version} if version else {})}
     ended = _run([*command, "data", "predict", *options], marks, paths)
     said = ended.stderr.strip()
     if ended.returncode == REFUSED and "unknown command" not in said:
         advice = ' (TrainedModel takes decimal="point" or "comma", and missing="skip")'
         has_remedy = "decimal mark" in said or "fill gaps" in said
-        raise ValueError(said.replace("orrery: ", "", 1) + (advice if has_remedy else ""))
+        said = said.replace("orrery: ", "", 1).replace("with --site", "as TrainedModel(path, site=NAME)")
+        raise ValueError(said + (advice if has_remedy else ""))
     if ended.returncode != 0:
         if not encoding["columns"]:
             raise RuntimeError(f"orrery data predict failed: {said}")

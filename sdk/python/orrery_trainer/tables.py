@@ -257,10 +257,11 @@ def _ticks_per_second(records, encoding, name, slot, version):
     return usual[0]
 
 
-def table_inputs(rows, encoding, decimal, missing, version=None):
+def table_inputs(rows, encoding, decimal, missing, version=None, site=None):
     """The unscaled inputs, one line for each row. A row that is skipped has NaN in all of them."""
     records, separator = _records(rows)
-    records = [_flat(record) for record in records]
+    of_site = {} if site is None else {encoding["siteColumn"]: site}
+    records = [{**_flat(record), **of_site} for record in records]
     columns = encoding["columns"]
     if decimal is None:
         decimal = "point" if separator is None else _decimal_of(records, columns, separator)

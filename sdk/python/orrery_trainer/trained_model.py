@@ -47,9 +47,12 @@ class TrainedModel:
     `decimal`, "point" or "comma", is for a CSV file whose numbers leave that open. A gap, an unknown category or a
     text among numbers is filled by the model's rule. Without one it is an error, or with `missing="skip"` its row gets
     None or NaN.
+
+    A model that was trained with `sites.asFeature` lists its `sites`. `site` names that of all rows; without it, the
+    rows need a column that does.
     """
 
-    def __init__(self, path, decimal=None, missing="refuse"):
+    def __init__(self, path, decimal=None, missing="refuse", site=None):
         if decimal not in (None, "point", "comma"):
             raise ValueError(f'decimal is "point" or "comma", not {decimal!r}')
         if missing not in ("refuse", "skip"):
@@ -60,6 +63,12 @@ class TrainedModel:
         encoding = self._encoding or {}
         self.columns = [column["column"] for column in encoding.get("columns") or []]
         self.classes = encoding.get("outputs", [])
+        of_site = [column for column in encoding.get("columns") or [] if column["column"] == encoding.get("siteColumn")]
+        self.sites = of_site[0]["texts"] if of_site else []
+        self._site = None if site is None else str(site)
+        if site is not None and self._site not in self.sites:
+            known = f"knows only the sites {self.sites}" if self.sites else "does not take the site as a feature"
+            raise ValueError(f"site is {site!r}, and {path} {known}")
 
     def encode(self, rows):
         """The float32 inputs that a trainer would get for these rows."""
@@ -82,7 +91,7 @@ class TrainedModel:
         return values.reshape(len(values), *shape).astype(np.float32)
 
     def _table(self, rows):
-        options = (self._decimal, self._missing, self._version)
+        options = (self._decimal, self._missing, self._version, self._site)
         is_path = isinstance(rows, (str, os.PathLike)) and os.path.exists(rows)
         values = command_inputs(self._encoding, [rows], *options) if is_path else None
         return table_inputs(rows, self._encoding, *options) if values is None else values

@@ -2,6 +2,7 @@
 import { makeValidator } from '../../authoring/protocols/schemas/acceptance.ts';
 import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import { leakageTask } from '../../ml/tasks/leakage-task.ts';
+import { compareTask } from '../../protocols/learning/learner/comparison-task.ts';
 import { evaluatePrivatelyTask } from '../../protocols/learning/private-training/site-score.ts';
 import {
   addMaskedTask,
@@ -22,6 +23,7 @@ export const workerTasks: readonly TaskDefinition[] = [
   evaluatePrivatelyTask,
   zeroUpdateTask,
   tryTrainerTask,
+  compareTask,
 ];
 
 export const aggregatorTasks: readonly TaskDefinition[] = [

@@ -17,6 +17,7 @@
  * - joining.ts: joining and heartbeats. rounds.ts: the plain round.
  * - training.ts, compressing.ts, privacy.ts: the optional steps of a round.
  * - site-gate.ts: what a site may send. site-requests.ts: its evaluations and final model.
+ * - comparing.ts: a site's comparison of that model with one of its own rows alone.
  * - trial.ts: a test of a site's training program on made-up rows, at each start.
  *
  * Traces contain the names of guards and actions, so these cannot change. In them, `Share` means the shard, `Server` the
@@ -307,6 +308,8 @@ const vaultAnswers = [
   { guard: 'isOfScore', actions: 'computeScore' },
 ] as const;
 
+const endingComparison = { guard: 'isComparison', actions: 'endComparison' } as const;
+
 function workerChart() {
   return workerSetup().createMachine({
     id: 'worker',
@@ -317,8 +320,8 @@ function workerChart() {
       ModelAnnounced: { guard: 'isFromCommittee', actions: 'hearAnnouncement' },
       EvaluationRequested: { guard: 'isFromCommittee', actions: 'evaluateSent' },
       ModelDelivered: { guard: 'isFromCommittee', actions: 'keepModel' },
-      computed: { guard: 'isSiteEvaluation', actions: 'takeFigures' },
-      computeFailed: { guard: 'isSiteEvaluation', actions: 'noteFailedEvaluation' },
+      computed: [{ guard: 'isSiteEvaluation', actions: 'takeFigures' }, endingComparison],
+      computeFailed: [{ guard: 'isSiteEvaluation', actions: 'noteFailedEvaluation' }, endingComparison],
       deviceRead: { actions: 'takeReading' },
       ReachProbed: { actions: 'confirmReach' },
       SumAsked: { actions: 'askVaultForAnswer' },

@@ -5,10 +5,11 @@ import type { LiveServices, NodeFiles } from '../../live/service/live-services.t
 import { folderRequestOf } from '../../ml/data/folder-names.ts';
 import { folderOfPolicies } from '../../ml/data/sites/site-policy.ts';
 import { denseKernels } from '../../ml/training/dense-kernels.ts';
+import { siteFileNames } from '../../protocols/learning/training/site-delivery.ts';
 import type { FolderSource, PublishedFile } from '../../scenario/services.ts';
 import { isPublished, knownDataFiles, type KnownDataFile } from './data/data-catalogue.ts';
 
-const resultNames = [...(trainingWork.results ?? []), 'earlier-models'];
+const resultNames = [...(trainingWork.results ?? []), ...Object.values(siteFileNames), 'earlier-models'];
 
 const nodeFiles: NodeFiles = {
   ofNetwork: ['models', 'trained-models', ...resultNames],

@@ -41,6 +41,8 @@ const Encoding = Schema.Struct({
   targets: Scaling,
   /** The features and targets that were read from durations, and how many of the model's units make a second. */
   durations: Schema.optionalKey(Schema.Array(Duration)),
+  /** The one of `columns` that names the site of a row. Sites fill it in themselves, so their files lack it. */
+  siteColumn: Schema.optionalKey(Schema.String),
 });
 
 export type Encoding = typeof Encoding.Type;
@@ -115,6 +117,8 @@ export function parseEncoding(text: string | undefined): Encoding | undefined {
     targets,
   } = value;
   if (columns?.every(hasFittingFill) === false) return undefined;
+  const isSiteColumn = (one: FeatureReading): boolean => one.column === value.siteColumn && one.kind !== 'number';
+  if (value.siteColumn !== undefined && columns?.some(isSiteColumn) !== true) return undefined;
   const inputs = inputsOf(value);
   const hasPairs = (scaling: Scaling, count: number): boolean =>
     scaling === null || (scaling.means.length === count && scaling.deviations.length === count);
@@ -230,9 +234,11 @@ export function fitTo(data: Encoding, model: Encoding): Fit | string {
   const notes: string[] = [];
   const columns = model.columns && fittedColumns(data.columns ?? [], model.columns, notes);
   const outputs = withNewNames(data.outputs, model.outputs, model.predicts, notes);
-  const { durations: _, ...kept } = model;
+  const { durations: _, siteColumn: __, ...kept } = model;
   const units = data.durations && { durations: data.durations };
-  const named = { ...kept, columns, label: data.label, outputs, features: data.features, ...units };
+  const { siteColumn } = data;
+  const ofSite = siteColumn !== undefined && namesOf(columns ?? []).includes(siteColumn) && { siteColumn };
+  const named = { ...kept, columns, label: data.label, outputs, features: data.features, ...units, ...ofSite };
   const why = whyUnmatched(data, named);
   if (why !== undefined) return why;
   if (data.predicts === 'classes' && model.label !== null && data.label !== model.label) {

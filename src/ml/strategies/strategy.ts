@@ -61,6 +61,22 @@ export function personalTensorsOf({ personal }: Strategy, model: Model): readonl
   return strategyTensorsOf(model).filter(({ name }) => personal.includes(name));
 }
 
+/** A copy of the shared weights with a worker's personal tensors, whose `values` follow each other. */
+export function withPersonalValues(
+  strategy: Strategy,
+  model: Model,
+  shared: Float32Array,
+  values: Float32Array,
+): Float32Array {
+  const weights = shared.slice();
+  let first = 0;
+  for (const { offset, length } of personalTensorsOf(strategy, model)) {
+    weights.set(values.subarray(first, first + length), offset);
+    first += length;
+  }
+  return weights;
+}
+
 /** The tensors exempt from a strategy's changes: personal ones, and those without a gradient. */
 export function exemptTensorsOf({ personal }: Strategy, model: Model): readonly StrategyTensor[] {
   return strategyTensorsOf(model).filter(({ name, trainable }) => !trainable || personal.includes(name));

@@ -30,6 +30,7 @@ import {
   namedState,
   personalTensorsOf,
   strategyTensorsOf,
+  withPersonalValues,
   type Strategy,
 } from '../strategies/strategy.ts';
 import { permutation, streamOf } from '../streams.ts';
@@ -248,14 +249,7 @@ function personalised(
       `personal layers: ${kept.personal.bytes} bytes were kept, but ${strategy.personal.join(', ')} have ${expected}`,
     );
   }
-  const weights = shared.slice();
-  const values = floatsOfBytes(context.read(kept.personal));
-  let first = 0;
-  for (const { offset, length } of tensors) {
-    weights.set(values.subarray(first, first + length), offset);
-    first += length;
-  }
-  return weights;
+  return withPersonalValues(strategy, model, shared, floatsOfBytes(context.read(kept.personal)));
 }
 
 /** The input common to `beforeTraining` and `afterTraining`, as copies. */

@@ -45,4 +45,10 @@ export const { behaviours, isEnabled } = defineBehaviours({
       'Built-in models on the tables of sites have [defaults for real tables](../learning/tables.md). ' +
       'Federated rounds use SCAFFOLD there.',
   },
+  sitesCompare: {
+    since: 6,
+    about:
+      'A training at sites has `trainAlone: auto`, so each site ' +
+      '[learns whether joining paid](../learning/site-results.md).',
+  },
 });

@@ -15,7 +15,7 @@ export const cases: SystemCases = {
       evaluateEvery compression buffer stalenessMax stalenessExponent concurrency patience retryAfter aggregate
       byzantine clippingRadius clippingIterations smoothing smoothingIterations preAggregate bucketSize dncFilter
       clippingNorm dncCoordinates dncIterations rootSamples aggregateOptions strategy strategies serverRate serverRateSchedule
-      sites siteMetrics privacy consent secureAggregation awaitSites result figures weighting`,
+      sites siteMetrics privacy consent secureAggregation awaitSites result figures trainAlone weighting`,
   },
   storingScenarios: { 'scenarios/half-of-them-slow.yaml': ['asynchronous.model=bowl'] },
   cuts: [

@@ -59,7 +59,7 @@ export const cases: SystemCases = {
       dncFilter dncCoordinates dncIterations trustedWorker rootSamples aggregateOptions localEpochs batch momentum
       strategy strategies serverRate serverRateSchedule rateSchedule optimizer weightDecay personal averagePersonal
       clientMetrics clientTest compression secureAggregation privacy consent heartbeatEvery suspectAt deviationMin
-      followEvery retryAfter resendAfter bandwidth stretched siteMetrics sites statistics result figures`,
+      followEvery retryAfter resendAfter bandwidth stretched siteMetrics sites statistics result figures trainAlone`,
     worker: 'leaveAfterRound',
   },
   storingScenarios: {

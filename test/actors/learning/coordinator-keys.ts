@@ -76,6 +76,8 @@ export const extremes: Extremes = {
     shaped({ columns: { ward: ['a', 'b'] }, classes: [40, 50, 60, 89] }, { label: 'age' }),
     income({ ward: ['a', 'b'] }),
   ].map((training) => ({ ...training, result: 'full' })),
+  ...values('trainAlone', ['always']),
+  'sites.asFeature': [shaped({ asFeature: true })],
   ...values('clientMetrics', [true]),
   ...values('siteMetrics', ['local', 'shared'], { secureAggregation: {} }),
   ...values('earlyStopping', [{ metric: 'loss', target: 0 }]),

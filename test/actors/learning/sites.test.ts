@@ -102,5 +102,5 @@ test('a run names the sites and the layers that its model does not learn from', 
   const { stderr } = await project.run();
   expect(stderr).toContain('Sites without a worker are left out: "site-1"');
   expect(stderr).not.toContain('the site of worker-01');
-  expect(stderr).toContain('Sites evaluate and receive the shared model, whose personal layers stay untrained');
+  expect(stderr).toContain("The pooled figures and model.safetensors lack the sites' personal layers");
 });

@@ -30,12 +30,12 @@ export const cases: SystemCases = {
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule gradientNormMax l2Penalty
       evaluateEvery compression topology neighbours aggregate byzantine preAggregate clippingNorm clippingRadius
       clippingIterations smoothing smoothingIterations mixing wait staleness saveEvery
-      sites siteMetrics privacy consent secureAggregation awaitSites result figures`,
+      sites siteMetrics privacy consent secureAggregation awaitSites result figures trainAlone`,
     'shared-checkpoints': 'every vouchers keep retryAfter shareTimeout attempts',
     swarm: `method dataset label ignore categories verbatim
       decimal missing predict targets features testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
-      trainerConfig trainerTimeout trainerProcesses result figures joinTimeout
+      trainerConfig trainerTimeout trainerProcesses result figures trainAlone joinTimeout
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule gradientNormMax l2Penalty
       evaluateEvery compression outerRate outerMomentum divideBySpeed topology aggregate byzantine clippingRadius
       clippingIterations smoothing smoothingIterations preAggregate bucketSize clippingNorm crossCheck crossCheckTolerance

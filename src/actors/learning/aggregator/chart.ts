@@ -141,7 +141,12 @@ const leading = {
   delivering: {
     on: welcome,
     always: { guard: 'sitesHaveReported', target: 'choosing', actions: 'endDelivery' },
-    after: { roundTimeout: { target: 'choosing', actions: 'endDelivery' } },
+    after: {
+      roundTimeout: [
+        { guard: 'comparisonContinues', target: 'delivering', reenter: true },
+        { target: 'choosing', actions: 'endDelivery' },
+      ],
+    },
   },
   /** Nothing begins before a client asks. */
   dormant: {

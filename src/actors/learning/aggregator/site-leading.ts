@@ -128,6 +128,8 @@ export const siteGuards = {
     siteRequestOf(context)?.purpose === 'keep' && context.isDelivered !== true,
   sitesHaveReported: ({ context }: AggregatorArguments): boolean => allHaveReported(context) || isStopHeldUp(context),
   workContinues,
+  comparisonContinues: (given: AggregatorArguments): boolean =>
+    given.context.options.trainAlone !== undefined && workContinues(given),
   firstMergeIsEmpty,
 };
 

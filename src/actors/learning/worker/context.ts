@@ -139,6 +139,10 @@ export interface WorkerContext extends WithPresence, HostSettings {
   readonly wanted?: SiteRequest & { readonly untilUs: Micros };
   /** The round of the finished model that the site has received. */
   readonly keptRound?: number;
+  /** The finished model while the site compares it, and the aggregator that awaits the site's confirmation. */
+  readonly comparing?: { readonly round: number; readonly weights: BlobRef; readonly asker: NodeId } | null;
+  /** The round of the model that the site has compared. */
+  readonly comparedRound?: number;
 }
 
 export type WorkerEvent = RoleEvent<MembershipMessage | TrainingMessage | SecureSumMessage, Leaving | ShardHeld>;

@@ -15,6 +15,7 @@ import { trainPrivatelyTask, zeroUpdateTask } from '../../../protocols/learning/
 import { redirectsAtOnceMax } from '../../../protocols/learning/training/rules.ts';
 import { isUnderWay, retransmissionTimeoutUs } from '../../../protocols/learning/training/transfers.ts';
 import { presenceDelays } from '../presence.ts';
+import { comparisonActions, isComparison } from './comparing.ts';
 import { compressionActions, hasUpdateToCompress, isCompression } from './compressing.ts';
 import {
   heldDigestOf,
@@ -167,6 +168,7 @@ const guards = {
   isEvaluation: isLocalEvaluation,
   hasStateToSave,
   isSiteEvaluation,
+  isComparison,
   isSaveOfRound,
   mayTrainAgain: ({ context, event }: WorkerArguments) =>
     isTrainingOfRound({ context, event }) && event.type === 'computeFailed' && event.reason === deviceFailed,
@@ -187,6 +189,7 @@ export const workerActions = actions({
   ...compressionActions,
   ...privacyActions,
   ...siteRequestActions,
+  ...comparisonActions,
   ...trialActions,
 });
 

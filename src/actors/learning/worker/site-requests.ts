@@ -7,6 +7,7 @@
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { addReleasedFigures } from '../../../protocols/learning/learner/comparison.ts';
 import {
   judgeEvaluation,
   observeEvaluation,
@@ -17,6 +18,7 @@ import { continueScore } from '../../../protocols/learning/private-training/site
 import { joinSpending, replaceSpending } from '../../../protocols/learning/private-training/spending.ts';
 import { modelReceived } from '../../../protocols/learning/training/site-delivery.ts';
 import type { SiteReport } from '../../../protocols/learning/training/site-figures.ts';
+import { beginComparison, compareEarlyIfReleased, confirmKept, noteComparison } from './comparing.ts';
 import { learnerSiteOf, type SiteEvaluation, type WorkerArguments } from './context.ts';
 import type { EventOf, WorkerStep } from './step.ts';
 
@@ -68,7 +70,7 @@ function beginEvaluation(step: WorkerStep, asker: NodeId, round: number, weights
   });
   if (task === undefined) return finishEvaluation(step, evaluation, {});
   step.set({ evaluation: task.type === 'vault' ? { ...evaluation, weights } : evaluation });
-  step.issue(task);
+  step.issue(task.type === 'compute' ? compareEarlyIfReleased(step.state, task) : task);
 }
 
 function computeScore(step: WorkerStep, event: EventOf<'vaultDone' | 'vaultRefused'>): void {
@@ -81,8 +83,10 @@ function evaluateSentModel(step: WorkerStep, { from, message }: EventOf<'Evaluat
 
 function takeFigures(step: WorkerStep, { result }: EventOf<'computed'>): void {
   const evaluation = step.state.evaluation!;
-  const { report, warnings } = judgeEvaluation(learnerSiteOf(step.state), evaluation.round, result);
+  const measured = addReleasedFigures(step.state.options, result);
+  const { report, warnings } = judgeEvaluation(learnerSiteOf(step.state), evaluation.round, measured);
   step.issue(...warnings);
+  noteComparison(step, result);
   finishEvaluation(step, evaluation, report);
 }
 
@@ -118,11 +122,12 @@ function endComputing(step: WorkerStep): void {
   if (step.state.isTraining === true) step.set({ isTraining: false });
 }
 
-/** Tells the aggregator which model the worker still evaluates or trains on, so that the round waits for it. */
+/** Tells the aggregator which model the worker still evaluates, compares or trains on, so that the round waits for it. */
 export function reportOngoingWork(step: WorkerStep): void {
-  const { options, aggregator, isTraining, round, evaluation } = step.state;
+  const { options, aggregator, isTraining, round, evaluation, comparing } = step.state;
   if (options.computingMaxUs === undefined || aggregator === null) return;
-  if (evaluation?.phase === 'computing') step.send(aggregator, { kind: 'WorkContinued', round: evaluation.round });
+  if (comparing) step.send(aggregator, { kind: 'WorkContinued', round: comparing.round });
+  else if (evaluation?.phase === 'computing') step.send(aggregator, { kind: 'WorkContinued', round: evaluation.round });
   else if (isTraining === true) step.send(aggregator, { kind: 'WorkContinued', round: round - 1 });
 }
 
@@ -136,12 +141,9 @@ function keepModel(step: WorkerStep, { from, message: { result } }: EventOf<'Mod
     step.set({ keptRound: result.round });
     step.issue(...requestSpending(learnerSiteOf(step.state), true));
     step.issue(modelReceived(replaceSpending(result, joinSpending([result, spending]))));
+    beginComparison(step, from, result);
   }
   confirmKept(step, from, result.round);
-}
-
-function confirmKept(step: WorkerStep, to: NodeId, round: number): void {
-  step.send(to, { kind: 'SiteReported', round, purpose: 'keep', report: {} });
 }
 
 /** The actions of this file, under their names in the chart. */

@@ -29,7 +29,7 @@ export const jsonOf = (document: object): Uint8Array => Buffer.from(`${JSON.stri
 const holds = (path: string, content: Uint8Array): boolean => existsSync(path) && readFileSync(path).equals(content);
 
 /** Returns the file at `path` if it differs from `model` only in the version that wrote it, and otherwise `model`. */
-function preferStored(path: string, model: Uint8Array | undefined): Uint8Array | undefined {
+export function preferStored(path: string, model: Uint8Array | undefined): Uint8Array | undefined {
   if (model === undefined || !existsSync(path)) return model;
   const stored = readFileSync(path);
   return Buffer.compare(removeVersion(stored), removeVersion(model)) === 0 ? stored : model;
@@ -46,7 +46,7 @@ export function setAside(folder: string, name: string): string {
 }
 
 /** Leaves this content under a name, or no file if there is no content. Another file of that name is set aside. */
-function putFile(folder: string, name: string, content: Uint8Array | undefined): void {
+export function putFile(folder: string, name: string, content: Uint8Array | undefined): void {
   const path = join(folder, name);
   if (content !== undefined && holds(path, content)) return;
   if (existsSync(path)) setAside(folder, name);

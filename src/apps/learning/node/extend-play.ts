@@ -2,6 +2,7 @@
 import type { SettingsExchange } from '../../../live/node/transport/settings.ts';
 import type { PlayExtension } from '../../../live/service/live-services.ts';
 import type { Play } from '../../../live/service/supervisor/play.ts';
+import type { Kept } from '../../../ml/tasks/local-training.ts';
 import { findWayOfRole } from '../../../protocols/learning/training/site-options.ts';
 import { DeliveryKeeper } from './delivery-keeper.ts';
 import { ErasingSite } from './erasing-site.ts';
@@ -9,6 +10,8 @@ import { refuseForeignRecords } from './job-records.ts';
 import { ModelKeeper, type ModelKeeperParts } from './model-keeper.ts';
 import { openProvenance, type ProvenanceKeeper } from './provenance-keeper.ts';
 import { ReleaseLog } from './release-log.ts';
+import { SiteChangeWatch } from './site-changes.ts';
+import { SiteResultsKeeper } from './site-results-keeper.ts';
 
 /** Throws `NodeRefused` if the node's records are those of another training. */
 export async function extendPlay(play: Play): Promise<PlayExtension> {
@@ -29,6 +32,12 @@ export async function extendPlay(play: Play): Promise<PlayExtension> {
     named: (blob) => supervisor.current?.blobs.named(blob),
     provenance: keeper?.provenance,
   };
+  const way = findWayOfRole(specification.role.name);
+  const section = way && network.sections[way.key];
+  if (section?.['sites'] !== undefined) {
+    const personalLayers = () => (play.node?.context as { readonly kept?: Kept | null } | undefined)?.kept?.personal;
+    play.watch(new SiteResultsKeeper({ ...parts, section, personalLayers }));
+  }
   const { protocols, confidential = false } = specification.role;
   const delivering = confidential ? undefined : protocols.find(({ outcome }) => outcome?.namedKind !== undefined);
   const models =
@@ -38,9 +47,10 @@ export async function extendPlay(play: Play): Promise<PlayExtension> {
   const transportOptions = { ...loaded.transportOptions, ...(keeper && { settings: exchangeOf(keeper, play) }) };
   const extended = { ...loaded, transportOptions };
   const incarnationEnded = (): void => models.write();
-  if (findWayOfRole(specification.role.name) === undefined) return { loaded: extended, incarnationEnded };
+  if (way === undefined) return { loaded: extended, incarnationEnded };
 
   const site = new ErasingSite(play, extended);
+  play.watch(new SiteChangeWatch(() => site.loaded.siteReading?.source, log));
   return {
     get loaded() {
       return site.loaded;

@@ -26,6 +26,7 @@ import type { Program } from '../../../scenario/subprocesses/programs.ts';
 import { erasedFileOf, readErased, type SiteLocation } from './erased-persons.ts';
 import { loadPolicy } from './last-policy.ts';
 import { whyLogIsUnwritable } from './release-log.ts';
+import { stampFiles, type FileStamps } from './site-changes.ts';
 import { findRows, locateSite } from './site-erasure.ts';
 
 type Sections = Readonly<Record<string, ValueMap>>;
@@ -39,6 +40,8 @@ export interface SiteSource {
   readonly erased: readonly string[];
   /** When it began, in milliseconds since 1970. */
   readonly readAtMs: number;
+  /** The site's data files as they were then. */
+  readonly stamps: FileStamps;
 }
 
 export interface WithSite {
@@ -108,7 +111,8 @@ export async function withSite(
     if ('message' in erased) return erased;
 
     const location = locateSite(settings, definition.data === undefined);
-    const source = { key, location, erased, readAtMs: Date.now() };
+    const stamps = site === undefined ? new Map<string, string>() : stampFiles(site, settings.data);
+    const source = { key, location, erased, readAtMs: Date.now(), stamps };
     const section = sections[key]!;
     const owner = { written: owners?.policy, installed };
     const read = await readSite(definition, { site, folder: settings.data, erased, owner, section, shared, program });

@@ -13,6 +13,7 @@ import { orRefuse } from '../../../platform/refused.ts';
 import { publishDraft, replaceFile, syncFolder } from '../../../platform/whole-file.ts';
 import { trainingFilesOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import type { TrainingFile } from '../../../protocols/learning/training-operations.ts';
+import { siteFileNames } from '../../../protocols/learning/training/site-delivery.ts';
 import { readPiece, receiveFile, sha256OfFile } from './pieces.ts';
 
 const uploadsMax = 4;
@@ -146,9 +147,12 @@ export class TrainingFiles {
     for (const name of unused) rmSync(join(this.#inputs, name), { force: true });
   }
 
-  /** Moves what a training has left in the node's folder out of the way of the next one. */
+  /**
+   * Moves what a training has left in the node's folder out of the way of the next one. A site's own files move
+   * too, but they are not among the results that a node lists or serves.
+   */
   stageResults(number: number): void {
-    for (const name of this.#resultNames) {
+    for (const name of [...Object.values(siteFileNames), ...this.#resultNames]) {
       const path = join(this.#folder, name);
       if (existsSync(path)) move(path, join(this.#stagingFolder(number), name));
     }

@@ -28,6 +28,8 @@ export interface DeliveredResult {
   readonly stated?: { readonly document: object; readonly lines: readonly string[] };
   /** The delivered model, where the protocol has no `outcome` that names it. */
   readonly modelFile?: Uint8Array;
+  /** Files that belong to single nodes, by their paths below the run's folder of further models. */
+  readonly filesOfNodes?: ReadonlyMap<string, Uint8Array>;
   /** The run's measures, of which those of a model describe the delivered one. */
   readonly measures: Measures;
   /** Values that studies read in place of `measures`, so that existing scenarios keep their results. */
@@ -43,6 +45,8 @@ export interface DeliveredResult {
 /** Follows one training of a run. It also gets the observations of adversaries. */
 export interface ResultWatch {
   observe(observation: Observation): void;
+  /** The SHA-256 of the blobs that `end` reads beside the model. */
+  readonly neededBlobs?: readonly string[];
   /** `model` is the SHA-256 of the run's model, and `latest` has the last value of each measure. */
   end(model: string | null, latest: Measures, read: BlobReader): DeliveredResult;
 }

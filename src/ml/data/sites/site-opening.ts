@@ -7,7 +7,7 @@ import type { Encoding } from '../encoding.ts';
 import { imageSamples } from '../images/image-samples.ts';
 import { labelsOf } from '../labels.ts';
 import type { OwnFormat, OwnOptions } from '../own-options.ts';
-import { fewOf, type OwnSamples } from '../own-samples.ts';
+import { fewOf, type DataFile, type OwnSamples } from '../own-samples.ts';
 import { unpackFolder, type FolderEntry } from '../packed-folder.ts';
 import type { Split } from '../splits.ts';
 import { categoryFinder } from '../table/category-names.ts';
@@ -29,7 +29,7 @@ import {
   type Persons,
   type SplitRules,
 } from './site-split.ts';
-import { readSiteTable, type SiteTable } from './site-table.ts';
+import { readSiteTable, type SiteTable, type WantedColumn } from './site-table.ts';
 
 /** How a site reads its files. All but the policy and the rules for persons comes from the scenario. */
 export interface SiteReading extends SplitRules, PersonRules {
@@ -39,6 +39,8 @@ export interface SiteReading extends SplitRules, PersonRules {
   readonly options: OwnOptions;
   /** The columns for which it declares a mean and a deviation. */
   readonly scaledColumns?: readonly string[];
+  /** The site's category in the `siteColumn` of the encoding. */
+  readonly siteName?: string | undefined;
   /** See `FillRules`. */
   readonly treatsRowsSingly?: boolean;
   /** Whether the scenario asks to hold nothing out. */
@@ -86,9 +88,34 @@ function allowedEntries(site: FolderEntry, policy: SitePolicy): { entries: Folde
 
 // Tables.
 
+/** Reads the wanted columns from the files, and fills in the one that names the site. Throws as `openSite` does. */
+function readWantedColumns(
+  files: readonly DataFile[],
+  wanted: readonly WantedColumn[],
+  { encoding, siteName, options, gunzip }: SiteReading,
+): SiteTable {
+  const place = wanted.findIndex(({ name }) => name === encoding.siteColumn);
+  if (place < 0) return readSiteTable(files, wanted, options, gunzip);
+
+  const { texts } = encoding.columns!.find(({ column }) => column === encoding.siteColumn)!;
+  if (siteName === undefined || categoryFinder(texts)(siteName) === undefined) {
+    throw new SiteRefused('the model takes the site as a feature, and sites.asFeature has no name for this one');
+  }
+  const table = readSiteTable(files, wanted.toSpliced(place, 1), options, gunzip);
+  const ofSite = { categories: [siteName], values: new Float64Array(table.rows) };
+  return { ...table, columns: table.columns.toSpliced(place, 0, ofSite) };
+}
+
+function noteSiteColumn({ encoding: { siteColumn }, siteName = '' }: SiteReading): string[] {
+  if (siteColumn === undefined) return [];
+  return [
+    `Its rows get the feature ${siteColumn} = ${quoted(siteName)}, so the model shows how they differ from others.`,
+  ];
+}
+
 /** `table` has the same columns as `columns`, with the site's own categories. Throws as `openSite` does. */
 export function openSiteTable(site: FolderEntry, reading: SiteReading): OpenedSite & { readonly table: SiteTable } {
-  const { encoding, policy, options, gunzip } = reading;
+  const { encoding, policy } = reading;
   const wanted = wantedColumns(encoding);
   const forbidden = wanted.map(({ name }) => name).filter((name) => !allowsColumn(policy, name));
   if (forbidden.length > 0) throw new SiteRefused(`its policy does not allow the columns ${fewOf(forbidden)}`);
@@ -96,7 +123,7 @@ export function openSiteTable(site: FolderEntry, reading: SiteReading): OpenedSi
   const allowed = allowedEntries(site, policy);
   const { files, notes } = assignFileRoles(allowed.entries);
   const ofPersons = policy.person === undefined ? [] : [{ name: policy.person, as: 'category' } as const];
-  const whole = readSiteTable(files, [...wanted, ...ofPersons], options, gunzip);
+  const whole = readWantedColumns(files, [...wanted, ...ofPersons], reading);
   const assigned = assignPersons(whole, whole.columns[wanted.length], policy, reading);
   const { table, persons } = assigned;
   if (reading.treatsRowsSingly !== true) {
@@ -116,7 +143,7 @@ export function openSiteTable(site: FolderEntry, reading: SiteReading): OpenedSi
     misfits: weighMisfits(columns, persons, table.rows),
     persons,
     split,
-    notes: [...assigned.notes, ...notes, ...allowed.notes],
+    notes: [...assigned.notes, ...notes, ...allowed.notes, ...noteSiteColumn(reading)],
     warnings: [
       ...assigned.warnings,
       ...columns.flatMap((column) => checkValues(column, table)),

@@ -24,6 +24,8 @@ export interface InputOptions {
   readonly missing: 'skip' | 'refuse';
   /** Further columns, whose texts are kept. */
   readonly keep: readonly string[];
+  /** The site of all rows, among the categories of the model's `siteColumn`. Without it, the files have that column. */
+  readonly site?: string | undefined;
   /** Whether the model's file names the version that wrote it. */
   readonly hasVersion: boolean;
 }
@@ -49,11 +51,13 @@ function openByName(file: DataFile, name: string, gunzip: Gunzip): TableFile {
   }
 }
 
-function placesIn({ name, layout: { columns } }: TableFile, names: readonly string[]): number[] {
+function placesIn({ name, layout: { columns } }: TableFile, names: readonly string[], siteColumn?: string): number[] {
   const places = names.map((wanted) => columnNamed(name, columns, wanted));
   const lacking = names.filter((_, at) => places[at]! < 0);
   if (lacking.length === 0) return places;
-  throw new DatasetRefused(name, `there is no column ${fewOf(lacking)}, only ${fewOf(columns)}`);
+  const lacksSite = siteColumn !== undefined && lacking.includes(siteColumn);
+  const remedy = lacksSite ? `. The model takes the site as a feature: name it with --site, or add that column` : '';
+  throw new DatasetRefused(name, `there is no column ${fewOf(lacking)}, only ${fewOf(columns)}${remedy}`);
 }
 
 /** The number or the category's place in each row. NaN is a gap, and Infinity a value that the model cannot take. */
@@ -175,7 +179,9 @@ export function readModelInputs(
   options: InputOptions,
   gunzip: Gunzip,
 ): ModelInputs {
-  const features = [...placedColumns(encoding.columns!).values()];
+  const placed = [...placedColumns(encoding.columns!).values()];
+  const ofSite = placed.find(({ column }) => column === encoding.siteColumn && options.site !== undefined);
+  const features = placed.filter((feature) => feature !== ofSite);
   const wanted = features.map(({ column, texts }): WantedColumn => ({
     name: column,
     as: texts.length > 0 ? 'category' : 'number',
@@ -184,7 +190,7 @@ export function readModelInputs(
   const names = wanted.map(({ name }) => name);
   const opened = files
     .map((source) => openByName(source, names[0]!, gunzip))
-    .map((file) => ({ file, order: placesIn(file, names), kept: placesIn(file, options.keep) }));
+    .map((file) => ({ file, order: placesIn(file, names, encoding.siteColumn), kept: placesIn(file, options.keep) }));
 
   const read = new NamedColumns(wanted);
   for (const { file, order } of opened) read.addFile(file, order, options.decimal);
@@ -208,9 +214,12 @@ export function readModelInputs(
   });
   notes.push(...inputs.flatMap((input) => notesOnScale(input, encoding)));
   const kept = readKept(opened);
+  const sitePlace = ofSite?.texts.indexOf(options.site!) ?? 0;
+  const filledIn = ofSite ? [{ ...ofSite, values: new Float64Array(read.rows).fill(sitePlace), gap: undefined }] : [];
+  const allInputs = [...inputs, ...filledIn];
   return {
     rows: read.rows,
-    readRow: (row, into) => writeRow(inputs, row, into),
+    readRow: (row, into) => writeRow(allInputs, row, into),
     placeOf: (row) => read.placeOf(row),
     keptAt: (row) => kept.cells.slice(row * options.keep.length, (row + 1) * options.keep.length),
     notes: [...kept.notes, ...notes, ...inputs.flatMap((input, at) => notesOnGaps(input, columns[at]!, read, options))],

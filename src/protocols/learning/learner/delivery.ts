@@ -15,6 +15,7 @@ import { makeResult, readReceived, type ResultWay } from '../result/training-res
 import { defineResult } from '../result/watch.ts';
 import { modelReceived, siteRecords } from '../training/site-delivery.ts';
 import type { FinishedModel } from '../training/site-messages.ts';
+import { explainNoComparison, wantsComparison, whyNoComparison } from './comparison.ts';
 import type { LocalStep } from './local-learner.ts';
 import { learnerOutcome, observation } from './observations.ts';
 import { learnersOf, type LearnerOptions } from './options.ts';
@@ -32,6 +33,13 @@ export type FinalModel = Omit<FinishedModel, 'best'>;
 
 type Receiver = Pick<LocalStep['state'], 'options' | 'local'>;
 
+/** Tells a site's owner why the last model was not compared. A parameter server has no `local`, and is no site. */
+function explainIfUncompared({ options, local }: Receiver, model: FinalModel): RecordCommand[] {
+  if (local === undefined || !wantsComparison(options) || local.compared === model.weights.blob) return [];
+  const whyLate = model.round < options.rounds ? 'the training ended early' : 'it has not evaluated the last model';
+  return [explainNoComparison(model, whyNoComparison(options) ?? whyLate)];
+}
+
 /**
  * The observation `model-received`; none without sites, noise or consents. The node must hold the weights. The reported
  * count of noisy steps is at least the node's own. The vault also marks that count as finished, so that it may restart
@@ -41,7 +49,8 @@ export function observeFinalModel({ options, local }: Receiver, model: FinalMode
   if (!guardsRows(options)) return [];
   const received = modelReceived(replaceSpending(model, options.privacy ? joinCounts([model, local]) : {}));
   const isFinished = local !== undefined && model.stopped === undefined && !mayOthersGoOn;
-  return [...(isFinished ? requestSpending({ options, host: local.host }, true) : []), received];
+  const spending = isFinished ? requestSpending({ options, host: local.host }, true) : [];
+  return [...spending, ...explainIfUncompared({ options, ...(local && { local }) }, model), received];
 }
 
 /** A node has heard that a site trains no more. Its log and the summary of a run name the site. */

@@ -10,7 +10,7 @@
  */
 import { assert, present } from '../../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import type { ArmCommand, CancelCommand, Command, HostEvent } from '../../../kernel/contract.ts';
+import type { ArmCommand, CancelCommand, Command, ComputeCommand, HostEvent } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
@@ -24,6 +24,7 @@ import { describeActRefusal, type Paid } from '../private-training/worker-acts.t
 import type { SiteReport } from '../training/site-figures.ts';
 import { batchOfSteps, siteDataOf } from '../training/site-options.ts';
 import { evaluateCommand, trainCommand, type LocalSteps, type OwnShard, type TrainedUpdate } from './commands.ts';
+import { addComparison, addReleasedFigures, comparisonIn, isComparisonDue, observeComparison } from './comparison.ts';
 import { observation, roundEvaluated } from './observations.ts';
 import type { LearnerOptions } from './options.ts';
 import { logRelease, releasableReport, reportEntry, updateEntry, warnOfSmallCount, whyNoUpdate } from './releases.ts';
@@ -48,6 +49,10 @@ export type LocalState = Pick<TrainingNode, 'host' | 'sealedRows'> & {
   /** The noisy steps that this site has paid for in this training, also before a restart. */
   readonly stepsCharged: number;
   readonly isByPerson?: true;
+  /** The key of the evaluation that also compares the last model. */
+  readonly comparingKey?: string;
+  /** The SHA-256 of the model that the site has last compared with one of its own. */
+  readonly compared?: string;
   /**
    * Under `consent`: the training that persons have paid for and that has no result yet. If the erasure of a person's
    * rows interrupts it, it is repeated without a second charge.
@@ -196,7 +201,7 @@ export function handleLearnerEvent(step: LocalStep, event: LearnerEvent): Learne
   if (event.type === 'restored') restore(step, event.records);
   else if (event.type === 'operation') step.commands.push(beginRevocation(localOf(step).sealedRows, event, step.at));
   else if (endsRevocation(event)) takeRevocation(step, event);
-  else if (answersScore(event)) step.commands.push(continueScore(event));
+  else if (answersScore(event)) step.commands.push(addComparisonIfChosen(step, continueScore(event)));
   else if (event.type === 'vaultDone') takeVaultResults(step, event.ticket, event.results);
   else if (event.ticket !== countingTicket) return takeVaultRefusal(step, event);
   return undefined;
@@ -274,15 +279,23 @@ export function logRefusalRelease(
 /** The model of a round. It has an `owner` if it is another site's own. */
 type Evaluated = { readonly round: number; readonly weights: BlobRef; readonly owner?: NodeId };
 
+const addComparisonIfChosen = ({ state }: LocalStep, evaluation: ComputeCommand): ComputeCommand =>
+  evaluation.key === state.local?.comparingKey ? addComparison(state, evaluation) : evaluation;
+
 /** Begins an evaluation, at a site on its held-out rows. False if there is nothing to evaluate on, and so no task. */
-export function requestEvaluation({ state, commands }: LocalStep, key: string, model: Evaluated): boolean {
+export function requestEvaluation(step: LocalStep, key: string, model: Evaluated): boolean {
+  const { state, commands } = step;
   const { self, options, local } = state;
   const command =
     options.sites === undefined
       ? evaluateCommand(options, key, model.weights, model.round)
       : siteEvaluationCommand({ self, options, host: local?.host ?? {} }, key, model);
-  if (command !== undefined) commands.push(command);
-  return command !== undefined;
+  if (command === undefined) return false;
+
+  // The other nodes wait for the last evaluation and for nothing after it, so a site compares its own model then.
+  if (model.owner === undefined && isComparisonDue(options, model.round)) changeState(step, { comparingKey: key });
+  commands.push(command.type === 'compute' ? addComparisonIfChosen(step, command) : command);
+  return true;
 }
 
 /**
@@ -297,9 +310,15 @@ export function finishEvaluation(step: LocalStep, model: Evaluated & Destination
     return {};
   }
 
-  const { report, warnings } = judgeEvaluation(state, round, result);
+  const { report, warnings } = judgeEvaluation(state, round, addReleasedFigures(state.options, result));
   const releasable = releasableReport(state.options, report);
   commands.push(...warnings, observeEvaluation(round, report, model.owner));
   commands.push(...logRelease(state.options, to, reportEntry(round, releasable)));
+
+  const comparison = comparisonIn(result);
+  if (comparison !== undefined) {
+    changeState(step, { compared: comparison.weights });
+    commands.push(observeComparison(comparison));
+  }
   return releasable;
 }

@@ -48,6 +48,7 @@ import {
 } from '../training/learning.ts';
 import { modelModules } from '../training/model.ts';
 import { refuseUnfitRegularisers, regulariserOptionFields } from '../training/regularisers.ts';
+import { withSiteNames } from '../training/site-feature.ts';
 import {
   refuseUnmeasurable,
   siteMetricsAdvice,
@@ -61,6 +62,7 @@ import { strategyOptionFields } from '../training/strategy.ts';
 import { contradictedProtection } from '../training/summary-check.ts';
 import { simulatedTrainerKeys, trainerProgram, trainerOptionFields } from '../training/trainer.ts';
 import { prepareWeighing } from '../training/weighing.ts';
+import { comparisonOptionFields, withDefaultComparison } from './comparison.ts';
 import { withSiteDefaults, type SiteDefaults } from './site-defaults.ts';
 
 /** A section spreads these into its schema, and may then give some of them another default or description. */
@@ -96,6 +98,7 @@ export const localLearnerOptionFields = {
   ...siteOptionFields,
   ...siteMetricsOptionFields,
   ...regulariserOptionFields,
+  ...comparisonOptionFields,
   ...privateOptionFields,
   secureAggregation: described(privateOptionFields.secureAggregation, 'Refused: only the section training has masks.'),
 } as const;
@@ -186,8 +189,10 @@ export function learnerSection<Raw extends RawLearnerOptions>(definition: Learne
     ...siteHooks(way, (section) => learningFiles(asRawOptions(section))),
     ...(isLocal && privacyHooks(way)),
     ...(isLocal && {
-      withDefaults: (section: ValueMap, input: DefaultsInput) =>
-        withSiteDefaults(withDefaultResult(section, input), input, definition),
+      withDefaults: (section: ValueMap, input: DefaultsInput) => {
+        const atSites = withSiteNames(withDefaultComparison(section, input), input, role);
+        return withSiteDefaults(withDefaultResult(atSites, input), input, definition);
+      },
     }),
     summaryFor: (section, node) => summaryUseOf(asRawOptions(section), parseNodeId(node)?.role === role),
     modules: (section) => [

@@ -23,6 +23,7 @@ export const localLearnerProtocol = defineProtocol({
   records: {
     ...rowAccessRecords,
     'site-evaluated': siteRecords['site-evaluated'],
+    'site-compared': siteRecords['site-compared'],
     'site-released': siteRecords['site-released'],
     'site-too-small': siteRecords['site-too-small'],
     'figures-refused': siteRecords['figures-refused'],

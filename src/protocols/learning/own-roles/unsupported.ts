@@ -12,7 +12,7 @@ const builtIn = 'use the built-in roles';
 export const whyNoSites: string = `your own roles can send anything, so they cannot keep to a site's policy: name a data set, or ${builtIn}`;
 
 const keysByReason: readonly (readonly [reason: string, keys: readonly string[]])[] = [
-  [whyNoSites, ['sites', 'siteMetrics', 'result', 'statistics']],
+  [whyNoSites, ['sites', 'siteMetrics', 'result', 'trainAlone', 'statistics']],
   [
     `your own roles can send anything, so Orrery cannot promise this protection for them: ${builtIn}`,
     ['privacy', 'consent', 'secureAggregation'],

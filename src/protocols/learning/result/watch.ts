@@ -1,5 +1,10 @@
 /** Finds the result of a training in the observations of a run. */
-import type { DeliveredResult, ResultDefinition, ResultWatch } from '../../../authoring/protocols/results/result.ts';
+import type {
+  BlobReader,
+  DeliveredResult,
+  ResultDefinition,
+  ResultWatch,
+} from '../../../authoring/protocols/results/result.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';
@@ -9,6 +14,7 @@ import { hasFullResult } from '../training/site-metrics.ts';
 import { DealtWatch } from './dealt-watch.ts';
 import { describeResult, isTrainingResult, listResultLines } from './description.ts';
 import { ObservedRounds } from './observed-rounds.ts';
+import { SiteResultsWatch } from './site-results.ts';
 import {
   listMisnamed,
   makeResult,
@@ -38,6 +44,7 @@ class SitesWatch implements ResultWatch {
   readonly #section: ValueMap;
   readonly #way: ResultWay;
   readonly #rounds = new ObservedRounds();
+  readonly #ofSites: SiteResultsWatch;
   /** By model: the receipt whose figures cover the most rows. A late site may have heard of no others. */
   readonly #receipts = new Map<unknown, { readonly node: NodeId; readonly received: Received }>();
   /** The pooled figures from before the last quarter of the training. */
@@ -47,11 +54,17 @@ class SitesWatch implements ResultWatch {
   constructor(section: ValueMap, way: ResultWay) {
     this.#section = section;
     this.#way = way;
+    this.#ofSites = new SiteResultsWatch(section);
+  }
+
+  get neededBlobs(): readonly string[] {
+    return this.#ofSites.neededBlobs;
   }
 
   observe(observation: Observation): void {
     const { kind, node, data, honest } = observation;
     this.#rounds.observe(observation);
+    this.#ofSites.observe(observation);
     if (kind === 'task-failed' || kind === 'site-left') this.#firstFailure ??= `${node}: ${String(data['reason'])}`;
     if (kind === 'round-evaluated' && honest && isBeforeLastQuarter(Number(data['round']), this.#section)) {
       this.#earlier = data;
@@ -67,8 +80,9 @@ class SitesWatch implements ResultWatch {
     if (isBetter) this.#receipts.set(data['weights'], { node, received });
   }
 
-  end(model: string | null, latest: Measures): DeliveredResult {
-    const delivered = this.#describeModel(model, latest);
+  end(model: string | null, latest: Measures, read: BlobReader): DeliveredResult {
+    const filesOfNodes = this.#ofSites.makeFiles(model === null ? undefined : read(model), read);
+    const delivered = { ...this.#describeModel(model, latest), ...(filesOfNodes.size > 0 && { filesOfNodes }) };
     const isFull = hasFullResult(this.#section);
     const remedy = isFull ? 'see the note in metrics.json' : `write ${this.#way.key}.result: full`;
     const reasons = Object.entries(siteMeanNames)
@@ -96,7 +110,7 @@ class SitesWatch implements ResultWatch {
     const result = warning === undefined ? plain : { ...plain, warnings: [...(plain.warnings ?? []), warning] };
     const isEmpty = sites.every(({ rounds }) => rounds === 0) && result.round !== result.resumedRounds;
     return {
-      stated: { document: result, lines: listResultLines(result) },
+      stated: { document: result, lines: [...listResultLines(result), ...this.#ofSites.listLines()] },
       measures: replaceFigures(latest, result.evaluation),
       ...(isEmpty && { whyFruitless }),
     };

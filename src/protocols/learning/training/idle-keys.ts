@@ -109,8 +109,13 @@ const isAtSites = ({ at }: SectionSettings): boolean => at('dataset') === 'sites
 
 /** Rules for data that stay at their sites. */
 export const idleSiteKeys: readonly IdleKeys[] = [
-  onlyWith('dataset', ['sites'], ['sites']),
-  idleIf(['sites'], ({ at }) => at('model') === 'bowl', 'the quadratic model uses no data', 'change model'),
+  onlyWith('dataset', ['sites'], ['sites', 'trainAlone']),
+  idleIf(
+    ['sites', 'trainAlone'],
+    ({ at }) => at('model') === 'bowl',
+    'the quadratic model uses no data',
+    'change model',
+  ),
   idleIf(['partition', 'partitionBy', 'alpha', 'gamma', 'testData'], isAtSites, 'each site has its own data'),
   idleIf(
     ['categories', 'verbatim', 'predict', 'targets', 'features', 'imageSize', 'colour'],

@@ -29,6 +29,7 @@ import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { takesEachUpdate } from '../../../ml/strategies/strategy.ts';
 import { partitionAdvice } from '../../data-sets/words.ts';
 import { compressionOptionFields, sparsityAdvice } from '../compression-options.ts';
+import { comparisonOptionFields, withDefaultComparison } from '../learner/comparison.ts';
 import { withSiteDefaults } from '../learner/site-defaults.ts';
 import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
 import {
@@ -83,6 +84,7 @@ import { refuseUnfitRegularisers, regulariserOptionFields } from './regularisers
 import { notesOnResume, resumeFiles, resumeOptionFields, withResumed } from './resume.ts';
 import { withoutResumedWorkers, type ResumeOptions } from './resumed.ts';
 import { countQuorum } from './rules.ts';
+import { withSiteNames } from './site-feature.ts';
 import {
   hasFullResult,
   refuseUnmeasurable,
@@ -137,6 +139,7 @@ const RawTrainingOptions = Schema.Struct({
   ),
   ...timeoutOptionFields,
   ...siteMetricsOptionFields,
+  ...comparisonOptionFields,
   ...participationOptionFields,
   ...earlyStoppingOptionFields,
   ...resumeOptionFields,
@@ -307,7 +310,8 @@ export const trainingSection: SectionDefinition = {
   withDefaults: (section, input) => {
     const atSites = withSiteDefaults(section, input, { ...federatedRounds, siteDefaults: chooseRoundDefaults });
     const local = withoutIdleEpochs(asStatistics(atSites), input);
-    return withDefaultTimeouts(withDefaultResult(local, input), input);
+    const compared = withSiteNames(withDefaultComparison(local, input), input, federatedRounds.role);
+    return withDefaultTimeouts(withDefaultResult(compared, input), input);
   },
   dealsData: { role: 'worker', whyAllHoldData },
   ...siteHooks(federatedRounds, sharedFiles),

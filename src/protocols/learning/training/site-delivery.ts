@@ -19,6 +19,7 @@ import { findWayOfRole } from './site-options.ts';
 
 export const siteRecords = {
   'site-evaluated': "a site's own figures of a round: of the committed model on held-out data, and of its training",
+  'site-compared': "a site's own figures of the finished model and of one from its rows alone, or why it has none",
   'site-released': 'a site with a policy sends something that derives from its rows: what, and to whom',
   'failure-hidden': "under dp-fedavg or required masks, a site's training has failed, and counts as an update of zero",
   'site-too-small': "a site's trainer has counted fewer samples than the policy's personsMin",
@@ -31,6 +32,9 @@ export const siteRecords = {
   'sites-absent': 'the first round has waited in vain for some sites',
   'delivery-overdue': 'the leader ends the training, although a site that seems alive lacks the model',
 } as const;
+
+/** The files of the results that belong to one site. No node sends them to another. */
+export const siteFileNames = { personalModel: 'personal-model.safetensors', comparison: 'comparison.json' } as const;
 
 export type SiteEvaluated = {
   readonly round: number;

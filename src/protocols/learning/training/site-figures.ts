@@ -171,6 +171,9 @@ export function joinPools(pools: readonly Pool[]): Pool {
 /** The names of means that describe no one model on all rows: those over the sites' own models, or of their R². */
 export const siteMeanNames = { accuracy: 'meanSiteAccuracy', loss: 'meanSiteLoss' } as const;
 
+/** Begins the names of the figures of a site's model alone (learner/comparison.ts). */
+export const alonePrefix = 'alone.';
+
 type Mean = PooledEvaluation['means'][number];
 
 function meanOf({ name, sum, samples }: Total, sums: HeldOutSums | undefined): Mean {
@@ -184,7 +187,8 @@ export function asOwnFigures({ round, sites, samples, failed, means }: PooledEva
   const renamed = means.flatMap(({ name, mean }) =>
     name === 'accuracy' || name === 'loss' ? [{ name: siteMeanNames[name], mean }] : [],
   );
-  return { round, sites, samples, failed, means: renamed };
+  const alone = means.filter(({ name }) => name.startsWith(alonePrefix));
+  return { round, sites, samples, failed, means: [...renamed, ...alone] };
 }
 
 function estimateMeans(scores: NonNullable<NoisedPool['scores']>): Mean[] {

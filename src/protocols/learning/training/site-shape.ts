@@ -9,6 +9,7 @@ import { labelsOf } from '../../../ml/data/labels.ts';
 import { ownFormats, type OwnFormat } from '../../../ml/data/own-options.ts';
 import { categoryFinder, exactKey } from '../../../ml/data/table/category-names.ts';
 import { textsMax } from '../../../ml/data/table/cells.ts';
+import { columnNamed } from '../../../ml/data/table/layout.ts';
 import type { FeatureReading } from '../../../ml/data/table/reading.ts';
 import { quoted } from '../../../ml/data/table/values.ts';
 import { streamOf } from '../../../ml/streams.ts';
@@ -65,6 +66,10 @@ export const SiteDataShape = Schema.Struct({
     Schema.Record(Schema.String, Quantity),
     'In place of classes, the numbers to predict: number or { mean, deviation }.',
   ),
+  asFeature: optional(
+    Schema.Union([Schema.Boolean, names(textsMax)]),
+    "Of tables: adds a column that names each row's site. A list names the sites in the order of their nodes.",
+  ),
   heldOut: optional(
     Share,
     "0% asks sites to train on all rows. Any other share is each site's own choice, in its policy (but see siteRules).",
@@ -100,6 +105,10 @@ export const withPrediction = <Raw extends RawSiteOptions>(raw: Raw): Raw =>
 export const formatOf = ({ format, columns }: SiteDataShape = {}): OwnFormat | null =>
   format ?? (columns ? 'csv' : null);
 
+/** The categories of the column that `asFeature` adds; none without it. Defaults have replaced `true` by a list. */
+export const siteNamesOf = ({ asFeature }: SiteDataShape = {}): string[] =>
+  typeof asFeature === 'object' ? asFeature.map(String) : [];
+
 export const sidesOf = (shape: readonly number[]): Encoding['shape'] => [
   shape.at(-3) ?? 1,
   shape.at(-2) ?? 1,
@@ -121,7 +130,7 @@ export function declaredEncoding(raw: RawSiteOptions): Encoding | undefined {
   const format = formatOf(sites);
   if (format === null) {
     const why = 'it applies to data that Orrery reads: add columns or format, or leave it to the trainer';
-    refuseKeys(sites, ['shape', 'scaling', 'vocabulary', 'classes', 'targets', 'heldOut'], why);
+    refuseKeys(sites, ['shape', 'scaling', 'vocabulary', 'classes', 'targets', 'asFeature', 'heldOut'], why);
     return undefined;
   }
   const { predicts, outputs, targets } = outputsOf(raw);
@@ -132,10 +141,12 @@ export function declaredEncoding(raw: RawSiteOptions): Encoding | undefined {
     ]);
   }
   const inputs = isTable ? tableInputs(raw) : arrayInputs(sites, format === 'images');
-  const { shape, columns, label, features } = inputs;
+  const { shape, columns, label, features, siteColumn } = inputs;
   const hasTokens = sites.vocabulary !== undefined;
   if (hasTokens && features !== null) refuse('token ids are not scaled: remove the scaling', 'vocabulary');
-  return { kind: hasTokens ? 'tokens' : inputs.kind, shape, columns, label, predicts, outputs, features, targets };
+  if (hasTokens && siteColumn !== undefined) refuse('the site is no token: remove this key', 'asFeature');
+  const kind = hasTokens ? 'tokens' : inputs.kind;
+  return { kind, shape, columns, label, predicts, outputs, features, targets, ...(siteColumn && { siteColumn }) };
 }
 
 function scalingOf(quantities: readonly (typeof Quantity.Type)[]): Scaling {
@@ -174,7 +185,7 @@ function outputsOf({ sites = {} }: RawSiteOptions): Pick<Encoding, 'predicts' | 
   return { predicts: 'classes', outputs: distinctNames(written, sites, 'classes'), targets: null };
 }
 
-type Inputs = Pick<Encoding, 'kind' | 'shape' | 'columns' | 'label' | 'features'>;
+type Inputs = Pick<Encoding, 'kind' | 'shape' | 'columns' | 'label' | 'features' | 'siteColumn'>;
 
 const hasScale = (values: Column): values is Extract<Column, { readonly mean: number }> =>
   typeof values === 'object' && 'mean' in values;
@@ -200,6 +211,14 @@ function featureOf(column: string, values: Column, sites: SiteDataShape, fills: 
   return { column, kind: texts.length === 2 ? 'two texts' : 'texts', texts, ...(fills && { fill }) };
 }
 
+/** The column of `asFeature`, if any. Its name gives way to one of the `declared` columns. Throws `SectionRefused`. */
+function siteFeatureOf(sites: SiteDataShape, declared: readonly string[]): FeatureReading | undefined {
+  const texts = distinctNames(siteNamesOf(sites), sites, 'asFeature');
+  if (texts.length === 0) return undefined;
+  const column = ['site', 'training_site'].find((name) => declared.every((one) => columnNamed('', [one], name) < 0));
+  return { column: column ?? refuse('rename the column training_site', 'asFeature'), kind: 'texts', texts };
+}
+
 function tableInputs({ sites = {}, label = [], missing }: RawSiteOptions): Inputs {
   refuseKeys(sites, ['shape', 'scaling'], 'a table has its shape and scaling under columns: remove this key');
   const written = Object.entries(sites.columns ?? {});
@@ -215,6 +234,11 @@ function tableInputs({ sites = {}, label = [], missing }: RawSiteOptions): Input
   const slots = written.flatMap(([, values], at) =>
     Array.from({ length: slotsOf(columns[at]!) }, () => (hasScale(values) ? values : ('number' as const))),
   );
+  const ofSite = siteFeatureOf(sites, [...learned, ...written.map(([column]) => column)]);
+  if (ofSite !== undefined) {
+    columns.push(ofSite);
+    slots.push(...ofSite.texts.map(() => 'number' as const));
+  }
   if (slots.length > sampleSideMax) refuse(`${slots.length} features are more than ${sampleSideMax}`, 'columns');
   return {
     kind: 'columns',
@@ -222,6 +246,7 @@ function tableInputs({ sites = {}, label = [], missing }: RawSiteOptions): Input
     columns,
     label: learned.join(', '),
     features: scalingOf(slots),
+    ...(ofSite && { siteColumn: ofSite.column }),
   };
 }
 
@@ -229,7 +254,7 @@ function tableInputs({ sites = {}, label = [], missing }: RawSiteOptions): Input
 const valuesMax = 4 * 1024 * 1024;
 
 function arrayInputs(sites: SiteDataShape, areImages: boolean): Inputs {
-  refuseKeys(sites, ['columns'], 'only tables have columns: write shape');
+  refuseKeys(sites, ['columns', 'asFeature'], 'only tables have columns: write shape');
   if (sites.shape === undefined) refuse('give the shape of one sample, as in shape: [3, 32, 32]');
   const shape = sidesOf(sites.shape);
   const [channels, height, width] = shape;

@@ -37,6 +37,7 @@ import { expandDay } from '../../personal-data/documents.ts';
 import { tableFiles, type RawPrivateOptions } from '../private-training/options.ts';
 import { chooseSteps } from './local-work.ts';
 import { readStartMetadata, encodingIn, asTrainedSection, type RawStartOptions } from './provenance.ts';
+import { nameOfSite, notesOnSiteFeature, refuseSiteFeature, refuseSwappedNames } from './site-feature.ts';
 import { hasAllFigures, hasFullResult, heldOutAdvice, noisesMetrics } from './site-metrics.ts';
 import {
   batchAtSite,
@@ -63,7 +64,7 @@ import { learningModelOf, wantedStatistics, type RawStatisticsOptions } from './
 type RawOptions = RawSiteOptions &
   RawStartOptions &
   RawJudgedOptions &
-  Pick<RawPrivateOptions, 'consent'> &
+  Pick<RawPrivateOptions, 'consent' | 'secureAggregation' | 'privacy'> &
   Parameters<typeof hasAllFigures>[0] &
   Parameters<typeof noisesMetrics>[0] &
   RawStatisticsOptions & {
@@ -94,6 +95,7 @@ type OtherRawOptions = { readonly trainer?: string; readonly aggregate?: unknown
 
 /** Throws `SectionRefused` for options that cannot work with sites. */
 export function refuseBesideSites(raw: RawSiteOptions & OtherRawOptions): void {
+  refuseSiteFeature(raw);
   if (formatOf(raw.sites) === null && raw.trainer === undefined) {
     const ways = 'write training.sites, as `orrery data show FILE --sites` does, or name a trainer that reads them';
     throw new SectionRefused(`the shape of the sites' data is unknown: ${ways}`, ['dataset']);
@@ -202,7 +204,13 @@ function readOneSite(
   encoding: Encoding,
   site: FolderEntry,
   policy: SitePolicy | 'none',
-  { gunzip, way, erased, at }: Pick<Files, 'gunzip' | 'way'> & Pick<SiteReading, 'erased' | 'at'>,
+  {
+    gunzip,
+    way,
+    erased,
+    at,
+    siteName,
+  }: Pick<Files, 'gunzip' | 'way'> & Pick<SiteReading, 'erased' | 'at' | 'siteName'>,
   wanted: WantedStatistics | undefined,
 ): ReadSite | SiteRefused {
   const { privacy } = raw;
@@ -219,6 +227,7 @@ function readOneSite(
     policy: policy === 'none' ? openPolicy : policy,
     erased,
     at,
+    siteName,
     gunzip,
     sha256: sha256Pure,
   };
@@ -284,7 +293,6 @@ function simulatedSites(
   const wanted = wantedStatistics(raw, input);
   const rules = rulesOf(raw, input);
   const date = raw.consent?.date;
-  const ports = { ...input, at: date && expandDay(date) };
   const key = JSON.stringify([
     date,
     rules === 'protected' ? null : [rules, raw.seed],
@@ -294,6 +302,7 @@ function simulatedSites(
     ownOptionsOf(raw),
     raw.privacy,
     noisesMetrics(raw),
+    nameOfSite(raw, 0),
     policies,
     refusals,
     input.way,
@@ -301,7 +310,8 @@ function simulatedSites(
   const known = lastRead.get(bytes);
   if (known?.key === key) return known.sites;
 
-  const sites = sitesIn(folderOf(raw), bytes).map((site): SimulatedSite => {
+  const sites = sitesIn(folderOf(raw), bytes).map((site, index): SimulatedSite => {
+    const ports = { ...input, at: date && expandDay(date), siteName: nameOfSite(raw, index) };
     const policy = policies?.find(({ name }) => name === site.name)?.policy;
     const parts = declined(policy) ?? readOneSite(raw, encoding, site, policy ?? defaultPolicy, ports, wanted);
     const guarded = { name: site.name, policy, parts };
@@ -356,6 +366,8 @@ export function dealSites(
     return { ofNodes: Object.fromEntries(indices.map((index) => [makeNodeId(role, index), { siteRules }])) };
   }
 
+  const folders = sites.map(({ name }) => name);
+  refuseSwappedNames(raw, folders, role);
   const plannedRows = (raw.localSteps ?? raw.localStepsMin ?? Infinity) * (raw.batch ?? 1);
   const entries = indices.map((index) => {
     const worker = makeNodeId(role, index);
@@ -462,7 +474,8 @@ export function notesOnSites(raw: RawOptions, input: Files): readonly string[] {
   const ofSites = sites.flatMap((site, index) => (workers.has(index) ? notesOnSite(site, index, raw, role) : []));
   if (unused.length > 0) ofSites.push(`Sites without a worker are left out: ${fewOf(unused)}. Raise nodes.${role}.`);
   const ofModel = notes.length === 0 ? [] : [`The earlier model was trained on other data. ${notes.join(' ')}`];
-  return [...notesOnRules(raw, input), ...notesOnDate(raw), ...ofSites, ...ofModel].map((note) => printable(note));
+  const ofScenario = [...notesOnRules(raw, input), ...notesOnDate(raw), ...notesOnSiteFeature(raw)];
+  return [...ofScenario, ...ofSites, ...ofModel].map((note) => printable(note));
 }
 
 /**
@@ -502,7 +515,8 @@ function siteOfNode(raw: RawOptions, node: string, way: TrainingWay): SiteDefini
     const encoding = (wanted?.of === 'columns' ? declaredEncoding(raw) : parseEncoding(modelProvenance?.encoding))!;
     const policy = policyOf(prepared);
     const site = sitesIn(folderOf(raw), bytes)[0]!;
-    const parts = readOneSite(raw, encoding, site, policy, { gunzip, way, erased, at }, wanted);
+    const siteName = nameOfSite(raw, parseNodeId(node)!.index);
+    const parts = readOneSite(raw, encoding, site, policy, { gunzip, way, erased, at, siteName }, wanted);
     if (parts instanceof SiteRefused) return { refused: parts.message, notes: [parts.detail] };
     const warnings = parts.warnings.map((warning) => `warning: ${site.name}: ${warning}`);
     const notes = [`This site has ${describeParts(parts, raw, policy)}`, ...warnings];

@@ -122,6 +122,7 @@ export const idleStatisticsKeys: readonly IdleKeys[] = [
       'momentum',
       'secureAggregation.groups',
       'sites.samplesMax',
+      'trainAlone',
     ],
     isSet,
     'statistics train nothing',

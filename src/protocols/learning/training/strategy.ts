@@ -238,7 +238,7 @@ export function strategyAdvice(raw: RawStrategyOptions & { readonly dataset?: st
   if (!isPersonal || raw.averagePersonal === true) return advice;
   if (raw.dataset === 'sites') {
     advice.push(
-      'Sites evaluate and receive the shared model, whose personal layers stay untrained: set training.averagePersonal.',
+      "The pooled figures and model.safetensors lack the sites' personal layers. Each site gets its own personal-model.safetensors.",
     );
   } else if (raw.clientMetrics !== true) {
     advice.push(

@@ -129,7 +129,7 @@ export function scoreModel(step: GossipStep, owner: NodeId, { round, weights }: 
   if (earlier !== undefined && (earlier.round >= round || earlier.report === null)) return;
 
   const model = { round, weights };
-  if (!requestEvaluation(step, keyPrefix + owner, model)) return sendScore(step, owner, model, {});
+  if (!requestEvaluation(step, keyPrefix + owner, { ...model, owner })) return sendScore(step, owner, model, {});
   change(step, { taken: { ...site.scoring.taken, [owner]: { ...model, report: null } } });
 }
 

@@ -234,3 +234,23 @@ it("loads a Flower client's list, and leaves no parameter untrained", (context) 
   ]);
   expect([whole, part]).toEqual([[7], expect.stringContaining("the file lacks ['bias']")]);
 });
+
+it.for([true, false])('gives a model that takes the site as a feature its site (with Node: %s)', (hasNode, context) => {
+  needs(context, 'numpy');
+  const shape: SiteDataShape = { columns: { dose: 'number' }, classes: 2, asFeature: ['north', 'south'] };
+  const files = { 'plain.csv': 'dose\n5\n', 'named.csv': 'dose,site\n5,north\n' };
+  const expressions = [
+    'TrainedModel("model", site="south").encode("plain.csv")',
+    'TrainedModel("model", site=model.sites[1]).encode([{"dose": 5, "site": "north"}])',
+    'model.encode("named.csv")',
+    'model.encode("plain.csv")',
+    'TrainedModel("model", site="west")',
+  ];
+  expect(inPython(shape, files, expressions, hasNode)).toEqual([
+    [5, 0, 1],
+    [5, 0, 1],
+    [5, 1, 0],
+    expect.stringMatching(/no column .site./u),
+    expect.stringContaining("knows only the sites ['north', 'south']"),
+  ]);
+});

@@ -115,6 +115,7 @@ function addPredict(data: Command, surroundings: Surroundings, end: (exitCode: n
         .choices(['skip', 'refuse'])
         .default('skip'),
     )
+    .option('--site <name>', 'the site of all rows, for a model that takes the site as a feature')
     .option('--encode', "print the model's inputs before their scaling, in place of predictions")
     .addHelpText(
       'after',

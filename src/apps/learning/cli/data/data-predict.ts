@@ -3,9 +3,11 @@ import { formatCsvRow } from '../../../../kernel/text/csv.ts';
 import { printable, printableLines } from '../../../../kernel/text/plain-words.ts';
 import { DatasetRefused } from '../../../../ml/data/dataset.ts';
 import { inputsOf, type Encoding } from '../../../../ml/data/encoding.ts';
+import { fewOf } from '../../../../ml/data/own-samples.ts';
 import { withoutOtherTables } from '../../../../ml/data/sites/file-roles.ts';
 import { readModelInputs, type ModelInputs } from '../../../../ml/data/table/model-inputs.ts';
 import { partitionKeysOf } from '../../../../ml/data/table/partition-keys.ts';
+import { quoted } from '../../../../ml/data/table/values.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
@@ -83,6 +85,13 @@ async function readInputs(
   return { ...table, notes: [...given.notes, ...notes, ...table.notes] };
 }
 
+/** Throws `CommandRefused` unless the model knows this site. */
+function requireSite({ path, encoding: { columns, siteColumn } }: TableModel, site: string): void {
+  const known = columns?.find(({ column }) => column === siteColumn)?.texts;
+  if (known === undefined) throw new CommandRefused(`${path} does not take the site as a feature: leave out --site`);
+  if (!known.includes(site)) throw new CommandRefused(`${path} knows no site ${quoted(site)}, only ${fewOf(known)}`);
+}
+
 /** Throws `CommandRefused`. */
 export async function predictTable(
   modelPath: string,
@@ -91,6 +100,7 @@ export async function predictTable(
   { terminal }: Surroundings,
 ): Promise<number> {
   const model = readTableModel(modelPath);
+  if (flags.site !== undefined) requireSite(model, flags.site);
   const result = flags.encode === true ? encodedOf(model.encoding) : predictionsOf(model);
 
   try {

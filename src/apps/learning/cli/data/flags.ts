@@ -38,5 +38,6 @@ export interface DataPredictFlags {
   readonly keep: readonly string[];
   readonly decimal?: 'point' | 'comma';
   readonly missing: 'skip' | 'refuse';
+  readonly site?: string;
   readonly encode?: boolean;
 }

@@ -1,0 +1,169 @@
+/**
+ * The results that belong to one site, and that no other node gets: its model with its personal layers, and its
+ * comparison with a model of its own rows alone. A live site writes them into its folder, and a run into one for each.
+ */
+import type { BlobReader } from '../../../authoring/protocols/results/result.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
+import type { Observation } from '../../../kernel/properties.ts';
+import { counted, printable } from '../../../kernel/text/plain-words.ts';
+import { alignedLines, type Table, type TableCell } from '../../../kernel/text/table.ts';
+import { parseEncoding } from '../../../ml/data/encoding.ts';
+import { bytesOfFloats, floatsOfBytes } from '../../../ml/floats.ts';
+import { withPersonalValues } from '../../../ml/strategies/strategy.ts';
+import type { Kept } from '../../../ml/tasks/local-training.ts';
+import type { ComparedFigures, Comparison } from '../learner/comparison-task.ts';
+import { asTrainedSection, trainedModelFile } from '../training/provenance.ts';
+import { siteFileNames } from '../training/site-delivery.ts';
+import type { StrategyOptions } from '../training/strategy.ts';
+
+/**
+ * The whole model with a site's personal layers. It states no terms of privacy, since no artifact describes it, and it
+ * must not pass for the file that one does.
+ */
+export function makePersonalModelFile(section: ValueMap, shared: Uint8Array, values: Uint8Array): Uint8Array {
+  const trained = asTrainedSection(section);
+  const { strategy } = section as StrategyOptions;
+  const weights = withPersonalValues(strategy!, trained.model, floatsOfBytes(shared), floatsOfBytes(values));
+  return trainedModelFile(trained, bytesOfFloats(weights));
+}
+
+/** The data of the observation `site-compared`. */
+export const readComparison = (data: ValueMap): Comparison => data as ValueMap & Comparison;
+
+const roundFigure = (figure: number): number => Number(figure.toPrecision(4));
+
+const verdicts: Readonly<Record<ComparedFigures['joining'], string>> = {
+  paid: 'Joining paid',
+  'did not pay': 'Joining did not pay',
+  unclear: 'Joining made no clear difference',
+};
+
+const ofUnfinished = 'The model alone was still improving, so a longer training might do better.';
+
+/** Describes a comparison to the site's owner. */
+export function describeComparison(comparison: Comparison): string {
+  if ('whyNot' in comparison) {
+    return `This site has no comparison with a model of its own rows alone, because ${printable(comparison.whyNot)}.`;
+  }
+  const { samples, figures, joining, isUnfinished } = comparison;
+  const { federated, personal, alone } = figures;
+  const [joinedLoss, aloneLoss] = [personal ?? federated, alone].map(({ loss = Infinity }) => roundFigure(loss));
+  const joined = `${joinedLoss} with the federated model${personal ? ' and its personal layers' : ''}`;
+  const losses = `the loss is ${joined}, and ${aloneLoss} with a model of its own rows alone`;
+  const sentence = `${verdicts[joining]}: on this site's ${counted(samples, 'held-out row')}, ${losses}.`;
+  return isUnfinished ? `${sentence} ${ofUnfinished}` : sentence;
+}
+
+/** The content of a site's comparison.json. */
+export function makeComparisonFile(comparison: Comparison): Uint8Array {
+  const document = { format: 1, summary: describeComparison(comparison), ...comparison };
+  return new TextEncoder().encode(`${JSON.stringify(document, null, 2)}\n`);
+}
+
+const figuresMax = 8;
+
+/** A row for each model of each site that has figures. The verdict stands beside the model that it judges. */
+export function tabulateComparisons(comparisons: readonly (readonly [string, Comparison])[]): Table {
+  const compared = comparisons.flatMap(([site, one]) => ('whyNot' in one ? [] : [{ site, ...one }]));
+  const all = new Set(compared.flatMap(({ figures }) => Object.keys(figures.federated)));
+  const names = ['loss', ...[...all].filter((name) => name !== 'loss').sort()].slice(0, figuresMax);
+  const isRegression = compared.some((one) => one.isRegression);
+
+  const rows = compared.flatMap(({ site, samples, figures: { federated, personal, alone }, joining }) =>
+    Object.entries({ federated, ...(personal && { personal }), alone }).map(([model, figures]): TableCell[] => [
+      site,
+      samples,
+      model,
+      ...names.map((name) => (figures[name] === undefined ? null : roundFigure(figures[name]))),
+      model === (personal ? 'personal' : 'federated') ? joining : '',
+    ]),
+  );
+  const headings = names.map((name) => (name === 'accuracy' && isRegression ? 'R²' : printable(name)));
+  return { columns: ['site', 'rows', 'model', ...headings, 'joining'], rows };
+}
+
+/** The sites whose comparisons a terminal shows. */
+const shownSitesMax = 10;
+
+/** Collects the results of each site of a run from its observations. */
+export class SiteResultsWatch {
+  readonly #section: ValueMap;
+  readonly #comparisons = new Map<NodeId, Comparison>();
+  /** By site, the SHA-256 of its newest personal layers. */
+  readonly #layers = new Map<NodeId, string>();
+  /** The same for the sites that have the finished model. */
+  readonly #finalLayers = new Map<NodeId, string>();
+
+  constructor(section: ValueMap) {
+    this.#section = section;
+  }
+
+  observe({ kind, node, data }: Observation): void {
+    if (kind === 'worker-state-kept') {
+      const { personal } = data['kept'] as Kept;
+      if (personal !== undefined) this.#layers.set(node, personal.blob);
+    }
+    if (kind === 'model-received' && this.#layers.has(node)) this.#finalLayers.set(node, this.#layers.get(node)!);
+    if (kind !== 'site-compared') return;
+
+    const comparison = readComparison(data);
+    if (replacesComparison(comparison, this.#comparisons.get(node))) this.#comparisons.set(node, comparison);
+  }
+
+  /** The blobs that `makeFiles` reads. */
+  get neededBlobs(): readonly string[] {
+    return [...this.#finalLayers.values()];
+  }
+
+  /** The files of all sites, by their paths. `shared` has the weights of the finished model. */
+  makeFiles(shared: Uint8Array | undefined, read: BlobReader): Map<string, Uint8Array> {
+    const files = new Map<string, Uint8Array>();
+    for (const [site, comparison] of this.#comparisons) {
+      files.set(`${site}/${siteFileNames.comparison}`, makeComparisonFile(comparison));
+    }
+    for (const [site, blob] of this.#finalLayers) {
+      const values = read(blob);
+      if (shared === undefined || values === undefined) continue;
+      files.set(`${site}/${siteFileNames.personalModel}`, makePersonalModelFile(this.#section, shared, values));
+    }
+    return files;
+  }
+
+  /** The comparisons as lines of a terminal. */
+  listLines(): string[] {
+    const all = inIdOrder([...this.#comparisons.keys()]).map((site) => [site, this.#comparisons.get(site)!] as const);
+    const compared = all.filter(([, comparison]) => !('whyNot' in comparison));
+    const reasons = all.flatMap(([site, one]) => ('whyNot' in one ? [{ site, whyNot: printable(one.whyNot) }] : []));
+    const missing = [...Map.groupBy(reasons, ({ whyNot }) => whyNot)].slice(0, shownSitesMax).map(([whyNot, alike]) => {
+      const others = alike.length > 1 ? ` (and ${counted(alike.length - 1, 'other site')})` : '';
+      return `${alike[0]!.site}${others} has no comparison with a model of its own rows alone, because ${whyNot}.`;
+    });
+    if (compared.length === 0) return missing;
+
+    const unfinished = compared.filter(([, one]) => 'isUnfinished' in one).map(([site]) => site);
+    return [
+      'What only each site sees, beside a model of its own rows alone:',
+      ...alignedLines(tabulateComparisons(compared.slice(0, shownSitesMax))),
+      ...(compared.length > shownSitesMax ? [`and ${counted(compared.length - shownSitesMax, 'more site')}`] : []),
+      ...(unfinished.length > 0 ? [`${unfinished.slice(0, shownSitesMax).join(', ')}: ${ofUnfinished}`] : []),
+      ...missing,
+      ...this.#suggestSiteFeature(),
+    ];
+  }
+
+  #suggestSiteFeature(): string[] {
+    const hasLoser = [...this.#comparisons.values()].some((one) => 'joining' in one && one.joining === 'did not pay');
+    const encoding = parseEncoding(asTrainedSection(this.#section).modelProvenance?.encoding);
+    const isPossible = Boolean(encoding?.columns) && this.#section['secureAggregation'] === undefined;
+    if (!hasLoser || !isPossible || encoding?.siteColumn !== undefined) return [];
+    return [
+      'Where joining did not pay, the sites may differ in a way that no column shows: try sites.asFeature: true.',
+    ];
+  }
+}
+
+/** Whether a comparison takes the place of an earlier one. A restarted site may lack one that it has made before. */
+export function replacesComparison(later: Comparison, earlier: Partial<Comparison> | undefined): boolean {
+  return !('whyNot' in later) || earlier?.weights !== later.weights || 'whyNot' in earlier;
+}
