@@ -124,6 +124,7 @@ test('dependencies are pinned, explained and locked without a registry', () => {
     'tools/bundled/package.json',
     'test/programs/packages/package.json',
     'test/programs/orms/package.json',
+    'test/programs/stores/package.json',
   ];
   const names = manifests.flatMap((file) => [...dependenciesOf(JSON.parse(readText(file)) as Manifest).keys()]);
   const reasons = 'docs/dependencies.md';
@@ -134,6 +135,7 @@ test('dependencies are pinned, explained and locked without a registry', () => {
       'package-lock.json',
       'test/programs/packages/package-lock.json',
       'test/programs/orms/package-lock.json',
+      'test/programs/stores/package-lock.json',
     ].flatMap((file) => checkLock(file, readText(file))),
   ]);
 });

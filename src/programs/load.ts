@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import type { RoleDefinition } from '../authoring/actors/define.ts';
+import { runOutsideStep } from '../host/tripwires.ts';
 import { encode, type ValueMap } from '../kernel/codec.ts';
 import type { Property } from '../kernel/properties.ts';
 import { warnOnce } from '../kernel/user-code/user-calls.ts';
@@ -82,6 +83,7 @@ export async function loadProgram(
     options,
     onRead,
     onMissing,
+    warn: (text: string) => runOutsideStep(() => warn(text)),
     ...(server && { startServer: server.start }),
   };
   return {

@@ -3,6 +3,7 @@ import { InvariantViolation } from '../kernel/assert.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { StepCommand } from '../kernel/step.ts';
 import { fullTicket } from '../kernel/storage/saves.ts';
+import { AddonImports } from './bindings/addons/uncalled.ts';
 import { Calls } from './calls/calls.ts';
 import { programLimits } from './limits.ts';
 import { Blocking, type MachineCommand } from './machine/blocking.ts';
@@ -23,6 +24,7 @@ export class ProgramNode {
   readonly #program: Program;
   readonly #machine: Machine;
   readonly #blocking: Blocking;
+  readonly #addons = new AddonImports();
   #process: NodeProcess | StockServer | undefined;
   #calls: Calls | undefined;
   #adviceTaken = 0;
@@ -47,7 +49,7 @@ export class ProgramNode {
     const machine = this.#machine;
     machine.take(input);
     if (input.type === 'operation') {
-      this.#calls ??= new Calls(this.#program.options.http!, machine);
+      this.#calls ??= new Calls(this.#program.options.http!, machine, this.#program.warn);
       this.#calls.begin(input['id'] as string, input['name'] as string, input['input'] as ValueMap);
     }
     this.#process ??= this.#program.startServer?.(machine) ?? this.#startProcess();
@@ -60,7 +62,7 @@ export class ProgramNode {
     const machine = this.#machine;
     const step = isImage(bundle) ? bundle.steps?.[this.#processesStarted] : undefined;
     this.#processesStarted += 1;
-    const process = new NodeProcess(this.#program, machine, step);
+    const process = new NodeProcess(this.#program, machine, this.#addons, step);
     if (step !== undefined) {
       machine.note(`step ${this.#processesStarted} of the start script must end first: ${step.main}`);
     }
@@ -72,6 +74,7 @@ export class ProgramNode {
     const process = (this.#process ??= this.#startProcess());
     const dueUs = process.run();
     if (!(process instanceof NodeProcess && process.hasSuccessor)) return dueUs;
+    if (process.isRepeated) this.#processesStarted -= 1;
     process.dispose();
     this.#process = undefined;
     return this.#machine.clock.monoUs;

@@ -61,11 +61,23 @@ export type PackageFiles = Readonly<
 
 type Texts = Readonly<Record<string, string>>;
 
+/** A command of a start script that changes files. Its paths begin at `folder`, or else at `programFolder`. */
+export type FileAction = { readonly path: string; readonly folder?: string } & (
+  | { readonly kind: 'remove' | 'makeFolder' }
+  /** A copy whose source the disk lacks. The image has its contents at `path`. */
+  | { readonly kind: 'restore' }
+  | { readonly kind: 'copy'; readonly from: string }
+);
+
 /** What a start script gives a process: arguments, variables, and the values of Node's options. */
 export interface Start extends Readonly<Record<'args' | 'requires' | 'imports' | 'envFiles', readonly string[]>> {
   readonly env: Texts;
   /** The working directory, unless it is `programFolder`. */
   readonly folder?: string;
+  /** Those of `envFiles` in whose values `${NAME}` stands for another variable. */
+  readonly expandedFiles?: readonly string[];
+  /** What the script does to files before each start of this process. */
+  readonly actions?: readonly FileAction[];
 }
 
 /** A process that ends before the program begins, such as a migration. */
@@ -116,6 +128,8 @@ export interface Program {
   readonly onRead?: (file: string) => void;
   /** Is told the absolute path of each file that a process looks for in vain. */
   readonly onMissing?: (path: string) => void;
+  /** Warns the user, and changes no trace. The text is the end of a sentence about the program. */
+  readonly warn?: (text: string) => void;
 }
 
 /** The folder in which a program finds itself, and its working directory. */

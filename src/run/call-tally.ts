@@ -1,6 +1,6 @@
 /** Counts the calls of a run in any world, and judges what the scenario expects of them. */
 import type { RoleDefinition } from '../authoring/actors/role-definition.ts';
-import { isClientError, isRateLimited } from '../authoring/protocols/http-callers.ts';
+import { isClientError, isRateLimited, readStatus } from '../authoring/protocols/http-callers.ts';
 import { unroutedWords } from '../authoring/protocols/http-calls.ts';
 import {
   calledKind,
@@ -52,7 +52,7 @@ const refusalsMax = 3;
 
 export class CallTally {
   /** The first written calls without `expect` that a running node refused, or answered without effect, in words. */
-  readonly refusals: Set<string> = new Set();
+  readonly #refusals: Set<string> = new Set();
   /** The calls that did not end as expected. */
   readonly broken: Finding[] = [];
   readonly #written: ReadonlyMap<string, WrittenCall>;
@@ -78,6 +78,8 @@ export class CallTally {
   #isUnverified: boolean;
   readonly #hasEnding: boolean;
   #hasUnreadKeys = false;
+  /** By operation, the latest drawn call that a program has answered with a status of failure. */
+  readonly #latestErrors = new Map<string, CallEnd>();
   #calls = 0;
   #declined = 0;
 
@@ -136,6 +138,7 @@ export class CallTally {
     const expected = this.#written.get(line)?.expect;
     if (expected === undefined && end.reason?.endsWith(unroutedWords) === true) this.#unrouted.set(end.name, end);
     if (expected === undefined && this.#written.has(line)) this.#noteRefusal(observation, end);
+    else if (expected === undefined && readStatus(end.reason) > 0) this.#latestErrors.set(end.name, end);
     if (end.isUnexpected !== true || expected === undefined) return;
     const happened = printable(`${end.name} was ${endWords(end)}`);
     const message = `${happened}, and had to be ${printable(expectedWords(expected))}`;
@@ -144,12 +147,19 @@ export class CallTally {
   }
 
   #noteRefusal({ node, role }: Observation, end: CallEnd): void {
-    if (end.reason === 'nodeDown' || this.refusals.size >= refusalsMax) return;
+    if (end.reason === 'nodeDown' || this.#refusals.size >= refusalsMax) return;
     const definition = this.#roles?.get(role);
     const why = definition && operationsOf(definition)[end.name]?.whyEmpty;
     const isEmpty = Array.isArray(end.result) && end.result.length === 0;
-    if (isEmpty && why !== undefined) this.refusals.add(`${end.name} at ${node} had no effect: ${why}.`);
-    if (end.outcome === 'declined') this.refusals.add(printable(`${end.name} at ${node} was ${endWords(end)}.`));
+    if (isEmpty && why !== undefined) this.#refusals.add(`${end.name} at ${node} had no effect: ${why}.`);
+    if (end.outcome === 'declined') this.#refusals.add(printable(`${end.name} at ${node} was ${endWords(end)}.`));
+  }
+
+  /** Why written calls without `expect` were declined, and why some operations of a workload never worked. */
+  listRefusals(): string[] {
+    const failing = [...this.#latestErrors.values()].filter(({ name }) => !this.#answeredNames.has(name));
+    const lines = failing.map((end) => printable(`${end.name} never worked: its last call was ${endWords(end)}.`));
+    return [...this.#refusals, ...lines.slice(0, refusalsMax)];
   }
 
   #noteService(node: string, end: CallEnd): void {

@@ -34,7 +34,7 @@ export interface RunEvidence {
    */
   readonly dueAfterFault: readonly string[] | null;
   readonly operations: OperationCounts;
-  /** Why the first written calls without `expect` were declined, in words. */
+  /** Why written calls without `expect` were declined, and why operations never worked, in words. */
   readonly refusals?: readonly string[] | undefined;
   /** Present if a program has a restart policy. */
   readonly exits?: readonly ExitCounts[];

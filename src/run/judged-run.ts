@@ -413,7 +413,7 @@ export class JudgedRun {
       .filter(({ name, isRequired }) => isRequired || this.#programInvariants.includes(name));
     const unexplored = [...this.#unexplored, ...this.#evaluation.listExcused()];
     const outage = this.#calls?.findOutage((node) => this.#programs.has(node));
-    const refusals = [...(this.#calls?.refusals ?? [])];
+    const refusals = this.#calls?.listRefusals() ?? [];
     const shortfalls = missing.filter((finding) => finding.class === 'vacuous');
     return {
       expectations: [...ofProperties, ...(this.#calls?.listJudgements(complete) ?? [])],

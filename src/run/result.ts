@@ -130,7 +130,7 @@ export interface RunResult {
   readonly stopReason?: string | undefined;
   /** How its calls ended, if its scenario has any. */
   readonly calls?: CallCounts;
-  /** Why the first written calls without `expect` were declined, in words. */
+  /** Why written calls without `expect` were declined, and why operations never worked, in words. */
   readonly refusals?: readonly string[] | undefined;
   /** The figures of the delivered model, and what it has learned from. */
   readonly resultLines?: readonly string[];

@@ -99,11 +99,20 @@ test.each([
   ["require('node-gyp-build')(__dirname)", '*.node'],
   ["require('bindings')('fast')", '*.node'],
   ["require(__dirname + '/build/fast.node')", 'fast.node'],
-])('the addon of %s is refused, unless the program does without it', async (loading, name) => {
-  const addon = { 'node_modules/fast/index.js': `\n${loading};`, 'node_modules/fast/build/fast.node': '\0' };
-  const crash = await printedBy({ ...addon, 'main.js': "require('fast');" });
-  expect(crash).toMatch(/does not simulate native addons, and node_modules\/fast\/index.js:2:\d+ loads/u);
-  expect(crash).toContain(`${name}: use a package`);
+])('the addon of %s may be imported, and a call of it is refused', async (loading, name) => {
+  const addon = {
+    'node_modules/fast/index.js': `module.exports = ${loading};`,
+    'node_modules/fast/build/fast.node': '\0',
+  };
+  const unused = "const { Peer } = require('fast'); class Own extends Peer {} console.log('loaded');";
+  expect(await printedBy({ ...addon, 'main.js': unused })).toBe('loaded');
+  for (const use of ['fast.add(1)', 'new fast.add()', 'Buffer.alloc(+fast.add)']) {
+    const crash = await printedBy({ ...addon, 'main.js': `const fast = require('fast');\ntry { ${use}; } catch {}` });
+    expect(crash).toMatch(
+      /does not simulate native addons, such as add of .*, which main.js:2:\d+ uses: use a package/u,
+    );
+    expect(crash).toContain(name);
+  }
   expect(await printedBy({ ...addon, 'main.js': "try { require('fast'); } catch { console.log('slow'); }" })).toBe(
     'slow',
   );
@@ -189,4 +198,28 @@ test('a build that fails for another reason than the file does not make it Commo
   const folder = folderWith({ 'broken.js': 'export const = 1;', 'server.py': 'print(1)' });
   for (const name of ['broken.js', 'server.py']) expect(await isModule(join(folder, name))).toBe(false);
   await expect(isModule(join(folder, 'gone', 'main.mjs'))).rejects.toThrow(/gone/u);
+});
+
+test('a package that falls back on JavaScript does so beside an addon that is only imported', async () => {
+  const files = {
+    'node_modules/optional/index.js':
+      "try { module.exports = require('./a.node').add; } catch { module.exports = () => 'slow'; }",
+    'node_modules/optional/a.node': '',
+    'node_modules/needed/index.js':
+      "try { require('./b.node'); } catch { throw new Error('Cannot find native binding'); }",
+    'node_modules/needed/b.node': '',
+    'main.js': "const add = require('optional'); require('needed'); console.log(add());",
+  };
+  expect(await printedBy(files)).toBe('slow');
+});
+
+test.each([
+  "require('fs').readFileSync(`${__dirname}/data/words.txt`, 'utf8')",
+  "require('fs').readdirSync(__dirname + '/data').map(() => 'own').join()",
+])('a package of a program file finds its own files by %s', async (code) => {
+  const files = {
+    'node_modules/reader/index.js': `module.exports = ${code};`,
+    'node_modules/reader/data/words.txt': 'own',
+  };
+  expect(await printedBy({ ...files, 'main.js': "console.log(require('reader'));" })).toBe('own');
 });

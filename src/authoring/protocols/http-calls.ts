@@ -12,11 +12,22 @@ const Status = Schema.Int.check(Schema.isBetween({ minimum: 200, maximum: 599 })
 const Headers = Schema.Record(Schema.String, Schema.Union([Schema.String, Schema.Finite]));
 const Sources = Schema.Record(Schema.String, Schema.String);
 
+const Failure = Schema.Union([
+  Schema.Literal(false),
+  Schema.Record(Schema.String, Schema.Union([Schema.String, Schema.Finite, Schema.Boolean, Schema.Null])).annotate({
+    entry: 'FIELD',
+  }),
+]);
+
 const operationWords = Schema.Struct({
   request: described(Request, 'The method and the path. Each `{FIELD}` here, in headers or in the body is an input.'),
   headers: described(optional(Headers), 'Further headers.'),
   body: described(optional(Schema.Json), 'A text, or a map or list that is sent as JSON.'),
-  integers: described(optional(Schema.Array(Schema.String)), 'The inputs that are integers; all others are texts.'),
+  integers: described(
+    optional(Schema.Array(Schema.String)),
+    'The inputs that are integers. Inputs are texts by default.',
+  ),
+  uuids: described(optional(Schema.Array(Schema.String)), 'The inputs that are UUIDs.'),
   result: described(
     optional(Schema.String),
     'The field of a JSON answer that is the result, such as `data.value`. By default it is the whole body.',
@@ -28,6 +39,11 @@ const operationWords = Schema.Struct({
   declined: described(
     optional(Schema.Array(Status)),
     'The statuses which promise that the call has no effect; by default 400 to 499 but 408.',
+  ),
+  failure: described(
+    optional(Failure),
+    "What an answer below status 300 has if it reports a failure, such as `{ success: false }`. `'*'` stands for any " +
+      'value but null, false and an empty one. The call is then in doubt, as after status 500. `false` says that none does.',
   ),
   changes: described(optional(Schema.Boolean), 'Whether it may change data; by default unless it is GET or HEAD.'),
   keep: described(
@@ -48,6 +64,7 @@ const loginWords = Schema.Union([loginStep, Schema.Array(loginStep).check(Schema
 export const httpWords = Schema.Struct({
   port: described(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65_535 })), 'Where the program listens.'),
   headers: described(optional(Headers), 'Headers of all requests.'),
+  failure: described(optional(Failure), 'The `failure` of all operations that have none of their own.'),
   cookies: described(
     optional(Schema.Boolean),
     'Whether each caller keeps its cookies; by default from edition 5 on, or with signUp, logIn, keep or share.',
@@ -78,7 +95,14 @@ export function operationIn(http: HttpOptions, name: string): HttpOperation {
 
 function spellOut(http: HttpOptions, words: typeof operationWords.Type): HttpOperation {
   const [method = '', path = ''] = words.request.split(' ');
-  return { ...words, method, path, headers: { ...http.headers, ...words.headers } };
+  const failure = words.failure ?? http.failure;
+  return {
+    ...words,
+    method,
+    path,
+    headers: { ...http.headers, ...words.headers },
+    ...(failure !== undefined && { failure }),
+  };
 }
 
 /** Ends the reason of a call with the status 404 or 405, unless its operation names that status. */
@@ -160,14 +184,19 @@ function unquotedIn(body: unknown): string | undefined {
 }
 
 function* mistakesOfOperation(operation: HttpOperation): Generator<Mistake> {
-  const { body, headers = {}, integers = [], results = {} } = operation;
+  const { body, headers = {}, results = {}, failure } = operation;
   const unquoted = unquotedIn(body);
   if (unquoted !== undefined) {
     const remedy = `write '{${unquoted}}' in quotes, or the whole body as a text of JSON`;
     yield { path: ['body'], message: `has {${unquoted}}, which is a map in YAML: ${remedy}` };
   }
-  for (const name of integers.filter((one) => !listPlaceholders(operation).includes(one))) {
-    yield { path: ['integers'], message: `names "${name}", but the request has no {${name}}` };
+  for (const key of ['integers', 'uuids'] as const) {
+    for (const name of (operation[key] ?? []).filter((one) => !listPlaceholders(operation).includes(one))) {
+      yield { path: [key], message: `names "${name}", but the request has no {${name}}` };
+    }
+  }
+  if (failure && Object.keys(failure).length === 0) {
+    yield { path: ['failure'], message: 'is empty: name a field and its value, as in { success: false }' };
   }
   for (const status of Object.keys(results).filter((key) => !/^[2-5]\d\d$/u.test(key))) {
     yield { path: ['results', status], message: 'expected a status from 200 to 599 as the key' };

@@ -57,9 +57,23 @@ function isSame(actual: unknown, meant: unknown): boolean {
 
 const errorFields: ReadonlySet<string> = new Set(['error', 'code', 'statusCode', 'message', 'reason']);
 
+const troublePattern =
+  /internal (?:server )?error|server error|service unavailable|something went wrong|\bE(?:CONN|NOSPC|IO\b)/iu;
+
+/**
+ * The message of a result such as `{ success: false, message }`, if it blames the server. Any other message may be a
+ * sound answer, as that of a failed comparison is.
+ */
+function findServerTrouble({ success, ok, status, message, msg }: Record<string, unknown>): string | undefined {
+  const text = message ?? msg;
+  const isFailed = success === false || ok === false || status === 'error';
+  return isFailed && typeof text === 'string' && troublePattern.test(text) ? text : undefined;
+}
+
 /** The error of a result such as `{ error, code }` or `{ ok: false, error }`; undefined for any other result. */
 export function findReportedError(result: unknown): string | undefined {
-  if (!isRecord(result) || !result['error']) return undefined;
+  if (!isRecord(result)) return undefined;
+  if (!result['error']) return findServerTrouble(result);
   const hasData = Object.keys(result).some((field) => !errorFields.has(field));
   if (hasData && result['ok'] !== false && result['success'] !== false) return undefined;
   return typeof result['error'] === 'string' ? result['error'] : 'error';

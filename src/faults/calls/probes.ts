@@ -18,6 +18,7 @@ import type { Callers } from './callers.ts';
 import type { Clients } from './clients.ts';
 import { classifyDecline, isAsExpected, withErrorAsDecline } from './expected-ends.ts';
 import { FreshInputs, isConflict, type SavedFreshInputs } from './fresh-inputs.ts';
+import { IssuedValues, type SavedIssuedValues } from './issued-values.ts';
 import {
   callerOf,
   clientsOf,
@@ -48,6 +49,8 @@ const keysMax = 32;
 const answeredReadsMax = 10_000;
 /** The `keyIndex` of a probe that repeats a declined final read. */
 const repeatedRead = -1;
+
+const usedUpPattern = /already|used|spent|redeemed|invalid|stale/iu;
 
 type Target = {
   readonly node: NodeId;
@@ -90,6 +93,7 @@ export type SavedProbes = {
   readonly generated: readonly (readonly [string, ValueMap])[];
   readonly generatedBy?: readonly (readonly [string, string])[];
   readonly fresh?: SavedFreshInputs;
+  readonly issued?: SavedIssuedValues;
   readonly openReads: readonly NextCall[];
   readonly answeredReads: readonly (readonly [string, readonly NodeId[]])[];
   readonly queue: readonly Probe[];
@@ -105,6 +109,8 @@ export class Probes {
   readonly #clients: Clients;
   readonly #callers: Callers;
   readonly #fresh = new FreshInputs();
+  /** It is fed only if a workload has a generator, since nothing else takes its inputs from answers. */
+  readonly #issued = new IssuedValues();
   /** By `WORKLOAD OPERATION`, the last input that a generator made. */
   #generated = new Map<string, ValueMap>();
   /** By the same key, the caller of that input. */
@@ -130,12 +136,17 @@ export class Probes {
     this.#clients = clients;
   }
 
+  get #hasGenerator(): boolean {
+    return this.#plan.workloads.some(({ generator }) => generator !== undefined);
+  }
+
   /** Keeps the input of a read or of a generator's call, for a probe to repeat. */
   noteCall(call: NextCall): void {
     if (this.#plan.ending?.probes === undefined) return;
     const { id, node, name, input } = call;
     if (operationOf(this.#world.roleOf(node), name)?.changes === false) this.#openReads.set(id, call);
     else this.#fresh.noteChange(call);
+    if (this.#hasGenerator) this.#issued.noteInput(input);
 
     const workload = this.#clients.workloadOf(id);
     if (workload === undefined || this.#plan.workloads[workload]!.generator === undefined) return;
@@ -146,6 +157,7 @@ export class Probes {
   /** Takes the end of a call that is no probe. */
   noteOtherEnd(end: CallEnd): void {
     this.#fresh.noteEnd(withErrorAsDecline(end));
+    if (this.#hasGenerator) this.#issued.noteResult(end.result);
     const read = this.#openReads.get(end.call);
     if (read === undefined) return;
     this.#openReads.delete(end.call);
@@ -400,6 +412,8 @@ export class Probes {
       this.#queue.splice(place < 0 ? this.#queue.length : place, 0, ...this.#listPreparations(again, reason), again);
       return;
     }
+    if (outcome === 'declined' && this.#isUsedUp(probe, reason)) return;
+
     // The remaining probes are dropped, so those that have used half of their tries are named too.
     const failing = [
       probe,
@@ -408,6 +422,16 @@ export class Probes {
     const unserved = [...new Set(failing.filter((one) => this.#callers.traitsOf(one)).map((one) => one.name))];
     this.#result = { answered, failed: { call: end.call, tries }, ...(unserved.length > 0 && { unserved }) };
     this.#queue = [];
+  }
+
+  /**
+   * Whether a probe repeats a change whose input came from an answer and works only once, as a ticket does. No probe can
+   * make up another such input, so its refusal is no failure.
+   */
+  #isUsedUp({ node, name, input, workload }: Probe, reason: string): boolean {
+    const isRefusal = isClientError(reason) || classifyDecline(reason) === 'absence' || usedUpPattern.test(reason);
+    if (workload !== null || !this.#changes(node, name) || !isRefusal) return false;
+    return this.#issued.listIssuedFields(input).some((field) => !this.#fresh.hasReusableField(name, { [field]: null }));
   }
 
   /** The entries of `#served` which show that a probe's node works. */
@@ -445,6 +469,7 @@ export class Probes {
       generated: [...this.#generated],
       generatedBy: [...this.#generatedBy],
       fresh: this.#fresh.save(),
+      ...(this.#hasGenerator && { issued: this.#issued.save() }),
       openReads: [...this.#openReads.values()],
       answeredReads: [...this.#answeredReads],
       queue: [...this.#queue],
@@ -454,7 +479,9 @@ export class Probes {
     };
   }
 
-  load({ generated, generatedBy, fresh, openReads, answeredReads, queue, served, made, result }: SavedProbes): void {
+  load(saved: SavedProbes): void {
+    const { generated, generatedBy, fresh, issued, openReads, answeredReads, queue, served, made, result } = saved;
+    this.#issued.load(issued);
     this.#generated = new Map(generated);
     this.#generatedBy = new Map(generatedBy);
     this.#fresh.load(fresh);

@@ -4,7 +4,7 @@ import { basename, dirname, join, posix } from 'node:path';
 import { runOutsideStep } from '../../host/tripwires.ts';
 import { adviseOnAbsentServer } from '../../kernel/user-code/program-chart.ts';
 import { programLimits } from '../limits.ts';
-import { programFolder } from '../program.ts';
+import { isImage, programFolder } from '../program.ts';
 import { adviseOnAddon, refusals } from '../runtime/refusals.ts';
 import { rootOfBundle } from './cache.ts';
 import type { ProgramCode } from './find.ts';
@@ -62,9 +62,11 @@ export function makeMissingFileReporter(
     // The program may have removed what it was given.
     const place = posix.join(programFolder, name);
     const isGiven = (): boolean => Object.keys(bundle.files ?? {}).some((one) => `${one}/`.startsWith(`${place}/`));
-    if (name === '' || name.startsWith('..') || isModuleName(name)) return;
+    const isPackageOfScript = name.startsWith('node_modules/') && !isImage(bundle);
+    if (name === '' || name.startsWith('..') || (isModuleName(name) && !isPackageOfScript)) return;
     runOutsideStep(() => {
       if (!existsSync(join(root, name)) || isGiven()) return;
+      if (isPackageOfScript) return warn(`looks for ${name}: name the project's folder as \`program\``);
       const other = isFile(join(root, name)) ? 'its folder' : `begin \`start\` with "mkdir -p ${name}"`;
       warn(`looks for ${name}: add it to \`files\` of the role, or ${other}`);
     });

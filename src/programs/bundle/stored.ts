@@ -11,10 +11,12 @@ import { isImage, type Bundle } from '../program.ts';
 import { digestOfBundle, type FoundBundle } from './cache.ts';
 
 /** A bundle gets the lowest format that holds it, so that earlier releases open what they can run. */
-const formats = { script: 1, image: 2, shell: 3 };
+const formats = { script: 1, image: 2, shell: 3, fileActions: 4 };
 
 function chooseFormat(bundle: Bundle): number {
   if (!isImage(bundle)) return formats.script;
+  const starts = [bundle.start, ...(bundle.steps ?? [])];
+  if (starts.some(({ actions, expandedFiles }) => actions ?? expandedFiles)) return formats.fileActions;
   const { folder, args, env, envFiles } = bundle.start;
   const hasVariables = [...args, ...Object.values(env), ...envFiles].some((text) => text.includes('\0'));
   return hasVariables || folder !== undefined || bundle.steps !== undefined ? formats.shell : formats.image;
@@ -70,8 +72,8 @@ export function readStoredBundle(path: string): StoredBundle | string {
     .split(/[\r\n]+/u);
   const head = parseJson(first);
   const written = Number((head as { format?: unknown } | null | undefined)?.format);
-  if (written > formats.shell) {
-    return `was written by a later Orrery, in format ${written}, and this one reads format ${formats.shell}: upgrade Orrery`;
+  if (written > formats.fileActions) {
+    return `was written by a later Orrery, in format ${written}, and this one reads format ${formats.fileActions}: upgrade Orrery`;
   }
   if (!Schema.is(Head)(head)) return `is not a program that Orrery has stored: ${advice}`;
   const isWhole = rest.length === 0 && hash('sha256', second.trim(), 'hex') === head.sha256;

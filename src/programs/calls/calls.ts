@@ -9,8 +9,20 @@ import {
 import type { ValueMap } from '../../kernel/codec.ts';
 import { programLimits } from '../limits.ts';
 import type { Machine } from '../machine/machine.ts';
+import type { Program } from '../program.ts';
+import type { Answer } from './answer-reader.ts';
 import { HttpClient } from './client.ts';
-import { inDoubt, isStated, outcomeOf, redirected, requestOf, type Outcome, type Request } from './operations.ts';
+import {
+  inDoubt,
+  isStated,
+  jsonIn,
+  outcomeOf,
+  redirected,
+  requestOf,
+  type Outcome,
+  type Request,
+} from './operations.ts';
+import { findUsualFailure } from './reported-failures.ts';
 import { UserCall, type Exchange, type Reply } from './user-call.ts';
 
 interface Call {
@@ -21,14 +33,18 @@ interface Call {
 }
 
 const portsNamedMax = 3;
+/** A longer body is taken for data, so that it need not be parsed twice. */
+const failureBytesMax = 16_384;
 const redirectStatuses = new Set([301, 302, 303, 307, 308]);
 
 export class Calls {
   readonly #http: HttpOptions;
   readonly #machine: Machine;
   readonly #client: HttpClient;
+  readonly #warn: Program['warn'];
 
-  constructor(http: HttpOptions, machine: Machine) {
+  constructor(http: HttpOptions, machine: Machine, warn?: Program['warn']) {
+    this.#warn = warn;
     this.#http = http;
     this.#machine = machine;
     this.#client = new HttpClient(machine);
@@ -88,9 +104,19 @@ export class Calls {
       if (next !== undefined && redirects < programLimits.redirectsMax) {
         return this.#send({ ...call, redirects: redirects + 1 }, next);
       }
+      this.#warnOfUnstatedFailure(operation, answer);
       const outcome = outcomeOf(operation, answer, (text) => this.#machine.note(text));
       done({ outcome: 'reason' in outcome && hasEffect ? inDoubt(`status ${status}`) : outcome, answer });
     });
+  }
+
+  /** Only the user knows whether `success: false` is a failure, or a result such as that of a lost race. */
+  #warnOfUnstatedFailure({ request, failure }: HttpOperation, { status, body }: Answer): void {
+    if (failure !== undefined || status >= 300 || body.length > failureBytesMax) return;
+    const form = findUsualFailure(jsonIn(body.toString()));
+    if (form === undefined) return;
+    const remedy = `If that is a failure, write \`failure: ${form}\` under \`http\`, and otherwise \`failure: false\``;
+    this.#warn?.(`answers ${request} with status ${status} and ${form}. ${remedy}`);
   }
 
   /** A program that listens only elsewhere has usually not been told its port. */

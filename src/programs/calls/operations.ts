@@ -17,6 +17,7 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { abridged } from '../../kernel/text/plain-words.ts';
 import { unfitIn } from '../machine/printer.ts';
 import type { Answer } from './answer-reader.ts';
+import { reportsFailure } from './reported-failures.ts';
 
 export interface Request {
   readonly method: string;
@@ -40,12 +41,17 @@ export const inDoubt = (why: string): Outcome => ({ reason: doubtMark + why });
 
 const isReading = (method: string): boolean => method === 'GET' || method === 'HEAD';
 
+const Uuid = Schema.String.check(
+  Schema.isPattern(/^[\da-fA-F]{8}(?:-[\da-fA-F]{4}){3}-[\da-fA-F]{12}$/u, { expected: 'a UUID' }),
+);
+
 function definitionOf(http: HttpOptions, operation: HttpOperation): HostedOperation {
-  const { request, method, changes = !isReading(method), integers = [] } = operation;
+  const { request, method, changes = !isReading(method), integers = [], uuids = [] } = operation;
   const traits = traitsOf(http, operation);
   const tokens = listTokens(http);
   const schemaOf = (name: string): Schema.Top => {
     if (traits.needs.includes(name)) return Schema.optionalKey(Schema.Union([Schema.String, Schema.Finite]));
+    if (uuids.includes(name)) return Uuid;
     return integers.includes(name) ? Schema.Int : Schema.String;
   };
   const fields = listPlaceholders(operation)
@@ -138,9 +144,12 @@ function resultOf({ request, result: field }: HttpOperation, { status, headers, 
 }
 
 export function outcomeOf(operation: HttpOperation, answer: Answer, note: Note): Outcome {
-  const { method, results = {}, declined } = operation;
+  const { method, results = {}, declined, failure } = operation;
   const { status } = answer;
   const reason = `status ${status}`;
+  if (failure && status < 300 && reportsFailure(jsonIn(answer.body.toString()), failure)) {
+    return inDoubt(`${reason} with a failure in its body`);
+  }
   if (Object.hasOwn(results, status)) return { result: results[status] as Value };
   if (declined?.includes(status) === true) return { reason };
   if (status < 300) return { result: resultOf(operation, answer, note) };

@@ -2,11 +2,11 @@
 import { posix } from 'node:path';
 import { pathOf } from '../bindings/modules/files.ts';
 import { Packages } from '../machine/files/packages.ts';
-import { fillVariables } from '../placeholders.ts';
 import { programFolder, type Image } from '../program.ts';
 import { realBinding } from './internals.ts';
 import type { ModuleFacts } from './isolate.ts';
 import type { Runtime } from './runtime.ts';
+import { loadEnvironmentFiles, runFileActions } from './start-actions.ts';
 
 interface ModuleLoader {
   import(name: string, importerUrl: string, attributes: unknown, phase: unknown): Promise<unknown>;
@@ -28,11 +28,6 @@ function refuseLeftOut(runtime: Runtime, path: string): void {
   }
 }
 
-function loadEnvironmentFile({ machine, process }: Runtime, path: string): void {
-  if (machine.names.lookUp(path) !== undefined) process.loadEnvFile(path);
-  else machine.note(`there is no file ${path}: give its values under \`env\` of the role`);
-}
-
 /** Runs the first file. `loaded` is called when it has been evaluated, or has failed. */
 export function startImage(runtime: Runtime, image: Image, loaded: () => void): void {
   const { library, machine, realm, step } = runtime;
@@ -41,7 +36,8 @@ export function startImage(runtime: Runtime, image: Image, loaded: () => void): 
   if (start.folder !== undefined || image.steps !== undefined) machine.names.chdir(start.folder ?? programFolder);
   machine.drive.volume.mount(new Packages(packages, (path) => refuseLeftOut(runtime, path)));
   for (const note of notes) machine.note(note);
-  for (const path of start.envFiles) loadEnvironmentFile(runtime, fillVariables(path, runtime.process.env));
+  if (start.actions !== undefined) runFileActions(runtime, start.actions);
+  loadEnvironmentFiles(runtime, start);
 
   type Loader = { Module: Functions; initializeCJS(): void };
   const { Module, initializeCJS } = library.require<Loader>('internal/modules/cjs/loader');

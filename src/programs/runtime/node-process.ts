@@ -2,6 +2,7 @@
 import { constants } from 'node:os';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import type { Micros } from '../../kernel/time.ts';
+import type { AddonImports } from '../bindings/addons/uncalled.ts';
 import { compileScript } from '../bundle/compiled.ts';
 import { makeModuleWatcher, type ModuleWatcher } from '../bundle/script-modules.ts';
 import { programLimits } from '../limits.ts';
@@ -52,11 +53,15 @@ interface Crash {
   readonly isRefusal?: boolean;
 }
 
+/** The error of an addon's import, and those that the loaders of packages throw in its place. */
+const addonErrorPattern = /native addons, and|native binding|could not load|cannot (?:find|load) addon/iu;
+
 export class NodeProcess implements Runtime {
   readonly program: Program;
   readonly step: StartStep | undefined;
   readonly machine: Machine;
   readonly realm: Realm;
+  readonly addons: AddonImports;
   readonly library: Library;
   readonly loop: Loop;
   readonly process: NodeJS.Process;
@@ -64,6 +69,10 @@ export class NodeProcess implements Runtime {
   promiseHooks: readonly unknown[] | undefined;
   /** Whether it was a step of the start script, and has ended so that the script goes on. */
   hasSuccessor = false;
+  /** Whether it has crashed of an addon's import, and its successor is the same process again. */
+  isRepeated = false;
+  /** Whether it has loaded its first file, and then waited for time or input. */
+  #hasWaited = false;
   /** What `setUncaughtExceptionCaptureCallback` was given. */
   #capture: ((error: unknown) => void) | null = null;
   #state: 'new' | 'loading' | 'loaded' | 'ended' = 'new';
@@ -74,7 +83,8 @@ export class NodeProcess implements Runtime {
   /** Why the run ends with this step. */
   #fatal: string | undefined;
 
-  constructor(program: Program, machine: Machine, step?: StartStep) {
+  constructor(program: Program, machine: Machine, addons: AddonImports, step?: StartStep) {
+    this.addons = addons;
     this.step = step;
     this.program = program;
     this.machine = machine;
@@ -110,6 +120,7 @@ export class NodeProcess implements Runtime {
       const dueUs = this.loop.turnUntilIdle(() => this.#idle());
       if (this.machine.isBlocked) this.loop.recordBlock(beginUs);
       if (this.#fatal !== undefined) throw new InvariantViolation(this.#fatal, { node: this.machine.identity.self });
+      this.#hasWaited ||= this.#state !== 'loading';
       return dueUs;
     } finally {
       takeIsolateBack();
@@ -290,6 +301,10 @@ export class NodeProcess implements Runtime {
 
   /** Observes the end of the process, unless it ends the run. */
   #reportEnd(): void {
+    const isOfAddon = this.#crash !== undefined && !this.#hasWaited && addonErrorPattern.test(this.#crash.error);
+    this.isRepeated = isOfAddon && this.addons.admitLatestFailure();
+    if (this.isRepeated) return void (this.hasSuccessor = true);
+
     const isExcused = this.#crash === undefined || (this.step?.mayFail === true && this.#crash.isRefusal !== true);
     this.hasSuccessor = this.step !== undefined && isExcused && !this.#isLeaving;
     if (this.hasSuccessor) {

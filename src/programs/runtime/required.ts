@@ -1,6 +1,7 @@
 /** The `require` that a script is given. It has Node's modules, and explains why it has nothing else. */
 import { extname } from 'node:path';
 import { addonFor } from '../bindings/addons/addons.ts';
+import { makeUncalledAddon } from '../bindings/addons/uncalled.ts';
 import type { Runtime } from './runtime.ts';
 import { callerIn } from './stacks.ts';
 
@@ -17,7 +18,9 @@ export function required(runtime: Runtime, name: string, isImport = false): unkn
   if (module !== undefined) return module;
   const { Error: OwnError } = runtime.realm.global;
   if (String(name).endsWith('.node')) {
-    const what = `Orrery does not simulate native addons, and ${callerIn(runtime)} loads ${name}`;
+    const importing = `${callerIn(runtime)} loads ${name}`;
+    if (runtime.addons.admit(importing)) return makeUncalledAddon(runtime, name);
+    const what = `Orrery does not simulate native addons, and ${importing}`;
     throw Object.assign(new OwnError(`${what}: use a package in JavaScript instead`), { code: 'ERR_DLOPEN_FAILED' });
   }
   const error = new OwnError(`Cannot find module '${name}'\n${adviceFor(String(name))}`);

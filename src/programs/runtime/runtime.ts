@@ -1,4 +1,5 @@
 /** What the bindings and the replaced modules of one process work with. */
+import type { AddonImports } from '../bindings/addons/uncalled.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { Program, StartStep } from '../program.ts';
 import type { Library } from './library.ts';
@@ -9,6 +10,8 @@ export interface Runtime {
   readonly program: Program;
   /** The step of the start script that the process runs; undefined for the program itself. */
   readonly step: StartStep | undefined;
+  /** What the node knows of native addons. The processes of one start share it. */
+  readonly addons: AddonImports;
   readonly machine: Machine;
   readonly realm: Realm;
   readonly library: Library;

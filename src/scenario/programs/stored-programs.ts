@@ -19,6 +19,22 @@ function isSecretPath(path: string, isOfImage: boolean): boolean {
   return isSecret(basename(path)) || folders.some((name) => isSecret(isModule ? `${name}.js` : name));
 }
 
+const quotedPattern = /(['"`])((?:\\.|(?!\1)[^\\])*)\1/gsu;
+const importPattern = /(?:\bfrom|\brequire\(|\bimport\(?)\s*(['"])[^'"\n]*\1/gu;
+const assignedSecretPattern = /(?:key|secret|token|default|exports)s?['"]?\s*[:=]?\s*\[?\s*['"`\d]/iu;
+/** A word in one case or in camel case, such as the name of a column. */
+const wordPattern = /^(?:[a-z]{1,12}(?:[A-Z_ -][a-z]{1,12}){0,3})?$/u;
+
+/**
+ * Whether a module is named after API keys but holds none, as the description of their table does: each text in it is
+ * a plain word, and none is the value of a name like a secret's. A password may be any word, so it has no such rule.
+ */
+function onlyDescribesKeys(path: string, text = ''): boolean {
+  if (!/^api[-_]?keys?\.[cm]?[jt]s$/iu.test(basename(path)) || text === '') return false;
+  if (assignedSecretPattern.test(text.replaceAll(/['"]api[-_]?keys?['"]/giu, ''))) return false;
+  return [...text.replaceAll(importPattern, '').matchAll(quotedPattern)].every(([, , word]) => wordPattern.test(word!));
+}
+
 /**
  * What the run folder at `place` gets of the programs among these roles, which are named by absolute paths. Before the
  * run there are no `reads`, and a program waits if its copy depends on them.
@@ -51,14 +67,16 @@ export function copiesOfPrograms(
     const others = Object.keys(code.texts).filter((file) => basename(file) !== basename(code.source));
     const withheld = new Set(code.bundle.withheld?.files);
     const data = Object.keys(code.bundle.files ?? {}).filter((file) => !file.endsWith('/') && !withheld.has(file));
+    const readText = (file: string): string => Buffer.from(code.bundle.files![file]!, 'base64').toString();
     const secret =
-      others.find((file) => isSecret(basename(file))) ??
-      data.find((file) => isSecretPath(file, 'packages' in code.bundle));
+      others.find((file) => isSecret(basename(file)) && !onlyDescribesKeys(file, code.texts[file])) ??
+      data.find((file) => isSecretPath(file, 'packages' in code.bundle) && !onlyDescribesKeys(file, readText(file)));
     const bytes = secret === undefined ? storedBytes(seenFrom(join(place, programsFolder), code.source)) : undefined;
     if (bytes === undefined) {
       const why = secret === undefined ? 'too large' : `it contains ${secret}, whose name suggests a secret`;
+      const remedy = secret === undefined ? '' : ' If that file holds no secret, rename it.';
       const program = relative('.', code.source) || '.';
-      notes.add(`Not copied into the run folder, which a replay elsewhere will lack: ${program} (${why}).`);
+      notes.add(`Not copied into the run folder, which a replay elsewhere will lack: ${program} (${why}).${remedy}`);
       continue;
     }
     files.set(name, { name, bytes });

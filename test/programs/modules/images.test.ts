@@ -302,6 +302,16 @@ test.each(['secrets.js', 'credentials/db.js'])('an image with %s is not stored',
   expect(existsSync(join(folder, 'run/programs'))).toBe(false);
 });
 
+test.each([
+  ["exports.table = { name: 'api_keys', columns: ['id', 'createdAt'] };", true],
+  ["exports.all = ['sk-4eC39HqLyjWD'];", false],
+  ["exports.apiKey = 'letmein';", false],
+])('an image whose apiKeys.js says %s is stored: %s', async (text, isStored) => {
+  const folder = folderWith({ ...listing, 'apiKeys.js': text });
+  expect((await run(folder)).words.includes('If that file holds no secret, rename it')).toBe(!isStored);
+  expect(existsSync(join(folder, 'run/programs'))).toBe(isStored);
+});
+
 test('a later process finds what the first found, and prints the same', async () => {
   const folder = folderWith({
     ...listing,
@@ -316,6 +326,10 @@ test('a later process finds what the first found, and prints the same', async ()
   });
   const ran = await runPrograms({}, { roles: { app: { program: folder } }, nodes: { app: 2 } });
   expect([logOf(ran, 'app-00'), logOf(ran, 'app-01')]).toEqual([['found'], ['found']]);
+});
+
+test('a bundle of format 4 runs', async () => {
+  expect(await printedBy(storedProject(), 'programs/file-actions.bundle')).toBe('false db:80');
 });
 
 test('a bundle of format 3 runs', async () => {

@@ -18,6 +18,14 @@ const show = `const name = require('path').relative('.', __filename);
   console.log([name, ...process.argv.slice(2), process.env.MODE ?? '-'].join('|'));`;
 const list = "console.log(require('fs').globSync('dist/**/*.*').sort().join());";
 
+const leave = `const fs = require('fs');
+  fs.mkdirSync('data', { recursive: true });
+  for (const name of ['one.lock', 'kept', 'data/old']) fs.writeFileSync(name, 'stale');`;
+const left = `const fs = require('fs');
+  console.log(fs.existsSync('data'));
+  for (const name of fs.globSync(['*.lock', 'kept', 'data/*']).sort()) console.log(name, fs.readFileSync(name, 'utf8'));`;
+const config = { port: 80, db: { hosts: ['first'] } };
+
 function makeProject(start: string, files: Files = {}, fields: object = {}): string {
   const scripts = {
     start,
@@ -26,13 +34,19 @@ function makeProject(start: string, files: Files = {}, fields: object = {}): str
     prego: 'node a pre',
     go: 'node b',
     postgo: 'node a post',
+    clean: 'rm -r data',
   };
   return folderWith({
-    'package.json': JSON.stringify({ name: 'top', workspaces: ['apps/*'], scripts, ...fields }),
+    'package.json': JSON.stringify({ name: 'top', workspaces: ['apps/*'], scripts, config, ...fields }),
     'a.js': show,
     'b.js': show,
     'c.ts': `enum Unused {} ${show}`,
     'list.js': list,
+    'leave.js': leave,
+    'left.js': left,
+    sample: 'fresh',
+    'first.vars': 'MODE=first',
+    'later.vars': 'MODE=later',
     'fail.js': 'process.exit(3);',
     'src/views/deep/page.html': '',
     'apps/api/package.json': '{ "name": "@shop/api", "scripts": { "start": "node api", "check": "node api check" } }',
@@ -55,6 +69,11 @@ test.each([
   'cd apps/api && node ../../a && npm start && cd .. && node api/api',
   'sh start.sh two && sh -c "cd apps && node ../a" && node --run do:b',
   'mkdir -p dist && cp -r src/views dist && cp -r src/views dist/other && cp src/views/deep/*.html dist/ && node list',
+  'node leave && rm -f *.lock $NONE && rm -rf data && mkdir data && node left',
+  'node leave && cp sample kept && cp -n sample data/old && cp one.lock data && node left',
+  'node leave && npm run clean && node left',
+  'cp first.vars a.env && cp later.vars b.env && node --env-file=a.env --env-file b.env a',
+  'node a $npm_package_config_port $npm_package_config_db_hosts_0',
 ])('%s does what npm does', async (start) => {
   skipWithout('linux');
   const cwd = makeProject(start);
@@ -87,6 +106,8 @@ test.each<[string, string, Files?]>([
   ],
   ['cp sample .env && dotenv -- node a && env-cmd node b && node a', 'a.js|e b.js|e a.js|-', { sample: 'MODE=e' }],
   ['cp sample x.env && dotenvx run -f x.env -- npm start -w apps/api', 'api.js|e', { sample: 'MODE=e' }],
+  ['cp sample .env && dotenv -- node a', 'a.js|db:80/$5', { sample: 'MODE=${HOST}:${PORT:-80}/\\$5\nHOST=db' }],
+  ['cp sample .env && env-cmd node a', 'a.js|${HOST}', { sample: 'HOST=db\nMODE=${HOST}' }],
   ['run-s do:*', 'a.js|- b.js|-'],
   ['concurrently -n a,b "npm:do:a" vite', 'a.js|-'],
   ['eslint . && prisma generate && ./wait-for-it.sh db:5432 -- node a', 'a.js|-'],
@@ -96,6 +117,20 @@ test.each<[string, string, Files?]>([
   ],
 ])('%s prints %s', async (start, printed, files) => {
   expect(await printedBy(makeProject(start, files))).toBe(printed);
+});
+
+test('every start of a node removes and copies again', async () => {
+  const folder = makeProject('rm -f one.lock && cp sample kept && node server', {
+    'server.js': `{ ${left} } { ${leave} } setInterval(() => {}, 1000);`,
+  });
+  const faults = [{ id: 'dies', at: '1s', kill: { app: 1 }, restart: '1s' }];
+  const lines = logOf(await runRole({ program: folder }, { faults }), 'app-00');
+  expect(lines).toEqual(['false', 'kept fresh', 'true', 'data/old stale', 'kept fresh']);
+});
+
+test('the output of a build that is skipped is not removed', async () => {
+  const folder = makeProject('rm -rf dist *.lock && vite build && node dist/main', { 'dist/main.js': show });
+  expect(await printedBy(folder)).toBe('dist/main.js|-');
 });
 
 test("Nest's assets are copied, but no key among them", async () => {

@@ -13,3 +13,7 @@ for (const type of [0, 1, 2]) {
   const hash = await argon2.hash('word', { type, salt: Buffer.from(salt), memoryCost: 1_024 });
   console.log(hash, await argon2.verify(hash, 'word'), await argon2.verify(hash, 'other'));
 }
+
+const cheap = { salt: Buffer.from(salt), memoryCost: 1_024 };
+console.log(await argon2.hash('word', { ...cheap, timeCost: '3' }).catch(String));
+console.log(await argon2.hash('word', { ...cheap, secret: 'a text' }).catch(String));

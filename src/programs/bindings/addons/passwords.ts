@@ -74,17 +74,19 @@ type Argon2Options = Readonly<Record<string, unknown>>;
 
 /** Version 0.40 of the package has shortened the names of the options. */
 function hashArgon2(runtime: Runtime, options: Argon2Options): Buffer {
-  if (options['version'] !== argon2Version) runtime.refuse('Argon2 before version 19', 'leave out `version`');
+  // The addon converts its numbers, and takes nothing but bytes for the rest.
+  if (options['secret'] !== undefined && !ArrayBuffer.isView(options['secret'])) throw new Error('Invalid argument');
+  if (Number(options['version']) !== argon2Version) runtime.refuse('Argon2 before version 19', 'leave out `version`');
   const type = argon2Types[options['type'] as number]!;
   const parameters = {
     message: options['password'],
     nonce: options['salt'],
     secret: options['secret'],
-    tagLength: options['hashLength'],
+    tagLength: Number(options['hashLength']),
     associatedData: options['data'] ?? options['associatedData'],
-    memory: options['m'] ?? options['memoryCost'],
-    passes: options['t'] ?? options['timeCost'],
-    parallelism: options['p'] ?? options['parallelism'],
+    memory: Number(options['m'] ?? options['memoryCost']),
+    passes: Number(options['t'] ?? options['timeCost']),
+    parallelism: Number(options['p'] ?? options['parallelism']),
   } as crypto.Argon2Parameters;
   const hex = hashOnce([type, parameters], () => crypto.argon2Sync(type, parameters).toString('hex'));
   // `Buffer.from` would share its memory with Orrery's own buffers.

@@ -41,7 +41,7 @@ const listedModulePattern =
 const builtEndings = ['', '.js', `${sep}index.js`];
 
 /** The folder of the installed package that a file belongs to. */
-const findPackageFolder = (path: string): string | undefined =>
+export const findPackageFolder = (path: string): string | undefined =>
   /^.*[\\/]node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+(?=[\\/])/u.exec(path)?.[0];
 
 /** The files below a folder of a package that a program may read. */

@@ -56,6 +56,11 @@ export class Contents {
     else this.#packages.set(place, isUtf8(bytes) ? { text: bytes.toString() } : { base64: bytes.toString('base64') });
   }
 
+  /** The real paths of the files so far. */
+  listOrigins(): string[] {
+    return [...this.#origins.values()];
+  }
+
   addFolder(path: string): void {
     if (path !== this.#root) this.#files.set(`${this.locate(path)}/`, '');
   }

@@ -10,7 +10,7 @@ import { listProjects, type PlannedCommand, type StartPlan } from '../start/plan
 import { findOutputFolder } from '../tsconfig.ts';
 import { Collector, listPackageFiles } from './collect.ts';
 import { buildProject, Compiler, needsModuleFormat, type Output } from './compile.ts';
-import type { Contents } from './contents.ts';
+import { listFileActions, type FirstDisk } from './file-actions.ts';
 import { packageOfName, withoutComments } from './names.ts';
 import {
   findAbove,
@@ -73,21 +73,22 @@ function withoutReplaced(modules: readonly string[], builds: readonly string[], 
   );
 }
 
-function describeStart(
-  { args, env, requires, imports, envFiles, folder }: PlannedCommand,
-  root: string,
-  contents: Contents,
-): Start {
-  const placed = envFiles.map((path) =>
-    isAbsolute(path) && path.startsWith(root + sep) ? contents.locate(path) : path,
-  );
+function describeStart(command: PlannedCommand, disk: FirstDisk): Start {
+  const { args, env, requires, imports, envFiles, expandedFiles, folder } = command;
+  const { contents } = disk;
+  const { root } = disk.plan;
+  const locate = (path: string): string =>
+    isAbsolute(path) && path.startsWith(root + sep) ? contents.locate(path) : path;
+  const actions = listFileActions(command.actions, disk);
   return {
     args,
     env,
     requires,
     imports,
-    envFiles: placed,
+    envFiles: envFiles.map(locate),
     ...(folder !== root && { folder: contents.locate(folder) }),
+    ...(expandedFiles.length > 0 && { expandedFiles: expandedFiles.map(locate) }),
+    ...(actions.length > 0 && { actions }),
   };
 }
 
@@ -145,16 +146,17 @@ export async function makeImage(plan: StartPlan, dataFiles: readonly string[], i
   }
   for (const folder of [...plan.folders, ...commands.map((command) => command.folder)]) contents.addFolder(folder);
 
+  const disk = { plan, contents, dataFiles: listDataFiles(root, dataFiles) };
   const steps = commands.slice(0, -1).map((command, index) => ({
     main: contents.locate(mains[index]!),
-    ...describeStart(command, root, contents),
+    ...describeStart(command, disk),
     ...(command.mayFail && { mayFail: command.mayFail }),
   }));
   return {
     main: contents.locate(mains.at(-1)!),
     code: '',
     map: '',
-    start: describeStart(commands.at(-1)!, root, contents),
+    start: describeStart(commands.at(-1)!, disk),
     ...(steps.length > 0 && { steps }),
     notes,
     ...(plan.skipped.length > 0 && { skipped: [...new Set(plan.skipped)] }),

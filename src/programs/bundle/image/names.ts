@@ -34,8 +34,11 @@ export const packageOfName = (name: string): string | undefined => /^(?:@[\w.-]+
 const ownPlacePattern = /__dirname|import\.meta\.dirname|URL\w*\([^()]*import\.meta\.url/u;
 const computedPathPattern = /\b(?:require|import)\(\s*(?:['"]\.[^'"]*['"]\s*[+.]|`\.[^`]*\$\{)/u;
 
+/** Whether a module asks where it lies. */
+export const namesOwnPlace = (code: string): boolean => ownPlacePattern.test(code);
+
 /** Whether a module may load or read files of its own package by paths that it puts together. */
-export const computesOwnPaths = (code: string): boolean => ownPlacePattern.test(code) || computedPathPattern.test(code);
+export const computesOwnPaths = (code: string): boolean => namesOwnPlace(code) || computedPathPattern.test(code);
 
 const computedNamePattern = new RegExp(String.raw`\b(?:require|import|require\.resolve)${computedArgument}`, 'u');
 

@@ -1,11 +1,12 @@
 /** Decides whether one script does what a program would do under Node, or whether it needs Node's loaders. */
 import { readFileSync } from 'node:fs';
-import { sep } from 'node:path';
+import { basename, sep } from 'node:path';
 import type { Bundle } from '../../program.ts';
 import { requireCalleesIn } from '../prelude.ts';
 import { isOfPackage } from '../stamps.ts';
+import { findPackageFolder, listPackageFiles } from './collect.ts';
 import { hasMetadataCompiler, needsMetadata } from './compile.ts';
-import { computedArgument, withoutComments } from './names.ts';
+import { computedArgument, namesOwnPlace, withoutComments } from './names.ts';
 import { isFile } from './project-files.ts';
 
 /** These compute names only for addons, threads, views and the titles of plugins. */
@@ -30,10 +31,24 @@ const ownNeedPattern = /['"]view engine['"]|(?:\.\w+\(|= *)require *[),;\n]|\bmo
 const emptyGlobPattern = /^.*js"\) in .*tsx?\n[^]*__glob\(\{\}\)/u;
 const listingPattern = /\b(?:readdir|opendir|glob)(?:Sync)?\b/u;
 
+const readingPattern = /\b(?:readFile|createReadStream|open|load)(?:Sync)?\b/u;
+const quotedDataPattern = /[\w.-]+\.(?![cm]?[jt]s\b|node\b)\w+(?=['"`])/gu;
+
+/** Whether a module of a package reads or lists files of that package, such as its WebAssembly. A script lacks them. */
+function readsOwnFiles(path: string, text: string): boolean {
+  const folder = findPackageFolder(path);
+  if (folder === undefined || !namesOwnPlace(text)) return false;
+  if (/\breaddir(?:Sync)?\([^)]*(?:__dirname|import\.meta)/u.test(text)) return true;
+  if (!readingPattern.test(text)) return false;
+  const quoted = new Set(text.replaceAll(/\brequire\([^()]*\)/gu, '').match(quotedDataPattern));
+  return listPackageFiles(folder).some((file) => quoted.has(basename(file)));
+}
+
 function usesLoader(path: string): boolean {
   if (harmlessPattern.test(path.replaceAll(sep, '/')) || path.endsWith('.json') || !isFile(path)) return false;
   const text = withoutComments(readFileSync(path, 'utf8'));
   if (namesLoaderPattern.test(text) && loaderMemberPattern.test(text)) return true;
+  if (readsOwnFiles(path, text)) return true;
   if (!isOfPackage(path) && ownNeedPattern.test(text)) return true;
   if (!isOfPackage(path) && needsMetadata(path, text) && hasMetadataCompiler(path)) return true;
   if (!/createRequire|module\.require/u.test(text)) return false;

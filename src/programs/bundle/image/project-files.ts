@@ -16,6 +16,7 @@ export interface Manifest {
   readonly main?: string;
   readonly bin?: string | Table;
   readonly scripts?: Table;
+  readonly config?: unknown;
   readonly dependencies?: Table;
   readonly devDependencies?: Table;
   readonly peerDependencies?: Table;

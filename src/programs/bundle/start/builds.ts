@@ -6,10 +6,15 @@ import { isLeftOut, listDataFiles } from '../data-files.ts';
 import { isFile, readJson } from '../image/project-files.ts';
 import { findOutputFolder } from '../tsconfig.ts';
 import { followNode } from './node.ts';
-import { refuse, takeTrailing, takeValues, withoutOptions, type Follow, type Shell } from './plan.ts';
+import { refuse, takeTrailing, takeValues, withoutOptions, type Follow, type Shell, type StartPlan } from './plan.ts';
 
 const ignoredTscFlagPattern =
   /^-(?:[bw]|-(?:build|watch|pretty|force|verbose|incremental|skipLibCheck|sourceMap|preserveW\w+))$/u;
+
+/** Notes that a build follows the actions so far. */
+function noteBuild({ actions, commands }: StartPlan): void {
+  for (const action of [...commands.flatMap((command) => command.actions), ...actions]) action.precedesBuild = true;
+}
 
 /** Follows `tsc`. */
 export function followTsc({ plan, folder }: Shell, words: string[]): void {
@@ -20,6 +25,7 @@ export function followTsc({ plan, folder }: Shell, words: string[]): void {
     refuse(`${unknown} after tsc`, "build the project, and give the role the server's command as `start`");
   }
 
+  noteBuild(plan);
   const [first = '.', ...others] = [...named, ...withoutOptions(words)];
   plan.builds.push(
     ...[first, ...others].map((one) => resolve(folder, one, one.endsWith('.json') ? '' : 'tsconfig.json')),
@@ -36,6 +42,17 @@ function listMatches({ plan }: Shell, cwd: string, pattern: string, exclude: str
     .flatMap((match) => listDataFiles(plan.root, [match]).map((file): [string, string] => [file, match]));
 }
 
+function followRemoval({ plan, folder }: Shell, words: string[]): void {
+  for (const path of withoutOptions(words)) plan.actions.push({ kind: 'remove', folder, path });
+}
+
+function followMkdir({ plan, folder }: Shell, words: string[]): void {
+  for (const path of withoutOptions(words)) {
+    plan.folders.push(resolve(folder, path));
+    plan.actions.push({ kind: 'makeFolder', folder, path });
+  }
+}
+
 function followCopy(shell: Shell, words: string[], name: string): void {
   const { plan, folder } = shell;
   const [levels = '0'] = name === 'copyfiles' ? takeValues(words, '-u --up') : [];
@@ -44,6 +61,8 @@ function followCopy(shell: Shell, words: string[], name: string): void {
   const written = patterns.pop() ?? '';
   const target = resolve(folder, written);
   const isMade = [...plan.folders, ...plan.builds.map(findOutputFolder)].includes(target);
+
+  const repeats = !words.some((word) => /^-\w*[nu]$|^--(?:no-clobber|update|soft)/u.test(word));
 
   const findTarget = (pattern: string, file: string, match: string): string => {
     if (name === 'cpx') return join(target, relative(resolve(folder, dirname(pattern.replace(/[*{].*/u, '_'))), file));
@@ -63,9 +82,15 @@ function followCopy(shell: Shell, words: string[], name: string): void {
     return join(target, relative(goesInside ? dirname(match) : match, file));
   };
   for (const pattern of patterns) {
-    for (const [file, match] of listMatches(shell, folder, pattern, exclude)) {
-      plan.copies[findTarget(pattern, file, match)] = file;
+    const matches = listMatches(shell, folder, pattern, exclude);
+    for (const [file, match] of matches) {
+      const path = findTarget(pattern, file, match);
+      plan.copies[path] = file;
+      if (repeats) plan.actions.push({ kind: 'copy', folder, path, from: file });
     }
+    // An earlier step, or an earlier start of the program, may make the source.
+    const mayAppear = matches.length === 0 && name === 'cp' && repeats && !pattern.includes('*');
+    if (mayAppear) plan.actions.push({ kind: 'copy', folder, path: written, from: pattern });
   }
 }
 
@@ -103,7 +128,7 @@ function followNest(shell: Shell, words: string[]): void {
   const settings = resolve(folder, takeValues(words, '-c --config')[0] ?? 'nest-cli.json');
   const [path] = takeValues(words, '-p --path');
   const [entry] = takeValues(words, '--entryFile');
-  const envFiles = [...shell.envFiles, ...takeValues(words, '--env-file')];
+  const envFiles = [...shell.envFiles, ...takeValues(words, '--env-file').toReversed()];
   takeValues(words, '-b --builder --webpackPath');
   if (takeValues(words, '-e --exec').length > 0) refuse('the option --exec of nest');
   const [command = '', application = ''] = withoutOptions(words);
@@ -124,12 +149,14 @@ function followNest(shell: Shell, words: string[]): void {
   const usual = isFile(join(folder, 'tsconfig.build.json')) ? 'tsconfig.build.json' : 'tsconfig.json';
   const config = resolve(folder, path ?? tsConfigPath ?? usual);
   const sources = resolve(folder, sourceRoot);
+  noteBuild(plan);
   plan.builds.push(config);
   for (const one of assets) copyNestAsset(shell, sources, config, typeof one === 'string' ? { include: one } : one);
   if (command === 'start') followNode({ ...shell, envFiles }, [join(sources, `${entry ?? entryFile}.ts`), ...args]);
 }
 
 function skipBuild({ plan }: Shell, _: string[], name: string): void {
+  noteBuild(plan);
   plan.skipped.push(`${name}: if the program needs its output, build the project after each change`);
 }
 
@@ -157,13 +184,13 @@ export const buildCommands: Readonly<Record<string, Follow>> = {
   tsc: followTsc,
   nest: followNest,
   'cp ncp cpx copyfiles': followCopy,
-  'mkdir mkdirp': ({ plan, folder }, words) =>
-    plan.folders.push(...withoutOptions(words).map((one) => resolve(folder, one))),
+  'mkdir mkdirp': followMkdir,
+  'rm rimraf del del-cli': followRemoval,
   'vite react-scripts ng vue-cli-service vue-tsc': skipFrontEnd,
   'webpack rollup parcel esbuild tsup tsdown swc babel ncc gulp tsoa tailwindcss postcss sass': skipBuild,
   'prisma drizzle-kit': skipMigration,
   'sleep wait-on wait-port wait-for wait-for-it wait-for-it.sh pg_isready docker docker-compose': ({ plan }, _, name) =>
     plan.skipped.push(`${name}: the nodes of the scenario start together`),
-  // A build begins with nothing, and follows the `paths` of tsconfig.json. Checks change no program.
-  'rm rimraf del del-cli tsc-alias echo true : chmod clear eslint tslint prettier biome standard husky': () => {},
+  // A build follows the `paths` of tsconfig.json by itself. Checks change no program.
+  'tsc-alias echo true : chmod clear eslint tslint prettier biome standard husky': () => {},
 };

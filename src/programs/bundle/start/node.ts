@@ -35,7 +35,7 @@ export const valuedOptions = `-r --require --import ${envFileOptions} ${loaderOp
 const compilerPattern =
   /^(?:tsx|ts-node|tsconfig-paths|@swc-node|@?(?:swc|babel|sucrase|esbuild)[/-]register|esm|source-map-support)(?:\/|$)/u;
 
-function applyOptions({ plan }: Shell, command: PlannedCommand, options: string[]): void {
+function applyOptions({ plan, envFiles }: Shell, command: PlannedCommand, options: string[]): void {
   const takeModules = (names: string): string[] => {
     const modules = takeValues(options, names);
     command.compilers.push(...modules.filter((name) => compilerPattern.test(name)));
@@ -43,7 +43,8 @@ function applyOptions({ plan }: Shell, command: PlannedCommand, options: string[
   };
   command.requires.push(...takeModules('-r --require'));
   command.imports.push(...takeModules('--import'));
-  command.envFiles.push(...takeValues(options, envFileOptions));
+  // The files of a loader such as dotenv prevail. Of Node's own, the last one does.
+  command.envFiles.splice(envFiles.length, 0, ...takeValues(options, envFileOptions).toReversed());
   if (takeModules(loaderOptions).length > 0) options.push('--loader');
 
   takeValues(options, ignoredOptions);
@@ -54,13 +55,14 @@ function applyOptions({ plan }: Shell, command: PlannedCommand, options: string[
 
 /** Follows `node`, or a runner such as `tsx`. */
 export function followNode(shell: Shell, words: string[], name = 'node'): void {
-  const { plan, folder, env } = shell;
+  const { plan, folder, env, expandedFiles } = shell;
   if (plan.commands.some(({ isInBackground }) => isInBackground)) {
     refuse('two programs at once', 'give each a role of its own, with its command as `start`');
   }
-  const lists = { args: [], requires: [], imports: [], envFiles: [...shell.envFiles] };
+  const lists = { args: [], requires: [], imports: [], envFiles: [...shell.envFiles], expandedFiles };
   const compilers = /^(?:node|node-dev|ts-node)$/u.test(name) ? [] : [name];
-  const command: PlannedCommand = { main: '', folder, env: { ...env }, compilers, ...lists };
+  const actions = plan.actions.splice(0);
+  const command: PlannedCommand = { main: '', folder, env: { ...env }, compilers, actions, ...lists };
   applyOptions(shell, command, env['NODE_OPTIONS']?.match(/\S+/gu) ?? []);
   applyOptions(shell, command, takeLeading(words, valuedOptions));
   if (name === 'tsx' && words[0] === 'watch') {

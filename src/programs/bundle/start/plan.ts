@@ -3,6 +3,17 @@ import { dirname, join } from 'node:path';
 import { findAbove, isFile } from '../image/project-files.ts';
 import { isOfPackage } from '../stamps.ts';
 
+/** `rm`, `cp` or `mkdir`, with its paths as they are written. They begin at `folder`. */
+export interface PlannedAction {
+  readonly kind: 'remove' | 'makeFolder' | 'copy';
+  readonly folder: string;
+  readonly path: string;
+  /** The source of a copy. */
+  readonly from?: string;
+  /** Set if a build follows, which may make anew what was removed. */
+  precedesBuild?: true;
+}
+
 /** One process of Node. */
 export interface PlannedCommand {
   /** The first file, perhaps without its extension. */
@@ -17,7 +28,11 @@ export interface PlannedCommand {
   readonly env: Record<string, string>;
   readonly requires: string[];
   readonly imports: string[];
+  /** The first that has a variable gives its value. */
   readonly envFiles: string[];
+  readonly expandedFiles: readonly string[];
+  /** Those between the process before and this one. */
+  readonly actions: readonly PlannedAction[];
 }
 
 /** What must happen to start a program. */
@@ -32,6 +47,8 @@ export interface StartPlan {
   /** The source of each file that the script copies, by its target, and the folders that the script makes. */
   readonly copies: Record<string, string>;
   readonly folders: string[];
+  /** The actions since the latest process. The next process takes them. */
+  readonly actions: PlannedAction[];
   /** Files that were read for the plan. */
   readonly inputs: string[];
   /** What is left out, and what cannot be followed. Each has a remedy after a colon. */
@@ -45,6 +62,8 @@ export interface Shell {
   folder: string;
   readonly env: Record<string, string>;
   readonly envFiles: readonly string[];
+  /** Those of `envFiles` whose loader expands variables. */
+  readonly expandedFiles: readonly string[];
   /** The scripts that have led to the command. */
   readonly callers: readonly string[];
 }

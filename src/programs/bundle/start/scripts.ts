@@ -23,13 +23,29 @@ import { wrapperCommands } from './wrappers.ts';
 
 const assignmentPattern = /^(\w+)=(.*)/su;
 
+/** The variables that npm makes of `config` in package.json: one for each value, named by its path. */
+function flattenSettings(name: string, value: unknown): Record<string, string> {
+  if (value === null || value === false) return { [name]: '' };
+  if (typeof value !== 'object') return { [name]: String(value) };
+  return Object.assign({}, ...Object.entries(value).map(([key, part]) => flattenSettings(`${name}_${key}`, part)));
+}
+
+/** Follows the script `clean` only as far as it removes files. Its other commands would only prepare a build. */
+function followCleaning(shell: Shell, script: string): void {
+  const plan = { ...shell.plan, commands: [], builds: [], actions: [], problems: [] };
+  collectProblem(plan, () => followScript({ ...shell, plan }, script, 'the script "clean"'));
+  shell.plan.actions.push(...plan.actions);
+  if (plan.commands.length + plan.problems.length === 0) return;
+  shell.plan.skipped.push('parts of the script "clean": only its `rm` and `rimraf` are followed');
+}
+
 /** Follows a script of package.json, with those before and after it. */
 function followNamed(shell: Shell, name: string, args: readonly string[] = []): void {
   const folder = findProject(shell.folder);
   const manifest = readManifest(folder);
   const usual = isFile(join(folder, 'server.js')) ? 'node server.js' : 'node .';
   const scripts: Record<string, string> = { start: usual, ...manifest.scripts };
-  if (name === 'clean') return;
+  if (name === 'clean') return followCleaning({ ...shell, folder }, scripts[name] ?? '');
   if (typeof scripts[name] !== 'string') refuse(`the script "${name}", which package.json lacks`);
 
   const env = { ...shell.env };
@@ -37,6 +53,7 @@ function followNamed(shell: Shell, name: string, args: readonly string[] = []): 
     const value = manifest[key];
     if (typeof value === 'string' && manifest.scripts?.[name] !== undefined) env[`npm_package_${key}`] = value;
   }
+  Object.assign(env, flattenSettings('npm_package_config', manifest.config ?? {}));
   shell.plan.inputs.push(join(folder, 'package.json'));
   for (const one of [`pre${name}`, name, ...(name === 'start' ? [] : [`post${name}`])]) {
     const script = (scripts[one] ?? '') + (one === name ? quoteWords(args) : '');
@@ -197,7 +214,7 @@ function followMissingBuild(shell: Shell): void {
 
   // A build's own processes cannot add modules to an image.
   const processes: PlannedCommand[] = [];
-  followNamed({ ...shell, plan: { ...plan, commands: processes }, folder: unbuilt.folder }, 'build');
+  followNamed({ ...shell, plan: { ...plan, commands: processes, actions: [] }, folder: unbuilt.folder }, 'build');
   if (processes.length > 0) refuse('a build that runs a program of its own', 'run "npm run build" first');
 }
 
@@ -211,11 +228,12 @@ export function planStart(program: string, start?: string, { isForeign = false }
     builds: [],
     copies: {},
     folders: [],
+    actions: [],
     inputs: [],
     skipped: [],
     problems: [],
   };
-  const shell: Shell = { plan, folder: root, env: {}, envFiles: [], callers: [] };
+  const shell: Shell = { plan, folder: root, env: {}, envFiles: [], expandedFiles: [], callers: [] };
   const isProject = isFile(join(program, 'package.json'));
   if (!isProject && !namesFile(program) && /^(?:nest|tsx|ts-node|nodemon|pm2)$/u.test(basename(program))) {
     throw new ProgramRefused("starts another process: name the project's folder or its first file as `program`");

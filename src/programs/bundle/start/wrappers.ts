@@ -12,7 +12,7 @@ import { refuse, takeLeading, takeTrailing, takeValues, withoutOptions, type She
 import { quoteWords } from './shell.ts';
 
 /** A script that a wrapper runs, with what it changes for that script. */
-type Wrapped = Partial<Pick<Shell, 'folder' | 'env' | 'envFiles'>> & { readonly script: string };
+type Wrapped = Partial<Pick<Shell, 'folder' | 'env' | 'envFiles' | 'expandedFiles'>> & { readonly script: string };
 
 /** Gives the scripts that a command runs side by side. `words` follow its name. */
 export type Unwrap = (shell: Shell, words: string[], name: string) => Wrapped[];
@@ -119,8 +119,10 @@ const unwrapDotenv: Unwrap = (shell, words, name) => {
   const cascade = mode === '--' ? ['.local'] : [`.${mode}.local`, '.local', `.${mode}`];
   const endings = mode === undefined ? [''] : [...cascade, ''];
   const named = (files.length > 0 ? files : ['.env']).flatMap((file) => endings.map((ending) => file + ending));
-  const envFiles = [...shell.envFiles, ...named.map((file) => resolve(shell.folder, file))];
-  return [{ script: quoteWords([...variables, ...words]), envFiles }];
+  const paths = named.map((file) => resolve(shell.folder, file));
+  const expands = name !== 'env-cmd' && !options.includes('--no-expand');
+  const expandedFiles = [...shell.expandedFiles, ...(expands ? paths : [])];
+  return [{ script: quoteWords([...variables, ...words]), envFiles: [...shell.envFiles, ...paths], expandedFiles }];
 };
 
 /** The commands for the scripts whose names match a pattern such as `build:*`, which arguments may follow. */

@@ -1,5 +1,5 @@
 /** What `orrery init` drafts in the folder of a service. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
@@ -159,4 +159,98 @@ test('init changes no file of a service, nor an earlier draft', async () => {
     'mine',
     manifest(),
   ]);
+});
+
+function draftPost(operation: object, path = '/things', schemas = {}) {
+  const document = { openapi: '3.1.0', paths: { [path]: { post: { operationId: 'add', ...operation } } }, schemas };
+  const { api, notes, texts } = draft({ 'openapi.json': JSON.stringify(document) });
+  expect(mistakesOfHttp(api.http)).toEqual([]);
+  return { request: api.http.operations.add, notes, size: texts[0].length };
+}
+
+const withBody = (schema: object) => ({ requestBody: { content: { 'application/json': { schema } } } });
+
+test.each([
+  [{ type: 'number', exclusiveMinimum: 5 }, 6],
+  [{ type: 'number', minimum: 5, exclusiveMinimum: true }, 6],
+  [{ type: 'number', exclusiveMinimum: 0, exclusiveMaximum: 1 }, 0.5],
+  [{ type: 'integer', minimum: 7, multipleOf: 5 }, 10],
+  [{ type: 'number', maximum: 0.35, multipleOf: 0.1 }, 0.3],
+  [{ type: 'integer', maximum: -2 }, -2],
+  [{ type: 'array', minItems: 3, uniqueItems: true, items: { type: 'integer', multipleOf: 2 } }, [2, 4, 6]],
+  [{ type: 'array', minItems: 2, items: { enum: ['a', 'b'] } }, ['a', 'b']],
+  [{ type: 'array', maxItems: 0, items: text }, []],
+  [{ type: 'string', minLength: 2, maxLength: 2 }, 'xx'],
+  [{ type: 'string', maxLength: 7 }, 'te{newField}'],
+  [{ type: 'string', format: 'ipv4' }, '192.0.2.1'],
+])('the draft for %j is valid: %j', (schema, value) => {
+  expect(draftPost(withBody(object({ field: schema }))).request.body).toEqual({ field: value });
+});
+
+test('UUIDs are inputs, and other formats and bounds of a path give valid values', () => {
+  const parameter = (place: string, name: string, schema: object) => ({ in: place, name, required: true, schema });
+  const parameters = [
+    parameter('header', 'Idempotency-Key', { type: 'string', format: 'uuid' }),
+    parameter('path', 'shop', { type: 'string', format: 'uuid' }),
+    parameter('path', 'day', { type: 'string', format: 'date' }),
+    parameter('path', 'year', { type: 'integer', minimum: 2000 }),
+  ];
+  expect(draftPost({ parameters }, '/{shop}/{day}/{year}').request).toEqual({
+    request: 'POST /{shop}/2031-01-01/2000',
+    headers: { 'Idempotency-Key': '{newIdempotencyKey}' },
+    uuids: ['shop', 'newIdempotencyKey'],
+  });
+});
+
+const point = object({ x: { type: 'integer' }, y: { enum: ['a'] } });
+const pair = { type: 'array', minItems: 2, items: { type: 'integer' } };
+
+// The examples of the section "Style Examples" of OpenAPI 3.1 have these forms.
+test.each([
+  [{ schema: point }, 'x=1&y=a'],
+  [{ schema: point, explode: false }, 'at=x,1,y,a'],
+  [{ schema: point, style: 'deepObject' }, 'at[x]=1&at[y]=a'],
+  [{ content: { 'application/json': { schema: point } } }, 'at={"x":1,"y":"a"}'],
+  [{ schema: pair }, 'at=1&at=2'],
+  [{ schema: pair, style: 'pipeDelimited' }, 'at=1|2'],
+  [pair, 'at=1,2'],
+])('the query for %j is %s', (parameter, query) => {
+  const { request } = draftPost({ parameters: [{ in: 'query', name: 'at', required: true, ...parameter }] });
+  expect(decodeURIComponent(request)).toBe(`POST /things?${query}`);
+});
+
+test.each([
+  ['directly', (schema: object) => schema, true],
+  ['in lists', (items: object) => ({ type: 'array', items }), false],
+  ['or null', (schema: object) => ({ anyOf: [schema, { type: 'null' }] }), false],
+])('six schemas that require each other %s give a small draft', (_, wrap, isNamed) => {
+  const names = [...'abcdef'];
+  const fields = Object.fromEntries(names.map((name) => [name, wrap({ $ref: `#/schemas/${name}` })]));
+  const schemas = Object.fromEntries(names.map((name) => [name, object(fields)]));
+  const { size, notes } = draftPost(withBody({ $ref: '#/schemas/a' }), '/things', schemas);
+  expect(size).toBeLessThan(20_000);
+  expect(notes.includes('Complete these requests')).toBe(isNamed);
+});
+
+test('a pattern without an example is named', () => {
+  const { notes } = draftPost(withBody(object({ code: { type: 'string', pattern: '^[A-Z]{3}$' } })));
+  expect(notes).toMatch(/Complete these requests.*POST \/things/u);
+});
+
+test('an anchor may be used by many operations', () => {
+  const paths = Array.from({ length: 300 }, (_, index) => `  /a${index}: { get: { responses: { '401': *denied } } }`);
+  const document = ['openapi: 3.0.3', 'x-denied: &denied { description: no }', 'paths:', ...paths].join('\n');
+  expect(Object.keys(draft({ 'openapi.yaml': document }).api.http.operations)).toHaveLength(300);
+});
+
+test('a large file of data is not read', () => {
+  const folder = folderWith({ 'package.json': manifest(), 'vectors.json': '[' });
+  truncateSync(join(folder, 'vectors.json'), 600_000_000);
+  expect(draftService(readProject(folder)!).notes[0]).toContain('No OpenAPI file was found');
+});
+
+test('the migrations that the settings of drizzle-kit name are loaded, and an empty database is named', () => {
+  const settings = { 'drizzle.config.js': "export default { out: './db/sql' };" };
+  expect(draft({ ...settings, 'db/sql/0000.sql': 'CREATE TABLE a ();' }).postgres.program).toBe('../db/sql/0000.sql');
+  expect(draft(settings).notes).toContain('PostgreSQL begins without tables');
 });

@@ -1,9 +1,9 @@
 /** Reads OpenAPI 2 and 3, in JSON or YAML, into one plain form. A part of an unexpected type counts as absent. */
-import { posix } from 'node:path';
+import { basename, posix } from 'node:path';
 import { unescape } from 'node:querystring';
 import { parse } from 'yaml';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
-import { readText, type Project } from './project.ts';
+import { isTooLarge, readText, type Project } from './project.ts';
 
 /** An object of the document. */
 export type Part = Readonly<Record<string, unknown>>;
@@ -22,6 +22,8 @@ export interface Endpoint {
 
 const methods: ReadonlySet<string> = new Set(['get', 'post', 'put', 'patch', 'delete']);
 const resolutionsMax = 200;
+/** How often one anchor of YAML may be used, counting the uses of the anchors around it. */
+const aliasesMax = 100_000;
 
 /** A value if it is an object, and else an empty one. */
 export const asPart = (value: unknown): Part => (typeof value === 'object' && value !== null ? (value as Part) : {});
@@ -30,7 +32,10 @@ export const asList = (value: unknown): readonly unknown[] => (Array.isArray(val
 
 /** The project's OpenAPI file, by its content. One that is named like one goes first. */
 export function findOpenApi(project: Project): string | undefined {
-  const candidates = project.files.filter((path) => /(?<!lock|package)\.(?:json|ya?ml)$/iu.test(path));
+  const candidates = project.files
+    .filter((path) => /(?<!lock|package)\.(?:json|ya?ml)$/iu.test(path))
+    // Any other large file holds data.
+    .filter((path) => /openapi|swagger/iu.test(basename(path)) || !isTooLarge(project, path));
   return [/openapi|swagger/iu, /api|spec|doc|^[^/]*$/iu]
     .flatMap((pattern) => candidates.filter((path) => pattern.test(path)))
     .find((path) => /(?:^|[{,])[ \t]*["']?(?:openapi|swagger)["']?\s*:\s*["']?[23]/mu.test(readText(project, path)));
@@ -59,7 +64,7 @@ export class OpenApi {
     };
     try {
       const text = readText(this.#project, path);
-      const options = { merge: true, uniqueKeys: false, logLevel: 'error' } as const;
+      const options = { merge: true, uniqueKeys: false, maxAliasCount: aliasesMax, logLevel: 'error' } as const;
       this.#files.set(path, /\.json$/iu.test(path) ? JSON.parse(text, revive) : parse(text, revive, options));
     } catch (error) {
       const [why] = (error as Error).message.split('\n');

@@ -1,13 +1,41 @@
 /** Drafts the key `http` from an OpenAPI document: the login, the operations, and where their ids come from. */
 import { asList, asPart, type Endpoint, type OpenApi, type Part } from './openapi.ts';
+import {
+  draftNumber,
+  draftPadding,
+  findExample,
+  findFixedText,
+  findSchemaOf,
+  fitsPattern,
+  isNullable,
+  listFormFields,
+  writeForm,
+  writeParameter,
+  type Pair,
+} from './values.ts';
 
 /** The endpoint whose answer gives an id, and the id's place in that answer. */
 type IdSource = { readonly name: string; readonly endpoint: Endpoint; readonly place: string };
-type Request = { request: string; headers?: Part; body?: unknown; integers?: string[]; keep?: Part };
+type Request = { request: string; headers?: Part; body?: unknown; integers?: string[]; uuids?: string[]; keep?: Part };
+
+/** What is collected while the values of one request are drafted. */
+interface RequestDraft {
+  readonly endpoint: Endpoint;
+  /** The inputs of these types. */
+  readonly integers: Set<string>;
+  readonly uuids: Set<string>;
+  /** How many values it has so far. */
+  values: number;
+  /** Whether no valid value was found for some field. */
+  isInvalid: boolean;
+}
 
 const depthMax = 5;
 const searchedFieldsMax = 2_000;
-const paddingLengthMax = 1_000;
+const sparseDepth = 4;
+const sparseValues = 100;
+const draftedDepthMax = 16;
+const requestValuesMax = 1_000;
 const parameterPattern = /\{([^{}]+)\}/gu;
 const logInPattern = /log.?[io]n|sign.?in|authenticate|\/(?:sessions?|tokens?|auth)\/?$/iu;
 const signUpPattern = /sign.?up|regist/iu;
@@ -15,13 +43,6 @@ const sessionPattern = /log[-_]?(?:in|on|out)|sign[-_]?(?:in|up|out)|password|re
 const accountPattern = /\/(?:me|users?|account|profile|sessions?)(?:\/\{[^/]*)?\/?$/iu;
 const passwordName = /passw|^pass$|^pwd$/iu;
 const userName = /^(?:user_?name|user|login|handle|identifier)$/iu;
-const formatValues: Readonly<Record<string, string>> = {
-  date: '2031-01-01',
-  'date-time': '2031-01-01T00:00:00Z',
-  uuid: '00000000-0000-4000-8000-000000000001',
-  uri: 'https://example.com/',
-  url: 'https://example.com/',
-};
 
 /** A name for an operation or a field. */
 export function toCamelCase(text: string): string {
@@ -51,6 +72,8 @@ export class OperationDrafter {
   readonly #signUp: Endpoint | undefined;
   /** By the shape of the path before the id. */
   readonly #ids = new Map<string, IdSource>();
+  /** The requests that have a field without a valid value. */
+  readonly #unfinished: string[] = [];
 
   constructor(api: OpenApi) {
     this.#api = api;
@@ -166,6 +189,11 @@ export class OperationDrafter {
     if (token !== undefined) keep(login.at(-1)!, { token: token.place });
     if (this.#logIn && !this.#signUp) this.notes.push('No sign-up was found: write an existing user into `logIn`.');
 
+    if (this.#unfinished.length > 0) {
+      const reason = 'a `pattern` without an example, or a schema that requires itself, has no valid value';
+      this.notes.push(`Complete these requests, since ${reason}: ${this.#unfinished.join(', ')}.`);
+    }
+
     const operations = new Map<string, unknown>();
     for (const endpoint of this.#endpoints) {
       const { operationId, method, path } = endpoint;
@@ -209,69 +237,102 @@ export class OperationDrafter {
 
   #draftRequest(endpoint: Endpoint): Request {
     const { method, path, parameters, body } = endpoint;
-    const integers: string[] = [];
+    const draft: RequestDraft = { endpoint, integers: new Set(), uuids: new Set(), values: 0, isInvalid: false };
     const filled = path.replaceAll(parameterPattern, (_, name: string, index: number) => {
       const id = this.#ids.get(shapeOf(path.slice(0, index)));
-      if (id !== undefined) return `{${id.name}}`;
-      if (userName.test(name) && this.#signUp) return '{caller}';
-      const { type, enum: choices } = parameters.find((one) => one['name'] === name) ?? {};
-      if (Array.isArray(choices)) return String(choices[0]);
-      if (type === 'integer' || type === 'number') integers.push(toCamelCase(name));
-      return `{${toCamelCase(name)}}`;
+      return id === undefined ? this.#draftPathParameter(name, draft) : `{${id.name}}`;
     });
-    const draftParameters = (place: string): Part =>
-      Object.fromEntries(
-        parameters
-          .filter((one) => one['in'] === place && !/^authorization$/iu.test(String(one['name'])))
-          .filter((one) => one['required'] === true || /idempotency/iu.test(String(one['name'])))
-          .map((one) => [one['name'], String(this.#draftValue(one, String(one['name']), endpoint, 0))]),
-      );
+    const draftParameters = (place: string): Pair[] =>
+      parameters
+        .filter((one) => one['in'] === place && !/^authorization$/iu.test(String(one['name'])))
+        .filter((one) => one['required'] === true || /idempotency/iu.test(String(one['name'])))
+        .flatMap((one) => writeParameter(one, this.#draftValue(findSchemaOf(one), String(one['name']), draft, [])));
     const query = writeForm(draftParameters('query'));
     const hasType = body !== undefined && /urlencoded|\+json/u.test(body.type);
-    const headers = { ...draftParameters('header'), ...(hasType && { 'content-type': body.type }) };
-    const value = body && this.#draftValue(body.schema ?? { type: 'object' }, 'value', endpoint, 0);
+    const headers = { ...Object.fromEntries(draftParameters('header')), ...(hasType && { 'content-type': body.type }) };
+    const value = body && this.#draftValue(body.schema ?? { type: 'object' }, 'value', draft, []);
     const escaped = filled.toWellFormed().replaceAll(/[^!-~]/gu, encodeURIComponent);
+    if (draft.isInvalid) this.#unfinished.push(`${method} ${path}`);
     return {
       request: `${method} ${this.#api.findServer().basePath}${escaped}${query && `?${query}`}`,
       ...(Object.keys(headers).length > 0 && { headers }),
-      ...(body && { body: body.type.includes('urlencoded') ? writeForm(asPart(value)) : value }),
-      ...(integers.length > 0 && { integers }),
+      ...(body && { body: body.type.includes('urlencoded') ? writeForm(listFormFields(asPart(value))) : value }),
+      ...(draft.integers.size > 0 && { integers: [...draft.integers] }),
+      ...(draft.uuids.size > 0 && { uuids: [...draft.uuids] }),
     };
   }
 
-  #draftValue(written: unknown, field: string, endpoint: Endpoint, depth: number): unknown {
+  /** A parameter of the path that no answer gives. It is an input, unless only some values are valid. */
+  #draftPathParameter(name: string, draft: RequestDraft): string {
+    if (userName.test(name) && this.#signUp) return '{caller}';
+    const schema = draft.endpoint.parameters.find((one) => one['name'] === name) ?? {};
+    const input = toCamelCase(name);
+    const isNumber = schema['type'] === 'integer' || schema['type'] === 'number';
+    const isFree = isNumber
+      ? [1, 10_001].every((wanted) => draftNumber(schema, wanted) === wanted)
+      : !('pattern' in schema || 'minLength' in schema || schema['format'] === 'email' || findFixedText(schema));
+    if (schema['format'] === 'uuid') draft.uuids.add(input);
+    else if (!isFree || 'enum' in schema) {
+      return encodeURIComponent(String(this.#draftValue(schema, name, draft, []))).replaceAll(/%7B(\w+)%7D/gu, '{$1}');
+    } else if (isNumber) draft.integers.add(input);
+    return `{${input}}`;
+  }
+
+  /** `outer` has the schemas that contain this one. `place` counts the items of a list, which may have to differ. */
+  #draftValue(written: unknown, field: string, draft: RequestDraft, outer: readonly unknown[], place = 0): unknown {
     const schema = this.#api.resolve(written);
     const type = [schema['type']].flat().find((one) => one !== 'null');
-    const example = schema['example'] ?? asList(schema['examples'])[0] ?? schema['default'] ?? undefined;
-    const isLogin = this.#isLogin(endpoint);
-    const id = isLogin ? undefined : this.#findReference(field, endpoint);
-    const choice = schema['const'] ?? asList(schema['enum']).find((one) => one !== null);
+    const id = this.#isLogin(draft.endpoint) || place > 0 ? undefined : this.#findReference(field, draft.endpoint);
+    const choices = asList(schema['enum']).filter((one) => one !== null);
+    const choice = schema['const'] ?? choices[place % choices.length];
+    draft.values += 1;
     if (id !== undefined || choice !== undefined) return id ?? choice;
-    if (type === 'boolean') return example ?? true;
+    if (type === 'boolean') return findExample(schema) ?? place === 0;
     if (type === 'integer' || type === 'number') {
-      // 1 is what `always: counter` counts for a fixed amount.
-      const least = Number(schema['minimum'] ?? 0) + (schema['exclusiveMinimum'] === true ? 1 : 0);
-      return example ?? Math.min(Math.max(least, 1), Number(schema['maximum'] ?? Infinity));
+      const first = findExample(schema) ?? draftNumber(schema, 1);
+      return place === 0 ? first : draftNumber(schema, Number(first) + place * Number(schema['multipleOf'] ?? 1));
     }
-    if (type === 'array') {
-      return depth >= depthMax
-        ? []
-        : [this.#draftValue(schema['items'], field.replace(/s$/u, ''), endpoint, depth + 1)];
-    }
-    if (type === 'object' || Object.keys(asPart(schema['properties'])).length > 0) {
-      return depth >= depthMax ? {} : this.#draftObject(schema, endpoint, depth + 1);
-    }
+    const isObject = type === 'object' || Object.keys(asPart(schema['properties'])).length > 0;
+    if (type !== 'array' && !isObject) return this.#draftText(schema, place === 0 ? field : `${field} ${place}`, draft);
 
+    // What may be empty is left so from some depth or size on, since schemas that name each other would grow without bound.
+    const identity = schema['$ref'] ?? written;
+    const isRecursive = [identity, this.#api.resolve(schema['items'])['$ref']].some((one) => outer.includes(one));
+    const isSparse = isRecursive || outer.length >= sparseDepth || draft.values > sparseValues;
+    if (isSparse && isNullable(schema)) return null;
+    if (outer.length >= draftedDepthMax || draft.values > requestValuesMax || (isObject && outer.includes(identity))) {
+      draft.isInvalid = true;
+      draft.values = Infinity;
+      return isObject ? {} : [];
+    }
+    const inner = [...outer, identity];
+    if (isObject) return this.#draftObject(schema, draft, inner);
+
+    const usualLength = Math.min(isSparse ? 0 : 1, Number(schema['maxItems'] ?? 1));
+    const length = Math.min(requestValuesMax, Math.max(usualLength, Number(schema['minItems'] ?? 0)));
+    const itemField = field.replace(/s$/u, '');
+    return Array.from({ length }, (_, index) => this.#draftValue(schema['items'], itemField, draft, inner, index));
+  }
+
+  #draftText(schema: Part, field: string, draft: RequestDraft): unknown {
+    const { endpoint } = draft;
+    const isLogin = this.#isLogin(endpoint);
     const isCredential = /e?mail/iu.test(field) || userName.test(field);
     const namesCaller = isLogin || (isCredential && this.#changesAccount(endpoint));
-    const unique = namesCaller ? '{caller}' : `{${toCamelCase(`new ${field}`)}}`;
+    const input = namesCaller ? 'caller' : toCamelCase(`new ${field}`);
     if (passwordName.test(field)) return 'A-test-passw0rd!';
-    if (schema['format'] === 'email' || /e?mail$/iu.test(field)) return `${unique}@example.com`;
-    const isConstrained = ['pattern', 'format'].some((key) => key in schema) || Number(schema['maxLength']) < 8;
-    const fixed = isConstrained && !isCredential ? (example ?? formatValues[String(schema['format'])]) : undefined;
+    if (schema['format'] === 'email' || /e?mail$/iu.test(field)) return `{${input}}@example.com`;
+    // A key for idempotency, or the id of a new thing, must differ from call to call.
+    if (schema['format'] === 'uuid' && !namesCaller) {
+      draft.uuids.add(input);
+      return `{${input}}`;
+    }
+    const fixed = isCredential ? undefined : findFixedText(schema);
+    if (fixed !== undefined) return fixed;
     // The caller's name is not padded, since sign-up and login must agree on it even if their schemas differ.
-    const padding = namesCaller ? '' : 'text'.padEnd(Math.min(paddingLengthMax, Number(schema['minLength'] ?? 0)), 'x');
-    return fixed ?? padding + unique;
+    const text = `${namesCaller ? '' : draftPadding(schema)}{${input}}`;
+    draft.isInvalid ||= !namesCaller && !fitsPattern(schema, text.replace(`{${input}}`, 'v1'));
+    return text;
   }
 
   #changesAccount({ method, path }: Endpoint): boolean {
@@ -293,25 +354,18 @@ export class OperationDrafter {
   }
 
   /** An optional field is left out where a drafted value is likely to be refused. */
-  #draftObject({ properties, required }: Part, endpoint: Endpoint, depth: number): Part {
+  #draftObject({ properties, required }: Part, draft: RequestDraft, outer: readonly unknown[]): Part {
+    const { endpoint } = draft;
     const all = Object.entries(asPart(properties));
     const fields = all.filter(([field, written]) => {
       const { readOnly, pattern, items = written } = this.#api.resolve(written);
       if (readOnly === true) return false;
-      if (asList(required).includes(field) || all.length === 1) return true;
+      if (asList(required).includes(field) || (all.length === 1 && outer.length < sparseDepth)) return true;
       if (/(?:^id|Ids?)$/u.test(toCamelCase(field))) return this.#findReference(field, endpoint) !== undefined;
       const isNested = Object.keys(asPart(this.#api.resolve(items)['properties'])).length > 0;
       const isUnneeded = this.#isLogin(endpoint) ? required !== undefined : passwordName.test(field);
       return !isNested && !isUnneeded && pattern === undefined && !/url$|image|photo|avatar|token/iu.test(field);
     });
-    return Object.fromEntries(
-      fields.map(([field, schema]) => [field, this.#draftValue(schema, field, endpoint, depth)]),
-    );
+    return Object.fromEntries(fields.map(([field, schema]) => [field, this.#draftValue(schema, field, draft, outer)]));
   }
-}
-
-/** A query or the body of a form, whose `{FIELD}`s stay readable. */
-function writeForm(fields: Part): string {
-  const pairs = Object.entries(fields).map(([name, value]): [string, string] => [name, String(value)]);
-  return new URLSearchParams(pairs).toString().replaceAll(/%7B(\w+)%7D/gu, '{$1}');
 }

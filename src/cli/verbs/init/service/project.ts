@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { parseEnv } from 'node:util';
 import { isSecretName } from '../../../../programs/wire/credentials.ts';
+import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { readManifest } from '../init-manifest.ts';
 
 /** A folder with a package.json. */
@@ -24,8 +25,15 @@ const serverPackage = /^(?:express|fastify|koa|hono|restify|polka|@hapi\/hapi|@n
 const postgresPackage =
   /^(?:pg|postgres|pg-promise|pg-boss|slonik|graphile-worker|@prisma\/adapter-pg|.*\/postgres(?:ql)?)$/u;
 
-/** The text of one of a project's files. */
+/** Whether one of a project's files is larger than any that a draft reads. */
+export const isTooLarge = ({ folder }: Pick<Project, 'folder'>, path: string): boolean =>
+  statSync(join(folder, path)).size > codeBytesMax;
+
+/** The text of one of a project's files. Throws `CommandRefused` for one that is too large. */
 export function readText({ folder }: Pick<Project, 'folder'>, path: string): string {
+  if (isTooLarge({ folder }, path)) {
+    throw new CommandRefused(`${path} has over ${codeBytesMax / 1e6} MB. Move it aside, and run this command again.`);
+  }
   const bytes = readFileSync(join(folder, path));
   const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)] ?? 'utf8';
   return new TextDecoder(encoding).decode(bytes).replaceAll(/\r\n?/gu, '\n');
@@ -155,12 +163,22 @@ export interface Tables {
   readonly script?: string | undefined;
 }
 
+/** The folder into which drizzle-kit writes migrations. */
+function findDrizzleFolder(project: Project): string {
+  const settings = project.files.find((path) => /^drizzle\.config\.\w+$/u.test(path));
+  const text = settings === undefined ? '' : readText(project, settings);
+  return /\bout['"]?\s*:\s*['"`](?:\.\/)?([^'"`]+?)\/?['"`]/u.exec(text)?.[1] ?? 'drizzle';
+}
+
 /** Prefers SQL to a script, which would run again at each start. */
 export function findTables(project: Project): Tables {
   const { files, scripts, code } = project;
   const sql = files.filter((path) => path.endsWith('.sql') && !undoingPattern.test(path));
   const schema = sql.find((path) => /^(?:schema|structure|init|database|db|tables)\.sql$/u.test(basename(path)));
-  const folder = sql.map((path) => /^(?:.*\/)?(?:migrations?|drizzle)(?=\/)/u.exec(path)?.[0]).find(Boolean);
+  const ofDrizzle = findDrizzleFolder(project);
+  const folder = sql.some((path) => path.startsWith(`${ofDrizzle}/`))
+    ? ofDrizzle
+    : sql.map((path) => /^(?:.*\/)?(?:migrations?|drizzle)(?=\/)/u.exec(path)?.[0]).find(Boolean);
   const read = [schema ?? [], folder ?? []].flat();
   const script = Object.keys(scripts).find((name) =>
     /^(?:\w+[:-])?migrat(?:e|ions?)(?:[:-](?:run|up|latest|deploy))?$/u.test(name),
@@ -169,7 +187,7 @@ export function findTables(project: Project): Tables {
   const isNamedInCode = read.some((path) =>
     [`${basename(path)}'`, `${basename(path)}"`].some((end) => code.includes(end)),
   );
-  const hasTool = script !== undefined || (folder === 'drizzle' && !code.includes('migrationsFolder'));
+  const hasTool = script !== undefined || (folder === ofDrizzle && !code.includes('migrationsFolder'));
   if (`${scripts['prestart']} ${scripts['start']}`.includes('migrat') || (isNamedInCode && !hasTool)) {
     return { loaded: [], read };
   }

@@ -88,6 +88,15 @@ export function draftService(project: Project): ServiceDraft {
     files.set(`scenarios/${name}.sql`, texts.map((text) => `${text.split(downPattern)[0]}\n;\n`).join(''));
     notes.push(`scenarios/${name}.sql is a copy of ${counted(loaded.length, 'migration')}: add later ones to it.`);
   }
+  if (
+    hasDatabase &&
+    loaded.length === 0 &&
+    script === undefined &&
+    !/migrat/u.test(`${scripts['prestart']} ${scripts['start']}`)
+  ) {
+    const remedy = "name their SQL as the `program` of a role postgres, or run the migrations in the role's `start`";
+    notes.push(`PostgreSQL begins without tables. If the service does not make them itself, ${remedy}.`);
+  }
   const seeds = Object.keys(scripts).filter((one) => /seed(?!.*(?:create|make|undo))/u.test(one));
   if (seeds.length > 0) {
     notes.push(`If the service needs the rows of ${seeds.join(' or ')}, run that in the role's \`start\`.`);

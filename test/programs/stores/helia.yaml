@@ -1,0 +1,11 @@
+name: helia
+about: A node loses power a moment after it has stored its data.
+edition: 6
+seed: 8
+roles:
+  store: { program: ./helia.mjs }
+nodes: { store: 1 }
+faults: [{ id: outage, at: 2s, powerOff: { store: 1 }, restart: 1s }]
+expect:
+  - sometimes: recovered
+limits: { virtualTime: 5s }
