@@ -24,7 +24,9 @@ export const limits = {
   largeBlobBytes: 32 * 1024 * 1024,
   /** Resident blob bytes of one world before unreferenced ones are collected. */
   blobBytesBeforeCollection: 64 * 1024 * 1024,
-  /** The same for one live node, of which a machine may have fifty. */
+  /** A collection walks every node, so a world of many nodes waits for this many bytes a node instead. */
+  blobBytesBeforeCollectionPerNode: 64 * 1024,
+  /** `blobBytesBeforeCollection` for one live node, of which a machine may have fifty. */
   liveBlobBytesBeforeCollection: 4 * 1024 * 1024,
   /** A live node that drops this many bytes of blobs at one time returns their memory without waiting for V8. */
   liveBlobBytesReturnedAtOnce: 64 * 1024 * 1024,

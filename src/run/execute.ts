@@ -1,10 +1,3 @@
-/**
- * Executes a scenario in the simulator: scenario × seed → trace → findings.
- *
- * It is the only place that awaits between slices of the loop (for signals, progress, and results of
- * compute threads), and it turns an `InvariantViolation` into the verdict `crash`. It imports nothing of
- * Node: clock, yielding, hashing, threads and folder are ports, so it runs in a browser too.
- */
 import { sha256Pure } from '../crypto/digest.ts';
 import { ed25519Pure } from '../crypto/ed25519.ts';
 import type { SignatureScheme } from '../crypto/identity.ts';
@@ -21,6 +14,14 @@ import { calledWords, concludedWords, type Finding } from '../judge/verdict.ts';
 import { InvariantViolation, present } from '../kernel/assert.ts';
 import { isEnabled } from '../kernel/editions.ts';
 import { compareNodeIds, parseNodeId, type NodeId } from '../kernel/ids.ts';
+/**
+ * Executes a scenario in the simulator: scenario × seed → trace → findings.
+ *
+ * It is the only place that awaits between slices of the loop (for signals, progress, and results of
+ * compute threads), and it turns an `InvariantViolation` into the verdict `crash`. It imports nothing of
+ * Node: clock, yielding, hashing, threads and folder are ports, so it runs in a browser too.
+ */
+import { limits } from '../kernel/limits.ts';
 import type { Observation } from '../kernel/properties.ts';
 import { BlobStore, diskBytesFor, largestBlobBytesIn, type Sha256 } from '../kernel/storage/blobs.ts';
 import { printable } from '../kernel/text/plain-words.ts';
@@ -222,7 +223,7 @@ class RunningScenario {
     const identities = new SimulatedIdentities({ seed: startSeedOf(scenario), sha256, scheme });
     // Bound rather than a closure: a saved start retains this function, and a closure would retain the whole run.
     const publicKeyOf = identities.publicKeyOf.bind(identities);
-    this.#blobs = new BlobStore(sha256);
+    this.#blobs = new BlobStore(sha256, bytesBeforeCollectionOf(scenario));
     const saved = ports.start?.saved;
     this.#prepared = saved?.prepared ?? prepare(scenario, registry, { ...ports, sha256, publicKeyOf }, this.#blobs);
     if (ports.memoryBytes !== undefined) requireMemory(scenario, registry, this.#prepared, ports.memoryBytes);
@@ -491,4 +492,10 @@ export function waitingWords(waits: readonly WaitingNode[], unfinished: readonly
 function namesOf([first, ...others]: readonly NodeId[]): string {
   if (others.length === 0) return first!;
   return `${first} and ${others.length} ${others.length === 1 ? 'other' : 'others'}`;
+}
+
+/** Collections become rarer as a world grows, so that their cost for each blob stays the same. */
+function bytesBeforeCollectionOf({ nodes }: ResolvedScenario): number {
+  const count = Object.values(nodes).flat().length;
+  return Math.max(limits.blobBytesBeforeCollection, count * limits.blobBytesBeforeCollectionPerNode);
 }

@@ -17,7 +17,7 @@ import { makeNodeId, type NodeId } from '../kernel/ids.ts';
 import { blobsAttachedTo } from '../kernel/storage/attached-blobs.ts';
 import type { BlobStore, Sha256 } from '../kernel/storage/blobs.ts';
 import type { OwnModule } from '../kernel/user-code/modules.ts';
-import { addLate } from '../kernel/values/late-fields.ts';
+import { makeLateTexts } from '../kernel/values/late-fields.ts';
 import type { SimWorldOptions } from '../simulator/world-options.ts';
 import type { JobWatch } from './invitations/stewardship.ts';
 import { fitTimeouts, type CarrierNote } from './machines/carrier-timeouts.ts';
@@ -267,9 +267,8 @@ export function keysOf(
   ids: Readonly<Record<string, readonly NodeId[]>>,
   publicKeyOf: Supplies['publicKeyOf'],
 ): ValueMap {
-  return addLate(
-    {},
+  return makeLateTexts(
     roles.flatMap((role) => ids[role] ?? []),
-    (_keys, node) => toHex(publicKeyOf(node)),
+    (node) => toHex(publicKeyOf(node)),
   );
 }

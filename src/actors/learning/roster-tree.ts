@@ -1,12 +1,23 @@
+import { memoizeByIdentity } from '../../authoring/protocols/remembered.ts';
+import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
 /**
  * A table that may hold all nodes of a network: a persistent B-tree whose leaves are `NodeTable`s (roster.ts).
  *
  * Adding or replacing a row copies one path, where a `NodeTable` copies all rows. A small tree is one `NodeTable`.
+ * `tableOfTree` shows a tree as a `NodeTable`, for a field of a context whose shape users' code relies on.
  * "Roster" in these names means such a table, and not the network's signed list of members.
  */
-import { memoizeByIdentity } from '../../authoring/protocols/remembered.ts';
-import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
-import { makeNodeTable, rowOf, withRow, type NodeTable, type RosterRow } from './roster.ts';
+import { addLate } from '../../kernel/values/late-fields.ts';
+import {
+  makeNodeTable,
+  mapRows,
+  placesOf,
+  rowOf,
+  withoutRow,
+  withRow,
+  type NodeTable,
+  type RosterRow,
+} from './roster.ts';
 
 export type RosterTree<R extends RosterRow> = NodeTable<R> | Branch<R>;
 
@@ -36,6 +47,26 @@ export function treeFilter<R extends RosterRow>(isWanted: (row: R) => boolean): 
     'rows' in tree ? tree.rows.filter(isWanted) : concatenate(tree.children.map(filter)),
   );
   return filter;
+}
+
+/** Like `treeFilter`, but only tells whether any row is wanted. A single leaf is searched faster than it is looked up. */
+export function treeSearch<R extends RosterRow>(isWanted: (row: R) => boolean): (tree: RosterTree<R>) => boolean {
+  const search = memoizeByIdentity((tree: RosterTree<R>): boolean =>
+    'rows' in tree ? tree.rows.some(isWanted) : tree.children.some(search),
+  );
+  return (tree) => ('rows' in tree ? tree.rows.some(isWanted) : search(tree));
+}
+
+/** Makes a function that changes the wanted rows of a tree. It skips the leaves that are known to have none. */
+export function treeUpdate<R extends RosterRow>(
+  isWanted: (row: R) => boolean,
+): (tree: RosterTree<R>, change: (row: R) => R) => RosterTree<R> {
+  const hasWanted = memoizeByIdentity(treeSearch(isWanted));
+  const update = (tree: RosterTree<R>, change: (row: R) => R): RosterTree<R> => {
+    if ('rows' in tree) return mapRows(tree, (row) => (isWanted(row) ? change(row) : row));
+    return { ...tree, children: tree.children.map((child) => (hasWanted(child) ? update(child, change) : child)) };
+  };
+  return update;
 }
 
 export function findRow<R extends RosterRow>(tree: RosterTree<R>, node: NodeId): R | undefined {
@@ -73,6 +104,15 @@ function putBelow<R extends RosterRow>(tree: RosterTree<R>, row: R): RosterTree<
   };
 }
 
+/** The tree without the row of a node. Leaves are never joined, but an empty one is dropped. */
+export function removeRow<R extends RosterRow>(tree: RosterTree<R>, node: NodeId): RosterTree<R> {
+  if ('rows' in tree) return withoutRow(tree, node);
+  const place = childFor(tree, node);
+  const child = removeRow(tree.children[place]!, node);
+  if (rowCountOf(child) > 0) return branchOf(tree.children.with(place, child));
+  return tree.children.length === 1 ? child : branchOf(tree.children.toSpliced(place, 1));
+}
+
 const isTooWide = (tree: RosterTree<RosterRow>): boolean =>
   ('rows' in tree ? tree.rows : tree.children).length > widthMax;
 const firstNodeOf = (tree: RosterTree<RosterRow>): NodeId =>
@@ -90,4 +130,45 @@ function branchOf<R extends RosterRow>(children: readonly RosterTree<R>[]): Bran
     borders: children.slice(1).map(firstNodeOf),
     size: children.reduce((sum, child) => sum + rowCountOf(child), 0),
   };
+}
+
+/** Splits a list into runs of at most `widthMax` items. */
+function splitIntoRuns<Item>(items: readonly Item[]): readonly (readonly Item[])[] {
+  const count = Math.ceil(items.length / widthMax);
+  return Array.from({ length: count }, (_, run) => items.slice(run * widthMax, (run + 1) * widthMax));
+}
+
+function buildTree<R extends RosterRow>(rows: readonly R[]): RosterTree<R> {
+  let level: readonly RosterTree<R>[] = splitIntoRuns(rows).map(makeNodeTable);
+  while (level.length > 1) level = splitIntoRuns(level).map(branchOf);
+  return level[0]!;
+}
+
+/** The tree behind each table that is larger than a leaf. */
+const treesOfTables = new WeakMap<NodeTable<RosterRow>, RosterTree<RosterRow>>();
+
+/**
+ * A table with the rows of a tree. Its `rows` and `place` are computed only if code reads them, as a checkpoint does, so
+ * code that goes through `treeOfTable` never pays for all rows.
+ */
+export function tableOfTree<R extends RosterRow>(tree: RosterTree<R>): NodeTable<R> {
+  if ('rows' in tree) return tree;
+  const table = addLate({}, ['rows', 'place'], computeField) as NodeTable<R>;
+  treesOfTables.set(table, tree);
+  return table;
+}
+
+function computeField(table: object, name: keyof NodeTable<RosterRow>): unknown {
+  const rows = listRosterRows(treesOfTables.get(table as NodeTable<RosterRow>)!);
+  return name === 'rows' ? rows : placesOf(rows);
+}
+
+/** The tree with the rows of a table. It is built if the table is a plain one, such as that of a restored checkpoint. */
+export function treeOfTable<R extends RosterRow>(table: NodeTable<R>): RosterTree<R> {
+  const known = treesOfTables.get(table) as RosterTree<R> | undefined;
+  if (known !== undefined) return known;
+  if (table.rows.length <= widthMax) return table;
+  const tree = buildTree(table.rows);
+  treesOfTables.set(table, tree);
+  return tree;
 }

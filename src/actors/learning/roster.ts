@@ -2,8 +2,7 @@
  * A table of nodes as a plain value: rows in id order, and each node's index.
  *
  * Decisions walk the rows; `place` is only looked up, never walked, because the key order of an object does not survive
- * a checkpoint. Replacing a row costs one copy of an array, which is why heartbeats of many nodes stay cheap. For
- * thousands of rows there is roster-tree.ts.
+ * a checkpoint. Replacing a row copies all rows, so a table that may have thousands needs roster-tree.ts.
  */
 import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
 
@@ -20,11 +19,16 @@ export function makeNodeTable<R extends RosterRow>(rows: readonly R[]): NodeTabl
 }
 
 function ofOrdered<R extends RosterRow>(rows: readonly R[]): NodeTable<R> {
+  return { rows, place: placesOf(rows) };
+}
+
+/** The index of each node among these rows. */
+export function placesOf(rows: readonly RosterRow[]): NodeTable<RosterRow>['place'] {
   // Without a prototype V8 begins with a hash table, and makes no hidden class for each set of nodes: 6 times as fast.
   const place = Object.create(null) as Record<NodeId, number>;
   for (let index = 0; index < rows.length; index += 1) place[rows[index]!.node] = index;
   Object.setPrototypeOf(place, Object.prototype);
-  return { rows, place };
+  return place;
 }
 
 export function rowOf<R extends RosterRow>(roster: NodeTable<R>, node: NodeId): R | undefined {

@@ -1,3 +1,7 @@
+import { assert } from '../assert.ts';
+import type { Value } from '../codec.ts';
+import { toHex } from '../encoding/bytes.ts';
+import { limits } from '../limits.ts';
 /**
  * Blobs: immutable bytes named by their SHA-256.
  *
@@ -6,10 +10,7 @@
  * Unreferenced blobs are freed by mark and sweep, because snapshots, frames and records are plain
  * values that can be walked.
  */
-import { assert } from '../assert.ts';
-import type { Value } from '../codec.ts';
-import { toHex } from '../encoding/bytes.ts';
-import { limits } from '../limits.ts';
+import { isLateTexts } from '../values/late-fields.ts';
 import { holdBuffer, isReusable, releaseBuffer, retireBuffer } from './reused-buffers.ts';
 
 /** SHA-256 of some bytes, as a port: node:crypto in Node, WebAssembly in a browser, the same 32 bytes. */
@@ -55,7 +56,7 @@ export function forEachBlobRef(value: Value, visit: (ref: BlobRef) => void): voi
     for (let index = 0; index < value.length; index += 1) forEachBlobRef(value[index] as Value, visit);
   } else if (isBlobRef(value)) {
     visit(value);
-  } else {
+  } else if (!isLateTexts(value)) {
     const map = value as { [key: string]: Value };
     // Makes no list, unlike Object.values.
     for (const key in map) {

@@ -63,6 +63,31 @@ export function addLate<Given extends object, Name extends string, Made>(
   return given as Given & { readonly [Field in Name]: Made };
 }
 
+/** Marks the tables of `makeLateTexts`, in the way of `Makers`. */
+class TextTables extends Adopting {
+  // oxlint-disable-next-line no-unused-private-class-members -- Only its presence counts.
+  #holdsTexts = true;
+
+  static has(given: object): boolean {
+    return #holdsTexts in given;
+  }
+}
+
+/** Makes a table with a late text for each of many names. */
+export function makeLateTexts(
+  names: readonly string[],
+  make: (name: string) => string,
+): Readonly<Record<string, string>> {
+  // Without a prototype V8 begins with a hash table. It would otherwise rebuild the hidden classes of all later names
+  // whenever one is read, which takes seconds for 1,000 names.
+  const table = addLate(Object.create(null) as object, names, (_table, name) => make(name));
+  Object.setPrototypeOf(table, Object.prototype);
+  return new TextTables(table) as object as typeof table;
+}
+
+/** Whether an object comes from `makeLateTexts`, so that a search for anything but texts need not compute it. */
+export const isLateTexts = (given: object): boolean => TextTables.has(given);
+
 /**
  * The function that computes the late fields of an object, to reuse it for another one; undefined where it has none.
  */

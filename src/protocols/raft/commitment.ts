@@ -22,7 +22,9 @@ import { change, note, say, sayToOthers, type RaftStep } from './step.ts';
 
 /** Puts another version of an entry into the log. */
 export function replaceEntry(step: RaftStep, entry: HeldEntry): void {
-  change(step, { log: step.state.log.map((held) => (held.index === entry.index ? entry : held)) });
+  const { log, checkpoint } = step.state;
+  if (entryAt(step.state, entry.index) === undefined) return;
+  change(step, { log: log.with(entry.index - checkpoint.index - 1, entry) });
 }
 
 /** Marks the first unverified entry as verified and saves it. */

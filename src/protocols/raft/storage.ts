@@ -5,7 +5,7 @@
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { completeCheckpoints, newestCheckpoint, takeCheckpointRecord, type StoredCheckpoint } from './checkpoints.ts';
-import { acknowledge, advanceCommit, noteReached } from './commitment.ts';
+import { acknowledge, advanceCommit, noteReached, replaceEntry } from './commitment.ts';
 import { followConfiguration } from './configurations.ts';
 import { withLife } from './crash-vectors.ts';
 import {
@@ -21,7 +21,7 @@ import { takeStoredVote } from './elections.ts';
 import { sendStored } from './leading.ts';
 import type { OwedSave, RaftOptions, RaftState } from './member.ts';
 import { payStandings } from './returning.ts';
-import { acknowledgedIndex, heldIndex, voteIsStored } from './rules.ts';
+import { acknowledgedIndex, entryAt, heldIndex, voteIsStored } from './rules.ts';
 import { change, note, store, type RaftStep } from './step.ts';
 
 /** What a member may assume of its disk. `isDiskUnused` is the host's word that it is empty and has lost nothing. */
@@ -154,10 +154,10 @@ function takeVoteRecord(step: RaftStep, { value }: OwedSave, nowUs: Micros): voi
 
 function takeStoredEntry(step: RaftStep, index: number): void {
   const before = acknowledgedIndex(step.state);
-  const entry = step.state.log.find((held) => held.index === index);
+  const entry = entryAt(step.state, index);
   // A removal, or the record of an entry that a checkpoint has replaced.
   if (entry === undefined || !entry.verified) return;
-  change(step, { log: step.state.log.map((held) => (held === entry ? { ...entry, stored: true } : held)) });
+  replaceEntry(step, { ...entry, stored: true });
   note(step, 'entry-stored', { index, term: entry.term });
   noteReached(step);
   if (step.state.standing === 'leader') return sendStored(step);

@@ -1,13 +1,20 @@
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   findRow,
-  putRow,
   listRosterRows,
+  putRow,
+  removeRow,
   rowCountOf,
+  tableOfTree,
   treeFilter,
+  treeOfTable,
+  treeSearch,
+  treeUpdate,
   type RosterTree,
 } from '../../../src/actors/learning/roster-tree.ts';
 import { makeNodeTable } from '../../../src/actors/learning/roster.ts';
+import { encode } from '../../../src/kernel/codec.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
 
 type Row = { readonly node: string; readonly turn: number };
@@ -34,4 +41,60 @@ it('every version of a tree of three levels holds what a roster of the same rows
       expect(findRow(version, absent)).toBeUndefined();
     }
   }
+});
+
+const rowsUpTo = (count: number): Row[] =>
+  Array.from({ length: count }, (_, index) => ({ node: makeNodeId('worker', index), turn: 0 }));
+
+it('a table with a tree behind it has the bytes of a plain one, after any changes', () => {
+  const isMarked = ({ turn }: Row): boolean => turn === 1;
+  const hasMarked = treeSearch(isMarked);
+  const updateMarked = treeUpdate(isMarked);
+  const changes = fc.array(fc.tuple(fc.constantFrom('put', 'remove', 'update'), fc.nat(220), fc.nat(140)), {
+    maxLength: 8,
+  });
+  fc.assert(
+    fc.property(fc.nat(200), changes, (count, drawn) => {
+      let table = makeNodeTable(rowsUpTo(count));
+      const expected = new Map(table.rows.map((row) => [row.node, row]));
+      for (const [change, first, length] of drawn) {
+        let tree = treeOfTable(table);
+        const nodes = Array.from({ length }, (_, offset) => makeNodeId('worker', first + offset));
+        if (change === 'update') {
+          tree = updateMarked(tree, (row) => ({ ...row, turn: 2 }));
+          for (const row of expected.values()) if (isMarked(row)) expected.set(row.node, { ...row, turn: 2 });
+        }
+        for (const node of change === 'put' ? nodes : []) {
+          tree = putRow(tree, { node, turn: 1 });
+          expected.set(node, { node, turn: 1 });
+        }
+        for (const node of change === 'remove' ? nodes : []) {
+          tree = removeRow(tree, node);
+          expected.delete(node);
+        }
+        table = tableOfTree(tree);
+        const rows = [...expected.values()];
+        expect(encode(table)).toEqual(encode(makeNodeTable(rows)));
+        expect(hasMarked(tree)).toBe(rows.some(isMarked));
+        expect(rows.filter((row) => findRow(tree, row.node)?.turn !== row.turn)).toEqual([]);
+      }
+    }),
+    { numRuns: 15 },
+  );
+});
+
+it('after a change of one row among thousands, a search looks only at the rows of one leaf', () => {
+  let looks = 0;
+  const hasMarked = treeSearch(({ turn }: Row) => {
+    looks += 1;
+    return turn === 1;
+  });
+  const table = makeNodeTable(rowsUpTo(5_000));
+  expect([hasMarked(treeOfTable(table)), looks]).toEqual([false, 5_000]);
+
+  looks = 0;
+  const changed = tableOfTree(putRow(treeOfTable(table), { node: 'worker-4000', turn: 1 }));
+  expect(hasMarked(treeOfTable(changed))).toBe(true);
+  expect(hasMarked(removeRow(treeOfTable(changed), 'worker-4000'))).toBe(false);
+  expect(looks).toBeLessThanOrEqual(2 * 64);
 });

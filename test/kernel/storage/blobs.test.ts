@@ -3,6 +3,7 @@ import type { Value } from '../../../src/kernel/codec.ts';
 import { fromHex } from '../../../src/kernel/encoding/bytes.ts';
 import { limits } from '../../../src/kernel/limits.ts';
 import { blobBytesIn, BlobStore, forEachBlobRef, isBlobRef, type BlobRef } from '../../../src/kernel/storage/blobs.ts';
+import { makeLateTexts } from '../../../src/kernel/values/late-fields.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 
 const bytesOf = (...bytes: number[]) => Uint8Array.from(bytes);
@@ -129,4 +130,15 @@ it('a name that begins like a known one is checked to its end', () => {
   for (const end of ['g', 'D', '\n', '', 'dd']) {
     expect(isBlobRef({ blob: abcName.slice(0, -1) + end, bytes: 3 })).toBe(false);
   }
+});
+
+it('a collection computes no late text, and finds the blobs beside them', () => {
+  const store = new BlobStore(sha256Node);
+  const computed: string[] = [];
+  const keys = makeLateTexts(['worker-00', 'worker-01'], (name) => `key ${computed.push(name)}`);
+  const kept = store.put(abc);
+  store.put(bytesOf(1));
+  store.collect([{ keys, kept }]);
+  expect([computed, store.residentBytes, store.has(kept)]).toEqual([[], 3, true]);
+  expect({ ...keys }).toEqual({ 'worker-00': 'key 1', 'worker-01': 'key 2' });
 });

@@ -19,10 +19,23 @@ import {
 } from '../../../protocols/learning/round-commit/ledger.ts';
 import type { CheckpointState } from '../../../protocols/learning/round-commit/messages.ts';
 import { isUnderWay, lostWithLink, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
-import { membersFor, workersOf, type ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
-import { mapRows, makeNodeTable, rowOf } from '../roster.ts';
-import { awaitsAny, withWorker } from './attendance.ts';
-import { withRestingFlag } from './cohort.ts';
+import {
+  isAwaitedInRound,
+  membersFor,
+  workersOf,
+  type ServedWorker,
+} from '../../../protocols/learning/work-sharing/rules.ts';
+import { makeNodeTable, mapRows } from '../roster.ts';
+import {
+  countWorkers,
+  findWorker,
+  withoutWorker,
+  withWorker,
+  workerFilter,
+  workerSearch,
+  workerUpdate,
+} from './attendance.ts';
+import { withRestingFlag, withRestingFlags } from './cohort.ts';
 import { isLarge, isOver, leads, type AggregatorContext } from './context.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 
@@ -54,10 +67,10 @@ export function reassignWorkers(step: AggregatorStep, before: AggregatorContext)
   if (sameList && isLarge(step.state)) return reassignChangedWorkers(step, changedWorkers(before.ledger, ledger));
   const served = workersOf(agreement.self, takingPart(ledger), bulletin.serving);
   const rows = served.map(
-    (node) => rowOf(step.state.workers, node) ?? newWorkerRow(step, node, !takesPart(before.ledger, node)),
+    (node) => findWorker(step.state.workers, node) ?? newWorkerRow(step, node, !takesPart(before.ledger, node)),
   );
   const taken = rows.filter(
-    ({ node }) => rowOf(step.state.workers, node) === undefined && takesPart(before.ledger, node),
+    ({ node }) => findWorker(step.state.workers, node) === undefined && takesPart(before.ledger, node),
   );
   step.set({ workers: makeNodeTable(rows), dividedBy: given });
   if (taken.length > 0) step.observe('workers-taken-over', { workers: taken.map(({ node }) => node) });
@@ -74,17 +87,12 @@ export function reassignWorkers(step: AggregatorStep, before: AggregatorContext)
  * affects only a few.
  */
 function reassignChangedWorkers(step: AggregatorStep, changed: CheckpointState['workers']): void {
-  const { agreement, ledger, workers } = step.state;
-  const own = new Set(
-    workersOf(
-      agreement.self,
-      changed.map(({ worker }) => worker),
-      agreement.bulletin.serving,
-    ),
-  );
-  if (own.size > 0) {
-    const admitted = [...own].filter((node) => takesPart(ledger, node)).map((node) => newWorkerRow(step, node, true));
-    step.set({ workers: makeNodeTable([...workers.rows.filter(({ node }) => !own.has(node)), ...admitted]) });
+  const { agreement, ledger } = step.state;
+  const nodes = changed.map(({ worker }) => worker);
+  for (const node of workersOf(agreement.self, nodes, agreement.bulletin.serving)) {
+    const { workers } = step.state;
+    if (takesPart(ledger, node)) step.set({ workers: withWorker(workers, newWorkerRow(step, node, true)) });
+    else step.set({ workers: withoutWorker(workers, node) });
   }
   cutMissingShards(step);
 }
@@ -117,10 +125,14 @@ function dataToCut({ model, train, seed, partition, sites, withoutData }: Aggreg
   return { model, train, seed, partition, ...(sites && { isAtSites: true }), ...(withoutData && { withoutData }) };
 }
 
+const lacksShard = ({ cut }: ServedWorker): boolean => cut === 'wanted';
+const hasMissingShard = workerSearch(lacksShard);
+const listMissingShards = workerFilter(lacksShard);
+
 /** Starts computing the missing shards, up to the concurrency limit. */
 export function cutMissingShards(step: AggregatorStep): void {
   const { ledger, options, workers } = step.state;
-  if (!workers.rows.some(({ cut }) => cut === 'wanted')) return;
+  if (!hasMissingShard(workers)) return;
   if (isLarge(step.state)) return cutShardsTogether(step);
   let underWay = step.state.workers.rows.filter(({ cut }) => cut === 'underWay').length;
   for (const row of step.state.workers.rows) {
@@ -139,8 +151,9 @@ export function cutMissingShards(step: AggregatorStep): void {
  */
 function cutShardsTogether(step: AggregatorStep): void {
   const { ledger, options, workers } = step.state;
-  const among = workers.rows.find((row) => row.cut === 'wanted' && row.among <= ledger.workers.length)?.among;
-  if (among === undefined || workers.rows.some(isBeingCut)) return;
+  if (isAnyBeingCut(workers)) return;
+  const among = listMissingShards(workers).find((row) => row.among <= ledger.workers.length)?.among;
+  if (among === undefined) return;
   const next = mapRows(workers, (row): ServedWorker =>
     row.cut === 'wanted' && row.among === among ? { ...row, cut: 'underWay' } : row,
   );
@@ -152,6 +165,7 @@ function cutShardsTogether(step: AggregatorStep): void {
 }
 
 export const isBeingCut = ({ cut, leaving }: ServedWorker): boolean => cut === 'underWay' && leaving === null;
+const isAnyBeingCut = workerSearch(isBeingCut);
 
 /** The workers among which the data are divided for a worker that was admitted as one of the first `among`. */
 function divisionOf(ledger: CheckpointState, among: number): readonly NodeId[] {
@@ -161,6 +175,13 @@ function divisionOf(ledger: CheckpointState, among: number): readonly NodeId[] {
 /** A worker may be reassigned away and back while its shard is being computed, so the key includes the attempt. */
 const cutKey = (worker: NodeId, attempt: number): string => `${worker}/${attempt}`;
 export const workerOfCut = (key: string): NodeId => key.slice(0, key.indexOf('/'));
+
+/** Changes the workers that still have something of an earlier round. */
+const updateUsedWorkers = workerUpdate(
+  ({ update, failure, previous }) => update !== null || failure !== null || previous !== null,
+);
+
+const listAwaited = workerFilter(isAwaitedInRound);
 
 /** Opens the round after the last committed one, unless it is open. */
 export function openNextRound(step: AggregatorStep): void {
@@ -173,27 +194,24 @@ export function openNextRound(step: AggregatorStep): void {
   }
   if (ledger.model === null || countTakingPart(ledger) === 0) return;
   if (openRound !== round) {
-    const opened = mapRows(workers, (row) =>
-      withRestingFlag(context, { ...row, previous: frameOf(row), update: null, failure: null }),
-    );
-    step.set({ openRound: round, workers: opened, offered: null });
-    if (opened.rows.length > 0 || leads(context)) step.observe('round-opened', { round });
+    const cleared = updateUsedWorkers(workers, (row) => ({
+      ...row,
+      previous: frameOf(row),
+      update: null,
+      failure: null,
+    }));
+    step.set({ openRound: round, workers: withRestingFlags(context, cleared), offered: null });
+    if (countWorkers(workers) > 0 || leads(context)) step.observe('round-opened', { round });
     else step.set({ unobservedRound: round });
   } else if (context.unobservedRound === round && leads(context)) {
     // The leader before may have died without opening this round, so that no member has observed it.
     step.set({ unobservedRound: null });
     step.observe('round-opened', { round });
   }
-  if (!awaitsAny(step.state.workers)) return;
-  const { rows, place } = step.state.workers;
-  let told: ServedWorker[] | undefined;
-  for (let index = 0; index < rows.length; index += 1) {
-    const row = sendOpenRound(step, rows[index]!, false);
-    if (row === undefined) continue;
-    told ??= rows.slice();
-    told[index] = row;
+  for (const row of listAwaited(step.state.workers)) {
+    const told = sendOpenRound(step, row, false);
+    if (told !== undefined) step.set({ workers: withWorker(step.state.workers, told) });
   }
-  if (told !== undefined) step.set({ workers: { rows: told, place } });
 }
 
 const frameOf = ({ update }: ServedWorker) => (update === null || update === 'refused' ? null : update.frame);
@@ -201,7 +219,7 @@ const frameOf = ({ update }: ServedWorker) => (update === null || update === 're
 /** Sends the open round to one worker, under the conditions of `sendOpenRound`. */
 export function openRoundFor(step: AggregatorStep, worker: NodeId, isForgotten = false): void {
   const { workers } = step.state;
-  const row = rowOf(workers, worker);
+  const row = findWorker(workers, worker);
   const told = row === undefined ? undefined : sendOpenRound(step, row, isForgotten);
   if (told !== undefined) step.set({ workers: withWorker(workers, told) });
 }
@@ -245,7 +263,7 @@ export function withKnownRound(row: ServedWorker, round: number, nowUs: Micros):
 /** A link went down or refused a frame: transfers in flight to that node may be resent. */
 export function noteLostLink(step: AggregatorStep, event: EventOf<'linkDown' | 'sendRefused'>): void {
   const node = event.type === 'linkDown' ? event.peer : event.to;
-  const row = rowOf(step.state.workers, node);
+  const row = findWorker(step.state.workers, node);
   if (row === undefined) return;
   step.set({
     workers: withWorker(step.state.workers, { ...row, given: null, opened: lostWithLink(row.opened) }),

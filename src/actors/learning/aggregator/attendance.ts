@@ -1,65 +1,92 @@
 /**
- * Tracks which of an aggregator's workers have delivered in the open round.
+ * Reads and changes the table of an aggregator's workers, and tells which of them have delivered in the open round.
  *
- * The chart queries this after every input. So that a heartbeat does not scan all workers, the tally is cached for the
- * newest table of workers and updated when one row changes. It depends only on the table: any other is counted again.
+ * An aggregator may serve thousands of workers, of which a heartbeat concerns one and a round a few. So the table has a
+ * tree behind it (roster-tree.ts), and these functions touch only the rows that they need. Reading `workers.rows` gives
+ * the same rows, but lists them all.
  */
+import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
 import type { CountedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
 import {
   isAwaitedInRound,
   type ServedWorker,
   type TakenUpdate,
 } from '../../../protocols/learning/work-sharing/rules.ts';
-import { rowOf, withRow, type NodeTable } from '../roster.ts';
+import {
+  findRow,
+  putRow,
+  removeRow,
+  rowCountOf,
+  tableOfTree,
+  treeFilter,
+  treeOfTable,
+  treeSearch,
+  treeUpdate,
+} from '../roster-tree.ts';
+import type { NodeTable } from '../roster.ts';
 
 type Workers = NodeTable<ServedWorker>;
+type Condition = (row: ServedWorker) => boolean;
 
-interface Tally {
-  /** The rows that were counted. */
-  rows: readonly ServedWorker[];
-  awaited: number;
-  /** A part's list of updates that is known to include every accepted update of these rows. */
-  allIn: readonly CountedUpdate[] | undefined;
+/** The row of a worker; undefined if this member does not serve it. */
+export const findWorker = (workers: Workers, node: NodeId): ServedWorker | undefined =>
+  findRow(treeOfTable(workers), node);
+
+/** How many workers this member serves. */
+export const countWorkers = (workers: Workers): number => rowCountOf(treeOfTable(workers));
+
+/** The table with one worker's row replaced or added. */
+export const withWorker = (workers: Workers, row: ServedWorker): Workers =>
+  tableOfTree(putRow(treeOfTable(workers), row));
+
+/** The table without one worker's row. */
+export const withoutWorker = (workers: Workers, node: NodeId): Workers =>
+  tableOfTree(removeRow(treeOfTable(workers), node));
+
+/** Makes a function that lists the workers that meet a condition, in id order. It has a cache, so make it only once. */
+export function workerFilter(isWanted: Condition): (workers: Workers) => readonly ServedWorker[] {
+  const filter = treeFilter(isWanted);
+  return (workers) => {
+    const tree = treeOfTable(workers);
+    return 'rows' in tree ? tree.rows.filter(isWanted) : filter(tree);
+  };
 }
 
-/** The cached tallies. Their key is a table's index `place`, which stays the same object when rows are replaced. */
-const tallies = new WeakMap<Workers['place'], Tally>();
-
-function tallyOf({ rows, place }: Workers): Tally {
-  let tally = tallies.get(place);
-  if (tally?.rows !== rows) {
-    tally = { rows, awaited: rows.filter(isAwaitedInRound).length, allIn: undefined };
-    tallies.set(place, tally);
-  }
-  return tally;
+/** Like `workerFilter`, for a function that tells whether any worker meets the condition. */
+export function workerSearch(isWanted: Condition): (workers: Workers) => boolean {
+  const search = treeSearch(isWanted);
+  return (workers) => search(treeOfTable(workers));
 }
 
-/** The table with one worker's row replaced. Unlike `withRow`, this keeps the cached tally up to date. */
-export function withWorker(workers: Workers, row: ServedWorker): Workers {
-  const next = withRow(workers, row);
-  const tally = tallies.get(next.place);
-  if (tally?.rows !== workers.rows) return next;
-  const before = rowOf(workers, row.node)!;
-  tally.rows = next.rows;
-  tally.awaited += Number(isAwaitedInRound(row)) - Number(isAwaitedInRound(before));
-  if (row.update !== before.update) tally.allIn = undefined;
-  return next;
+/** Like `workerFilter`, for a function that changes the rows that meet the condition. Its result is a new table. */
+export function workerUpdate(
+  isWanted: Condition,
+): (workers: Workers, change: (row: ServedWorker) => ServedWorker) => Workers {
+  const update = treeUpdate(isWanted);
+  return (workers, change) => tableOfTree(update(treeOfTable(workers), change));
 }
 
-export const awaitsAny = (workers: Workers): boolean => tallyOf(workers).awaited > 0;
+/** Whether the open round waits for any of these workers. */
+export const awaitsAny: (workers: Workers) => boolean = workerSearch(isAwaitedInRound);
 
-export const hasUpdate = (row: ServedWorker): row is ServedWorker & { readonly update: TakenUpdate } =>
+type DeliveringWorker = ServedWorker & { readonly update: TakenUpdate };
+
+export const hasUpdate = (row: ServedWorker): row is DeliveringWorker =>
   row.update !== null && row.update !== 'refused';
+
+/** The workers whose updates were accepted in the open round. */
+export const listDelivering = workerFilter(hasUpdate) as (workers: Workers) => readonly DeliveringWorker[];
+
+const searchForUncounted = memoizeByIdentity((counted: readonly CountedUpdate[]) => {
+  const held = new Set(counted.map(({ worker }) => worker));
+  return workerSearch((row) => hasUpdate(row) && !held.has(row.node));
+});
 
 /**
  * Whether a part includes every accepted update. A part lacks the update of a worker that was admitted, or that
  * returned, after the part was made.
  */
 export function countsAllTaken(workers: Workers, counted: readonly CountedUpdate[]): boolean {
-  const tally = tallyOf(workers);
-  if (tally.allIn === counted) return true;
-  const held = new Set(counted.map(({ worker }) => worker));
-  if (workers.rows.some((row) => hasUpdate(row) && !held.has(row.node))) return false;
-  tally.allIn = counted;
-  return true;
+  return !searchForUncounted(counted)(workers);
 }

@@ -9,7 +9,8 @@ import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { openSelection } from '../../../protocols/learning/round-commit/ledger.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
-import { mapRows } from '../roster.ts';
+import type { NodeTable } from '../roster.ts';
+import { findWorker, withWorker, workerUpdate } from './attendance.ts';
 import type { AggregatorContext, DrawOfRound } from './context.ts';
 import type { AggregatorStep } from './step.ts';
 
@@ -36,6 +37,23 @@ export function withRestingFlag(context: AggregatorContext, row: ServedWorker): 
   return row.resting === resting ? row : { ...row, resting };
 }
 
+const updateSelectedWorkers = workerUpdate(({ resting }) => resting !== true);
+
+/** Applies `withRestingFlag` to a table. Only the workers of the last cohort and of the present one can change. */
+export function withRestingFlags(
+  context: AggregatorContext,
+  workers: NodeTable<ServedWorker>,
+): NodeTable<ServedWorker> {
+  if (context.options.selection === undefined) return workers;
+  let marked = updateSelectedWorkers(workers, (row) => withRestingFlag(context, row));
+  if (context.cohort?.round !== context.ledger.round + 1) return marked;
+  for (const node of context.cohort.workers) {
+    const row = findWorker(marked, node);
+    if (row?.resting === true) marked = withWorker(marked, withRestingFlag(context, row));
+  }
+  return marked;
+}
+
 /** Stores the workers of a draw once their list has been read, and marks all others as resting. */
 export function takeCohort(step: AggregatorStep, { round, draw }: DrawOfRound, workers: readonly NodeId[]): void {
   const { cohort } = step.state;
@@ -43,7 +61,7 @@ export function takeCohort(step: AggregatorStep, { round, draw }: DrawOfRound, w
     readingCohort: null,
     cohort: { round, draw, workers, sinceUs: cohort?.round === round ? cohort.sinceUs : step.mono },
   });
-  step.set({ workers: mapRows(step.state.workers, (row) => withRestingFlag(step.state, row)) });
+  step.set({ workers: withRestingFlags(step.state, step.state.workers) });
   step.observe('workers-selected', { round, draw, workers });
 }
 

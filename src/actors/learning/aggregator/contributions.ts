@@ -1,4 +1,3 @@
-/** Works out, for the entry that closes a round, which sites contributed or failed, and how much privacy was spent. */
 import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
@@ -9,14 +8,18 @@ import { hasFullResult } from '../../../protocols/learning/training/site-metrics
 import type { FailedWorkers } from '../../../protocols/learning/work-sharing/messages.ts';
 import { failedAmong } from '../../../protocols/learning/work-sharing/rules.ts';
 import { mergeResultWith } from './assessing.ts';
+/** Works out, for the entry that closes a round, which sites contributed or failed, and how much privacy was spent. */
+import { workerFilter } from './attendance.ts';
 import type { AggregatorArguments, AggregatorContext, OfferedPart } from './context.ts';
 import type { AggregatorStep } from './step.ts';
 
+const listFailing = workerFilter(({ failure }) => failure !== null);
+
 /** A member's workers that cannot deliver in the open round. */
 export function listFailed({ workers, options }: AggregatorContext): FailedWorkers | undefined {
-  const failed = failedAmong(workers.rows);
+  const failed = failedAmong(listFailing(workers));
   if (failed === undefined || !hasFullResult(options)) return failed;
-  const sites = workers.rows.filter(({ failure }) => typeof failure === 'string').map(({ node }) => node);
+  const sites = listFailing(workers).map(({ node }) => node);
   return { ...failed, sites: sites.slice(0, listedSitesMax) };
 }
 

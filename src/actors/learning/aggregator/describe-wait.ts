@@ -1,10 +1,11 @@
-/** Says for whom an aggregator waits: in the log and status of a live node, and in the message of a stalled run. */
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { countTakingPart, openSelection } from '../../../protocols/learning/round-commit/ledger.ts';
 import { lostRoundsAdvice } from '../../../protocols/learning/training/rules.ts';
 import { heldIndex } from '../../../protocols/raft/rules.ts';
 import { listRosterRows } from '../roster-tree.ts';
 import { rowOf } from '../roster.ts';
+/** Says for whom an aggregator waits: in the log and status of a live node, and in the message of a stalled run. */
+import { findWorker } from './attendance.ts';
 import { applicantsOf, isOver, leads, type AggregatorContext } from './context.ts';
 import { awaitedIn } from './secure-sums.ts';
 import { offeredParts } from './serving-members.ts';
@@ -57,7 +58,7 @@ function describeAwaited(context: AggregatorContext): string | undefined {
 
 /** A worker is ahead for good if the committee has lost rounds, as by a restore from an old backup. */
 function describeNode({ workers, watched, ledger }: AggregatorContext, node: NodeId): string {
-  const worker = rowOf(workers, node);
+  const worker = findWorker(workers, node);
   if ((worker ?? rowOf(watched, node))?.suspected === true) return `${node} (silent)`;
   const knownRound = worker?.knownRound ?? 0;
   return knownRound > ledger.round + 1 ? `${node} (already in round ${knownRound})` : node;

@@ -7,8 +7,7 @@ import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { countTakingPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { whyNoQuorum, type ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
-import { rowOf } from '../roster.ts';
-import { withWorker } from './attendance.ts';
+import { findWorker, withWorker } from './attendance.ts';
 import { offeredParts } from './serving-members.ts';
 import type { AggregatorStep } from './step.ts';
 
@@ -27,7 +26,7 @@ export function refuseUpdate(
   said: { failure?: string; detail?: string | undefined } = {},
 ): void {
   const { detail, failure = detail ?? faultExplanations[reason] ?? reason } = said;
-  const row = rowOf(step.state.workers, worker);
+  const row = findWorker(step.state.workers, worker);
   if (row !== undefined) {
     step.set({ workers: withWorker(step.state.workers, { ...row, update: 'refused', failure }) });
   }

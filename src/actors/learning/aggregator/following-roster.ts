@@ -1,3 +1,7 @@
+import type { RosterChanged } from '../../../kernel/contract.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { admissionOf, takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
+import { listsAreBlobs } from '../../../protocols/learning/round-commit/sizes.ts';
 /**
  * What an aggregator does when the roster, the list of the network's nodes, changes.
  *
@@ -5,11 +9,7 @@
  * cannot announce that it leaves, so its member asks the committee to remove it. Quorums count the workers of the
  * ledger, and therefore need no adjustment.
  */
-import type { RosterChanged } from '../../../kernel/contract.ts';
-import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { admissionOf, takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
-import { listsAreBlobs } from '../../../protocols/learning/round-commit/sizes.ts';
-import { rowOf } from '../roster.ts';
+import { findWorker } from './attendance.ts';
 import { membersAfterRoster } from './committee-members.ts';
 import type { AggregatorContext } from './context.ts';
 import { askForRemoval } from './removing.ts';
@@ -50,7 +50,7 @@ function followWorkers(step: AggregatorStep, { nodes, removed, publicKeys }: Ros
  */
 function listSilentDecliners({ decliners = [], workers, options }: AggregatorContext): NodeId[] {
   const detectsSilence = options.suspectAt !== null && options.heartbeatEvery !== null;
-  return decliners.filter((node) => !detectsSilence || rowOf(workers, node)?.suspected === true);
+  return decliners.filter((node) => !detectsSilence || findWorker(workers, node)?.suspected === true);
 }
 
 /**
@@ -60,7 +60,7 @@ function listSilentDecliners({ decliners = [], workers, options }: AggregatorCon
 export function dropRemovedWorkers(step: AggregatorStep): void {
   for (const worker of [...(step.state.removedWorkers ?? []), ...listSilentDecliners(step.state)]) {
     const { ledger, workers } = step.state;
-    if (!takesPart(ledger, worker) || rowOf(workers, worker)?.leaving !== null) continue;
+    if (!takesPart(ledger, worker) || findWorker(workers, worker)?.leaving !== null) continue;
     step.observe('worker-left', { worker });
     askForRemoval(step, worker, 'left', []);
   }

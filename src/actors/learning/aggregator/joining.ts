@@ -19,7 +19,7 @@ import { countQuorum } from '../../../protocols/learning/training/rules.ts';
 import { isUnderWay, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { putRow, listRosterRows, rowCountOf } from '../roster-tree.ts';
-import { makeNodeTable, rowOf, withRow } from '../roster.ts';
+import { makeNodeTable, withRow } from '../roster.ts';
 import {
   cutManyTaskName,
   cutMissingShards,
@@ -30,7 +30,7 @@ import {
   membersOfWorker,
   workerOfCut,
 } from './assigning-workers.ts';
-import { withWorker } from './attendance.ts';
+import { findWorker, withWorker } from './attendance.ts';
 import { noteStrayHeartbeat, noteStrayRequest } from './bypassing-members.ts';
 import {
   applicantsOf,
@@ -56,7 +56,7 @@ export function setWorker(step: AggregatorStep, row: ServedWorker): void {
 /** A worker asks to take part. It may ask again and again, and after a restart. */
 function takeApplicant(step: AggregatorStep, { from, message }: EventOf<'JoinRequested'>): void {
   if (parseNodeId(from)?.role !== 'worker') return step.reject('foreignApplicant', from);
-  const row = rowOf(step.state.workers, from);
+  const row = findWorker(step.state.workers, from);
   if (row !== undefined) return answerApplicant(step, row, message);
   if (step.state.ledger.model !== null) noteStrayRequest(step, from, message.attempt);
   const admitted = admissionOf(step.state.ledger, from);
@@ -78,7 +78,7 @@ function answerApplicant(step: AggregatorStep, row: ServedWorker, { attempt, hol
  * is not sent again.
  */
 function sendShard(step: AggregatorStep, worker: NodeId): void {
-  const row = rowOf(step.state.workers, worker);
+  const row = findWorker(step.state.workers, worker);
   if (row === undefined || row.asked === null || row.cut !== 'known' || row.leaving !== null) return;
   const { shard, samples, asked, given, pace } = row;
   const kept = shard !== null && shard.blob === asked.holding;
@@ -185,7 +185,7 @@ function takeShare(step: AggregatorStep, { task, result, key }: EventOf<'compute
 }
 
 function assignShard(step: AggregatorStep, worker: NodeId, { shard, samples }: Share): void {
-  const row = rowOf(step.state.workers, worker);
+  const row = findWorker(step.state.workers, worker);
   if (row === undefined || row.cut !== 'underWay') return;
   const { enrolledWeights, sites, samplesEach = sites?.samplesMax ?? samples, consent } = step.state.options;
   const weightMax = enrolledWeights === undefined ? samplesEach : enrolledWeightOf(enrolledWeights, worker);
@@ -216,7 +216,7 @@ function noteUncut(step: AggregatorStep, { task, key, reason }: EventOf<'compute
     task === cutTaskName ? [workerOfCut(key)] : step.state.workers.rows.filter(isBeingCut).map(({ node }) => node);
   for (const worker of owners) {
     step.observe('task-failed', { task, worker, reason });
-    const row = rowOf(step.state.workers, worker);
+    const row = findWorker(step.state.workers, worker);
     if (reason !== deviceFailed) dismissWorker(step, worker);
     else if (row?.cut === 'underWay') setWorker(step, { ...row, cut: 'wanted' });
   }
@@ -225,7 +225,7 @@ function noteUncut(step: AggregatorStep, { task, key, reason }: EventOf<'compute
 
 /** A worker confirms that its shard is on its disk, so it can be sent the open round. */
 function takeConfirmation(step: AggregatorStep, { from }: EventOf<'JoinConfirmed'>): void {
-  const row = rowOf(step.state.workers, from);
+  const row = findWorker(step.state.workers, from);
   if (row === undefined) return redirectWorker(step, from);
   const { given, pace } = row;
   const heard = {
@@ -257,7 +257,7 @@ function clearSuspicion(step: AggregatorStep, row: ServedWorker): ServedWorker {
 
 /** Handles a worker's heartbeat, whose round numbers show whether it has received the open round. */
 function hearHeartbeat(step: AggregatorStep, { from, message }: EventOf<'HeartbeatSent'>): void {
-  const row = rowOf(step.state.workers, from);
+  const row = findWorker(step.state.workers, from);
   if (row === undefined) return answerStranger(step, from, message.round);
   const { openRound } = step.state;
   if (message.failure !== undefined) return takeTrainingFailure(step, row, message.round, message.failure);
@@ -281,7 +281,7 @@ function answerStranger(step: AggregatorStep, from: NodeId, round: number): void
 
 /** Removes a site whose data or sample count does not fit the training. It may join again once that is corrected. */
 export function refuseSite(step: AggregatorStep, worker: NodeId, reason: string): void {
-  if (rowOf(step.state.workers, worker)?.leaving !== null) return;
+  if (findWorker(step.state.workers, worker)?.leaving !== null) return;
   const warning = `${worker} is refused: ${printable(reason)}`;
   step.observe('site-refused', { worker, reason, warning });
   askForRemoval(step, worker, 'left', []);
@@ -289,7 +289,7 @@ export function refuseSite(step: AggregatorStep, worker: NodeId, reason: string)
 
 /** A worker leaves gracefully: it is no longer awaited, and the committee is asked to remove it. */
 function letGo(step: AggregatorStep, { from, message }: EventOf<'WorkerLeft'>): void {
-  if (rowOf(step.state.workers, from) === undefined) return;
+  if (findWorker(step.state.workers, from) === undefined) return;
   if (message.reason !== undefined) return refuseSite(step, from, message.reason);
   step.observe('worker-left', { worker: from });
   askForRemoval(step, from, 'left', []);

@@ -29,9 +29,9 @@ import {
   type ServedWorker,
   type TakenUpdate,
 } from '../../../protocols/learning/work-sharing/rules.ts';
-import { rowOf, withRow } from '../roster.ts';
+import { withRow } from '../roster.ts';
 import { withKnownRound } from './assigning-workers.ts';
-import { awaitsAny, countsAllTaken, hasUpdate } from './attendance.ts';
+import { awaitsAny, countsAllTaken, findWorker, listDelivering } from './attendance.ts';
 import { knowsCohort, cohortWaitUsOf } from './cohort.ts';
 import {
   isLarge,
@@ -57,7 +57,7 @@ export const inspectTaskName = 'learning/inspect-updates';
 
 /** Counts a worker's update in the open round, or rejects it with a reason. */
 function takeUpdate(step: AggregatorStep, { from, message, signed }: EventOf<'UpdateSubmitted'>): void {
-  const row = rowOf(step.state.workers, from);
+  const row = findWorker(step.state.workers, from);
   const fault = faultOfUpdate(message, row, awaitedRound(step.state), expectedUpdateBytes(step.state));
   const { options } = step.state;
   if (row && options.privacy) step.set({ spending: joinSpending([step.state.spending, message]) });
@@ -164,9 +164,11 @@ function makePart(step: AggregatorStep): void {
   const attempt = requested.term === term && requested.round === round ? requested.attempt : 0;
   const making = { key: `part-${round}-${attempts}`, term, version: bulletin.version, round, attempt };
   step.set({ attempts, making });
-  const updates = context.workers.rows
-    .filter(hasUpdate)
-    .map(({ node, update: taken }) => ({ worker: node, update: taken.update, samples: taken.samples }));
+  const updates = listDelivering(context.workers).map(({ node, update: taken }) => ({
+    worker: node,
+    update: taken.update,
+    samples: taken.samples,
+  }));
   if (updates.length === 0) return offerPart(step, { sum: null, samples: 0, fingerprint: 0, counted: [], refused: [] });
   const { offered } = context;
   const mayReuse = attempt > Math.min(requestsSummedAgain, 2 * updates.length);
@@ -201,8 +203,7 @@ function takePart(step: AggregatorStep, { result }: EventOf<'computed'>): void {
 /** The updates that these workers have in the open round. */
 function updatesOf({ workers }: AggregatorContext, counted: readonly NodeId[]): readonly CountedUpdate[] {
   const inSum = new Set(counted);
-  return workers.rows
-    .filter(hasUpdate)
+  return listDelivering(workers)
     .filter(({ node }) => inSum.has(node))
     .map(({ node, update: taken }) => ({ worker: node, digest: taken.update.blob, samples: taken.samples }));
 }
@@ -218,9 +219,7 @@ function giveUpPart(step: AggregatorStep, { key, task, reason }: EventOf<'comput
   step.set({ making: null });
   step.observe('task-failed', { task, round: making.round, reason });
   if (reason === deviceFailed) return;
-  for (const { node, update: taken } of workers.rows) {
-    if (taken !== null && taken !== 'refused') refuseUpdate(step, node, 'uncountableUpdate');
-  }
+  for (const { node } of listDelivering(workers)) refuseUpdate(step, node, 'uncountableUpdate');
 }
 
 /** The fields of a part that worker selection needs. */
@@ -230,7 +229,9 @@ function selectionFields(
 ): Pick<PartOffered, 'draw' | 'utilities' | 'tookUs'> {
   if (cohort === undefined) return {};
   if (!selectionNeedsMetrics(options)) return { draw: cohort.draw };
-  const taken = counted.slice(0, trialsPerPartMax).map(({ worker }) => rowOf(workers, worker)!.update as TakenUpdate);
+  const taken = counted
+    .slice(0, trialsPerPartMax)
+    .map(({ worker }) => findWorker(workers, worker)!.update as TakenUpdate);
   return {
     draw: cohort.draw,
     utilities: taken.map(({ utility = 0 }) => utility),
@@ -253,7 +254,7 @@ function offerPart(
   // The sum still contains the update of a worker that was refused meanwhile, so another sum is made without it.
   const taken = updatesOf(step.state, counted);
   if (taken.length < counted.length) return;
-  const complete = awaitsNoWorker(step.state) && step.state.workers.rows.filter(hasUpdate).length === taken.length;
+  const complete = awaitsNoWorker(step.state) && listDelivering(step.state.workers).length === taken.length;
   const part: PartOffered = {
     kind: 'PartOffered',
     term,

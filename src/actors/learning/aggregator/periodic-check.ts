@@ -1,7 +1,3 @@
-/**
- * The aggregator's periodic check, which is the chart's region `watch`. It suspects nodes that have been silent for too
- * long, and retries whatever a lost message or a failed device has left undone.
- */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import {
@@ -11,17 +7,23 @@ import {
 } from '../../../protocols/learning/membership/suspicion.ts';
 import { forgetUnverified, nextEntryToVerify } from '../../../protocols/learning/round-commit/committee.ts';
 import { logEntriesMax } from '../../../protocols/learning/round-commit/sizes.ts';
+import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { mapRows } from '../roster.ts';
 import { cutMissingShards, openNextRound, reassignWorkers } from './assigning-workers.ts';
+/**
+ * The aggregator's periodic check, which is the chart's region `watch`. It suspects nodes that have been silent for too
+ * long, and retries whatever a lost message or a failed device has left undone.
+ */
+import { workerFilter } from './attendance.ts';
 import { stepAsideIfProbeUnanswered } from './bypassing-members.ts';
 import { isLarge, type AggregatorContext } from './context.ts';
 import { retryFetches, heldUpdates } from './fetching-updates.ts';
 import { dropRemovedWorkers } from './following-roster.ts';
-import { admitLateWorkers } from './joining.ts';
+import { admitLateWorkers, setWorker } from './joining.ts';
 import { readCheckpointList, readCohort, readParts, writeCheckpointList } from './list-tasks.ts';
 import { applyRaftOutcome } from './raft-member.ts';
 import { askAgainForRemovals } from './removing.ts';
-import { suspectSilent, watchMembers } from './serving-members.ts';
+import { silenceTestOf, watchMembers } from './serving-members.ts';
 import { repeatSiteRequest } from './site-requests.ts';
 import type { AggregatorStep } from './step.ts';
 
@@ -30,6 +32,10 @@ export const watchEveryUs = ({ options, committee }: AggregatorContext): Micros 
   Math.max(1_000, (options.heartbeatEvery ?? committee.heartbeatEvery) / checksPerHeartbeat);
 
 const checksPerHeartbeat = 2;
+
+/** Whether a worker's heartbeats are expected. */
+const isWatched = ({ leaving, suspected }: ServedWorker): boolean => leaving === null && !suspected;
+const listWatched = workerFilter(isWatched);
 
 /** Time during which this node itself was paused does not count as other nodes' silence. */
 function forgiveOwnPause(step: AggregatorStep): void {
@@ -42,6 +48,15 @@ function forgiveOwnPause(step: AggregatorStep): void {
     pulse: resumeAfterPause(row.pulse, pausedUs, step.mono),
   });
   step.set({ workers: mapRows(workers, resumed), watched: mapRows(watched, resumed) });
+}
+
+/** Suspects the workers that have fallen silent, so that no round waits for them. */
+function watchWorkers(step: AggregatorStep): void {
+  if (step.state.options.heartbeatEvery === null) return;
+  for (const row of listWatched(step.state.workers).filter(silenceTestOf(step))) {
+    setWorker(step, { ...row, suspected: true });
+    step.observe('worker-suspected', { worker: row.node });
+  }
 }
 
 /** Drops an entry that still lacks updates for its recomputation, if the leader would resend it with its model. */
@@ -58,10 +73,7 @@ function dropUnverifiable(step: AggregatorStep): void {
 export function lookAround(step: AggregatorStep): void {
   forgiveOwnPause(step);
   stepAsideIfProbeUnanswered(step);
-  const hasHeartbeats = step.state.options.heartbeatEvery !== null;
-  const [workers, silent] = suspectSilent(step, step.state.workers, (row) => hasHeartbeats && row.leaving === null);
-  if (silent.length > 0) step.set({ workers });
-  for (const worker of silent) step.observe('worker-suspected', { worker });
+  watchWorkers(step);
   const before = step.state;
   watchMembers(step);
   // If the leader has just changed the list of serving members, it follows the new list at once, as the others will.

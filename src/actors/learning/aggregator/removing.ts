@@ -21,7 +21,7 @@ import { areEquivocal, statementOf } from '../../../protocols/learning/work-shar
 import { findRow, putRow } from '../roster-tree.ts';
 import { rowOf, withRow } from '../roster.ts';
 import { membersOfWorker } from './assigning-workers.ts';
-import { withWorker } from './attendance.ts';
+import { findWorker, withWorker, workerFilter } from './attendance.ts';
 import { claimsOf, isLarge, leads, type AggregatorContext } from './context.ts';
 import { isProposed, proposeCommand } from './raft-member.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
@@ -35,8 +35,10 @@ export function askForRemoval(
   reason: Reason,
   proof: readonly SignedFrame[],
 ): void {
-  const row = rowOf(step.state.workers, worker);
-  if (row !== undefined) step.set({ workers: withWorker(step.state.workers, { ...row, leaving: reason }) });
+  const row = findWorker(step.state.workers, worker);
+  if (row !== undefined && row.leaving !== reason) {
+    step.set({ workers: withWorker(step.state.workers, { ...row, leaving: reason }) });
+  }
   const { leader, self } = step.state.agreement;
   if (leads(step.state)) proposeRemoval(step, worker, reason);
   else if (leader !== null && leader !== self) {
@@ -52,9 +54,11 @@ function proposeRemoval(step: AggregatorStep, worker: NodeId, reason: Reason): v
   proposeCommand(step, { kind: 'workerRemoved', worker, reason });
 }
 
+const listLeaving = workerFilter(({ leaving }) => leaving !== null);
+
 /** Repeats the removal requests that are not yet committed. */
 export function askAgainForRemovals(step: AggregatorStep): void {
-  for (const { node, leaving } of step.state.workers.rows) {
+  for (const { node, leaving } of listLeaving(step.state.workers)) {
     if (leaving !== null && leaving !== 'equivocation') askForRemoval(step, node, leaving, []);
   }
   const { ledger, proofs } = step.state;
@@ -84,7 +88,7 @@ export function accuseOfEquivocation(step: AggregatorStep, worker: NodeId, frame
   const data = { worker, round: first!.round, first: first!.digest, second: second!.digest };
   step.observe('equivocation-proved', data);
   step.set({ proofs: withRow(step.state.proofs, { node: worker, frames }) });
-  const row = rowOf(step.state.workers, worker);
+  const row = findWorker(step.state.workers, worker);
   if (row !== undefined) step.set({ workers: withWorker(step.state.workers, { ...row, update: 'refused' }) });
   askForRemoval(step, worker, 'equivocation', frames);
 }
@@ -121,7 +125,7 @@ function takeClaim(step: AggregatorStep, { from, message, signed }: EventOf<'Upd
 /** Compares a worker's statement with all that it signed for this aggregator in this round and the previous one. */
 export function accuseIfContradicted(step: AggregatorStep, worker: NodeId, frame: SignedFrame): void {
   if (!takesPart(step.state.ledger, worker)) return;
-  const row = rowOf(step.state.workers, worker);
+  const row = findWorker(step.state.workers, worker);
   const taken = row === undefined || row.update === null || row.update === 'refused' ? undefined : row.update.frame;
   const earlier = [taken, row?.previous ?? undefined, findRow(claimsOf(step.state), worker)?.frame];
   const other = earlier.find((one) => one !== undefined && areEquivocal(one, frame));

@@ -123,16 +123,21 @@ export function watchMembers(step: AggregatorStep): void {
   if (silent.some((node) => context.agreement.bulletin.serving.includes(node))) publishServing(step);
 }
 
-/** Marks the workers or members that have fallen silent, and names them. */
+/** Makes the test of whether a worker or member has been silent for too long by now. */
+export function silenceTestOf({ state, mono }: AggregatorStep): (row: Pick<WatchedMember, 'pulse'>) => boolean {
+  const { suspectAt, deviationMin: deviationMinUs } = state.options;
+  const rule = suspectAt === null ? {} : { suspicion: { suspectAt, deviationMinUs } };
+  return ({ pulse }) => judgeSilence(rule, mono - pulse.heardUs, pulse) === 'silent';
+}
+
+/** Marks the nodes of a table that have fallen silent, and names them. */
 export function suspectSilent<Row extends Pick<WatchedMember, 'node' | 'pulse' | 'suspected'>>(
-  { state, mono }: AggregatorStep,
+  step: AggregatorStep,
   roster: NodeTable<Row>,
   isWatched: (row: Row) => boolean,
 ): [marked: NodeTable<Row>, silent: NodeId[]] {
-  const { suspectAt, deviationMin: deviationMinUs } = state.options;
-  const rule = suspectAt === null ? {} : { suspicion: { suspectAt, deviationMinUs } };
-  const isSilent = (row: Row): boolean =>
-    !row.suspected && isWatched(row) && judgeSilence(rule, mono - row.pulse.heardUs, row.pulse) === 'silent';
+  const isOverdue = silenceTestOf(step);
+  const isSilent = (row: Row): boolean => !row.suspected && isWatched(row) && isOverdue(row);
   const silent = roster.rows.filter(isSilent).map(({ node }) => node);
   if (silent.length === 0) return [roster, silent];
   return [mapRows(roster, (row) => (isSilent(row) ? { ...row, suspected: true } : row)), silent];

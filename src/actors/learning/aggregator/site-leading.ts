@@ -1,7 +1,3 @@
-/**
- * How a leader waits for the sites. It commits their evaluation of each model before it closes another round. It waits
- * until they have the last model before it tells the clients that the training is over.
- */
 import { stampOf } from '../../../authoring/actors/define.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { countTakingPart } from '../../../protocols/learning/round-commit/ledger.ts';
@@ -14,7 +10,11 @@ import {
 } from '../../../protocols/learning/training/site-figures.ts';
 import { hasQuorum } from '../../../protocols/learning/work-sharing/rules.ts';
 import { rowCountOf } from '../roster-tree.ts';
-import { rowOf } from '../roster.ts';
+/**
+ * How a leader waits for the sites. It commits their evaluation of each model before it closes another round. It waits
+ * until they have the last model before it tells the clients that the training is over.
+ */
+import { findWorker } from './attendance.ts';
 import { applicantsOf, leads, type AggregatorArguments, type AggregatorContext } from './context.ts';
 import { firstMergeIsEmpty } from './contributions.ts';
 import { proposeCommand } from './raft-member.ts';
@@ -95,7 +95,7 @@ function hearOfWork(step: AggregatorStep, { from, message }: EventOf<'WorkContin
   const { agreement, ledger, workers, computing, options } = context;
   if (options.computingMaxUs === undefined) return;
   if (message.round !== ledger.round) return;
-  const isOwn = rowOf(workers, from) !== undefined;
+  const isOwn = findWorker(workers, from) !== undefined;
   if (leads(context) && (isOwn || agreement.members.includes(from))) {
     const firstUs = computing?.round === ledger.round ? computing.firstUs : nowUs;
     step.set({ computing: { round: ledger.round, firstUs, latestUs: nowUs } });

@@ -101,9 +101,25 @@ type Workers = readonly AdmittedWorker[];
 interface WorkerIndex {
   readonly places: Map<NodeId, number>;
   readonly takingPart: number;
-  /** If two lists share this object, the shorter is a prefix of the longer. */
-  readonly stem: object;
+  /** The change that has made this list. */
+  readonly change: ListChange;
 }
+
+/** One link in the history of a list, by which two versions are compared without a scan. */
+interface ListChange {
+  /** The positions of the rows that were added or replaced. */
+  readonly places: readonly number[];
+  /** Null where the known history begins. */
+  readonly before: ListChange | null;
+  /** The number of earlier links. */
+  readonly depth: number;
+}
+
+const firstChange = (): ListChange => ({ places: [], before: null, depth: 0 });
+
+/** Workers may come and go without end, so a history that has grown long is forgotten. */
+const nextChange = (before: ListChange, places: readonly number[]): ListChange =>
+  before.depth < workersMax ? { places, before, depth: before.depth + 1 } : firstChange();
 
 const indexes = new WeakMap<Workers, WorkerIndex>();
 
@@ -112,7 +128,8 @@ const placesOf = (rows: Workers): Map<NodeId, number> => new Map(rows.map(({ wor
 function indexOf(rows: Workers): WorkerIndex {
   let index = indexes.get(rows);
   if (index === undefined) {
-    index = { places: placesOf(rows), takingPart: rows.filter(({ removed }) => removed === '').length, stem: {} };
+    const count = rows.filter(({ removed }) => removed === '').length;
+    index = { places: placesOf(rows), takingPart: count, change: firstChange() };
     indexes.set(rows, index);
   }
   return index;
@@ -125,17 +142,20 @@ function admit(before: Workers, workers: readonly NodeId[], among: number): Work
   // branches.
   const places = index.places.size === before.length ? index.places : placesOf(before);
   const rows = before.slice();
-  let admitted = 0;
+  const admitted: number[] = [];
   for (const worker of workers) {
     const place = places.get(worker) ?? rows.length;
     if (place < rows.length ? rows[place]!.removed !== 'left' : place >= workersMax) continue;
     rows[place] = { worker, among, removed: '' };
     places.set(worker, place);
-    admitted += 1;
+    admitted.push(place);
   }
-  if (admitted === 0) return before;
-  const hasOnlyGrown = places === index.places && rows.length === before.length + admitted;
-  indexes.set(rows, { places, takingPart: index.takingPart + admitted, stem: hasOnlyGrown ? index.stem : {} });
+  if (admitted.length === 0) return before;
+  indexes.set(rows, {
+    places,
+    takingPart: index.takingPart + admitted.length,
+    change: nextChange(index.change, admitted),
+  });
   return rows;
 }
 
@@ -145,7 +165,11 @@ function remove(before: Workers, worker: NodeId, reason: string): Workers {
   const row = before[place];
   if (row?.removed !== '') return before;
   const rows = before.with(place, { ...row, removed: reason });
-  indexes.set(rows, { places: index.places, takingPart: index.takingPart - 1, stem: {} });
+  indexes.set(rows, {
+    places: index.places,
+    takingPart: index.takingPart - 1,
+    change: nextChange(index.change, [place]),
+  });
   return rows;
 }
 
@@ -159,15 +183,23 @@ export const takesPart = (ledger: CheckpointState, worker: NodeId): boolean =>
   admissionOf(ledger, worker)?.removed === '';
 export const countTakingPart = ({ workers }: CheckpointState): number => indexOf(workers).takingPart;
 
+/** The ascending positions at which a later list may differ from an earlier one. */
+function listChangedPlaces(earlier: Workers, later: Workers): readonly number[] {
+  const origin = indexOf(earlier).change;
+  const places = new Set<number>();
+  let { change } = indexOf(later);
+  while (change.depth > origin.depth) {
+    for (const place of change.places) places.add(place);
+    change = change.before!;
+  }
+  return change === origin ? [...places].sort((a, b) => a - b) : [...later.keys()];
+}
+
 /** The workers that take part in one of two ledgers only, as the later one has them, in the order of admission. */
 export function changedWorkers({ workers: earlier }: CheckpointState, { workers: later }: CheckpointState): Workers {
-  const changed: AdmittedWorker[] = [];
-  const shared = indexOf(earlier).stem === indexOf(later).stem ? earlier.length : 0;
-  for (let place = shared; place < later.length; place += 1) {
-    const row = later[place]!;
-    if (row !== earlier[place] && (row.removed === '') !== (earlier[place]?.removed === '')) changed.push(row);
-  }
-  return changed;
+  return listChangedPlaces(earlier, later)
+    .filter((place) => (later[place]!.removed === '') !== (earlier[place]?.removed === ''))
+    .map((place) => later[place]!);
 }
 
 /** The workers that take part, in the order of admission. */
