@@ -8,7 +8,7 @@ import { readStory } from '../report/story/story-file.ts';
 import { EventReader } from '../run/folder/event-reader.ts';
 import { openRunFolder } from '../run/folder/open.ts';
 import { runFiles } from '../run/folder/place.ts';
-import { FileSource } from '../run/folder/trace-files.ts';
+import { locateRunFile, openRunFile } from '../run/folder/trace-files.ts';
 import { storedCast } from '../run/stored-cast.ts';
 import { loadAgain, type StoredScenario } from '../run/stored-scenario.ts';
 import { listStoredSecrets } from '../scenario/programs/stored-secrets.ts';
@@ -40,7 +40,7 @@ export function openStoredRun(folder: string, dependencies: RunDependencies): Op
   try {
     const { path, trace, observations, verdict: standing, scenario: scenarioText } = stored;
     if (trace === null) throw new FolderRefused(`the run in ${folder} has no trace, so it cannot be shown`, folder);
-    const events = new EventReader(new FileSource(eventsPath(path)));
+    const events = new EventReader(openRunFile(eventsPath(path)));
     const listSecrets = (): string[] => listStoredSecrets(path, scenarioText);
     const contents = {
       standing,
@@ -59,7 +59,7 @@ export function openStoredRun(folder: string, dependencies: RunDependencies): Op
 }
 
 function eventsPath(folder: string): string {
-  const path = join(folder, runFiles.events);
+  const path = locateRunFile(join(folder, runFiles.events));
   if (existsSync(path)) return path;
   const words = `${folder} has no list of its events, as runs of earlier versions and hand-made copies`;
   throw new FolderRefused(`${words}: run it again, by the last line of its report`, folder);

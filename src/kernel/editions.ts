@@ -132,6 +132,11 @@ export const { behaviours, isEnabled } = defineBehaviours({
       'An expectation that joins violations made in advance by `&&`, as in `ensure(a, violated(…)) && …`, is a `crash`, ' +
       'because it could never report the first one. Earlier editions warn.',
   },
+  largeRunFilesAreCompressed: {
+    since: 6,
+    about:
+      'The trace, observations, events and journal of a run [are compressed](../guides/runs.md#long-runs) if they are large.',
+  },
   chartObservationsAreChecked: {
     since: 6,
     about:

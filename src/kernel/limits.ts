@@ -30,6 +30,8 @@ export const limits = {
   liveBlobBytesBeforeCollection: 4 * 1024 * 1024,
   /** A live node that drops this many bytes of blobs at one time returns their memory without waiting for V8. */
   liveBlobBytesReturnedAtOnce: 64 * 1024 * 1024,
+  /** From edition 6 on, a run's trace, observations, events or journal is compressed if it is larger. */
+  plainRunFileBytesMax: 8 * 1024 * 1024,
   /** Resident blob bytes that are in use; past it the run ends as `crash`. */
   blobBytesResidentMax: 4 * 1024 * 1024 * 1024,
   /** The limits of resident blobs and of a default disk grow to hold at least so many blobs of the largest size. */

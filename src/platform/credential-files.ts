@@ -1,11 +1,15 @@
 /** Searches the files that a command has written for credentials, so that it can name those that hold one. */
 import { createReadStream, existsSync, readdirSync, statSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
+import { pipeline } from 'node:stream';
+import { createGunzip } from 'node:zlib';
 import { counted, printable } from '../kernel/text/plain-words.ts';
 import { collectCredentials } from './masking.ts';
 
 /** In these results, a short password such as `pass` is a word of Orrery's own. */
 const resultPattern = /(?:(?:verdict|hunt)\.json|\.(?:html|svg|csv|sqlite(?:-wal)?|segments))$/u;
+/** The files that a long run has compressed. */
+const compressedPattern = /[/\\](?:trace|observations|events|journal\.jsonl)\.gz$/u;
 /** More files of one subfolder are only counted. */
 const namesPerFolderMax = 5;
 /** Only the beginning of a longer credential is sought, since a file may have it cut short. */
@@ -22,10 +26,17 @@ function listEncodings(text: string): string[] {
   return [bytes.toString('hex'), ...inBase64];
 }
 
+function readPlainBytes(path: string): AsyncIterable<unknown> {
+  const stored = createReadStream(path, { highWaterMark: chunkBytes });
+  if (!compressedPattern.test(path)) return stored;
+  // An error of either stream reaches the reader through the last one, so the callback has nothing to do.
+  return pipeline(stored, createGunzip({ chunkSize: chunkBytes }), () => {});
+}
+
 async function holdsAny(path: string, texts: readonly string[]): Promise<boolean> {
   const overlapBytes = Math.max(1, ...texts.map((text) => Buffer.byteLength(text)));
   let window = Buffer.alloc(0);
-  for await (const chunk of createReadStream(path, { highWaterMark: chunkBytes })) {
+  for await (const chunk of readPlainBytes(path)) {
     window = Buffer.concat([window.subarray(-overlapBytes), chunk as Buffer]);
     if (texts.some((text) => window.includes(text))) return true;
   }

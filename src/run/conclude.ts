@@ -1,7 +1,7 @@
-/** Concludes a run in any world: writes its verdict and moves its folder into place. */
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { RunArtifact } from '../authoring/protocols/define.ts';
+import { isEnabled } from '../kernel/editions.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
 import { abridged, counted, printable } from '../kernel/text/plain-words.ts';
 import { collectCredentials, maskFinding, maskText } from '../platform/masking.ts';
@@ -17,8 +17,10 @@ import { roleFilesOf } from '../scenario/roles/role-files.ts';
 import { programOf, repeatablePoolOf } from '../scenario/subprocesses/programs.ts';
 import { expectationResults } from './expectation-results.ts';
 import { RunFolder } from './folder.ts';
-import { modelsFolder, outputFolder, runFiles, type Settled } from './folder/place.ts';
+import { listLargeFiles, modelsFolder, outputFolder, runFiles, type Settled } from './folder/place.ts';
 import { replaceVerdict } from './folder/replace-verdict.ts';
+/** Concludes a run in any world: writes its verdict and moves its folder into place. */
+import type { VerdictFile } from './folder/verdict-file.ts';
 import type { FinishedRun } from './judged-run.ts';
 import type { KeptInputs } from './keep-inputs.ts';
 import { withoutFinal, type Outcome } from './outcome.ts';
@@ -75,6 +77,7 @@ export async function concludeRun(
     ];
     folder.close(verdict, execution.hashes);
     reportLines = await reportWhatCanBe(options, folder.writtenPath, registry);
+    outputNotes = [...outputNotes, ...(await compressIfDue(folder, scenario, verdict))];
     const settled = folder.settle();
     await rememberIfOwn(settled.path, options);
     if (options.shownFolder === undefined) {
@@ -113,6 +116,19 @@ export async function concludeRun(
     ...(artifact && { artifactLines: artifact.lines }),
     ...(statistics && { statisticsLines: statistics.lines }),
   };
+}
+
+/** Compresses the large files of a run, unless it was cut short: the user then waits for the command to end. */
+async function compressIfDue(
+  folder: RunFolder,
+  { draws }: ResolvedScenario,
+  { partial }: VerdictFile,
+): Promise<string[]> {
+  if (partial === true || !isEnabled('largeRunFilesAreCompressed', draws)) return [];
+  if (listLargeFiles(folder.writtenPath).length === 0) return [];
+
+  const { compressLargeFiles } = await import('./folder/compress.ts');
+  return compressLargeFiles(folder.writtenPath);
 }
 
 /** What a user should know before passing a run folder on. Most runs have nothing to say, and load neither module. */

@@ -11,7 +11,7 @@ import { parseNodeId } from '../../kernel/ids.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { EventReader } from '../../run/folder/event-reader.ts';
 import { runFiles } from '../../run/folder/place.ts';
-import { FileSource } from '../../run/folder/trace-files.ts';
+import { openRunFile } from '../../run/folder/trace-files.ts';
 import { recovers } from '../../scenario/properties/ready-properties.ts';
 import { builtInName } from '../../scenario/roles/beside-own.ts';
 import { causalPast, directCauses, type CausalPast } from './causal-past.ts';
@@ -57,7 +57,7 @@ export function predictedFocus(folder: string, finding: Finding): Focus {
   if (isAbsence(finding)) return null;
   let events: EventReader | undefined;
   try {
-    events = new EventReader(new FileSource(join(folder, runFiles.events)));
+    events = new EventReader(openRunFile(join(folder, runFiles.events)));
     const log = new StepLog();
     let latest = -1;
     for (let place = 0; place < events.length; place += 1) {

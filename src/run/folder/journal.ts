@@ -7,16 +7,15 @@
  *
  * In messages, operations and records, a value that is longer than a frame is `{"$omitted": LENGTH}`. The trace has it.
  */
-import { closeSync, openSync, readSync } from 'node:fs';
 import { StringDecoder } from 'node:string_decoder';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { limits } from '../../kernel/limits.ts';
 import { BatchFile } from '../../platform/batch-file.ts';
 import { jsonToValue } from '../../platform/json-value.ts';
 import { literal, literals, Output } from '../../platform/output.ts';
-import { orRefuse } from '../../platform/refused.ts';
 import type { JournalEntry } from '../recorder.ts';
 import type { PartOfFile } from './progress-file.ts';
+import { openRunFile } from './trace-files.ts';
 
 const before = literals({
   sequence: '{"sequence":',
@@ -78,24 +77,22 @@ export class JournalWriter {
 
 const readBytes = 1_048_576;
 
-/** The lines of a text file, without line terminators; a last, unterminated line counts too. */
+/** The lines of a run's text file, plain or compressed, without terminators; a last, unterminated line counts too. */
 export function* linesOf(path: string): Generator<string, void, undefined> {
-  const file = orRefuse('read', path, () => openSync(path, 'r'));
+  const source = openRunFile(path);
   try {
-    const buffer = Buffer.allocUnsafe(readBytes);
     const decoder = new StringDecoder('utf8');
     let rest = '';
-    for (;;) {
-      const count = orRefuse('read', path, () => readSync(file, buffer, 0, readBytes, null));
-      const lines = (count === 0 ? decoder.end() : decoder.write(buffer.subarray(0, count))).split('\n');
+    for (let offset = 0; offset < source.length; offset += readBytes) {
+      const lines = decoder.write(source.read(offset, readBytes)).split('\n');
       lines[0] = rest + lines[0];
       rest = lines.pop()!;
       yield* lines;
-      if (count === 0) break;
     }
+    rest += decoder.end();
     if (rest !== '') yield rest;
   } finally {
-    closeSync(file);
+    source.close();
   }
 }
 

@@ -13,8 +13,9 @@ import { TraceReader, type ByteSource } from '../../judge/trace-reader.ts';
 import type { Sha256 } from '../../kernel/storage/blobs.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { shellWord } from '../../platform/user-shell.ts';
+import type { EventSource } from './event-reader.ts';
 import { runFiles } from './place.ts';
-import { FileSource, traceFileNames, type ReadingWatch } from './trace-files.ts';
+import { locateRunFile, openRunFile, traceFileNames, type ReadingWatch } from './trace-files.ts';
 import { parseVerdictFile, type VerdictFile } from './verdict-file.ts';
 
 /** One chain of a stored run. */
@@ -33,6 +34,7 @@ export interface OpenRun {
   /** null where the run has none, `trace=-`. */
   readonly trace: StoredTrace | null;
   readonly observations: StoredTrace | null;
+  /** It ends in `.gz` if the journal is compressed. `linesOf` reads both forms. */
   readonly journalPath: string;
   /** Closes the files that readers hold. */
   close(): void;
@@ -60,7 +62,7 @@ export function openRunFolder(path: string, options: OpenOptions): OpenRun {
   if (verdict.partial === true && !acceptPartial) {
     throw new FolderRefused(`${path} is a partial run: it was cut short and has no end to compare with`, path);
   }
-  const sources: FileSource[] = [];
+  const sources: EventSource[] = [];
   const close = () => sources.forEach((source) => source.close());
   try {
     const hasTrace = verdict.trace !== '-';
@@ -92,7 +94,7 @@ function existingFolder(path: string, isBeingWritten: boolean): string {
 }
 
 function present(folder: string, name: string): string {
-  const path = join(folder, name);
+  const path = locateRunFile(join(folder, name));
   if (existsSync(path)) return path;
   if (name === runFiles.verdict) throw new FolderRefused(`${folder} is not a run: it has no ${name}`, folder);
   throw new FolderRefused(`${folder} is not a whole run: ${name} is missing`, folder);
@@ -117,10 +119,10 @@ function openTrace(
   folder: string,
   chain: ChainName,
   { sha256, onRead }: Pick<OpenOptions, 'sha256' | 'onRead'>,
-  sources: FileSource[],
+  sources: EventSource[],
 ): StoredTrace {
   const path = present(folder, traceFileNames[chain].records);
-  const source = new FileSource(path, onRead);
+  const source = openRunFile(path, onRead);
   sources.push(source);
   return storedTraceOf(source, readText(folder, traceFileNames[chain].segments), chain, sha256);
 }

@@ -1,10 +1,3 @@
-/**
- * The location of a run folder, and how it is moved into place.
- *
- * A run is written as DIR.tmp and renamed when it has ended, so DIR is either a readable run or absent. What becomes of
- * an earlier run at DIR is decided in succession.ts. Only a folder that holds nothing but a run's own files is ever
- * replaced, moved or removed: `--out` may name another folder by mistake.
- */
 import {
   existsSync,
   lstatSync,
@@ -19,6 +12,14 @@ import {
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { checkpointFile, checkpointsFolder } from '../../authoring/protocols/results/checkpoints.ts';
+/**
+ * The location of a run folder, and how it is moved into place.
+ *
+ * A run is written as DIR.tmp and renamed when it has ended, so DIR is either a readable run or absent. What becomes of
+ * an earlier run at DIR is decided in succession.ts. Only a folder that holds nothing but a run's own files is ever
+ * replaced, moved or removed: `--out` may name another folder by mistake.
+ */
+import { limits } from '../../kernel/limits.ts';
 import { livingOwner, lockFileName, writeLock } from '../../live/node/storage/lock.ts';
 import { stripKeptSuffix } from '../../platform/own-files.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
@@ -43,7 +44,7 @@ import {
   type Fate,
   type StoredVerdict,
 } from './succession.ts';
-import { traceFileNames } from './trace-files.ts';
+import { compressedFormat, traceFileNames } from './trace-files.ts';
 
 /** The files of a run folder; anything else in a folder means that it is not ours. */
 export const runFiles = Object.freeze({
@@ -90,7 +91,22 @@ export const modelsFolder = 'trained-models';
 /** Has the files that a user's project wrote. */
 export const outputFolder = 'project-output';
 
+/** The files that grow with every event, and that a long run therefore compresses. */
+const compressibleFiles: readonly string[] = [
+  traceFileNames.trace.records,
+  traceFileNames.observations.records,
+  runFiles.events,
+  runFiles.journal,
+];
+
+/** The names of the files in a run's folder that are large enough to be compressed. */
+export function listLargeFiles(folder: string): string[] {
+  const bytesOf = (name: string): number => look(join(folder, name))?.size ?? 0;
+  return compressibleFiles.filter((name) => bytesOf(name) > limits.plainRunFileBytesMax);
+}
+
 const ownNames = new Set<string>([
+  ...compressibleFiles.map((name) => name + compressedFormat.suffix),
   ...Object.values(runFiles),
   checkpointFile,
   checkpointsFolder,

@@ -4,15 +4,19 @@
  * Segments arrive from the judge's writer as views that are valid during the call, and go straight into batches, so
  * memory use does not grow with the run. A table's last line is written when the run is over; a table without one
  * belongs to a run that never ended.
+ *
+ * The sources below read these files, the events and the journal, also where a long run has compressed them.
  */
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, openSync, readSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
 import { segmentLine, segmentTableEnd, segmentTableHead } from '../../judge/segment-table.ts';
 import type { ChainName } from '../../judge/trace-format.ts';
 import type { ByteSource } from '../../judge/trace-reader.ts';
 import type { TraceSegment } from '../../judge/trace.ts';
 import { toHex } from '../../kernel/encoding/bytes.ts';
 import { BatchFile } from '../../platform/batch-file.ts';
-import { orRefuse } from '../../platform/refused.ts';
+import { FolderRefused, orRefuse } from '../../platform/refused.ts';
+import type { EventSource } from './event-reader.ts';
 import type { PartOfTrace } from './progress-file.ts';
 
 /** Names of the two files of a chain inside a run folder. */
@@ -103,4 +107,143 @@ export class FileSource implements ByteSource {
   close(): void {
     closeSync(this.#file);
   }
+}
+
+/**
+ * The format of a compressed file of a run, which compress.ts writes.
+ *
+ * It is a series of gzip members (RFC 1952), so `gunzip` gives the plain file. Each member holds `blockBytes` bytes, and
+ * the last one the rest. A member's extra field has its own length, so a reader finds any block without unpacking others.
+ */
+export const compressedFormat = {
+  number: 1,
+  suffix: '.gz',
+  blockBytes: 1_048_576,
+  /** A member begins with these bytes: gzip's header, and that of an extra subfield `OR` of five bytes. */
+  mark: Uint8Array.of(0x1f, 0x8b, 8, 4, 0, 0, 0, 0, 0, 255, 9, 0, 0x4f, 0x52, 5, 0),
+  /** Offsets in a member: of the number of the format as u8, of the member's length as u32, and of its deflated data. */
+  numberAt: 16,
+  lengthAt: 17,
+  dataAt: 21,
+} as const;
+
+/** A member ends with the CRC and the length of its block, each as u32. */
+const memberEndBytes = 8;
+const cachedBlocksMax = 4;
+
+const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+
+/** Random access to the plain bytes of a compressed file. */
+class CompressedSource implements EventSource {
+  readonly path: string;
+  readonly length: number;
+  readonly #file: FileSource;
+  readonly #onRead: ReadingWatch | undefined;
+  /** Where each member begins, and where the last one ends. */
+  readonly #bounds: number[] = [0];
+  /** The blocks that were unpacked last, by their index. */
+  readonly #blocks = new Map<number, Uint8Array>();
+
+  constructor(path: string, onRead?: ReadingWatch) {
+    this.path = path;
+    this.#onRead = onRead;
+    this.#file = new FileSource(path);
+    try {
+      this.length = this.#findMembers();
+    } catch (error) {
+      this.close();
+      throw error;
+    }
+  }
+
+  /** Notes the bounds of all members, and returns the length of the plain file. */
+  #findMembers(): number {
+    const file = this.#file;
+    let end = 0;
+    do {
+      end += this.#readMemberLength(end);
+      this.#bounds.push(end);
+    } while (end < file.length);
+    if (end > file.length) throw this.#refusal('it is truncated');
+
+    const lastBlockBytes = asBuffer(file.read(end - 4, 4)).readUInt32LE();
+    if (lastBlockBytes > compressedFormat.blockBytes) throw this.#refusal('it is damaged');
+    return (this.#bounds.length - 2) * compressedFormat.blockBytes + lastBlockBytes;
+  }
+
+  #readMemberLength(offset: number): number {
+    const { number, mark, numberAt, lengthAt, dataAt, blockBytes } = compressedFormat;
+    const head = asBuffer(this.#file.read(offset, dataAt));
+    if (head.length < dataAt) throw this.#refusal('it is truncated');
+    if (!head.subarray(0, mark.length).equals(mark)) {
+      throw this.#refusal(offset === 0 ? 'Orrery has not compressed it, so unpack it with gunzip' : 'it is damaged');
+    }
+    if (head[numberAt] !== number) {
+      throw this.#refusal(`it has format ${head[numberAt]}, and this version reads format ${number}`);
+    }
+    const length = head.readUInt32LE(lengthAt);
+    if (length < dataAt + memberEndBytes || length > 2 * blockBytes) throw this.#refusal('it is damaged');
+    return length;
+  }
+
+  read(offset: number, length: number): Uint8Array {
+    const { blockBytes } = compressedFormat;
+    const bytes = new Uint8Array(Math.max(0, Math.min(length, this.length - offset)));
+    let done = 0;
+    while (done < bytes.length) {
+      const start = (offset + done) % blockBytes;
+      const piece = this.#blockOf(Math.floor((offset + done) / blockBytes)).subarray(
+        start,
+        start + bytes.length - done,
+      );
+      bytes.set(piece, done);
+      done += piece.length;
+    }
+    this.#onRead?.(offset / this.length);
+    return bytes;
+  }
+
+  #blockOf(index: number): Uint8Array {
+    const block = this.#blocks.get(index) ?? this.#unpack(index);
+    this.#blocks.delete(index);
+    this.#blocks.set(index, block);
+    if (this.#blocks.size > cachedBlocksMax) this.#blocks.delete(this.#blocks.keys().next().value!);
+    return block;
+  }
+
+  #unpack(index: number): Uint8Array {
+    const { blockBytes } = compressedFormat;
+    const start = this.#bounds[index]!;
+    const member = this.#file.read(start, this.#bounds[index + 1]! - start);
+    const damage = `it is damaged after byte ${start}`;
+    let block: Uint8Array;
+    try {
+      block = gunzipSync(member, { maxOutputLength: blockBytes });
+    } catch (error) {
+      throw this.#refusal(damage, error);
+    }
+    if (block.length !== Math.min(blockBytes, this.length - index * blockBytes)) throw this.#refusal(damage);
+    return block;
+  }
+
+  #refusal(reason: string, cause?: unknown): FolderRefused {
+    return new FolderRefused(`cannot use ${this.path}: ${reason}`, this.path, cause);
+  }
+
+  close(): void {
+    this.#file.close();
+  }
+}
+
+/** The path of a run's file, or that of its compressed form if only that exists. */
+export function locateRunFile(path: string): string {
+  const compressed = path + compressedFormat.suffix;
+  return !existsSync(path) && existsSync(compressed) ? compressed : path;
+}
+
+/** Opens a file of a run in the form in which it exists. Throws `FolderRefused`. */
+export function openRunFile(path: string, onRead?: ReadingWatch): EventSource {
+  const located = locateRunFile(path);
+  if (located.endsWith(compressedFormat.suffix)) return new CompressedSource(located, onRead);
+  return new FileSource(located, onRead);
 }
