@@ -62,6 +62,12 @@ export const guards: Readonly<Record<string, Pins | NamedTest>> = {
   sitesCompare: pinnedBy('sixth-edition'),
   riskedViolationsCrash: { file: 'testing/dropped-violations.test.ts', title: 'is a crash from edition 6 on' },
   trainingsStateAllFigures: { file: 'protocols/learning/result/curves.test.ts', title: 'from edition 6 on' },
+  manyWorkersShareByShuffle: { file: 'actors/learning/resting-workers.test.ts', title: 'thousands of workers share' },
+  restingWorkersAreSilent: {
+    file: 'actors/learning/resting-workers.test.ts',
+    title: 'is the default from edition 6 on',
+  },
+  largeRunFilesAreCompressed: { file: 'run/folder/compress.test.ts', title: 'are compressed from edition 6 on' },
   chartObservationsAreChecked: { file: 'authoring/actors/chart/chart.test.ts', title: 'is a crash from edition 6 on' },
 };
 

@@ -29,6 +29,8 @@ export interface Presence {
   /** Announcements since the last one that was acknowledged. */
   readonly unanswered: number;
   readonly options: MembershipOptions;
+  /** Set for a node that never announces itself, because no other node asks for it. */
+  readonly isUnlisted?: true;
 }
 
 export interface WithPresence {
@@ -59,8 +61,8 @@ export const presencePoints = {
 export const presenceDelays = {
   announceEvery: ({ context, event }: { context: WithPresence; event: unknown }) =>
     perhapsSooner(periodMs(context.presence.options.announceEvery), stampOf(event).dice, 'announced early'),
-  announceAgain: ({ context, event }: { context: WithPresence; event: unknown }) =>
-    retryDelayMs(context.presence.options.retryAfter, context.presence.unanswered, stampOf(event).dice),
+  announceAgain: ({ context: { presence }, event }: { context: WithPresence; event: unknown }) =>
+    retryDelayMs(presence.isUnlisted ? null : presence.options.retryAfter, presence.unanswered, stampOf(event).dice),
 };
 
 /** The state of this step is the region's own part of the context. */
@@ -83,7 +85,8 @@ function depart(step: PresenceStep): void {
 }
 
 function tellBootstraps(step: PresenceStep, kind: 'PresenceAnnounced' | 'Departed'): void {
-  const { role, life, announcement, bootstraps } = step.state;
+  const { role, life, announcement, bootstraps, isUnlisted } = step.state;
+  if (isUnlisted) return;
   const message = { kind, role, life, announcement };
   for (const bootstrap of bootstraps) step.send(bootstrap, message);
 }

@@ -196,6 +196,7 @@ const working = {
       JoinAccepted: acceptedAgain,
       Redirected: redirected,
       JoinInvited: invitedAgain,
+      RestGranted: { guard: 'mayRest', actions: 'forgetRound' },
     },
   },
   training: {
@@ -310,6 +311,43 @@ const vaultAnswers = [
 
 const endingComparison = { guard: 'isComparison', actions: 'endComparison' } as const;
 
+const askingAnother = { guard: 'isWondering', actions: 'askAnother' } as const;
+const resumingHeartbeats = { guard: 'isFromCommittee', target: 'beating' } as const;
+
+/** The region that sends heartbeats, from the moment that the shard is on disk until the worker leaves. */
+const heartRegion = {
+  initial: 'silent',
+  on: { Leaving: { target: '.still' } },
+  states: {
+    silent: { on: { ShardHeld: { target: 'beating' } } },
+    beating: {
+      on: {
+        PeersFound: askingAnother,
+        HeartbeatRequested: { guard: 'isFromCommittee', actions: 'answerCall' },
+        RestGranted: { guard: 'mayRest', target: 'excused', actions: 'beginSilence' },
+      },
+      after: {
+        heartbeatEvery: [
+          { guard: 'isUnheard', target: 'beating', reenter: true, actions: ['beat', 'askWhoServes'] },
+          { target: 'beating', reenter: true, actions: 'beat' },
+        ],
+      },
+    },
+    /** Only with `resting: silent`. The aggregator expects no heartbeats until it calls, or until the link to it breaks. */
+    excused: {
+      on: {
+        PeersFound: askingAnother,
+        HeartbeatRequested: { ...resumingHeartbeats, actions: 'answerCall' },
+        RoundOpened: resumingHeartbeats,
+        JoinAccepted: resumingHeartbeats,
+        Redirected: resumingHeartbeats,
+        linkDown: { guard: 'isLinkToServer', target: 'beating' },
+      },
+    },
+    still: { type: 'final' },
+  },
+} as const;
+
 function workerChart() {
   return workerSetup().createMachine({
     id: 'worker',
@@ -331,23 +369,7 @@ function workerChart() {
     },
     states: {
       presence: presenceRegion<WorkerContext, WorkerEvent>(),
-      heart: {
-        initial: 'silent',
-        on: { Leaving: { target: '.still' } },
-        states: {
-          silent: { on: { ShardHeld: { target: 'beating' } } },
-          beating: {
-            on: { PeersFound: { guard: 'isWondering', actions: 'askAnother' } },
-            after: {
-              heartbeatEvery: [
-                { guard: 'isUnheard', target: 'beating', reenter: true, actions: ['beat', 'askWhoServes'] },
-                { target: 'beating', reenter: true, actions: 'beat' },
-              ],
-            },
-          },
-          still: { type: 'final' },
-        },
-      },
+      heart: heartRegion,
       work: {
         initial: 'restoring',
         on: { computed: endingTrial, computeFailed: endingTrial },

@@ -470,7 +470,7 @@ function settingOf({ nodes, faults }: ResolvedScenario, { text }: Bounds, { regi
   const { protocols } = vocabularyOf(registry, Object.keys(nodes));
   const messages = [...protocols.values()].map((protocol) => [
     protocol.transport,
-    protocol.messages.map(({ kind }) => kind),
+    protocol.messages.filter(({ isYounger }) => isYounger !== true).map(({ kind }) => kind),
   ]);
   return digestOf([nodes, faults, text, messages]);
 }

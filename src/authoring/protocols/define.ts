@@ -80,6 +80,8 @@ export interface MessageDefinition {
    * themselves.
    */
   readonly isUrgent: (message: ValueMap) => boolean;
+  /** Whether its protocol was first released without it. Stored corpora of guided searches then stay valid. */
+  readonly isYounger?: boolean;
 }
 
 /**
@@ -91,7 +93,16 @@ export type LargestBlob = (config: ValueMap) => number;
 type MessageOptions = Partial<
   Pick<
     MessageDefinition,
-    'signed' | 'sealed' | 'private' | 'largestBlob' | 'blobBytes' | 'blobsMax' | 'isUrgent' | 'exact' | 'large'
+    | 'signed'
+    | 'sealed'
+    | 'private'
+    | 'largestBlob'
+    | 'blobBytes'
+    | 'blobsMax'
+    | 'isUrgent'
+    | 'exact'
+    | 'large'
+    | 'isYounger'
   >
 >;
 
@@ -176,6 +187,7 @@ export function defineMessage(
     ...(blobBytes && { blobBytes }),
     blobsMax,
     isUrgent,
+    ...(options.isYounger === true && { isYounger: true }),
   });
 }
 

@@ -65,11 +65,10 @@ export function addLate<Given extends object, Name extends string, Made>(
 
 /** Marks the tables of `makeLateTexts`, in the way of `Makers`. */
 class TextTables extends Adopting {
-  // oxlint-disable-next-line no-unused-private-class-members -- Only its presence counts.
   #holdsTexts = true;
 
   static has(given: object): boolean {
-    return #holdsTexts in given;
+    return #holdsTexts in given && given.#holdsTexts;
   }
 }
 

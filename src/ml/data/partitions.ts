@@ -12,6 +12,9 @@
  * `dirichlet` those of workers that would otherwise have none. Ranges of sorted data have borders, which
  * move for all when the number of workers changes; that is in the nature of `sorted` and `similarity`.
  *
+ * `shuffled` gives shares of the same kind as `iid`. It takes one draw for each sample, where `iid` takes one for each
+ * sample and worker, but nearly all samples move when the workers change.
+ *
  * `given` is not a rule: the data name the client of each sample, and a sample never moves to another worker.
  */
 import * as Schema from 'effect/Schema';
@@ -32,6 +35,7 @@ const Gamma = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 }));
 
 export const Partition = Schema.Union([
   Schema.Struct({ name: Schema.Literal('iid') }),
+  Schema.Struct({ name: Schema.Literal('shuffled') }),
   Schema.Struct({ name: Schema.Literal('sorted') }),
   /** `gamma` is the share of the samples that is divided at random. */
   Schema.Struct({ name: Schema.Literal('similarity'), gamma: Gamma }),
@@ -80,6 +84,8 @@ function ownersOf({ partition, seed, workers }: Division, data: Labels): Uint32A
   switch (partition.name) {
     case 'iid':
       return ownersByHash(seed, workers, data.labels.length);
+    case 'shuffled':
+      return ownersByShuffle(seed, workers.length, data.labels.length);
     case 'sorted':
       return ownersBySimilarity(seed, workers, data, 0);
     case 'similarity':
@@ -94,6 +100,13 @@ function ownersOf({ partition, seed, workers }: Division, data: Labels): Uint32A
       return data.owners.map((client) => places.get(client % partition.workers) ?? workers.length);
     }
   }
+}
+
+/** Deals the shuffled samples to the workers in turn. Workers are shuffled too, since the first ones may get one more. */
+function ownersByShuffle(seed: number, workers: number, samples: number): Uint32Array {
+  const key = childKey(seedKey(seed, 0), 'partition by shuffle');
+  const turns = permutation(workers, streamOf(childKey(key, 'workers')));
+  return permutation(samples, streamOf(childKey(key, 'samples'))).map((position) => turns[position % workers]!);
 }
 
 /** Regression targets have no classes, so the partitions by label take the deciles of the first target. */

@@ -108,11 +108,11 @@ export const dataWords = {
   dataset: datasetWord(),
   ...ownWords,
   partition: withDefault(
-    Schema.Literals(['iid', 'dirichlet', 'similarity', 'sorted', 'column', 'files']),
+    Schema.Literals(['iid', 'shuffled', 'dirichlet', 'similarity', 'sorted', 'column', 'files']),
     'iid',
   ).annotateKey(
     about(
-      'How samples are divided among workers: at random, by label, by the column partitionBy, or one file a worker.',
+      'How samples are divided among workers: at random (iid, or shuffled for thousands of workers), by label, by the column partitionBy, or one file a worker.',
     ),
   ),
   alpha: withDefault(Schema.Finite.check(Schema.isBetween(alphaBounds)), 0.5).annotateKey(

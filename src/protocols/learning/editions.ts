@@ -51,4 +51,16 @@ export const { behaviours, isEnabled } = defineBehaviours({
       'A training at sites has `trainAlone: auto`, so each site ' +
       '[learns whether joining paid](../learning/site-results.md).',
   },
+  manyWorkersShareByShuffle: {
+    since: 6,
+    about:
+      'Federated rounds of more than 4,096 workers have `partition: shuffled`, ' +
+      'because the time of `iid` grows with [rows times workers](../learning/large-trainings.md#many-workers).',
+  },
+  restingWorkersAreSilent: {
+    since: 6,
+    about:
+      'A training with `selection` has `resting: silent`, so a worker ' +
+      '[sends nothing while it is not selected](../systems/learning/rounds.md#resting-workers).',
+  },
 });

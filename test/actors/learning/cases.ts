@@ -53,7 +53,7 @@ export const cases: SystemCases = {
       decimal missing predict targets features testData testLabel inputs
       channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
       trainerConfig trainerTimeout trainerProcesses
-      seed rounds quorum roundTimeout joinTimeout selection earlyStopping resume
+      seed rounds quorum roundTimeout joinTimeout selection resting earlyStopping resume
       aggregate byzantine clippingRadius clippingIterations smoothing smoothingIterations preAggregate bucketSize
       clippingNorm localSteps localStepsMin workerMomentum gradientNormMax l2Penalty
       dncFilter dncCoordinates dncIterations trustedWorker rootSamples aggregateOptions localEpochs batch momentum
@@ -73,6 +73,7 @@ export const cases: SystemCases = {
     committee('mean', {}),
     variant('median', { aggregate: 'median', byzantine: 1 }),
     variant('selection', { selection: { workers: 4 } }),
+    variant('silent-selection', { selection: { workers: 4 }, resting: 'silent' }),
     variant('secure-sum', { secureAggregation: { protocol: 'secagg' } }),
   ],
   idleCases: [

@@ -116,5 +116,5 @@ export const others: Readonly<Record<string, string>> = {
     preAggregate bucketSize dncFilter dncCoordinates dncIterations trustedWorker rootSamples aggregateOptions serverRate
     serverRateSchedule clippingNorm`,
   'they are times': `roundTimeout joinTimeout bandwidth stretched heartbeatEvery suspectAt deviationMin followEvery
-    retryAfter resendAfter`,
+    retryAfter resendAfter resting`,
 };

@@ -42,7 +42,7 @@ function dominance(partition: Partition, data: Labels, workers = 20, seed = 7): 
 }
 
 const partitions: fc.Arbitrary<Partition> = fc.oneof(
-  fc.constantFrom<Partition>({ name: 'iid' }, { name: 'sorted' }),
+  fc.constantFrom<Partition>({ name: 'iid' }, { name: 'shuffled' }, { name: 'sorted' }),
   fc.double({ min: 0, max: 1, noNaN: true }).map((gamma): Partition => ({ name: 'similarity', gamma })),
   fc.double({ min: 0.001, max: 100, noNaN: true }).map((alpha): Partition => ({ name: 'dirichlet', alpha })),
 );
@@ -193,4 +193,13 @@ test('a worker that takes no part, or one named twice, is a programmer error', (
     samplesOfShare({ partition: { name: 'sorted' }, seed: 1, workers, data: '' }, evenLabels(10, 2), worker);
   expect(share(workersUpTo(2), 'worker-07')).toThrow('worker-07 is not among');
   expect(share(['worker-00', 'worker-00'], 'worker-00')).toThrow('named once');
+});
+
+test('shuffled gives mixed shares of equal sizes, which follow from the seed', () => {
+  const data = { classes: 4, labels: Uint8Array.from({ length: 4_002 }, (_, index) => Math.floor(index / 1_001)) };
+  const shares = sharesOf({ name: 'shuffled' }, 1, workersUpTo(20), data);
+  expect(new Set(shares.map((share) => share.length))).toEqual(new Set([200, 201]));
+  expect(dominance({ name: 'shuffled' }, data)).toBeLessThan(0.32);
+  expect(dominance({ name: 'shuffled' }, evenLabels(4_000, 4))).toBeLessThan(0.32);
+  expect(sharesOf({ name: 'shuffled' }, 2, workersUpTo(20), data)).not.toEqual(shares);
 });

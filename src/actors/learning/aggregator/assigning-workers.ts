@@ -35,7 +35,7 @@ import {
   workerSearch,
   workerUpdate,
 } from './attendance.ts';
-import { withRestingFlag, withRestingFlags } from './cohort.ts';
+import { callSelectedWorkers, withoutExcuse, withRestingFlag, withRestingFlags } from './cohort.ts';
 import { isLarge, isOver, leads, type AggregatorContext } from './context.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 
@@ -72,7 +72,9 @@ export function reassignWorkers(step: AggregatorStep, before: AggregatorContext)
   const taken = rows.filter(
     ({ node }) => findWorker(step.state.workers, node) === undefined && takesPart(before.ledger, node),
   );
+  const excused = listExcused(step.state.workers);
   step.set({ workers: makeNodeTable(rows), dividedBy: given });
+  redirectHandedOver(step, excused);
   if (taken.length > 0) step.observe('workers-taken-over', { workers: taken.map(({ node }) => node) });
   // A resting worker may get no round for a long time. Unless it is told of its new member, its heartbeats go to the
   // old one, and this member suspects it.
@@ -80,6 +82,19 @@ export function reassignWorkers(step: AggregatorStep, before: AggregatorContext)
     if (resting === true) step.send(node, { kind: 'Redirected', to: agreement.self });
   }
   cutMissingShards(step);
+}
+
+const listExcused = workerFilter(({ isExcused }) => isExcused === true);
+
+/**
+ * Tells silent workers that another member serves them now. That member tells them too, but it may not reach them, and
+ * only their heartbeats can reveal that (bypassing-members.ts).
+ */
+function redirectHandedOver(step: AggregatorStep, excused: readonly ServedWorker[]): void {
+  for (const { node } of excused) {
+    if (findWorker(step.state.workers, node) !== undefined || !takesPart(step.state.ledger, node)) continue;
+    step.send(node, { kind: 'Redirected', to: present(membersOfWorker(step.state, node), 'a serving member').server });
+  }
 }
 
 /**
@@ -208,6 +223,7 @@ export function openNextRound(step: AggregatorStep): void {
     step.set({ unobservedRound: null });
     step.observe('round-opened', { round });
   }
+  callSelectedWorkers(step);
   for (const row of listAwaited(step.state.workers)) {
     const told = sendOpenRound(step, row, false);
     if (told !== undefined) step.set({ workers: withWorker(step.state.workers, told) });
@@ -260,12 +276,16 @@ export function withKnownRound(row: ServedWorker, round: number, nowUs: Micros):
   return { ...row, knownRound: round, pace: hasArrived ? paceAfter(pace, opened, nowUs) : pace };
 }
 
-/** A link went down or refused a frame: transfers in flight to that node may be resent. */
+/** A link went down or refused a frame: transfers in flight to that node may be resent, and it must be heard again. */
 export function noteLostLink(step: AggregatorStep, event: EventOf<'linkDown' | 'sendRefused'>): void {
   const node = event.type === 'linkDown' ? event.peer : event.to;
   const row = findWorker(step.state.workers, node);
   if (row === undefined) return;
   step.set({
-    workers: withWorker(step.state.workers, { ...row, given: null, opened: lostWithLink(row.opened) }),
+    workers: withWorker(step.state.workers, {
+      ...withoutExcuse(step, row),
+      given: null,
+      opened: lostWithLink(row.opened),
+    }),
   });
 }

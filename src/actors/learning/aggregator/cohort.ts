@@ -1,17 +1,24 @@
+import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
+import { present } from '../../../kernel/assert.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { firstPulse } from '../../../protocols/learning/membership/suspicion.ts';
+import { openSelection } from '../../../protocols/learning/round-commit/ledger.ts';
 /**
  * How a member learns the cohort of a round, which is the set of workers that were selected for it.
  *
  * The committee commits the cohort as a blob (selecting.ts), which each member reads with a task. Until a member has
  * read the blob, it asks none of its workers to train, and offers no part. A cohort only grows within its round, so an
  * update that was counted stays valid.
+ *
+ * With `resting: silent`, a member answers the heartbeat of a resting worker with `RestGranted`. The worker is then
+ * *excused*: it sends nothing, and is not suspected for that. The member watches it again, and asks for its heartbeats,
+ * once it is selected. A broken link ends the silence at both ends, so a worker that dies at rest is suspected too.
  */
-import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
-import { openSelection } from '../../../protocols/learning/round-commit/ledger.ts';
+import { restsSilently } from '../../../protocols/learning/training/participation.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import type { NodeTable } from '../roster.ts';
-import { findWorker, withWorker, workerUpdate } from './attendance.ts';
-import type { AggregatorContext, DrawOfRound } from './context.ts';
+import { findWorker, withWorker, workerFilter, workerUpdate } from './attendance.ts';
+import { isOver, type AggregatorContext, type DrawOfRound } from './context.ts';
 import type { AggregatorStep } from './step.ts';
 
 const setOf = memoizeByIdentity((workers: readonly NodeId[]) => new Set(workers));
@@ -68,3 +75,46 @@ export function takeCohort(step: AggregatorStep, { round, draw }: DrawOfRound, w
 /** How long this member has waited for the updates of the round's cohort. */
 export const cohortWaitUsOf = ({ state, mono }: AggregatorStep): number =>
   Math.round(mono - (state.cohort?.sinceUs ?? mono));
+
+// Silence at rest.
+
+/** Answers the heartbeat of a worker that no round needs now. `round` is the newest round that the worker knows. */
+export function grantRest(step: AggregatorStep, worker: NodeId, round: number): void {
+  const { options, workers, openRound } = step.state;
+  if (!restsSilently(options)) return;
+  const row = present(findWorker(workers, worker), 'the row of a served worker');
+  // A worker that knows the open round may have been selected in a draw that this member has yet to read.
+  const isUnneeded = isOver(step.state) || (row.resting === true && round < openRound);
+  if (!isUnneeded) return;
+  step.send(worker, { kind: 'RestGranted', round });
+  step.set({ workers: withWorker(workers, { ...row, isExcused: true }) });
+}
+
+/** The row of a worker whose heartbeats are expected from now on, if they were not. */
+export function withoutExcuse({ state, mono }: AggregatorStep, row: ServedWorker): ServedWorker {
+  if (row.isExcused !== true) return row;
+  return { ...row, isExcused: false, pulse: firstPulse(mono, state.options.heartbeatEvery ?? 1) };
+}
+
+const listOwing = workerFilter(
+  ({ resting, update, leaving }) => resting !== true && update === null && leaving === null,
+);
+
+/** A selected worker that stays silent is asked again after this many periods of heartbeats. */
+const periodsBetweenCalls = 2;
+
+/**
+ * Asks the selected workers that are silent for heartbeats. The requests precede the round's models, because a model
+ * may take longer to arrive than a worker may be silent.
+ */
+export function callSelectedWorkers(step: AggregatorStep): void {
+  const { options, workers, openRound } = step.state;
+  if (!restsSilently(options) || options.heartbeatEvery === null) return;
+  for (const row of listOwing(workers)) {
+    const latestUs = Math.max(row.pulse.heardUs, row.calledUs ?? 0);
+    const isOverdue = step.mono - latestUs >= periodsBetweenCalls * options.heartbeatEvery;
+    if (row.isExcused !== true && !isOverdue) continue;
+    step.send(row.node, { kind: 'HeartbeatRequested', round: openRound });
+    step.set({ workers: withWorker(step.state.workers, { ...withoutExcuse(step, row), calledUs: step.mono }) });
+  }
+}

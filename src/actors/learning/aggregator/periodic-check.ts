@@ -14,7 +14,7 @@ import { cutMissingShards, openNextRound, reassignWorkers } from './assigning-wo
  * The aggregator's periodic check, which is the chart's region `watch`. It suspects nodes that have been silent for too
  * long, and retries whatever a lost message or a failed device has left undone.
  */
-import { workerFilter } from './attendance.ts';
+import { workerFilter, workerUpdate } from './attendance.ts';
 import { stepAsideIfProbeUnanswered } from './bypassing-members.ts';
 import { isLarge, type AggregatorContext } from './context.ts';
 import { retryFetches, heldUpdates } from './fetching-updates.ts';
@@ -34,8 +34,10 @@ export const watchEveryUs = ({ options, committee }: AggregatorContext): Micros 
 const checksPerHeartbeat = 2;
 
 /** Whether a worker's heartbeats are expected. */
-const isWatched = ({ leaving, suspected }: ServedWorker): boolean => leaving === null && !suspected;
+const isWatched = ({ leaving, suspected, isExcused }: ServedWorker): boolean =>
+  leaving === null && !suspected && isExcused !== true;
 const listWatched = workerFilter(isWatched);
+const updateUnexcused = workerUpdate(({ isExcused }) => isExcused !== true);
 
 /** Time during which this node itself was paused does not count as other nodes' silence. */
 function forgiveOwnPause(step: AggregatorStep): void {
@@ -47,7 +49,7 @@ function forgiveOwnPause(step: AggregatorStep): void {
     ...row,
     pulse: resumeAfterPause(row.pulse, pausedUs, step.mono),
   });
-  step.set({ workers: mapRows(workers, resumed), watched: mapRows(watched, resumed) });
+  step.set({ workers: updateUnexcused(workers, resumed), watched: mapRows(watched, resumed) });
 }
 
 /** Suspects the workers that have fallen silent, so that no round waits for them. */

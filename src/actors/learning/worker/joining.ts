@@ -171,6 +171,22 @@ function askAnother(step: WorkerStep, { message }: EventOf<'PeersFound'>): void 
   step.set({ wondering: false, heartbeats: heartbeats + 1 });
 }
 
+// Under `resting: silent`, a worker that no round needs sends no heartbeats. aggregator/cohort.ts has the other side.
+
+/** The worker falls silent. The sender serves it, and the worker relies on the link to that aggregator from now on. */
+function beginSilence(step: WorkerStep, { from }: EventOf<'RestGranted'>): void {
+  step.set({ aggregator: from, ...afterAnAnswer });
+}
+
+/**
+ * Answers `HeartbeatRequested` at once. A request does not show that heartbeats arrive, so a repeated one does not keep
+ * the worker from looking for another aggregator.
+ */
+function answerCall(step: WorkerStep, { from }: EventOf<'HeartbeatRequested'>): void {
+  if (from !== step.state.aggregator) step.set({ aggregator: from, unheard: 0 });
+  sendHeartbeat(step);
+}
+
 // Under `selection.devices`, the leader selects the workers of a round by the state of their devices.
 
 /** Tells the aggregator the state of this worker's device, if the worker has read it. */
@@ -207,6 +223,8 @@ export const joiningActions = {
   beat: sendHeartbeat,
   askWhoServes,
   askAnother,
+  beginSilence,
+  answerCall,
   confirmReach,
   takeReading: takeDeviceReading,
 };

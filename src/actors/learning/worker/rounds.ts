@@ -123,6 +123,11 @@ function noteReceipt(step: WorkerStep): void {
   step.set({ answered: round, submitted: null, pace: nextPace, ...afterAnAnswer });
 }
 
+/** The worker's round is committed, so no aggregator asks for its update again. Thousands of these would fill memory. */
+function forgetRound(step: WorkerStep): void {
+  step.set({ weights: null, update: null });
+}
+
 function sayGoodbye(step: WorkerStep): void {
   const { round, aggregator } = step.state;
   if (aggregator !== null) step.send(aggregator, { kind: 'WorkerLeft', round });
@@ -141,5 +146,6 @@ export const roundActions = {
   submit,
   noteLostUpdate,
   noteReceipt,
+  forgetRound,
   sayGoodbye,
 };

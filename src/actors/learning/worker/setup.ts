@@ -158,6 +158,9 @@ const guards = {
   repeatsAnswered: ({ context, event }: WorkerArguments) =>
     repeatsRound({ context, event }) && context.update !== null && !isOnItsWay({ context, event }),
   isUnheard: ({ context }: WorkerArguments) => context.unheard >= heartbeatsUnheardMax,
+  // A grant for an earlier round was overtaken by the opening of a later one.
+  mayRest: ({ context, event }: WorkerArguments) =>
+    event.type === 'RestGranted' && isAggregator(event.from) && event.message.round === context.round,
   isWondering: ({ context }: WorkerArguments) => context.wondering,
   isTrainingOfRound,
   isSiteRefused,

@@ -35,6 +35,7 @@ const keysByReason: readonly (readonly [reason: string, keys: readonly string[]]
     [
       'quorum',
       'selection',
+      'resting',
       'roundTimeout',
       'joinTimeout',
       'bandwidth',

@@ -1,6 +1,8 @@
-/** Loads the data of a training, in the encoding of the model that it starts from (docs/learning/data.md). */
 import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
+/** Loads the data of a training, in the encoding of the model that it starts from (docs/learning/data.md). */
+import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import { present } from '../../../kernel/assert.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { DatasetRefused, encodeDataset, type Dataset, type DatasetSplit } from '../../../ml/data/dataset.ts';
@@ -12,6 +14,7 @@ import { recoded, scalesOf } from '../../../ml/data/recoding.ts';
 import { modelColumnsOf } from '../../../ml/data/table/earlier-model.ts';
 import { mergedSamplesMax } from '../../../ml/merging/merge.ts';
 import { ownOptionsOf, requireFittingWords, type ReadingWords, type WrittenData } from '../../data-sets/words.ts';
+import { isEnabled } from '../editions.ts';
 import {
   readStartMetadata,
   encodingIn,
@@ -176,6 +179,17 @@ function refuseTooMany(samples: number): void {
     `${samples} training samples are more than the ${mergedSamplesMax - 1} that a round can weigh`,
     ['dataset'],
   );
+}
+
+/** Up to this many workers, `iid` divides ten thousand rows in less than a second. */
+const workersOfIidMax = 4_096;
+
+/** Gives the section of a training with thousands of workers the partition that is fast for them. */
+export function withDefaultPartition(section: ValueMap, { draws, isWritten, nodes }: DefaultsInput): ValueMap {
+  const dividesRows = section['model'] !== 'bowl' && section['dataset'] !== 'sites';
+  const isLarge = dividesRows && (nodes?.get('worker')?.length ?? 0) > workersOfIidMax;
+  const isWanted = isLarge && isEnabled('manyWorkersShareByShuffle', draws) && !isWritten(['training', 'partition']);
+  return isWanted ? { ...section, partition: 'shuffled' } : section;
 }
 
 function partitionOf({ partition, alpha, gamma }: RawDataOptions, workers: number): Partition {

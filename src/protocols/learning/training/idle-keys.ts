@@ -200,6 +200,7 @@ export const idleTrainingKeys: readonly IdleKeys[] = [
     'name layers under personal',
   ),
   notWith('suspectAt', null, ['deviationMin']),
+  onlyBeside('selection', ['resting']),
   ...idlePrivacyKeys,
 ];
 

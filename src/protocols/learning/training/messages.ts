@@ -128,6 +128,23 @@ const heartbeatSent = defineMessage(
 );
 
 /**
+ * Only with `resting: silent`. Aggregator to a worker that the open round does not need, in answer to a heartbeat: send
+ * no more of them. `round` is that of the heartbeat, so a worker that has got a later round since ignores the message.
+ */
+export type RestGranted = typeof restGranted.Type;
+const restGranted = defineMessage('RestGranted', { round: CountSchema }, ['round'], {
+  isUrgent: () => true,
+  isYounger: true,
+});
+
+/** Only with `resting: silent`. Aggregator to a worker that is selected for `round`: send heartbeats again. */
+export type HeartbeatRequested = typeof heartbeatRequested.Type;
+const heartbeatRequested = defineMessage('HeartbeatRequested', { round: CountSchema }, ['round'], {
+  isUrgent: () => true,
+  isYounger: true,
+});
+
+/**
  * Aggregator to its workers: train on this model. `witness` is another aggregator, which is to receive the update's
  * digest. `broadcast` is what the strategy gives workers beside the model, such as SCAFFOLD's control variate.
  */
@@ -222,5 +239,7 @@ export const trainingMessages = [
   workerLeft,
   deviceReported,
   ...siteMessages,
+  restGranted,
+  heartbeatRequested,
 ];
 export type TrainingMessage = Writable<MessageIn<typeof trainingMessages>>;

@@ -54,7 +54,7 @@ import {
 } from './aggregation.ts';
 import { simulatedBlobBytes } from './blob-sizes.ts';
 import { prepareCompression, type CompressionOptions } from './compression.ts';
-import { notesOnData } from './data.ts';
+import { notesOnData, withDefaultPartition } from './data.ts';
 import { earlyStoppingOptionFields, refuseEndless } from './early-stopping.ts';
 import { flowerStrategyName } from './flower.ts';
 import { idleTrainingKeys } from './idle-keys.ts';
@@ -77,6 +77,7 @@ import {
   participationFiles,
   participationOptionFields,
   prepareParticipation,
+  withDefaultResting,
   workersPerRound,
   type ParticipationOptions,
 } from './participation.ts';
@@ -311,7 +312,8 @@ export const trainingSection: SectionDefinition = {
     const atSites = withSiteDefaults(section, input, { ...federatedRounds, siteDefaults: chooseRoundDefaults });
     const local = withoutIdleEpochs(asStatistics(atSites), input);
     const compared = withSiteNames(withDefaultComparison(local, input), input, federatedRounds.role);
-    return withDefaultTimeouts(withDefaultResult(compared, input), input);
+    const sized = withDefaultPartition(withDefaultResting(compared, input), input);
+    return withDefaultTimeouts(withDefaultResult(sized, input), input);
   },
   dealsData: { role: 'worker', whyAllHoldData },
   ...siteHooks(federatedRounds, sharedFiles),

@@ -2,12 +2,14 @@
 import * as Schema from 'effect/Schema';
 import { numberBetween, SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import { Share, switchable, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import { present } from '../../../kernel/assert.ts';
-import { encode } from '../../../kernel/codec.ts';
+import { encode, type ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { DatasetRefused } from '../../../ml/data/dataset.ts';
 import { parseAvailability } from '../../../ml/selection/availability.ts';
 import { DevicePolicyWords } from '../../device-policy/options.ts';
+import { isEnabled } from '../editions.ts';
 import { countQuorum } from './rules.ts';
 
 const about = (text: string): { description: string } => ({ description: text });
@@ -37,11 +39,36 @@ export const participationOptionFields = {
   selection: Schema.optionalKey(
     switchable(RawSelection, { word: 'by', number: 'workers', share: 'fraction' }),
   ).annotateKey(about('Which workers train in a round; without it, all do.')),
+  resting: Schema.optionalKey(Schema.Literals(['silent', 'heartbeats'])).annotateKey(
+    about('What a worker sends while it is not selected. From edition 6 on, silent is the default.'),
+  ),
 } as const;
 
-type RawOptions = { readonly selection?: typeof RawSelection.Type };
+type RawOptions = Schema.Struct.Type<typeof participationOptionFields> & { readonly dataset?: string };
 export type SelectionOptions = Omit<typeof RawSelection.Type, 'availability'> & { readonly availability?: BlobRef };
 export type ParticipationOptions = { readonly selection?: SelectionOptions };
+
+/** Whether workers send nothing while they are not selected. */
+export const restsSilently = ({ resting }: Pick<RawOptions, 'resting'>): boolean => resting === 'silent';
+
+/** Why these workers always have something to say; undefined if they can rest in silence. */
+function whyNotSilent({ selection, dataset }: RawOptions): string | undefined {
+  if (selection === undefined) return 'without selection, every worker trains in every round';
+  if (dataset === 'sites') return 'a site evaluates every model, also if it is not selected';
+  if (selection.devices !== undefined) return 'under selection.devices, workers keep reporting their devices';
+  return undefined;
+}
+
+/** Adds the default of `resting` to a section. Throws `SectionRefused` if its workers cannot be silent as it says. */
+export function withDefaultResting(section: ValueMap, { draws }: DefaultsInput): ValueMap {
+  const raw = section as RawOptions;
+  const obstacle = whyNotSilent(raw);
+  if (obstacle !== undefined && restsSilently(raw)) {
+    throw new SectionRefused(`no worker rests in silence, because ${obstacle}: remove this key`, ['resting']);
+  }
+  const isWanted = obstacle === undefined && isEnabled('restingWorkersAreSilent', draws);
+  return isWanted ? { resting: 'silent', ...section } : section;
+}
 
 /** How many of this many workers a round asks for. */
 export function workersPerRound({ selection }: RawOptions | ParticipationOptions, admitted: number): number {

@@ -62,6 +62,10 @@ export type ServedWorker = {
   readonly leaving: 'left' | 'emptyShare' | 'equivocation' | null;
   /** Only where workers are selected: whether the open round goes on without it. */
   readonly resting?: boolean;
+  /** Only with `resting: silent`: whether it was told to send no heartbeats, so that its silence means nothing. */
+  readonly isExcused?: boolean;
+  /** Only with `resting: silent`: when it was last asked to send heartbeats again. */
+  readonly calledUs?: number;
 };
 
 /**
