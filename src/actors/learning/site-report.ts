@@ -1,8 +1,9 @@
 /** The report's sections on sites: the figures of each site's last evaluation, and the warnings about sites. */
 import type { ReportDefinition, ReportReader, SeenObservation } from '../../authoring/actors/system.ts';
-import { compareNodeIds } from '../../kernel/ids.ts';
+import { compareNodeIds, compareText } from '../../kernel/ids.ts';
 import { tableOf, type TableCell, type Table } from '../../kernel/text/table.ts';
-import { isKind, type SiteEvaluated } from '../../protocols/learning/training/site-delivery.ts';
+import type { Comparison } from '../../protocols/learning/learner/comparison-task.ts';
+import { isKind, tabulateComparisons, type SiteEvaluated } from '../../protocols/learning/training/site-delivery.ts';
 
 const warningKinds: ReadonlySet<string> = new Set([
   'figures-refused',
@@ -48,6 +49,7 @@ function warningOfFailure({ kind, data }: SeenObservation): string | undefined {
 
 function withSiteTables(reader: ReportReader): ReportReader {
   const latest = new Map<string, Row>();
+  const comparisons = new Map<string, Comparison>();
   const warnings = new Map<string, number>();
   /** These are shown only in a training of sites. The reports of other trainings list failed workers elsewhere. */
   const failureWarnings = new Set<unknown>();
@@ -56,6 +58,9 @@ function withSiteTables(reader: ReportReader): ReportReader {
     if (isKind(observation, 'site-evaluated') && observation.data.figures && observation.data.owner === undefined) {
       const { number: training = 1, round = observation.data.round } = job ?? {};
       latest.set(`${training} ${node}`, { ...observation.data, site: node, training, round });
+    }
+    if (isKind(observation, 'site-compared') && 'figures' in observation.data) {
+      comparisons.set(job === undefined ? node : `training ${job.number}, ${node}`, observation.data);
     }
     const warning = warningKinds.has(kind) ? data['warning'] : warningOfFailure(observation);
     if (typeof warning !== 'string') return;
@@ -70,6 +75,7 @@ function withSiteTables(reader: ReportReader): ReportReader {
     tables: () => ({
       ...reader.tables(),
       'site-figures': tableOfSites(latest),
+      'site-comparisons': tabulateComparisons([...comparisons].sort(([a], [b]) => compareText(a, b))),
       'site-warnings': tableOf(
         ['times', 'warning'],
         Array.from(warnings, ([warning, times]) => ({ warning, times })).filter(
@@ -91,6 +97,11 @@ export function withSiteReport(report: ReportDefinition): ReportDefinition {
         lead: 'The last model that each site evaluated on its own data, also the figures that its policy keeps there.',
         data: 'site-figures',
         isInSummary: true,
+      },
+      {
+        title: 'Did joining pay?',
+        lead: 'The finished model beside one that each site has trained alone. Of live nodes, only that site sees this.',
+        data: 'site-comparisons',
       },
       {
         title: 'Warnings about sites',

@@ -7,14 +7,14 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
-import { alignedLines, type Table, type TableCell } from '../../../kernel/text/table.ts';
+import { alignedLines } from '../../../kernel/text/table.ts';
 import { parseEncoding } from '../../../ml/data/encoding.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../ml/floats.ts';
 import { withPersonalValues } from '../../../ml/strategies/strategy.ts';
 import type { Kept } from '../../../ml/tasks/local-training.ts';
 import type { ComparedFigures, Comparison } from '../learner/comparison-task.ts';
 import { asTrainedSection, trainedModelFile } from '../training/provenance.ts';
-import { siteFileNames } from '../training/site-delivery.ts';
+import { roundFigure, siteFileNames, tabulateComparisons } from '../training/site-delivery.ts';
 import type { StrategyOptions } from '../training/strategy.ts';
 
 /**
@@ -30,8 +30,6 @@ export function makePersonalModelFile(section: ValueMap, shared: Uint8Array, val
 
 /** The data of the observation `site-compared`. */
 export const readComparison = (data: ValueMap): Comparison => data as ValueMap & Comparison;
-
-const roundFigure = (figure: number): number => Number(figure.toPrecision(4));
 
 const verdicts: Readonly<Record<ComparedFigures['joining'], string>> = {
   paid: 'Joining paid',
@@ -59,28 +57,6 @@ export function describeComparison(comparison: Comparison): string {
 export function makeComparisonFile(comparison: Comparison): Uint8Array {
   const document = { format: 1, summary: describeComparison(comparison), ...comparison };
   return new TextEncoder().encode(`${JSON.stringify(document, null, 2)}\n`);
-}
-
-const figuresMax = 8;
-
-/** A row for each model of each site that has figures. The verdict stands beside the model that it judges. */
-export function tabulateComparisons(comparisons: readonly (readonly [string, Comparison])[]): Table {
-  const compared = comparisons.flatMap(([site, one]) => ('whyNot' in one ? [] : [{ site, ...one }]));
-  const all = new Set(compared.flatMap(({ figures }) => Object.keys(figures.federated)));
-  const names = ['loss', ...[...all].filter((name) => name !== 'loss').sort()].slice(0, figuresMax);
-  const isRegression = compared.some((one) => one.isRegression);
-
-  const rows = compared.flatMap(({ site, samples, figures: { federated, personal, alone }, joining }) =>
-    Object.entries({ federated, ...(personal && { personal }), alone }).map(([model, figures]): TableCell[] => [
-      site,
-      samples,
-      model,
-      ...names.map((name) => (figures[name] === undefined ? null : roundFigure(figures[name]))),
-      model === (personal ? 'personal' : 'federated') ? joining : '',
-    ]),
-  );
-  const headings = names.map((name) => (name === 'accuracy' && isRegression ? 'R²' : printable(name)));
-  return { columns: ['site', 'rows', 'model', ...headings, 'joining'], rows };
 }
 
 /** The sites whose comparisons a terminal shows. */

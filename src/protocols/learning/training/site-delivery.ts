@@ -11,6 +11,9 @@ import {
   type Observation,
   type Property,
 } from '../../../kernel/properties.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
+import type { Table, TableCell } from '../../../kernel/text/table.ts';
+import type { Comparison } from '../learner/comparison-task.ts';
 import { spendingOf } from '../private-training/spending.ts';
 import { defined } from '../round-commit/carried.ts';
 import { shownEvaluation } from './site-figures.ts';
@@ -46,8 +49,34 @@ export type SiteEvaluated = {
 
 export const { isKind } = observing<{
   'site-evaluated': SiteEvaluated;
+  'site-compared': Comparison;
   'evaluation-committed': { readonly round: number; readonly carried: ValueMap };
 }>();
+
+/** A figure of a site as a table or a sentence shows it. */
+export const roundFigure = (figure: number): number => Number(figure.toPrecision(4));
+
+const figuresMax = 8;
+
+/** A row for each model of each site that has figures. The verdict stands beside the model that it judges. */
+export function tabulateComparisons(comparisons: readonly (readonly [string, Comparison])[]): Table {
+  const compared = comparisons.flatMap(([site, one]) => ('whyNot' in one ? [] : [{ site, ...one }]));
+  const all = new Set(compared.flatMap(({ figures }) => Object.keys(figures.federated)));
+  const names = ['loss', ...[...all].filter((name) => name !== 'loss').sort()].slice(0, figuresMax);
+  const isRegression = compared.some((one) => one.isRegression);
+
+  const rows = compared.flatMap(({ site, samples, figures: { federated, personal, alone }, joining }) =>
+    Object.entries({ federated, ...(personal && { personal }), alone }).map(([model, figures]): TableCell[] => [
+      site,
+      samples,
+      model,
+      ...names.map((name) => (figures[name] === undefined ? null : roundFigure(figures[name]))),
+      model === (personal ? 'personal' : 'federated') ? joining : '',
+    ]),
+  );
+  const headings = names.map((name) => (name === 'accuracy' && isRegression ? 'R²' : printable(name)));
+  return { columns: ['site', 'rows', 'model', ...headings, 'joining'], rows };
+}
 
 export function figuresRefused(round: number, worker: string, reason: string): RecordCommand {
   const warning = `the figures of ${worker} do not count: ${reason}`;

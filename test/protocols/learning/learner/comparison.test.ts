@@ -32,6 +32,8 @@ test('joining pays for a small site, not for one that differs, and no other node
   const { stdout, stderr } = await project.orrery('run', 'small.yaml', '--out', 'run', '--threads', '1');
   expect(stdout + stderr).toMatch(/worker-02 +8 +federated .* did not pay\n.*worker-02 +8 +alone .*sites.asFeature/su);
 
+  expect(project.read('run/report.html')).toMatch(/Did joining pay\?.*did not pay/su);
+
   const small = project.comparisonAt(1);
   expect(small).toMatchObject({ format: 1, round: 6, samples: 60, joining: 'paid' });
   expect(small.summary).toMatch(/^Joining paid: on this site's 60 held-out rows, the loss is/u);
