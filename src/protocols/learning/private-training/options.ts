@@ -174,8 +174,13 @@ export const isAtSites = ({ dataset }: Source): boolean => dataset === 'sites';
 /** A scenario does not know the sizes of sites, so `batch` cannot give the rate. */
 const siteSamplingRate = 0.1;
 
-export const sumsSecurely = ({ secureAggregation, privacy }: RawPrivateOptions): boolean =>
-  secureAggregation !== undefined || privacy?.mechanism === 'dp-fedavg';
+export const sumsSecurely = ({
+  secureAggregation,
+  privacy,
+}: {
+  readonly secureAggregation?: unknown;
+  readonly privacy?: { readonly mechanism: string };
+}): boolean => secureAggregation !== undefined || privacy?.mechanism === 'dp-fedavg';
 
 /**
  * What one round costs each of a worker's persons. An aggregator sees which workers take part, so their sampling

@@ -7,10 +7,10 @@ import type { DefaultsInput } from '../../../authoring/protocols/sections/sectio
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
 import { quoted } from '../../../ml/data/table/values.ts';
-import { sumsSecurely, type RawPrivateOptions } from '../private-training/options.ts';
+import { sumsSecurely } from '../private-training/options.ts';
 import { siteNamesOf, type SiteDataShape } from './site-shape.ts';
 
-type RawOptions = Pick<RawPrivateOptions, 'secureAggregation' | 'privacy'> & {
+type RawOptions = Parameters<typeof sumsSecurely>[0] & {
   readonly sites?: SiteDataShape;
   readonly statistics?: string;
   readonly aggregate?: unknown;

@@ -64,7 +64,7 @@ import { learningModelOf, wantedStatistics, type RawStatisticsOptions } from './
 type RawOptions = RawSiteOptions &
   RawStartOptions &
   RawJudgedOptions &
-  Pick<RawPrivateOptions, 'consent' | 'secureAggregation' | 'privacy'> &
+  Pick<RawPrivateOptions, 'consent'> &
   Parameters<typeof hasAllFigures>[0] &
   Parameters<typeof noisesMetrics>[0] &
   RawStatisticsOptions & {
