@@ -13,6 +13,21 @@ interface Clause {
 
 const closed = 'GrpcBridgeClosed';
 
+const status = { type: 'Status', code: 'Code', message: 'str' };
+const parameters = { type: 'Parameters', tensors: ['bytes'], tensor_type: 'str' };
+/** The probe shows the fields of a value only if it is a plain `dict`. */
+const scalars = {
+  int: 'int',
+  huge: 'int',
+  float: 'float',
+  bool: 'bool',
+  str: 'str',
+  bytes: 'bytes',
+  config: 'str',
+  parameters: 'str',
+};
+const config = 'ConfigRecord bytes:bytes float:float int:int str:str types:bool';
+
 export const streamContract: readonly Clause[] = [
   {
     name: 'errors',
@@ -25,6 +40,30 @@ export const streamContract: readonly Clause[] = [
       'a list among the metrics': closed,
       'the clients that are left': [],
       'a call of a client that is gone': closed,
+    },
+  },
+  {
+    name: 'types',
+    seen: {
+      get_properties: { type: 'GetPropertiesRes', status, properties: scalars },
+      get_parameters: { type: 'GetParametersRes', status, parameters },
+      fit: { type: 'FitRes', status, parameters, num_examples: 'int', metrics: scalars },
+      evaluate: { type: 'EvaluateRes', status, loss: 'float', num_examples: 'int', metrics: scalars },
+      'the configs that a client gets': [config, config, config, config],
+      'the parameters that a client gets': ['list float32(2, 3)', 'list float32(2, 3)'],
+      'a proxy': { cid: 'str', properties: {} },
+      'a fraction as the number of examples': closed,
+    },
+  },
+  {
+    name: 'refusals',
+    seen: {
+      'a list for get_properties': 'ValueError',
+      'a list for get_parameters': 'ValueError',
+      'a text as a tensor': 'TypeError',
+      'a number of 32 bits in the config': 'ValueError',
+      'a list among the properties': closed,
+      'too many examples': closed,
     },
   },
   {

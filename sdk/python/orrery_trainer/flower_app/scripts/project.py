@@ -4,6 +4,7 @@ import functools
 import math
 import os
 import re
+import sys
 import traceback
 from pathlib import Path
 from typing import Iterator
@@ -11,7 +12,7 @@ from typing import Iterator
 from flwr.app import Context
 
 from ..grid import VirtualGrid
-from ..problems import Problem, describe
+from ..problems import Problem, describe, portable
 from ..process import VirtualProcess, import_from
 from ..project import LINK_NODE_ID, Project, act_as, refuse_bad_setup
 from ..scheduler import local
@@ -27,6 +28,8 @@ from .stream_server import make_server, start_server
 
 LAUNCH_US = 600_000_000  # A script has started all its clients by then.
 WRAPPERS_MAX = 8
+PRINTED_LINES_MAX = 8
+PRINTED_CHARACTERS_MAX = 4000
 _MINIMUMS = ("min_available_clients", "min_fit_clients", "min_evaluate_clients", "num_sampled_clients")
 
 
@@ -43,6 +46,26 @@ def _find_usage_error(error: BaseException) -> "str | None":
     """argparse exits with a number, and has the reason only in its frames."""
     frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__) if frame.f_globals.get("__name__") == "argparse"]
     return next((frame.f_locals.get("message") for frame in frames if frame.f_code.co_name == "error"), None)
+
+
+@contextlib.contextmanager
+def _noting_prints() -> Iterator[list[str]]:
+    """Gives a list that afterwards has the last lines that were printed or logged, under a heading, or none."""
+    stream, text, lines = sys.stderr, "", []  # `sys.stdout` is the same stream.
+
+    def write(part: str) -> int:
+        nonlocal text
+        written = type(stream).write(stream, part)
+        text = (text + part)[-PRINTED_CHARACTERS_MAX:]
+        return written
+
+    stream.write = write
+    try:
+        yield lines
+    finally:
+        del stream.write
+    if printed := [f"  {portable(line)}" for line in text.splitlines() if line.strip()]:
+        lines += ["The script had printed:", *printed[-PRINTED_LINES_MAX:]]
 
 
 class ScriptProject(Project):
@@ -170,8 +193,9 @@ class ScriptProject(Project):
         reached: list = []
         os.environ["HYDRA_FULL_ERROR"] = "1"  # Otherwise Hydra turns an exception into an exit code.
         try:
-            process.activate()
-            yield reached
+            with _noting_prints() as printed:
+                process.activate()
+                yield reached
             error = process.error or process.thread_error
         finally:
             process.end()
@@ -180,10 +204,11 @@ class ScriptProject(Project):
 
         if not (self._pin and str(getattr(error, "name", "")).startswith("flwr.")):
             refuse_bad_setup(error)
+        usual_remedy = f"Does it lack data or arguments? {HOW_TO_STATE}"
         if error is None:
-            raise Problem("setup", f'"{command}" ended without starting Flower. {HOW_TO_STATE}')
+            raise Problem("setup", f'"{command}" ended without starting Flower. {usual_remedy}', printed)
         found = describe(error)
         cause = f'"{command}" raised {found["type"]} at {found["place"]}: {_find_usage_error(error) or found["message"]}'
         is_outdated = self._pin and re.search(r"\bflwr\b|\bfl\.", "\n".join(found["traceback"][-3:]))
-        remedy = f"{self._pin}, and adapt that line" if is_outdated else f"Does it lack data or arguments? {HOW_TO_STATE}"
-        raise Problem("setup", f"{cause}. {remedy}", found["traceback"])
+        remedy = f"{self._pin}, and adapt that line" if is_outdated else usual_remedy
+        raise Problem("setup", f"{cause}. {remedy}", [*found["traceback"], *printed])

@@ -5,10 +5,12 @@ what that refers to. Server and clients share a folder: a call sees the server's
 """
 import hashlib
 import importlib
+import io
 import os
 import pickle
 import sys
 import types
+from collections import ChainMap
 from pathlib import Path
 from typing import Callable, Iterable, NamedTuple
 
@@ -47,6 +49,25 @@ def _forget_classes() -> None:
     pickler = import_pickler()
     pickler._DYNAMIC_CLASS_TRACKER_BY_CLASS.clear()
     pickler._DYNAMIC_CLASS_TRACKER_BY_ID.clear()
+
+
+def _restore_code(build: Callable, arguments: tuple, path: str) -> types.CodeType:
+    return build(*arguments).replace(co_filename=path)
+
+
+def _pickle_with_paths(app: ClientApp) -> bytes:
+    """cloudpickle drops the file names of a script's functions. Tracebacks need them, and they tell an app from a library."""
+    base = import_pickler().Pickler
+
+    def reduce_code(code: types.CodeType) -> tuple:
+        return _restore_code, (*base.dispatch_table[types.CodeType](code), code.co_filename)
+
+    class Pickler(base):
+        dispatch_table = ChainMap({types.CodeType: reduce_code}, base.dispatch_table)
+
+    pickled = io.BytesIO()
+    Pickler(pickled).dump(app)
+    return pickled.getvalue()
 
 
 class Snapshot(NamedTuple):
@@ -130,7 +151,7 @@ class SimulationGrid(VirtualGrid):
         pickler, numbers = import_pickler(), {}
         pickler._get_or_create_tracker_id = lambda kind: numbers.setdefault(kind, str(len(numbers)))  # Random otherwise.
         try:
-            app = pickler.dumps(self._app)
+            app = _pickle_with_paths(self._app)
         except Exception as error:
             cause = f"the client's function cannot be pickled, as Ray needs it to be: {portable(str(error))}"
             raise Problem("setup", f"{cause}. Create that object inside the function")

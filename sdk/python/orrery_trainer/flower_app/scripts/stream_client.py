@@ -15,8 +15,17 @@ from ..records import Blob, decode, encode
 from ..scheduler import local
 from ..workspace import Workspace
 from .execution import run_script
+from .wire import serialize
 
 NODE_ID = -1  # A client on a stream has no id.
+
+# By the type of a message, the function that reads the result from its reply.
+_RESULT_READERS: dict[str, Callable] = {
+    "get_properties": compat.recorddict_to_getpropertiesres,
+    "get_parameters": lambda content: compat.recorddict_to_getparametersres(content, keep_input=True),
+    "train": lambda content: compat.recorddict_to_fitres(content, keep_input=True),
+    "evaluate": compat.recorddict_to_evaluateres,
+}
 
 
 class StreamClosed(grpc.RpcError):
@@ -103,9 +112,5 @@ class ClientScript:
         kind = self._event["type"]
         fields = {"id": "message", "type": kind, "group": "", "createdUs": self.process.now_us, "ttlUs": 10**15}
         content = app(Message(content=decode(self._event["data"])[0], metadata=make_metadata(fields, 0, 0)), context).content
-        # A real client converts its reply, which refuses metrics that are no scalars.
-        if kind == "train":
-            compat.recorddict_to_fitres(content, keep_input=True)
-        elif kind == "evaluate":
-            compat.recorddict_to_evaluateres(content)
+        serialize(_RESULT_READERS[kind](content))  # A real client raises here if a field has a wrong type.
         return encode(content)

@@ -2,8 +2,8 @@
 import hashlib
 import threading
 
+from flwr import common
 from flwr.app import Message, RecordDict
-from flwr.common import EvaluateIns, EvaluateRes, FitIns, FitRes, serde
 from flwr.server import ClientManager, History
 from flwr.server.compat.grid_client_proxy import GridClientProxy
 from flwr.server.server import init_defaults, run_fl
@@ -12,6 +12,7 @@ from flwr.server.superlink.fleet.grpc_bidi.grpc_bridge import GrpcBridgeClosed
 from ..grid import TTL_US_MAX, VirtualGrid
 from ..project import RUN_ID
 from ..scheduler import local
+from .wire import serialize, transmit
 
 
 def make_server(options: dict) -> tuple:
@@ -26,13 +27,21 @@ class _StreamProxy(GridClientProxy):
         super().__init__(node, grid, RUN_ID)
         self.cid = hashlib.sha256(self.cid.encode()).hexdigest()[:32]
 
-    def fit(self, ins: FitIns, timeout: "float | None", group_id: "int | None") -> FitRes:
-        serde.metrics_to_proto(ins.config)
-        return super().fit(ins, timeout, group_id)
+    def get_properties(self, ins: common.GetPropertiesIns, timeout: "float | None", group_id: "int | None") -> common.GetPropertiesRes:
+        serialize(ins)
+        return transmit(super().get_properties(ins, timeout, group_id))
 
-    def evaluate(self, ins: EvaluateIns, timeout: "float | None", group_id: "int | None") -> EvaluateRes:
-        serde.metrics_to_proto(ins.config)
-        return serde.evaluate_res_from_proto(serde.evaluate_res_to_proto(super().evaluate(ins, timeout, group_id)))
+    def get_parameters(self, ins: common.GetParametersIns, timeout: "float | None", group_id: "int | None") -> common.GetParametersRes:
+        serialize(ins)
+        return transmit(super().get_parameters(ins, timeout, group_id))
+
+    def fit(self, ins: common.FitIns, timeout: "float | None", group_id: "int | None") -> common.FitRes:
+        serialize(ins)
+        return transmit(super().fit(ins, timeout, group_id))
+
+    def evaluate(self, ins: common.EvaluateIns, timeout: "float | None", group_id: "int | None") -> common.EvaluateRes:
+        serialize(ins)
+        return transmit(super().evaluate(ins, timeout, group_id))
 
     def _send_receive_recorddict(self, content: RecordDict, kind: str, timeout: "float | None", group: object) -> RecordDict:
         message = Message(content, self.node_id, kind, group_id=str(group or ""), ttl=timeout or TTL_US_MAX / 1e6)

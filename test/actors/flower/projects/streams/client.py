@@ -9,11 +9,29 @@ import numpy as np
 address, index = sys.argv[1], int(sys.argv[2])
 
 
+def describe_call(parameters, config):
+    """One value of each type that a stream carries, and the types that the client was given."""
+    values = {"int": 1, "huge": 2**63, "float": np.float64(0.5), "bool": True, "str": "a", "bytes": b"a"}
+    fields = " ".join(f"{key}:{type(config[key]).__name__}" for key in sorted(config))
+    arrays = " ".join(f"{array.dtype}{array.shape}" for array in parameters)
+    return {**values, "config": f"{type(config).__name__} {fields}", "parameters": f"{type(parameters).__name__} {arrays}"}
+
+
 class Probe(fl.client.NumPyClient):
     calls = 0
     retries = False
 
+    def get_properties(self, config):
+        return {"index": [index]} if "lists" in config else describe_call([], config)
+
+    def get_parameters(self, config):
+        return [np.array([describe_call([], config)["config"]])]
+
     def fit(self, parameters, config):
+        if "types" in config:
+            return parameters, 1, describe_call(parameters, config)
+        if "count" in config:
+            return parameters, config["count"], {}
         self.calls += 1
         self.retries = config.get("retries", False)
         with open(f"calls-{index}.txt", "a") as file:
@@ -27,7 +45,7 @@ class Probe(fl.client.NumPyClient):
         return [np.zeros(1)], 1, {"index": [index] if "lists" in config else index, "calls": self.calls, "inFile": in_file}
 
     def evaluate(self, parameters, config):
-        return 0.1, 1, {}
+        return 0.1, 1, describe_call(parameters, config)
 
 
 probe = Probe()
