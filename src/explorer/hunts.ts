@@ -90,7 +90,7 @@ export class Hunts {
     const hunt: StartedHunt = {
       plan,
       cancellation: new AbortController(),
-      tallier: new HuntTallier([]),
+      tallier: createTallier(plan),
       state: 'running',
       message: '',
     };
@@ -134,7 +134,7 @@ export class Hunts {
         onEntry: (entry) => hunt.tallier.add(entry),
       });
       // Count again: the repeats at the end may have found a run to be nondeterministic.
-      hunt.tallier = new HuntTallier([]);
+      hunt.tallier = createTallier(hunt.plan);
       eachEntry((_, entry) => hunt.tallier.add(entry));
       storeHuntFailure(this.#root, { plan: hunt.plan, tallies: [hunt.tallier.tally()] });
       storeRecentHunt(this.#root, summaryOf(hunt));
@@ -164,4 +164,9 @@ export class Hunts {
 
 function summaryOf({ plan, tallier, cancellation }: StartedHunt): HuntSummary {
   return huntSummaryOf({ plan, tallies: [tallier.tally()], interrupted: cancellation.signal.aborted });
+}
+
+/** A hunt of the explorer has one scenario. */
+function createTallier({ scenarios }: HuntPlan): HuntTallier {
+  return new HuntTallier([], scenarios[0]!.knownFailures);
 }

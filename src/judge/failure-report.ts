@@ -106,8 +106,9 @@ function findingLines(finding: Finding): string[] {
       '  ',
       saidMax,
     ),
+    // The later lines of a stall are sentences on what the nodes wait for, and may end with a remedy too.
     ...shownOf(last).flatMap((line) =>
-      advicePattern.test(line) && line.length > reportColumnsMax
+      (finding.class === 'stalled' || advicePattern.test(line)) && line.length > reportColumnsMax
         ? wrapped(line, '  ', adviceLinesMax)
         : shortened(line),
     ),

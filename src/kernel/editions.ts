@@ -126,6 +126,19 @@ export const { behaviours, isEnabled } = defineBehaviours({
     since: 5,
     about: 'A shrunk scenario keeps each key whose default follows from other keys.',
   },
+  stalledProjectsEnd: {
+    since: 6,
+    about:
+      'The run of a Flower project has `limits.stalledAfter: certain` instead of `off`, so it ends once nothing can ' +
+      'change. So has a project whose scenario has neither `edition` nor `chaos`.',
+  },
+  projectHuntsVary: {
+    since: 6,
+    about:
+      "The [hunt of a Flower project](../start/from-flower.md#what-a-hunt-varies) varies the app's random draws and " +
+      'the order of replies, aims faults at the nodes that a round samples, and does not fail for the two known ' +
+      "failures of Flower's defaults. So does the hunt of a project that names no edition.",
+  },
   riskedViolationsCrash: {
     since: 6,
     about:

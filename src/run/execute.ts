@@ -159,6 +159,7 @@ export function worldOptionsOf(
     virtualTimeMaxUs,
     eventsMax,
     stalledAfterUs,
+    stallsWhenCertain: scenario.stallsWhenCertain,
     retriesDials: isEnabled('blockedDialsGoOn', scenario.draws),
     ownRoles: new Set(Object.keys(scenario.roles)),
     nodes: specifications,
@@ -178,11 +179,10 @@ type Owners = Pick<SimWorldOptions, 'calls' | 'carriage'>;
 type EndReason = Extract<AdvanceResult, { kind: 'done' }>['why'];
 
 /** Why a run ended, as the end of a sentence. */
-const endWords: Readonly<Record<EndReason, string>> = {
+const endWords: Readonly<Record<Exclude<EndReason, 'stalled'>, string>> = {
   concluded: concludedWords,
   called: calledWords,
   quiet: 'nothing more could happen',
-  stalled: 'nothing new had happened for as long as limits.stalledAfter',
   virtualTime: 'its virtual time was over',
   events: 'it had used up its events',
 };
@@ -415,9 +415,10 @@ class RunningScenario {
   }
 
   #wordsOf(why: EndReason): string {
+    if (why !== 'stalled') return endWords[why];
     const { stalledAfterUs } = this.#scenario;
-    if (why !== 'stalled' || stalledAfterUs === null) return endWords[why];
     const since = ((this.#world.lastProgressAt ?? 0) / microsPerSecond).toFixed(1);
+    if (stalledAfterUs === null) return `nothing could change any more, since ${since} s`;
     return `nothing new had happened for ${writeQuantity(stalledAfterUs, dimensions.duration)} (limits.stalledAfter), since ${since} s`;
   }
 

@@ -441,6 +441,7 @@ function headerOf(scenario: ResolvedScenario, { specifications, data }: Prepared
     recording: __,
     dataFolder: ___,
     stalledAfterUs: ____,
+    stallsWhenCertain: _certain,
     programFolder: _____,
     siteRules: _rules,
     lines: _lines,

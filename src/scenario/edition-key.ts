@@ -15,6 +15,12 @@ export function namesEdition(root: SourceNode, registry: Sections): boolean {
   return editionKeys(registry).some((key) => nodeAt(root, [key]) !== undefined);
 }
 
+/** The edition whose hunt and limits a project gets: the one that its scenario names, or else the newest. */
+export function readProjectEdition(root: SourceNode, registry: Sections): number {
+  const [named] = editionKeys(registry).flatMap((key) => nodeAt(root, [key]) ?? []);
+  return named?.kind === 'scalar' && typeof named.value === 'number' ? named.value : newestEdition;
+}
+
 /**
  * Lets an override in one spelling replace the other spelling, at that one's place among the keys. If no override has
  * set either, both stay, and `readEdition` compares them.

@@ -38,7 +38,8 @@ export type ReportProblem = (path: KeyPath, message: string, nearest?: string) =
 export function problemText(problem: Problem): string {
   const { file, line, column } = problem.at;
   const place = line === undefined ? file : `${file}:${line}:${column}`;
-  const path = problem.path === '' ? '' : `${problem.path}: `;
+  // A folder of scripts has no scenario file, and is named after the key `flower.project`.
+  const path = problem.path === '' || problem.path === place ? '' : `${problem.path}: `;
   const nearest = problem.nearest === undefined ? '' : `; did you mean "${problem.nearest}"?`;
   const write = problem.write === undefined ? '' : `; write ${problem.write}`;
   const lines = [`${place}: ${path}${problem.message}${nearest}${write}`, ...(problem.output ?? [])];

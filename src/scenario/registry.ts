@@ -17,6 +17,7 @@ import type {
   ProtocolDefinition,
   SectionDefinition,
 } from '../authoring/protocols/define.ts';
+import type { SeedKey } from '../authoring/protocols/sections/hunt-keys.ts';
 import { callMeasures } from '../faults/calls/measures.ts';
 import { honestService } from '../faults/kinds/flood.ts';
 import { taskNameOf } from '../host/task-runner.ts';
@@ -126,6 +127,8 @@ export type YoungerKey =
   | 'draws'
   | 'siteRules'
   | 'warm'
+  | 'vary'
+  | 'knownFailures'
   | 'cryptography'
   | 'radio'
   | 'devices'
@@ -150,6 +153,20 @@ export function editionKeys(registry: Pick<Registry, 'sections'>): readonly [key
   const isLifted = [...registry.sections.values()].some(({ topLevel = {} }) => Object.hasOwn(topLevel, 'edition'));
   return [isLifted ? builtInName('edition') : youngerKey('edition', registry), youngerKey('draws', registry)];
 }
+
+/** A key that `vary` may name by its `path`. */
+export type PlacedSeedKey = SeedKey & { readonly section: string; readonly key: string; readonly path: string };
+
+/** The keys of these sections that `vary` may name. */
+export function listSeedKeys(sections: ValueMap, registry: Pick<Registry, 'sections'>): PlacedSeedKey[] {
+  return Object.keys(sections).flatMap((section) => {
+    const entries = Object.entries(registry.sections.get(section)?.seedKeys ?? {});
+    return entries.map(([key, seedKey]) => ({ ...seedKey, section, key, path: `${section}.${key}` }));
+  });
+}
+
+/** Whether `vary` applies to a run. The other runs stay alike, so that they can share what they compute. */
+export const isVaryingSeed = (seed: number): boolean => seed % 2 === 0;
 
 /** The key under which a scenario names the folder of its data. */
 export const dataFolderKey = (registry: Pick<Registry, 'sections'>): string => youngerKey('dataFolder', registry);

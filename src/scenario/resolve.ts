@@ -38,11 +38,11 @@ import { withProgramTexts, withStockRoles } from './programs/program-words.ts';
 import { resolveExpectations } from './properties/expectations.ts';
 import { modelFilesOf, resolveLinearizable } from './properties/linearizable.ts';
 import { checkDatagrams, checkOutcomes } from './protocol-checks.ts';
-import { dataFolderKey, vocabularyOf, youngerKey, type Registry } from './registry.ts';
+import { dataFolderKey, isVaryingSeed, listSeedKeys, vocabularyOf, youngerKey, type Registry } from './registry.ts';
 import type { ResolveContext } from './resolve-context.ts';
 import type { ResolvedScenario, WarmStart } from './resolved.ts';
 import { codeFiles, versionFilesIn, withOptionsOfVersions, wrongWithVersion } from './roles/role-versions.ts';
-import { eventsDefault, resolveStalledAfter, resolveVirtualTime } from './run-limits.ts';
+import { eventsDefault, resolveCertainStall, resolveStalledAfter, resolveVirtualTime } from './run-limits.ts';
 import { withSiteRules } from './site-rules.ts';
 import { decodeSource, type DecodedSource } from './text/decode-source.ts';
 import { isUsable } from './text/misplaced-keys.ts';
@@ -172,6 +172,7 @@ class Resolver {
     const virtualTimeMaxUs = resolveVirtualTime(words, this.#report);
     const environment = { ...resolveEnvironment(words, this.#report), ...this.#radio(words) };
     this.#addDefaults(sections, environment.network, { draws: edition, nodes: cast.selectable });
+    this.#varySections(sections, words, seed);
     const warm = this.#warm(words, seed, virtualTimeMaxUs);
     const unplaced: ResolveContext = {
       nodes: cast.placeable,
@@ -223,6 +224,7 @@ class Resolver {
       virtualTimeMaxUs,
       eventsMax: words.limits?.events ?? eventsDefault,
       stalledAfterUs: resolveStalledAfter(words, this.#options.stalledAfterUs === null, this.#report),
+      ...resolveCertainStall(words, context),
     };
     checkDatagrams(scenario, vocabulary, this.#report);
     checkPrograms(scenario, this.#options.isDeployed === true, this.#registry, this.#report);
@@ -439,6 +441,24 @@ class Resolver {
       } catch (error) {
         if (!(error instanceof SectionRefused)) throw error;
         this.#report([key, ...error.path], error.message);
+      }
+    }
+  }
+
+  /** Gives the keys under `vary` the seed of a run that varies them. The resolved scenario then states their values. */
+  #varySections(sections: Record<string, ValueMap>, words: Readonly<Record<string, unknown>>, seed: number): void {
+    const varyKey = youngerKey('vary', this.#registry);
+    const paths = words[varyKey] as readonly string[] | undefined;
+    if (paths === undefined) return;
+
+    const known = listSeedKeys(sections, this.#registry);
+    for (const [index, path] of paths.entries()) {
+      const found = known.find((one) => one.path === path);
+      if (found === undefined) {
+        const names = known.map((one) => one.path).join(', ') || 'none';
+        this.#report([varyKey, index], `"${path}" is no seed of a section; this scenario has ${names}`);
+      } else if (isVaryingSeed(seed) && !this.#isWritten([found.section, found.key])) {
+        sections[found.section] = { ...sections[found.section], [found.key]: seed };
       }
     }
   }

@@ -139,4 +139,6 @@ export interface ResolvedScenario {
   readonly eventsMax: number;
   /** It ends, too, where nothing new has happened for so long and nodes have yet to finish; null for never. */
   readonly stalledAfterUs: Micros | null;
+  /** Set if it ends instead once a role knows that its wait cannot end (`RoleDefinition.stalledAfter`). */
+  readonly stallsWhenCertain?: true;
 }

@@ -3,6 +3,8 @@ import { limits } from '../kernel/limits.ts';
 import { dimensions, writeQuantity } from '../kernel/text/units.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { ReportProblem } from './problems.ts';
+import type { ResolveContext } from './resolve-context.ts';
+import type { ResolvedScenario } from './resolved.ts';
 import type { ScenarioWords } from './words.ts';
 
 /** The end of a run when the file names none. */
@@ -22,7 +24,7 @@ export function resolveVirtualTime(words: ScenarioWords, report: ReportProblem):
   return us;
 }
 
-/** The time without progress that makes a run `stalled`; null if stalls are not detected. */
+/** The time without progress that makes a run `stalled`; null if time alone never does. */
 export function resolveStalledAfter(
   words: ScenarioWords,
   isOffByDefault: boolean,
@@ -30,6 +32,22 @@ export function resolveStalledAfter(
 ): Micros | null {
   const us = words.limits?.stalledAfter;
   if (us === undefined) return isOffByDefault ? null : stalledAfterDefaultUs;
+  if (us === 'certain') return null;
   if (us === 0) report(['limits', 'stalledAfter'], 'must be longer than 0us, or off to disable stall detection');
   return us;
+}
+
+/** The part of a resolved scenario that `stalledAfter: certain` adds. */
+export function resolveCertainStall(
+  words: ScenarioWords,
+  { vocabulary, report }: ResolveContext,
+): Pick<ResolvedScenario, 'stallsWhenCertain'> {
+  if (words.limits?.stalledAfter !== 'certain') return {};
+  if (![...vocabulary.roles.values()].some(({ stalledAfter }) => stalledAfter !== undefined)) {
+    report(
+      ['limits', 'stalledAfter'],
+      'no role of this scenario can tell that it is stalled: write a duration, or off',
+    );
+  }
+  return { stallsWhenCertain: true };
 }

@@ -41,9 +41,9 @@ const NodesOfRole = Schema.Union([
 const limitWords = Schema.Struct({
   virtualTime: described(optional(DurationUs), 'Maximum virtual time; 1h by default, ten days at most.'),
   stalledAfter: optional(
-    DurationUsOrOff.annotate({
+    Schema.Union([...DurationUsOrOff.members, Schema.Literal('certain')]).annotate({
       description:
-        'A simulated run ends as stalled once nothing new has happened for so long: 5m unless stated, or off.',
+        'A simulated run ends as stalled once nothing new has happened for so long: 5m unless stated, or off. With certain, the default of a Flower project, a role must also know that time alone cannot end its wait.',
     }),
   ),
   afterCalls: described(
@@ -159,6 +159,40 @@ const cryptographyWord = optional(
   }),
 );
 
+const varyWord = optional(
+  Schema.Array(Schema.String).annotate({
+    description:
+      "Seeds of sections, such as flower.seed. In a run with an even seed, each one that is not written takes the run's seed.",
+  }),
+);
+
+const knownFailureWords = Schema.Struct({
+  expectation: described(
+    optional(Schema.NonEmptyString),
+    'The name of the expectation that fails, as a hunt prints it.',
+  ),
+  message: described(
+    optional(Schema.Union([Schema.NonEmptyString, Schema.NonEmptyArray(Schema.NonEmptyString)])),
+    "A text that the failure's message contains, or several that it all contains.",
+  ),
+  because: described(Schema.NonEmptyString, 'Why the failure is accepted. A hunt prints this with its count.'),
+  endsRun: described(
+    optional(Schema.Boolean),
+    'Whether a run cannot go on after it, so that an `eventually` or `atEnd` which that run misses is no further failure.',
+  ),
+}).check(
+  Schema.makeFilter(
+    ({ expectation, message }) =>
+      (expectation ?? message) !== undefined || 'would accept every failure: add expectation, message or both',
+  ),
+);
+
+const knownFailuresWord = optional(
+  Schema.Array(knownFailureWords).annotate({
+    description: 'Failures that a hunt counts, without stopping or failing for them. A single run still fails.',
+  }),
+);
+
 const editionWord = optional(
   Schema.Literals(editions).annotate({
     description: `Selects the defaults, and how a run follows from its seed; ${firstEdition} when left out. Write ${newestEdition} in new scenarios.`,
@@ -210,6 +244,8 @@ function makeSchema(registry: Registry): LooseSchema {
     [youngerKey('linearizable', registry)]: optional(linearizableWords),
     [youngerKey('properties', registry)]: propertiesWord,
     [youngerKey('warm', registry)]: optional(warmWords),
+    [youngerKey('vary', registry)]: varyWord,
+    [youngerKey('knownFailures', registry)]: knownFailuresWord,
     [youngerKey('radio', registry)]: optional(radioWords),
     [youngerKey('devices', registry)]: optional(devicesWords(selectorSchemas([...registry.roles.keys()]).who)),
     [youngerKey('invite', registry)]: inviteWord,

@@ -115,7 +115,7 @@ export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry):
     limits: {
       virtualTime: scenario.virtualTimeMaxUs,
       events: scenario.eventsMax,
-      stalledAfter: scenario.stalledAfterUs,
+      stalledAfter: scenario.stallsWhenCertain ? 'certain' : scenario.stalledAfterUs,
       ...(scenario.calls && { afterCalls: scenario.calls.endsAfterUs }),
     },
   };

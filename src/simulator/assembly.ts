@@ -40,7 +40,7 @@ import { Playback } from './playback/playback.ts';
 import { RecordedEvents } from './playback/recorded-events.ts';
 import type { SimSupervisor } from './supervisor/supervisor.ts';
 import { Timeline } from './timeline.ts';
-import { statesOfRoles } from './watching/chart-states.ts';
+import { findStallLimit, statesOfRoles } from './watching/chart-states.ts';
 import { Recorder } from './watching/recorder.ts';
 import { StallDetector } from './watching/stall-detector.ts';
 import type { Restarts, SimWorldOptions } from './world-options.ts';
@@ -178,10 +178,12 @@ export function assembleWorld(options: SimWorldOptions, world: WorldListener): W
     ? new Attackers({ ...base, ...cryptography, network })
     : undefined;
 
-  const stallDetector = StallDetector.of(options, timeline, () => [
-    ...statesOfRoles(byIndex, options.ownRoles),
-    ...(supervisor?.work?.listTimedWaits() ?? []),
-  ]);
+  const stallDetector = StallDetector.of(
+    options,
+    timeline,
+    () => [...statesOfRoles(byIndex, options.ownRoles), ...(supervisor?.work?.listTimedWaits() ?? [])],
+    () => findStallLimit(byIndex, options.virtualTimeMaxUs),
+  );
 
   // The nodes. Attackers stand between them and the network.
   const transport = attackers ?? network;

@@ -80,6 +80,8 @@ export interface SimWorldOptions {
    * How long a run that waits for nodes to finish may make no progress (stall-detector.ts); null or omitted for no limit.
    */
   readonly stalledAfterUs?: Micros | null | undefined;
+  /** Whether the roles decide that instead, by their `stalledAfter`. */
+  readonly stallsWhenCertain?: boolean | undefined;
   /** Names of user-defined roles; their state changes count as progress. */
   readonly ownRoles?: ReadonlySet<string> | undefined;
   /** Steps each input twice and compares (see host/purity). */

@@ -60,6 +60,8 @@ export const guards: Readonly<Record<string, Pins | NamedTest>> = {
   },
   tableDefaults: pinnedBy('sixth-edition'),
   sitesCompare: pinnedBy('sixth-edition'),
+  stalledProjectsEnd: { file: 'scenario/projects.test.ts', title: 'ends at a certain stall' },
+  projectHuntsVary: { file: 'actors/flower/baseline.test.ts', title: 'edition 5 keeps its hunt' },
   riskedViolationsCrash: { file: 'testing/dropped-violations.test.ts', title: 'is a crash from edition 6 on' },
   trainingsStateAllFigures: { file: 'protocols/learning/result/curves.test.ts', title: 'from edition 6 on' },
   manyWorkersShareByShuffle: { file: 'actors/learning/resting-workers.test.ts', title: 'thousands of workers share' },

@@ -161,6 +161,12 @@ describe('bad input is named with file, line, key and the nearest right word', (
       'limits.stalledAfter: must be longer than 0us',
     ],
     [
+      'a stall of which no role can be certain',
+      'faults:',
+      'limits: { stalledAfter: certain }\nfaults:',
+      'limits.stalledAfter: no role of this scenario can tell',
+    ],
+    [
       'a section for nobody',
       'bootstrap: 3, aggregator: 1, worker: 40, client: 2',
       'gossiper: 3',

@@ -6,6 +6,7 @@ import { tell } from '../../src/analysis/shrink/tell.ts';
 import { choosePython } from '../../src/platform/subprocesses/program-environment.ts';
 import { findScenarios } from '../../src/scenario/find-scenarios.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
+import { problemText } from '../../src/scenario/problems.ts';
 import { isOwnRun, rememberOwnRun } from '../../src/scenario/subprocesses/own-runs.ts';
 import { systemsOnDemand } from '../../src/scenario/systems-on-demand.ts';
 import { scenarioFile } from '../../src/terminal/scenario-names.ts';
@@ -30,6 +31,23 @@ test('a folder has the name and the nodes of its project, and faults only on req
   expect((await load(file, ['nodes.supernode=5'])).scenario.nodes['supernode']).toHaveLength(5);
   expect((await load(file, ['chaos=true'])).scenario.faults).not.toEqual([]);
   expect((await load(file, ['chaos=false'])).scenario.faults).toEqual([]);
+});
+
+test.each([
+  [[], true],
+  [['edition=6', 'chaos=true'], true],
+  [['edition=5'], undefined],
+  [['chaos=true'], undefined],
+  [['limits.stalledAfter=off'], undefined],
+])('with %j, a project ends at a certain stall: %s', async (overrides, isCertain) => {
+  const { scenario } = await load(await scenarioFile(newProject()), overrides);
+  expect([scenario.stallsWhenCertain, scenario.stalledAfterUs]).toEqual([isCertain, null]);
+});
+
+test('a problem of a folder of scripts names flower.project once', () => {
+  const problem = { path: 'flower.project', message: 'it fails' };
+  expect(problemText({ ...problem, at: { file: 'flower.project' } })).toBe('flower.project: it fails');
+  expect(problemText({ ...problem, at: { file: 'app.yaml' } })).toBe('app.yaml: flower.project: it fails');
 });
 
 test('a scenario needs only the folder of its project', async () => {

@@ -213,6 +213,8 @@ it('sections may take none of the keys of the house, but for one that came later
       'draws',
       'siteRules',
       'warm',
+      'vary',
+      'knownFailures',
       'radio',
       'devices',
       'machines',

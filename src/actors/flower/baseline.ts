@@ -6,6 +6,7 @@ import type {
   ObservedBaseline,
   ObservedRun,
 } from '../../authoring/actors/baseline-learner.ts';
+import { isEnabled } from '../../kernel/editions.ts';
 import { observing } from '../../kernel/properties.ts';
 import { counted } from '../../kernel/text/plain-words.ts';
 import { dimensions, writeQuantity } from '../../kernel/text/units.ts';
@@ -14,6 +15,7 @@ import { flowerInvariants } from '../../protocols/flower/invariants.ts';
 import type { FlowerData } from '../../protocols/flower/observations.ts';
 import { flowerOptionsOf, type FlowerOptions } from '../../protocols/flower/options.ts';
 import type { Baseline } from '../../protocols/flower/rules.ts';
+import { aimAtSampledNodes } from './sampled-nodes.ts';
 
 const { isKind } = observing<FlowerData>();
 
@@ -22,6 +24,11 @@ const waitFactor = 4;
 /** A run is made again only for a client time of at most this share of the last one. */
 const fittedShareMax = 0.7;
 const minuteUs = 60 * microsPerSecond;
+
+/** A hunt states this limit, since `chaos` turns it off as a default (`withProjectDefaults`). */
+const stallSettings = { 'limits.stalledAfter': 'certain' };
+const earlierEditionNote =
+  'With "edition: 6", the hunt would also vary flower.seed and the order of replies, and accept the known failures of Flower.';
 
 const writeDuration = (us: Micros): string => writeQuantity(us, dimensions.duration);
 
@@ -144,7 +151,13 @@ function learnRules(run: ObservedBaseline): Adjustment {
   if (options.rules?.movement !== false && !listData(run, 'flower-judged').some(({ rule }) => rule === 'movement')) {
     notes.push('Warning: no training of floating-point weights was seen, so it is unknown whether a model moves.');
   }
-  return { settings: { 'flower.baseline': baseline }, notes };
+  return { settings: { 'flower.baseline': { ...baseline, seed: options.seed } }, notes };
+}
+
+/** Lets some runs differ from the baseline run in more than their faults, and aims faults at the nodes that take part. */
+function widenHunt(run: ObservedBaseline): Adjustment {
+  const aim = aimAtSampledNodes(run);
+  return { settings: { ...aim.settings, vary: ['flower.seed', 'flower.order'] }, notes: aim.notes };
 }
 
 function learn(run: ObservedBaseline): LearnedSettings | 'failed' {
@@ -156,17 +169,19 @@ function learn(run: ObservedBaseline): LearnedSettings | 'failed' {
   const chaos = fitChaos(run, rounds.length);
   const rules = learnRules(run);
   const kills = planServerKills(run);
+  const isWidened = isEnabled('projectHuntsVary', run.edition);
+  const widened = isWidened ? widenHunt(run) : { settings: {}, notes: [earlierEditionNote] };
   return {
-    settings: { ...chaos.settings, ...kills.settings },
-    criteria: rules.settings,
-    notes: [...chaos.notes, ...kills.notes, ...rules.notes],
+    settings: { ...chaos.settings, ...kills.settings, ...widened.settings, ...stallSettings },
+    criteria: { ...rules.settings, ...(isWidened && { 'flower.knownFailures': true }) },
+    notes: [...chaos.notes, ...kills.notes, ...widened.notes, ...rules.notes],
     rounds,
   };
 }
 
 /** See `SystemDefinition.baseline`. */
 export const flowerLearner: BaselineLearner = {
-  settings: { 'flower.baseline': true },
+  settings: { 'flower.baseline': true, ...stallSettings },
   watches: [
     'flower-patience',
     'flower-learned',
@@ -174,6 +189,8 @@ export const flowerLearner: BaselineLearner = {
     'flower-state-kept',
     'flower-saving',
     'flower-round-opened',
+    'flower-node-started',
+    'flower-pulled',
     'world-fault-hit',
   ],
   adjust: fitClientTime,

@@ -99,11 +99,15 @@ function showNodes(step: LinkStep): Pick<Resumption, 'nodes' | 'later'> {
   // Flower's own FedAvg hangs if it has then counted a restarted node twice (docs/guides/package-bugs.md). Nearly
   // every app has that race, so a hunt tries it seldom, and meets the app's own bugs first.
   const names = new Set(before.map((nodeId) => findNode(step.state, nodeId)?.node));
-  const isSeldomTried = step.state.options.baseline !== undefined && names.size < before.length;
+  const hasNodeTwice = names.size < before.length;
+  const isSeldomTried = step.state.options.baseline !== undefined && hasNodeTwice;
   if (isSeldomTried && choose(step.dice, 'count a node twice', doubleCountOdds) > 0) return { nodes };
 
   const afterCalls = choose(step.dice, 'calls before nodes leave', callsBeforeLeavingMax + 1);
-  return afterCalls === 0 ? { nodes } : { nodes: before, later: { afterCalls, nodes } };
+  if (afterCalls === 0) return { nodes };
+
+  if (hasNodeTwice) step.set({ wasShownTwice: true });
+  return { nodes: before, later: { afterCalls, nodes } };
 }
 
 /** Lets the ServerApp run until it next waits. */
@@ -209,6 +213,7 @@ function storePushed(step: LinkStep, { pushed, contents, provides }: ServerResul
   if (first === undefined) return;
 
   advanceRound(step, first);
+  if (step.state.wasShownTwice === true) step.set({ wasShownTwice: false });
   const { options, history, messages } = step.state;
   const round = step.state.round.number;
   const createdUs = history.at(-1)!.nowUs;

@@ -26,6 +26,8 @@ export interface LinkContext {
   readonly wait: Wait | null;
   /** The ids that were online when that wait was fulfilled; null before. */
   readonly onlineAtWaking: readonly number[] | null;
+  /** Whether a node has been shown to the app under two ids and then under one, since the app's last push. */
+  readonly wasShownTwice?: boolean;
   readonly alarmAtUs: Micros | null;
   /** The open round, the type of its last messages, and its replies without an error. */
   readonly round: { readonly number: number; readonly type: string; readonly replies: number };

@@ -1,6 +1,7 @@
 /** Keeps the runs of a hunt alike where their differences do not matter, so that they share the calls of their clients. */
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import type { ToldReply } from '../../protocols/flower/history.ts';
+import { ranksReplies } from '../../protocols/flower/options.ts';
 import type { Pushed } from '../../protocols/flower/tasks.ts';
 import type { LinkStep } from './link-context.ts';
 
@@ -20,13 +21,12 @@ export function nameTurns(step: LinkStep, pushed: readonly Pushed[]): string[] |
 }
 
 /**
- * The `rank` of a node's reply in the baseline run, and in later runs if that has shown that the order changes only the
- * rounding. Ranks are drawn for each round, since the order of partitions would hide weights that are paired by position.
+ * The `rank` of a node's reply: with `flower.order`, in the baseline run, and in later runs if that has shown that the
+ * order changes only the rounding. Ranks are drawn for each round, since the order of partitions would hide weights
+ * that are paired by position.
  */
 export function rankReply({ state: { options } }: LinkStep, round: number, node: string): { rank?: number } {
-  const { baseline, rules } = options;
-  const isRanked = typeof baseline === 'object' ? baseline.order === true : baseline === true;
-  return isRanked && rules?.order !== false ? { rank: childKey(seedKey(0, 0), `${round} ${node}`).low } : {};
+  return ranksReplies(options) ? { rank: childKey(seedKey(options.order ?? 0, 0), `${round} ${node}`).low } : {};
 }
 
 /** Sorts the replies that have a `rank`, since another rounding would change all later calls. Errors keep their places. */

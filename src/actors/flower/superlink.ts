@@ -5,7 +5,6 @@ import { stepActions } from '../../authoring/actors/step-actions.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { Stamp } from '../../kernel/contract.ts';
 import { Step } from '../../kernel/step.ts';
-import { counted } from '../../kernel/text/plain-words.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import { expiryOf } from '../../protocols/flower/link-state.ts';
 import { flowerOptionsOf } from '../../protocols/flower/options.ts';
@@ -25,6 +24,7 @@ import {
 import { firstContext, listOnline, type LinkContext, type LinkStep } from './link-context.ts';
 import { restoreDisk, retryTimer, saveTimer, beginSaveDelay } from './server-disk.ts';
 import { floorToSecond, whyNotLive, type EventOf, type FlowerEvent } from './step.ts';
+import { describeWait, findStallLimit } from './waits.ts';
 
 const alarmTimer = timerId('superlink', 'alarm');
 
@@ -78,33 +78,6 @@ function settle(step: LinkStep): void {
 
   step.set({ alarmAtUs: dueUs });
   step.arm(alarmTimer, Math.max(1, dueUs - step.mono));
-}
-
-/** Whether Flower's sampling waits for nodes after a restart, although all are online and have sufficed before. */
-function hasCountedTwice(context: LinkContext, place: string): boolean {
-  const { nodes, round } = context;
-  const count = new Set(nodes.map(({ node }) => node)).size;
-  const isSampling = place.startsWith('flwr/serverapp/strategy/strategy_utils.py');
-  return isSampling && round.number > 0 && nodes.length > count && listOnline(context).length === count;
-}
-
-/** An app that awaits no reply usually waits for nodes. Only its own code knows for how many. */
-function describeWait(context: LinkContext): string | undefined {
-  const { wait, round } = context;
-  if (wait === null) return undefined;
-
-  const waits = `waits at ${wait.place} with ${counted(listOnline(context).length, 'SuperNode')} online`;
-  if (wait.ids.length > 0) return `the ServerApp ${waits}`;
-
-  if (hasCountedTwice(context, wait.place)) {
-    const cause = "a known, rare race in Flower's own sampling has counted a restarted node twice";
-    return `${cause}; --set flower.ids=kept hunts without it. The ServerApp ${waits}`;
-  }
-
-  const remedy = '--set nodes.supernode=N';
-  return round.number === 0
-    ? `the ServerApp began no round, and ${waits}. It may need more, even without faults: ${remedy}`
-    : `the ServerApp ${waits}. If it does so without faults too, give it more: ${remedy}`;
 }
 
 function shiftClock(stamp: Partial<Stamp>, startUs?: Micros): Partial<Stamp> {
@@ -176,6 +149,7 @@ export const superlink = defineRole({
   tasks: [serverTask],
   concludes: true,
   describeWait: (context) => describeWait(context as LinkContext),
+  stalledAfter: (context, endUs) => findStallLimit(context as LinkContext, endUs),
   ticks: true,
   whyNotLive,
   whyNotStopped,

@@ -75,12 +75,19 @@ function headLines(explanation: Explanation, { scenario, seed }: WhyNames): stri
   return [...head, legend];
 }
 
-/** The later lines of such a system's finding are a traceback. They keep their length, since they name files. */
+/**
+ * The later lines of such a system's finding are a traceback, or say what a stalled app waits for. They keep their
+ * length, since they name files and remedies.
+ */
 function narratedHeadLines({ finding, needs }: Explanation): string[] {
   const [first = '', ...later] = finding.message.split('\n');
+  const laterLines =
+    finding.class === 'stalled'
+      ? later.map(printable)
+      : later.slice(-tracebackLinesMax).map((line) => abridged(printable(line), 2 * reportColumnsMax));
   return [
     ...wrapped(first, '  ', 6),
-    ...later.slice(-tracebackLinesMax).map((line) => abridged(printable(line), 2 * reportColumnsMax)),
+    ...laterLines,
     ...needLines(needs).flatMap((line) => wrapped(line, '  ', 10)),
     '  time (s)  step, node, what it did  (* a fact, ! a fault)',
   ];

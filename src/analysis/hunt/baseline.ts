@@ -6,6 +6,7 @@
 import type { BaselineLearner, ObservedBaseline } from '../../authoring/actors/baseline-learner.ts';
 import { SectionRefused } from '../../authoring/protocols/define.ts';
 import { startBackends } from '../../compute/backends.ts';
+import type { Finding } from '../../judge/verdict.ts';
 import { createAbort, RunAborted } from '../../kernel/verdicts/aborts.ts';
 import { maskText } from '../../platform/masking.ts';
 import { baselineOf, LearnerWatch, listOverrides } from '../../run/baseline.ts';
@@ -14,6 +15,7 @@ import type { RunProgress } from '../../run/result.ts';
 import { trialEnd, TrialRunner } from '../../run/trial.ts';
 import { abortedFigures } from '../processes/lost.ts';
 import { figuresOf } from '../processes/make-run.ts';
+import { sortFindings } from '../results/known-failures.ts';
 import type { Planned } from './plan.ts';
 
 /** How a hunt makes its baseline runs. */
@@ -29,6 +31,8 @@ export interface BaselineOptions {
 export interface BaselineSubject {
   readonly learner: BaselineLearner;
   readonly isWritten: (path: string) => boolean;
+  /** See `ObservedBaseline`. */
+  readonly edition?: number;
   /** Plans the scenario with further overrides, and with the time limits that suit a run of so many seconds. */
   readonly plan: (overrides: readonly string[], wallSeconds?: number) => Promise<Planned>;
 }
@@ -81,7 +85,7 @@ async function runAndLearn(
   if (lesson === 'failed') {
     const faultless = await planWithoutFaults(subject, own);
     const failedBaseline = { ...figuresOf(faultless.subject.scenario, execution, [], [], true), intent: {} };
-    const baselineFinding = trialEnd(execution).findings[0]!;
+    const baselineFinding = listUnknownFindings(planned, execution)[0]!;
     return { ...faultless, scenario: { ...faultless.scenario, failedBaseline }, baselineFinding };
   }
 
@@ -93,12 +97,18 @@ async function runAndLearn(
   return { ...learned, scenario: { ...learned.scenario, baseline: { wallSeconds, rounds, criteria } } };
 }
 
+/** A known failure does not end a hunt, even if it needs no fault. */
+function listUnknownFindings({ scenario: { knownFailures = [] } }: Planned, execution: Execution): readonly Finding[] {
+  return sortFindings(trialEnd(execution).findings, knownFailures, execution.evidence.expectations).others;
+}
+
 /** Throws `RunAborted` and `SectionRefused`. */
 async function observeBaseline(
-  { subject: { scenario, registry, files } }: Planned,
-  { learner, isWritten }: BaselineSubject,
+  planned: Planned,
+  { learner, isWritten, edition }: BaselineSubject,
   { secondsMax, signal: interrupted, onProgress }: BaselineOptions,
 ): Promise<{ execution: Execution; run: ObservedBaseline }> {
+  const { scenario, registry, files } = planned.subject;
   const watch = new LearnerWatch(learner);
   const timeout = AbortSignal.timeout(Math.ceil(secondsMax * 1_000));
   const signal = AbortSignal.any([interrupted, timeout]);
@@ -108,10 +118,10 @@ async function observeBaseline(
 
   const { sections, virtualTimeMaxUs, expect } = scenario;
   const meantToBreak = new Set(expect.flatMap((line) => (line.kind === 'breaks' ? [line.phrase] : [])));
-  const failed = trialEnd(execution)
-    .findings.filter((finding) => finding.class !== 'vacuous' && !meantToBreak.has(finding.property))
+  const failed = listUnknownFindings(planned, execution)
+    .filter((finding) => finding.class !== 'vacuous' && !meantToBreak.has(finding.property))
     .map(({ property }) => property);
   const { observations } = watch;
   const run = { observations, sections, isWritten, failed, virtualUs: execution.virtualUs, virtualTimeMaxUs };
-  return { execution, run };
+  return { execution, run: { ...run, ...(edition !== undefined && { edition }) } };
 }

@@ -9,7 +9,7 @@ import type { ProjectKind, SystemDefinition } from '../../authoring/actors/syste
 import type { Finding } from '../../judge/verdict.ts';
 import { assert } from '../../kernel/assert.ts';
 import { encode, type ValueMap } from '../../kernel/codec.ts';
-import { isEnabled } from '../../kernel/editions.ts';
+import { firstEdition, isEnabled } from '../../kernel/editions.ts';
 import { toHex } from '../../kernel/encoding/bytes.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
@@ -17,19 +17,20 @@ import { sha256Node } from '../../platform/sha256.ts';
 import { findLearner, isDecided } from '../../run/baseline.ts';
 import { chaosKindsDefault } from '../../scenario/chaos/words.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
-import { namesEdition, withEditionAsDraws, withOneEdition } from '../../scenario/edition-key.ts';
+import { readProjectEdition, withEditionAsDraws, withOneEdition } from '../../scenario/edition-key.ts';
 import { faultKind } from '../../scenario/faults/fault-kinds.ts';
 import { codeId } from '../../scenario/identity.ts';
 import { loadScenario, readScenarioText, type Loaded, type LoadRequest } from '../../scenario/load.ts';
 import { problemText, type Problem } from '../../scenario/problems.ts';
-import { wordsWithoutPaths, type Registry } from '../../scenario/registry.ts';
+import { wordsWithoutPaths, youngerKey, type Registry } from '../../scenario/registry.ts';
 import { openScenario } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { roleFileDigest } from '../../scenario/roles/role-files.ts';
 import { foreignCommand } from '../../scenario/subprocesses/foreign-command.ts';
 import { overridesOf } from '../../scenario/switches.ts';
 import { findProjectSystem, withDefaults, withProjectDefaults } from '../../scenario/text/overrides.ts';
-import { nodeAt, plainValue, type SourceNode } from '../../scenario/text/source.ts';
+import { nodeAt, plainValue, withoutKey, type SourceNode } from '../../scenario/text/source.ts';
+import { listKnownFailures } from '../results/known-failures.ts';
 import type { SearchSubject } from '../search/types.ts';
 import { plainChange } from '../study/settings.ts';
 import type { BaselineOptions } from './baseline.ts';
@@ -152,8 +153,10 @@ async function learnScenario(first: Planned, request: HuntRequest): Promise<Plan
     };
   };
   // A project that names no edition gets the latest hunt.
-  const followsEdition = namesEdition(first.writtenRoot, registry) || first.scenario.isProject !== true;
-  if (followsEdition && !isEnabled('huntsLearnFromBaseline', scenario.draws)) {
+  const edition = first.scenario.isProject
+    ? readProjectEdition(withOneEdition(first.writtenRoot, registry), registry)
+    : (scenario.draws ?? firstEdition);
+  if (!isEnabled('huntsLearnFromBaseline', edition)) {
     request.baseline.tell(
       `With "edition: 5", the hunt of ${name} would learn from a run without faults, and judge more.`,
     );
@@ -162,7 +165,7 @@ async function learnScenario(first: Planned, request: HuntRequest): Promise<Plan
 
   const { planFromBaseline } = await import('./baseline.ts');
   const secondsMax = (request.fitsRunSeconds === true ? undefined : request.runSeconds) ?? baselineSecondsMax;
-  return planFromBaseline({ learner, isWritten, plan }, { ...request.baseline, secondsMax });
+  return planFromBaseline({ learner, isWritten, plan, edition }, { ...request.baseline, secondsMax });
 }
 
 /** What a baseline run changes in a plan, and the data files that were read for that run. */
@@ -225,6 +228,7 @@ export async function planScenario(
     keyed?.kind === 'opened' ? withProjectDefaults(withOneEdition(keyed.root, registry), registry) : root;
   const digests = Object.fromEntries([...data.files].map(([name, bytes]) => [name, toHex(sha256Node(bytes))]));
   const roleFiles = roleFilesOf(scenario, file);
+  const knownFailures = listKnownFailures(loaded);
   return {
     kind: 'planned',
     scenario: {
@@ -233,17 +237,23 @@ export async function planScenario(
       text: wholeText,
       overrides,
       roleFiles,
-      digest: digestOf(withEditionAsDraws(root, registry), registry, roleFiles, digests),
+      digest: digestOf(toKeyed(root, registry), registry, roleFiles, digests),
       data: digests,
       faultKinds: kindsOf(loaded),
       namesSeed: nodeAt(opened.root, ['seed']) !== undefined,
       ...(kind && { isProject: true }),
+      ...(knownFailures.length > 0 && { knownFailures }),
     },
-    keyedRoot: withEditionAsDraws(keyedRoot, registry),
+    keyedRoot: toKeyed(keyedRoot, registry),
     writtenRoot: written.root,
     subject: { root, registry, files: data.files, scenario },
     notes: [...loaded.notes, ...data.notes],
   };
+}
+
+/** The values under which a hunt stores its results. Known failures change no run, so their list is not among them. */
+function toKeyed(root: SourceNode, registry: Registry): SourceNode {
+  return withoutKey(withEditionAsDraws(root, registry), youngerKey('knownFailures', registry));
 }
 
 function findUnhuntable({ scenario: { world, recording }, place }: LoadedScenario): Problem | undefined {

@@ -10,6 +10,7 @@ import { stopSharingAnswers } from '../../platform/subprocesses/shared-answers.t
 import { wasStuck } from '../../platform/watchdog.ts';
 import { abortShape, isAborted } from '../processes/lost.ts';
 import type { LedgerEntry } from '../results/entry.ts';
+import { acceptKnownFailures } from '../results/known-failures.ts';
 import type { Ledger } from '../results/ledger.ts';
 import { HuntControl, type HuntSettings } from './conduct.ts';
 import { makeWork, noId, type WorkMaker, type WorkOptions, type WorkPhase } from './make-work.ts';
@@ -220,7 +221,9 @@ class SeedRuns {
     return this.#made.reduce((sum, seeds) => sum + seeds.size, 0);
   }
 
-  #count(entry: LedgerEntry): void {
+  #count(stored: LedgerEntry): void {
+    const { knownFailures } = this.#plan.scenarios.find(({ digest }) => digest === stored.scenario)!;
+    const entry = acceptKnownFailures(stored, knownFailures).run;
     if (!isFailedRun(entry)) return;
     const endsScenario = isAborted(entry) && !perSeedAborts.has(entry.shape);
     if (endsScenario || this.#showsBrokenProject(entry)) this.#broken.add(entry.scenario);

@@ -8,6 +8,7 @@ import { compareText } from '../../kernel/ids.ts';
 import { isAborted } from '../processes/lost.ts';
 import type { LedgerEntry } from '../results/entry.ts';
 import { findUnjudged, noEvidence, sumEvidence, type Evidence } from '../results/evidence.ts';
+import { acceptKnownFailures, type CountedKnownFailure, type ListedFailure } from '../results/known-failures.ts';
 import { estimateOfCount, type Estimate } from '../study/statistics.ts';
 
 export type RunVerdict = LedgerEntry['verdict'];
@@ -21,6 +22,8 @@ export interface DistinctFailure {
   readonly message: string;
   readonly runs: number;
   readonly firstSeed: number;
+  /** Set if the most severe finding of these runs is a known failure. */
+  readonly isBehindKnown?: true;
 }
 
 export interface SometimesRate {
@@ -46,6 +49,8 @@ export interface HuntTally {
   readonly failures: readonly DistinctFailure[];
   /** The aborted runs by their cause, which are no failures. Missing if there are none. */
   readonly aborted?: readonly DistinctFailure[];
+  /** Each known failure, with its runs. Those count as `failed` only if they also fail otherwise. Missing without a list. */
+  readonly knownFailures?: readonly CountedKnownFailure[];
   /** By name. */
   readonly sometimes: readonly SometimesRate[];
   readonly kinds: readonly KindUse[];
@@ -93,6 +98,7 @@ const tracesMax = 1_024;
 
 export class HuntTallier {
   readonly #kinds: readonly string[];
+  readonly #knownFailures: CountedKnownFailure[];
   readonly #verdicts = new Map<RunVerdict, number>();
   readonly #failures = new Map<string, DistinctFailure>();
   readonly #held = new Counter();
@@ -109,8 +115,9 @@ export class HuntTallier {
   #events = 0;
 
   /** `kinds` are the kinds of faults that the scenario may have. */
-  constructor(kinds: readonly string[]) {
+  constructor(kinds: readonly string[], knownFailures: readonly ListedFailure[] = []) {
     this.#kinds = kinds;
+    this.#knownFailures = knownFailures.map((failure) => ({ ...failure, runs: 0 }));
   }
 
   add(stored: LedgerEntry): void {
@@ -119,7 +126,9 @@ export class HuntTallier {
     this.#virtualUs += entry.virtualUs;
     this.#events += entry.events;
     this.#verdicts.set(entry.verdict, (this.#verdicts.get(entry.verdict) ?? 0) + 1);
-    if (isFailedRun(entry)) this.#addFailure(entry);
+    const { run, met, isBehindKnown } = acceptKnownFailures(entry, this.#knownFailures);
+    for (const place of met) this.#addKnownFailure(place, entry.seed);
+    if (isFailedRun(run)) this.#addFailure(run, isBehindKnown);
     for (const [kind, { there, hit }] of Object.entries(entry.faultKinds)) {
       this.#kindsThere.add(kind, there > 0 ? 1 : 0);
       this.#kindsHit.add(kind, hit > 0 ? 1 : 0);
@@ -139,7 +148,13 @@ export class HuntTallier {
     else if (this.#firstTraces.size < tracesMax) this.#firstTraces.add(trace);
   }
 
-  #addFailure(entry: LedgerEntry): void {
+  #addKnownFailure(place: number, seed: number): void {
+    const counted = this.#knownFailures[place]!;
+    const firstSeed = Math.min(seed, counted.firstSeed ?? seed);
+    this.#knownFailures[place] = { ...counted, runs: counted.runs + 1, firstSeed };
+  }
+
+  #addFailure(entry: LedgerEntry, isBehindKnown: boolean): void {
     const [first] = entry.findings;
     const shape = entry.shape ?? entry.verdict;
     const known = this.#failures.get(shape);
@@ -154,6 +169,7 @@ export class HuntTallier {
       message: first?.message ?? '',
       runs: (known?.runs ?? 0) + 1,
       firstSeed: entry.seed,
+      ...(isBehindKnown && { isBehindKnown }),
     });
   }
 
@@ -175,6 +191,7 @@ export class HuntTallier {
       failed: failures.reduce((sum, { runs }) => sum + runs, 0),
       failures: failures.sort((a, b) => b.runs - a.runs || a.firstSeed - b.firstSeed || compareText(a.shape, b.shape)),
       ...(aborted.length > 0 && { aborted: aborted.sort((a, b) => a.firstSeed - b.firstSeed) }),
+      ...(this.#knownFailures.length > 0 && { knownFailures: [...this.#knownFailures] }),
       sometimes: names.map((name) => ({ name, rate: estimateOfCount(this.#held.of(name), whole) })),
       kinds: kinds.map((kind) => ({ kind, runsWith: this.#kindsThere.of(kind), runsHit: this.#kindsHit.of(kind) })),
       never: [...never],

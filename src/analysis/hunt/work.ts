@@ -6,6 +6,7 @@
  */
 import type { RunFigures } from '../processes/process-messages.ts';
 import type { LedgerEntry, RunKey } from '../results/entry.ts';
+import type { ListedFailure } from '../results/known-failures.ts';
 
 /** One of a scenario's own role files. */
 export interface HuntRoleFile {
@@ -41,6 +42,8 @@ export interface HuntScenario {
   readonly namesSeed: boolean;
   /** Whether a user's project is under test (scenario/subprocesses/projects.ts), and not the roles that run it. */
   readonly isProject?: true;
+  /** The failures that the hunt counts without failing for them. Absent if there are none. */
+  readonly knownFailures?: readonly ListedFailure[];
   /** Those of `overrides` that the user gave, where a baseline run has added others. */
   readonly givenOverrides?: readonly string[];
   /** Of the baseline run, if it passed. `criteria` are the overrides of `Lesson.criteria`. */

@@ -15,6 +15,7 @@ import type { HuntPlan } from '../hunt/work.ts';
 import { lostFigures } from '../processes/lost.ts';
 import type { RunFigures } from '../processes/process-messages.ts';
 import { makeRuns, type LostRun, type MadeRun, type MakingOptions, type OrderedRun } from '../processes/worker-pool.ts';
+import { acceptKnownFailures } from '../results/known-failures.ts';
 import { mutantsOf, type Mutant } from './mutants.ts';
 
 export interface MutantHuntOptions extends Omit<MakingOptions, 'setup'> {
@@ -212,7 +213,7 @@ export class MutantHunt {
       order: { kind: 'seed', source: scenario, seed, ...change },
       ended: (outcome) => {
         this.#runs += 1;
-        ended(figuresOf(outcome));
+        ended(acceptKnownFailures(figuresOf(outcome), this.#plan.scenarios[scenario]!.knownFailures).run);
       },
     };
   }

@@ -37,6 +37,7 @@ const Tally = Schema.Struct({
   evidence: Evidence,
   inputs: Schema.Record(Schema.String, Counts),
   failures: Counts,
+  knownFailures: Schema.optionalKey(Counts),
   bounds: Schema.String,
   areBoundsAssumed: Schema.Boolean,
 });

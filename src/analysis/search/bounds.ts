@@ -17,7 +17,7 @@ import { youngerKey, type Registry } from '../../scenario/registry.ts';
 import { resolverOfSeeds, resolveScenario, type Resolution } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { withOverride } from '../../scenario/text/overrides.ts';
-import { nodeAt, plainValue, type SourceNode, type SourceValue } from '../../scenario/text/source.ts';
+import { nodeAt, plainValue, withoutKey, type SourceNode, type SourceValue } from '../../scenario/text/source.ts';
 import { Choices } from './choices.ts';
 import { denseTuning } from './tuning.ts';
 
@@ -40,6 +40,8 @@ export interface Bounds extends ChaosPlan {
   readonly delayUsMax: Micros;
   /** The section `chaos` in one line. */
   readonly text: string;
+  /** The same without `observers`, which concerns only drawn seeds. A corpus stays valid while this is unchanged. */
+  readonly textOfLimits: string;
   /** The scenario of a seed, as a hunt runs it. */
   readonly drawnOf: (seed: number) => ResolvedScenario;
   /** The same with more faults, as far as the file leaves their number and length open, and without a warm start. */
@@ -78,6 +80,7 @@ export function boundsOf(file: SourceNode, registry: Registry, assumed?: SourceV
           ? plan.strength.delay
           : Math.min(plan.lastingUs.max, networkSpanUsMax),
         text: lineOf(plainValue(nodeAt(root, ['chaos'])!)),
+        textOfLimits: lineOf(plainValue(withoutKey(nodeAt(root, ['chaos'])!, 'observers'))),
         drawnOf: (seed) => scenarioOf(asDrawn!(seed)),
         denseOf(seed) {
           const choices = new Choices(seed);
@@ -110,9 +113,6 @@ function withSetting(root: SourceNode, setting: string): SourceNode {
   const changed = withOverride(root, setting);
   return changed.kind === 'overridden' ? changed.root : root;
 }
-
-const withoutKey = (root: SourceNode, unwanted: string): SourceNode =>
-  root.kind === 'map' ? { ...root, entries: new Map([...root.entries].filter(([key]) => key !== unwanted)) } : root;
 
 /** YAML for the values of `chaos`, whose names and quantities need no quotes. */
 function lineOf(value: SourceValue): string {

@@ -31,6 +31,9 @@ export class Counts {
   readonly #judgedRuns = new Map<string, number>();
   /** What the run under way has judged. A branch that is then taken to its end counts once. */
   readonly #judgedNow = new Set<string>();
+  /** By its place in the list, the runs that met a known failure; and those that the run under way has met. */
+  readonly #knownRuns = new Map<number, number>();
+  readonly #knownNow = new Set<number>();
   #ofWholeRuns: Evidence;
   #curve: { runs: number; situations: number }[] = [];
   #runsPerPoint = 1;
@@ -63,11 +66,18 @@ export class Counts {
     this.runs += 1;
     for (const name of this.#judgedNow) this.#judgedRuns.set(name, this.#countJudged(name) + 1);
     this.#judgedNow.clear();
+    for (const place of this.#knownNow) this.#knownRuns.set(place, (this.#knownRuns.get(place) ?? 0) + 1);
+    this.#knownNow.clear();
 
     if (this.runs % this.#runsPerPoint === 0) this.#curve.push({ runs: this.runs, situations });
     if (this.#curve.length < curvePointsMax) return;
     this.#runsPerPoint *= 2;
     this.#curve = this.#curve.filter(({ runs }) => runs % this.#runsPerPoint === 0);
+  }
+
+  /** Notes the known failures that the run under way has met, by their places in the list. */
+  addKnownFailures(places: readonly number[]): void {
+    for (const place of places) this.#knownNow.add(place);
   }
 
   /** Counts a failed branch that passed from a cold start. */
@@ -133,6 +143,7 @@ export class Counts {
       unexercised: this.#always.filter((name) => this.#countJudged(name) === 0),
       evidence: { ...this.#ofWholeRuns, expectations },
       failures: Object.fromEntries(this.failures),
+      ...(this.#knownRuns.size > 0 && { knownFailures: Object.fromEntries(this.#knownRuns) }),
     };
   }
 }

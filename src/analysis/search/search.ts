@@ -12,7 +12,7 @@ import { InvariantViolation } from '../../kernel/assert.ts';
 import { findAbort, RunAborted } from '../../kernel/verdicts/aborts.ts';
 import { AnswersInMemory } from '../../platform/subprocesses/kept-answers.ts';
 import { watched } from '../../platform/watchdog.ts';
-import { carriageFor, ownerFor } from '../../run/execute.ts';
+import { carriageFor, ownerFor, type Execution } from '../../run/execute.ts';
 import { TrialRunner, type TrialOptions } from '../../run/trial.ts';
 import { countLadderSeeds } from '../../scenario/faults/attack-ladder.ts';
 import { programsAmong } from '../../scenario/programs/program-roles.ts';
@@ -22,6 +22,7 @@ import { resolverOfSeeds, resolveScenario } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { programOf } from '../../scenario/subprocesses/programs.ts';
 import { nodeAt } from '../../scenario/text/source.ts';
+import { listKnownFailures, sortFindings, type ListedFailure } from '../results/known-failures.ts';
 import { Archive } from './archive.ts';
 import { assumedChaos } from './assumed-chaos.ts';
 import { boundsOf, scenarioOf, SearchRefused, type Bounds } from './bounds.ts';
@@ -71,6 +72,8 @@ export class GuidedSearch {
   /** By cause, the shape of its find. */
   readonly #shapes = new Map<string, string>();
   readonly #finds: Find[] = [];
+  /** The failures that the scenario accepts. They are counted, and the search treats their runs as sound. */
+  readonly #accepted: ListedFailure[] = [];
   readonly #mix = new StrategyMix();
   /** The strategy of the run under way, and the counts before it. */
   #began: { strategy: Strategy; events: number; situations: number } = { strategy: 'seeds', events: 0, situations: 0 };
@@ -100,6 +103,7 @@ export class GuidedSearch {
       given,
       options,
     );
+    search.#accepted.push(...listKnownFailures({ root, scenario, registry }));
     search.#rungs.push(...resolveRungs({ root, registry }, options));
     return search;
   }
@@ -292,7 +296,7 @@ export class GuidedSearch {
         this.#counts.addWholeRun({ execution: { ...judged, complete: true }, failures: [], isHeldTo });
         return true;
       }
-      finalViolation = judged.summary.findings.find(
+      finalViolation = this.#withoutAccepted(judged.summary.findings, judged).find(
         (one) => one.class === 'fail' && stage.judge.names.has(one.property),
       );
     }
@@ -352,8 +356,16 @@ export class GuidedSearch {
     if (world.now < this.#bounds.untilUs && !asksOnlyForRecovery(this.#written)) {
       this.#mix.prefersWholeRuns &&= !judge.hasApplied(summary);
     }
-    const failures = summary.findings.filter((finding) => ['fail', 'crash', 'bounded'].includes(finding.class));
+    const findings = this.#withoutAccepted(summary.findings);
+    const failures = findings.filter((finding) => ['fail', 'crash', 'bounded'].includes(finding.class));
     return failures.find((finding) => !this.#shapes.has(causeOf(finding))) ?? failures[0];
+  }
+
+  /** Counts the known failures among the findings of the run under way, and returns the other findings. */
+  #withoutAccepted(findings: readonly Finding[], run?: Pick<Execution, 'evidence'>): readonly Finding[] {
+    const { met, others } = sortFindings(findings, this.#accepted, run?.evidence.expectations);
+    this.#counts.addKnownFailures(met);
+    return others;
   }
 
   async #runSeed(): Promise<void> {
@@ -379,8 +391,9 @@ export class GuidedSearch {
     const calmFromUs = this.#areBoundsAssumed ? Infinity : this.#bounds.untilUs;
     const run = await this.#whole.judge(scenario, { isAsWritten, calmFromUs });
     this.#counts.addWholeRun(run);
-    // A known failure must not hide a new one of the same class. The stalls of one run count as one failure.
-    const causes = run.failures.filter((one) => one.class === run.failures[0]!.class).map(causeOf);
+    // An earlier find must not hide a new one of the same class. The stalls of one run count as one failure.
+    const failures = this.#withoutAccepted(run.failures, run.execution);
+    const causes = failures.filter((one) => one.class === failures[0]!.class).map(causeOf);
     const cause = causes.find((one) => !this.#shapes.has(one) && !one.startsWith('stalled')) ?? causes[0];
     if (cause === undefined) return run;
     if (!this.#shapes.has(cause)) {
@@ -401,8 +414,11 @@ export class GuidedSearch {
   async #confirm(point: Point, failure: Finding): Promise<void> {
     const known = this.#shapes.get(causeOf(failure));
     if (known !== undefined) return this.#countFailure(known);
-    const [confirmed] = (await this.#runToEnd(point)).failures;
+    const cold = await this.#runToEnd(point);
     if (this.#options.signal?.aborted === true) return;
+    const [confirmed] = this.#withoutAccepted(cold.failures, cold.execution);
+    // Only the message of the cold run may show that the failure is an accepted one.
+    if (confirmed === undefined && cold.failures.length > 0) return;
     // The rest of a run may decide what its beginning left open.
     if (failure.class === 'bounded') return;
     if (confirmed === undefined || (failure.class === 'crash' && confirmed.class !== 'crash')) {
@@ -466,11 +482,11 @@ function asksOnlyForRecovery({ calls, expect }: ResolvedScenario): boolean {
 }
 
 /** What the moves of a path rely on. */
-function settingOf({ nodes, faults }: ResolvedScenario, { text }: Bounds, { registry }: TrialOptions): string {
+function settingOf({ nodes, faults }: ResolvedScenario, { textOfLimits }: Bounds, { registry }: TrialOptions): string {
   const { protocols } = vocabularyOf(registry, Object.keys(nodes));
   const messages = [...protocols.values()].map((protocol) => [
     protocol.transport,
     protocol.messages.filter(({ isYounger }) => isYounger !== true).map(({ kind }) => kind),
   ]);
-  return digestOf([nodes, faults, text, messages]);
+  return digestOf([nodes, faults, textOfLimits, messages]);
 }

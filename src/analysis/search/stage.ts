@@ -100,6 +100,7 @@ export class Stage {
       ...worldOptionsOf(scenario, registry, prepared, { ...machine, pure: false }),
       nodes: prepared.specifications.map((node) => ({ ...node, trustsHandlers: true })),
       stalledAfterUs: null,
+      stallsWhenCertain: false,
       calls,
       carriage,
       blobs,

@@ -75,6 +75,8 @@ export interface SearchTally {
   readonly inputs: Readonly<Record<string, Readonly<Record<string, number>>>>;
   /** Failed runs by the shape of their find. */
   readonly failures: Readonly<Record<string, number>>;
+  /** The runs that met each known failure, by its place in the list. Absent if none did. */
+  readonly knownFailures?: Readonly<Record<string, number>>;
   /** Failed runs that passed from a cold start, usually because a role or property keeps state elsewhere. */
   readonly unconfirmed: number;
   /** How the first of them failed; empty if there was none. */

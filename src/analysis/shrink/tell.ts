@@ -263,8 +263,9 @@ function withDefaults(scenario: ResolvedScenario, registry: Registry, network: P
   });
   const { calls, virtualTimeMaxUs } = scenario;
   const restUs = calls?.ending === undefined ? endsAfterDefaultUs : 0;
+  const { stallsWhenCertain: _, ...others } = scenario;
   return {
-    ...scenario,
+    ...others,
     about: '',
     salt: 0,
     world: 'sim',

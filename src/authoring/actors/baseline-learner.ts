@@ -21,6 +21,8 @@ export interface ObservedBaseline extends ObservedRun {
   readonly failed: readonly string[];
   readonly virtualUs: Micros;
   readonly virtualTimeMaxUs: Micros;
+  /** The edition that the hunt follows, which is the newest for a project that names none; the first if left out. */
+  readonly edition?: number;
 }
 
 /** Settings, and the sentences that tell the user of them. */

@@ -163,6 +163,11 @@ export interface RoleDeployment {
    * the log and status of a live node whose steps have not changed it for five seconds.
    */
   readonly describeWait?: (context: unknown) => string | undefined;
+  /**
+   * For `limits.stalledAfter: certain`: after how many microseconds without progress a node with this context is surely
+   * stalled, which is five minutes at least. It is undefined if time alone may end the node's wait before `endUs`.
+   */
+  readonly stalledAfter?: (context: unknown, endUs: number) => number | undefined;
 }
 
 /** What the judge of a run may check of a role, and when the run is over. */

@@ -26,6 +26,7 @@ import type { StatisticsDefinition } from './results/statistics.ts';
 import { makeValidator } from './schemas/acceptance.ts';
 import type { BlobSize } from './schemas/sized-blobs.ts';
 import type { CarriedTimeout } from './sections/carried-timeouts.ts';
+import type { KnownFailure, SeedKey } from './sections/hunt-keys.ts';
 import type { IdleKeys } from './sections/idle-keys.ts';
 import type { CastStandIns, PlaceSection } from './sections/placed-sections.ts';
 import type { DefaultsInput } from './sections/section-defaults.ts';
@@ -339,6 +340,10 @@ export interface SectionDefinition {
   readonly prepare?: (section: ValueMap, input: PrepareInput) => ValueMap;
   /** Options that are counts (integers from 1), which shrinking may reduce. */
   readonly sizes?: readonly string[];
+  /** The options that a scenario may list under `vary`. The first reply of the section's program must not need them. */
+  readonly seedKeys?: Readonly<Record<string, SeedKey>>;
+  /** The failures that a hunt accepts with this decoded section, beside those that the scenario lists. */
+  readonly knownFailures?: (section: ValueMap) => readonly KnownFailure[];
   /**
    * By environment variable, the path of a key that the value 1 sets to true, where the scenario has the map that holds
    * the key.

@@ -8,8 +8,9 @@ import {
 } from '../../authoring/protocols/define.ts';
 import { described, DurationUs, DurationUsOrOff, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { failuresOfDefaults } from './known-failures.ts';
 import { flowerProgram } from './program.ts';
-import { Baseline, fitBaseline, RuleSwitches } from './rules.ts';
+import { fitBaseline, RuleSwitches, SeededBaseline } from './rules.ts';
 import { prepareScripts } from './scripts.ts';
 
 const Scalar = Schema.Union([Schema.String, Schema.Finite, Schema.Boolean]);
@@ -61,13 +62,21 @@ const FlowerSection = Schema.Struct({
     "Whether the ServerApp's arrays may hold NaN or infinity, as statistics with gaps do.",
   ),
   seed: described(withDefault(CountSchema, 0), "Seeds the app's generators. The run's seed decides faults and timing."),
+  order: optional(
+    CountSchema,
+    'Seeds the order of the replies that the ServerApp gets together. If left out, they come as they have arrived; in a hunt where the rule `order` holds, it is 0.',
+  ),
+  knownFailures: optional(
+    Schema.Boolean,
+    "Whether a hunt accepts the two known failures of Flower's defaults. The hunt sets it; `false` makes them finds again.",
+  ),
   timeout: described(withDefault(DurationUs, '10m'), 'The real time that one call into the app may take.'),
   rules: described(
     Schema.optionalKey(RuleSwitches),
     'The rules by which a hunt judges learning. `false` turns one off.',
   ),
   baseline: described(
-    Schema.optionalKey(Schema.Union([Schema.Literal(true), Baseline])),
+    Schema.optionalKey(Schema.Union([Schema.Literal(true), SeededBaseline])),
     'What a hunt has learned from its run without faults, or `true` in that run. The hunt sets it.',
   ),
 });
@@ -78,12 +87,24 @@ export type FlowerOptions = typeof FlowerSection.Type & {
   readonly roster?: { readonly count: number; readonly members?: readonly number[] };
 };
 
+/** Whether the replies that arrive together get the order that `flower.order` seeds. */
+export function ranksReplies({ order, baseline, rules }: FlowerOptions): boolean {
+  if (order !== undefined) return true;
+  const isOrderHarmless = typeof baseline === 'object' ? baseline.order === true : baseline === true;
+  return isOrderHarmless && rules?.order !== false;
+}
+
 /** The section `flower`. */
 export const flowerSection: SectionDefinition = {
   key: 'flower',
   about: 'A Flower project, whose ServerApp and ClientApp run unchanged.',
   schema: FlowerSection,
   program: (section) => flowerProgram(section as FlowerOptions),
+  seedKeys: {
+    seed: { decides: "the app's random draws" },
+    order: { decides: 'the order of replies', isUsed: (section) => ranksReplies(section as FlowerOptions) },
+  },
+  knownFailures: ({ knownFailures }) => (knownFailures === true ? failuresOfDefaults : []),
   advise: ({ rules }) =>
     Object.values(rules ?? {}).includes(true)
       ? ['flower.rules: true changes nothing. A hunt applies each rule that held in its run without faults.']
@@ -95,8 +116,8 @@ export const flowerSection: SectionDefinition = {
     }
     if (section['ttl'] === 0) throw new SectionRefused('must be longer than 0us, or off', ['ttl']);
 
-    const { baseline } = section as FlowerOptions;
-    const fitted = typeof baseline === 'object' && { baseline: fitBaseline(baseline, supernode) };
+    const { baseline, seed } = section as FlowerOptions;
+    const fitted = typeof baseline === 'object' && { baseline: fitBaseline(baseline, supernode, seed) };
 
     // The path differs between machines, so it must not reach the actors.
     return {

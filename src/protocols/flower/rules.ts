@@ -97,9 +97,19 @@ export const Baseline = Schema.Struct({
 });
 export type Baseline = typeof Baseline.Type;
 
-/** What still holds with so many nodes. Shrinking removes some, which changes every client's data. */
-export function fitBaseline(baseline: Baseline, nodes: number): Baseline {
-  if (nodes === baseline.nodes) return baseline;
+/** `flower.baseline`, in which a hunt also states what the baseline run was seeded with. */
+export const SeededBaseline = Schema.Struct({
+  ...Baseline.fields,
+  seed: optional(CountSchema, 'The `flower.seed` of that run. With another one, `noise` and `rest` do not apply.'),
+});
+
+/**
+ * What still holds with so many nodes, and with this `flower.seed`. Shrinking removes nodes, which changes every
+ * client's data. Another seed may change the data and the first model.
+ */
+export function fitBaseline(baseline: typeof SeededBaseline.Type, nodes: number, seed = baseline.seed): Baseline {
+  const isSameSeed = baseline.seed === undefined || seed === baseline.seed;
+  if (nodes === baseline.nodes && isSameSeed) return baseline;
 
   const { aggregation, recovery, replies = nodes } = baseline;
   return {

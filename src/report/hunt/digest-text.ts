@@ -9,6 +9,8 @@ const factLengthMax = 180;
 const listLinesMax = 8;
 const shownPartsMin = 4;
 const messageLengthMax = 200;
+/** What a stalled node waits for may end with a remedy. */
+const stallLengthMax = 400;
 
 /** The lines before the hunt's last one. */
 export function digestLines(digests: readonly ScenarioDigest[]): string[] {
@@ -32,8 +34,9 @@ function scenarioLines({ name, headline, failures, aborted = [], facts, next, pa
 
 const labelled = (label: string, text: string): string => `  ${label.padEnd(10)}  ${text}`;
 
-function factLines({ label, parts, isList }: DigestFact): string[] {
+function factLines({ label, parts, isList, isWhole }: DigestFact): string[] {
   if (isList !== true) return [labelled(label, factText(parts))];
+  if (isWhole === true) return parts.map((part, index) => labelled(index === 0 ? label : '', part));
   const shown = parts.length <= listLinesMax ? [...parts] : parts.slice(0, listLinesMax - 1);
   if (shown.length < parts.length) shown.push(`… and ${parts.length - shown.length} more`);
   return shown.map((part, index) => labelled(index === 0 ? label : '', abridged(part, factLengthMax)));
@@ -57,7 +60,8 @@ export function abortLines({ origin, message, commands }: DigestAbort): string[]
 
 function failureLines(failure: DigestFailure): string[] {
   const { origin, message, commands, briefCommands = commands, controls = [] } = failure;
-  const details = [abridged(messageLine(message), messageLengthMax), ...controls, ...briefCommands];
+  const lengthMax = failure.verdict === 'stalled' ? stallLengthMax : messageLengthMax;
+  const details = [abridged(messageLine(message), lengthMax), ...controls, ...briefCommands];
   return [`  ${withTimerNames(failureTitle(failure))} (${origin})`, ...details.map((line) => `    ${line}`)];
 }
 

@@ -50,7 +50,7 @@ export interface DigestFailure {
   /** What a terminal shows in their place, if they are long. */
   readonly briefCommands?: readonly string[];
   readonly sketch?: FailureSketch | undefined;
-  /** Its attack on learning and what the control runs have shown, a line each. */
+  /** What its run has varied, its attack on learning, and what the control runs have shown, a line each. */
   readonly controls?: readonly string[];
 }
 
@@ -63,6 +63,8 @@ export interface DigestFact {
   readonly parts: readonly string[];
   /** Whether each part takes a line of its own. */
   readonly isList?: boolean;
+  /** Whether a terminal shows all parts of such a list in full, since they end with remedies. */
+  readonly isWhole?: boolean;
   /** Whether the hunt chose this itself. A failure may rest on it, so it is printed whole beside failures. */
   readonly isAssumed?: boolean;
   /** Whether a terminal shows it even if the hunt has found a failure. */

@@ -28,6 +28,8 @@ import {
   type ScenarioDigest,
 } from './digest.ts';
 import { listEvidenceFacts, listEvidenceTables, listGapFacts } from './evidence.ts';
+import { describeNoFailure, listKnownFacts } from './known-failures.ts';
+import { describeVariedRun, listSeedKeyFacts } from './seed-keys.ts';
 
 /** Fewer runs say nothing about whether the search is running out of situations. */
 const tellingRunsMin = 200;
@@ -79,7 +81,7 @@ function headlineOf(outcome: SearchOutcome, seconds: number): string {
   const failures = distinctFailures(outcome);
   if (lanes + failures === 0) return `not searched${endWords[ended]}`;
   const effort = `${amount(tally.runs, 'guided run')} (seed ${seed}, ${seconds.toFixed(1)} s)${endWords[ended]}`;
-  if (failures === 0) return `no failure in ${effort}; that is no proof`;
+  if (failures === 0) return `${describeNoFailure(outcome.knownFailures)} in ${effort}; that is no proof`;
   return `${amount(failures, 'distinct failure')} in ${effort}${firstWords(untilFirstFailure)}`;
 }
 
@@ -90,7 +92,7 @@ function firstWords(spent: SpentTime | null): string {
 function failuresOf(outcome: SearchOutcome): DigestFailure[] {
   const { finds, lost, subject } = outcome;
   const isProject = findProjectSystem(subject.root, subject.registry.systems) !== undefined;
-  const found = finds.map(({ verdict, finding: { property, message }, shape, faults, run, path, sketch }) => ({
+  const found = finds.map(({ verdict, finding: { property, message }, shape, seed, faults, run, path, sketch }) => ({
     sketch,
     verdict,
     property,
@@ -98,6 +100,8 @@ function failuresOf(outcome: SearchOutcome): DigestFailure[] {
     message: isProject ? describeProjectFailure({ verdict, message }) : message,
     origin: `${run === null ? 'an earlier find that still fails' : `run ${groupDigits(run)}`}, ${amount(faults, 'fault')}`,
     commands: ['run', 'shrink', 'why'].map((verb) => commandLine([verb, path])),
+    // An earlier find may come from a hunt that varied nothing. Its file states its values.
+    controls: run === null ? [] : describeVariedRun(subject, seed),
   }));
   const died = lost.map(({ lane, message }) => ({
     verdict: 'lost',
@@ -137,6 +141,7 @@ function factsOf(outcome: SearchOutcome): DigestFact[] {
     .sort(([, a], [, b]) => a - b)
     .map(([name, runs]) => `in ${amount(runs, 'run')}: ${name}`);
   return [
+    ...listKnownFacts(outcome.knownFailures),
     { label: 'explored', parts: explored },
     {
       label: 'bounds',
@@ -153,6 +158,7 @@ function factsOf(outcome: SearchOutcome): DigestFact[] {
       hit: kinds.filter(([, { hit }]) => hit === 0).map(([kind]) => kind),
       'received in a branch': neverReceived(outcome),
     }),
+    ...listSeedKeyFacts(subject),
   ];
 }
 

@@ -104,6 +104,7 @@ function scenarioJson(outcome: SearchOutcome): Record<string, unknown> {
     ended,
     ...tally,
     failures,
+    knownFailures: outcome.knownFailures,
     lost,
     aborted,
     never: neverMet(tally),

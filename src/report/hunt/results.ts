@@ -4,11 +4,12 @@
  * Single runs were judged when they were made.
  */
 import { huntSeedsText } from '../../analysis/hunt/seeds.ts';
-import type { HuntTally, RunVerdict } from '../../analysis/hunt/tally.ts';
+import type { DistinctFailure, HuntTally, RunVerdict } from '../../analysis/hunt/tally.ts';
 import type { HuntPlan, HuntScenario } from '../../analysis/hunt/work.ts';
 import type { RoleTally } from '../../host/intent.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import { maskKnown } from '../../platform/masking.ts';
+import { shellWord } from '../../platform/user-shell.ts';
 import { coverageJson } from './coverage.ts';
 import { amount, type DigestAbort } from './digest.ts';
 
@@ -45,6 +46,17 @@ export function huntClass({ tallies }: Pick<HuntResults, 'tallies'>): HuntClass 
 /** The number of runs of a hunt with a verdict. */
 export function runsOfClass({ tallies }: Pick<HuntResults, 'tallies'>, verdict: RunVerdict): number {
   return tallies.reduce((sum, { verdicts }) => sum + (verdicts.get(verdict) ?? 0), 0);
+}
+
+/** The commands for the first run of a failure. `why` must be told to pass over a known failure of that run. */
+export function listFailureCommands(
+  scenario: HuntScenario,
+  { firstSeed, property, isBehindKnown }: DistinctFailure,
+  pasteLines: PasteLines,
+): ReturnType<PasteLines> {
+  const commands = pasteLines(scenario, firstSeed);
+  if (!isBehindKnown || property === '') return commands;
+  return { ...commands, why: `${commands.why} --property ${shellWord(property)}` };
 }
 
 /** The aborted runs of a scenario, each cause with the command that tries one again. */
@@ -94,7 +106,8 @@ function scenarioJson(scenario: HuntScenario, tally: HuntTally, pasteLines: Past
     digest: scenario.digest,
     runs: tally.runs,
     verdicts: Object.fromEntries(tally.verdicts),
-    failures: tally.failures.map((failure) => ({ ...failure, ...pasteLines(scenario, failure.firstSeed) })),
+    failures: tally.failures.map((failure) => ({ ...failure, ...listFailureCommands(scenario, failure, pasteLines) })),
+    ...(tally.knownFailures && { knownFailures: tally.knownFailures }),
     ...(tally.aborted && { aborted: tally.aborted }),
     sometimes: tally.sometimes.map(({ name, rate }) => ({
       name,

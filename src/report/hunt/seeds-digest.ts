@@ -1,7 +1,8 @@
 /** What a hunt by seeds has explored and found, in words and tables. */
 import { join } from 'node:path';
+import type { Planned } from '../../analysis/hunt/plan.ts';
 import { huntSeedsText } from '../../analysis/hunt/seeds.ts';
-import type { HuntTally } from '../../analysis/hunt/tally.ts';
+import type { DistinctFailure, HuntTally } from '../../analysis/hunt/tally.ts';
 import type { HuntScenario } from '../../analysis/hunt/work.ts';
 import type { RoleTally } from '../../host/intent.ts';
 import { assert } from '../../kernel/assert.ts';
@@ -23,16 +24,19 @@ import {
   type ScenarioDigest,
 } from './digest.ts';
 import { listEvidenceFacts, listEvidenceTables, listGapFacts } from './evidence.ts';
-import { huntClass, huntCounts, listAborts, type HuntResults } from './results.ts';
+import { describeNoFailure, listKnownFacts } from './known-failures.ts';
+import { huntClass, huntCounts, listAborts, listFailureCommands, type HuntResults } from './results.ts';
+import { describeVariedRun, listSeedKeyFacts } from './seed-keys.ts';
 
 /** They take the run that was made last, and so need not repeat what a baseline run has learned. */
 const commandsAfterRun = ['then: npx orrery shrink', 'then: npx orrery why'];
 
-/** `folder` is that of `--out`. */
+/** `folder` is that of `--out`. `subjects` are the scenarios as they were loaded, in their order. */
 export function seedsDigest(
   results: HuntResults,
   folder: string | undefined,
   findSketch?: (scenario: number, seed: number) => DigestFailure['sketch'],
+  subjects: readonly Planned['subject'][] = [],
 ): ScenarioDigest[] {
   const { plan, tallies, pasteLines, wallSeconds } = results;
   return plan.scenarios.map((scenario, index) => {
@@ -46,23 +50,23 @@ export function seedsDigest(
       ({ role }) => tallies.length === 1 || nodeAt(opened.root, ['nodes', role]) !== undefined,
     );
     const guided = commandLine(['hunt', file, '--search', 'guided'], scenario.givenOverrides ?? overrides);
-    const hasLongFlags = scenario.isProject === true && (scenario.baseline?.criteria.length ?? 0) > 0;
+    const subject = subjects[index];
     return {
       name,
       source: { file, root: opened.root, roleFiles: roleFiles.map(({ path }) => path) },
       verdict,
       headline: headlineOf(results, tally) + describeStop(results, scenario, tally),
       failures: tally.failures.map((failure) => ({
-        ...failure,
-        sketch: findSketch?.(index, failure.firstSeed),
-        ...(scenario.isProject && { message: describeProjectFailure(failure) }),
-        origin: `${amount(failure.runs, 'run')}, first with seed ${failure.firstSeed}`,
-        commands: Object.values(pasteLines(scenario, failure.firstSeed)),
-        ...(hasLongFlags && { briefCommands: [pasteLines(scenario, failure.firstSeed).replay, ...commandsAfterRun] }),
+        ...describeFailure(failure, scenario, results, subject),
+        sketch: failure.isBehindKnown ? undefined : findSketch?.(index, failure.firstSeed),
       })),
       aborted: listAborts(scenario, tally, pasteLines),
       unmet: tally.never,
-      facts: factsOf(opened.root, tally, scenario.isProject ? [] : coverage, scenario.baseline?.rounds ?? []),
+      facts: [
+        ...listKnownFacts(tally.knownFailures),
+        ...factsOf(opened.root, tally, scenario.isProject ? [] : coverage, scenario.baseline?.rounds ?? []),
+        ...(subject === undefined ? [] : listSeedKeyFacts(subject, plan.seeds)),
+      ],
       next: verdict === 'vacuous' ? vacuousAdvice : `search for bugs that need several faults: ${guided}`,
       page: folder === undefined ? undefined : join(folder, 'report.html'),
       tables: tablesOf(tally, coverage),
@@ -73,17 +77,41 @@ export function seedsDigest(
   });
 }
 
+function describeFailure(
+  failure: DistinctFailure,
+  scenario: HuntScenario,
+  { pasteLines }: HuntResults,
+  subject: Planned['subject'] | undefined,
+): DigestFailure {
+  const { runs, firstSeed, isBehindKnown } = failure;
+  const commands = listFailureCommands(scenario, failure, pasteLines);
+  const isBrief = scenario.isProject === true && (scenario.baseline?.criteria.length ?? 0) > 0 && !isBehindKnown;
+  const controls = [
+    ...(subject === undefined ? [] : describeVariedRun(subject, firstSeed)),
+    ...(isBehindKnown ? ['this run also has a known failure, which `run` reports first and `shrink` keeps'] : []),
+  ];
+  return {
+    ...failure,
+    ...(scenario.isProject && { message: describeProjectFailure(failure) }),
+    origin: `${amount(runs, 'run')}, first with seed ${firstSeed}`,
+    commands: Object.values(commands),
+    ...(isBrief && { briefCommands: [commands.replay, ...commandsAfterRun] }),
+    ...(controls.length > 0 && { controls }),
+  };
+}
+
 function verdictOf(results: HuntResults, tally: HuntTally): ScenarioDigest['verdict'] {
   const verdict = huntClass({ tallies: [tally] });
   const isCutShort = results.interrupted || (tally.runs < results.plan.seeds.length && !results.timeIsUp);
   return verdict !== 'found' && verdict !== 'aborted' && isCutShort ? 'unfinished' : verdict;
 }
 
-function headlineOf({ plan: { seeds }, interrupted }: HuntResults, { runs, failures, aborted }: HuntTally): string {
+function headlineOf({ plan: { seeds }, interrupted }: HuntResults, tally: HuntTally): string {
+  const { runs, failures, aborted, knownFailures } = tally;
   const part = runs < seeds.length ? `${groupDigits(runs)} of ` : '';
   const effort = `${part}${amount(seeds.length, 'run')} (seeds ${huntSeedsText(seeds)})${interrupted ? ', interrupted' : ''}`;
   if (failures.length === 0 && aborted !== undefined) return `no verdict after ${effort}`;
-  if (failures.length === 0) return `no failure in ${effort}; that is no proof`;
+  if (failures.length === 0) return `${describeNoFailure(knownFailures)} in ${effort}; that is no proof`;
   return `${amount(failures.length, 'distinct failure')} in ${effort}`;
 }
 

@@ -9,7 +9,16 @@ import { coverageLines } from './coverage.ts';
 import { abortLines, inertLine } from './digest-text.ts';
 import type { ScenarioDigest } from './digest.ts';
 import { listEvidenceFacts } from './evidence.ts';
-import { huntClass, huntCounts, listAborts, runsOfClass, type HuntResults, type PasteLines } from './results.ts';
+import { listKnownFacts } from './known-failures.ts';
+import {
+  huntClass,
+  huntCounts,
+  listAborts,
+  listFailureCommands,
+  runsOfClass,
+  type HuntResults,
+  type PasteLines,
+} from './results.ts';
 
 /** Maximum number of distinct failures that are shown; hunt.json has all of them. */
 const toldFailuresMax = 20;
@@ -34,7 +43,7 @@ function scenarioLines(
   digest?: ScenarioDigest,
 ): string[] {
   const attackFacts = digest === undefined ? [] : listAttackFacts(tally.evidence, digest.source.root);
-  const facts = [...attackFacts, ...listEvidenceFacts(tally.evidence)];
+  const facts = [...listKnownFacts(tally.knownFailures), ...attackFacts, ...listEvidenceFacts(tally.evidence)];
   const verdicts = [...tally.verdicts].sort((a, b) => b[1] - a[1]).map(([verdict, runs]) => `${verdict} ${runs}`);
   return [
     `${scenario.name}: ${counted(tally.runs, 'run')}${verdicts.length === 0 ? '' : `: ${verdicts.join(', ')}`}`,
@@ -73,9 +82,10 @@ function failureLines(
   digest?: ScenarioDigest,
 ): string[] {
   if (failures.length === 0) return [];
-  const told = failures.slice(0, toldFailuresMax).flatMap(({ shape, runs, firstSeed, message }, place) => {
+  const told = failures.slice(0, toldFailuresMax).flatMap((failure, place) => {
+    const { shape, runs, firstSeed, message } = failure;
     const controls = digest?.failures[place]?.controls ?? [];
-    const { replay, shrink, why } = pasteLines(scenario, firstSeed);
+    const { replay, shrink, why } = listFailureCommands(scenario, failure, pasteLines);
     const words = messageLine(message);
     return [
       `    ${counted(runs, 'run')}, first with seed ${firstSeed}: ${printable(withTimerNames(shape))}`,

@@ -3,13 +3,15 @@
  *
  * Each seed leaves some kinds out, which makes the others meet more often (A. Groce, C. Zhang, E. Eide,
  * Y. Chen, J. Regehr, "Swarm Testing", ISSTA 2012), and strikes each role in a manner of its own: any
- * node, the same few over and over, or the nodes in a state, by time or at observations. Every draw has
- * a name, so that one strike more or less changes no other. Nothing here knows a role by name.
+ * node, the same few over and over, the nodes in a state, by time or at observations, or the nodes that
+ * make an observation. Every draw has a name, so that one strike more or less changes no other. Nothing
+ * here knows a role by name.
  */
 import type { ChaosField, StrikeDraws } from '../../faults/drawn-kind.ts';
 import { effectOf } from '../../faults/effects.ts';
 import type { Fault, FaultEffect, Selection, Trigger } from '../../faults/faults.ts';
 import { drawKillPoint } from '../../faults/kinds/kill.ts';
+import { observerSelection } from '../../faults/selector-words.ts';
 import { assert } from '../../kernel/assert.ts';
 import { childKey, drawUniform, purposes, type DrawKey } from '../../kernel/draws.ts';
 import { firstEdition, isEnabled, type Edition } from '../../kernel/editions.ts';
@@ -21,11 +23,13 @@ import { chaosFromUs, stopsNodes, type ChaosPlan, type StruckRole } from './read
 import type { ChaosKind } from './words.ts';
 
 /** How a seed strikes a role. */
-type Manner = 'anybody' | 'the same' | 'by state' | 'by state at observations';
+type Manner = 'anybody' | 'the same' | 'by state' | 'by state at observations' | 'observers';
 
 /** Whether it lasts as long as chaos does, and strikes only with a crash. */
 const stands = ({ begins }: ChaosKind): boolean => begins === 'with chaos';
 const mayAwait = ({ begins }: ChaosKind): boolean => begins === 'by observation too';
+/** Whether it can strike a node that is known only during the run. */
+const mayStrikeObserver = (kind: ChaosKind): boolean => !stands(kind) && kind.strikesLinks !== true;
 
 /** Which observation of its kind begins a strike. */
 type Match = Pick<Extract<Trigger, { kind: 'record' }>, 'where' | 'occurrence' | 'sinceUs'>;
@@ -47,6 +51,10 @@ const occurrenceBounds = { fromStart: [1, 4, 16, 64], fromDrawnTime: [1, 1, 4, 1
 const deathChance = 0.15;
 /** From edition 4 on: how often a timed crash of a program falls inside a file call. */
 const inWriteChance = 0.5;
+/** How often a seed strikes the observers of a role that has `chaos.observers`. */
+const observersChance = 0.5;
+/** The observation at which a single fault strikes its observer. The very first one often belongs to a set-up. */
+const singleOccurrence = 2;
 
 /** The faults of the seed whose key the context holds, in the order of their numbers. None is timed before `fromUs`. */
 export function drawChaos(
@@ -70,9 +78,10 @@ export function drawSingle(
   if (kind === undefined || roles.length === 0) return undefined;
 
   const isWide = seed > kinds.length;
-  const { nodes, atOnceMax } = new ChaosDraws(context.key, version).pick('role', roles);
+  const { nodes, atOnceMax, observation } = new ChaosDraws(context.key, version).pick('role', roles);
   const struck = rankedByHash(nodes, context.key).slice(0, isWide && plan.fate === undefined ? atOnceMax : 1);
-  const who: Selection = { kind: 'nodes', nodes: inIdOrder(struck) };
+  const isAimed = observation !== undefined && struck.length === 1 && mayStrikeObserver(kind);
+  const who: Selection = isAimed ? observerSelection : { kind: 'nodes', nodes: inIdOrder(struck) };
 
   // An early fault and a quick restart leave most of the run to show what follows.
   const { min, max } = plan.lastingUs;
@@ -82,11 +91,15 @@ export function drawSingle(
     stopsNodes(kind) && !isWide ? min : Math.floor(Math.min((min + max) / 2, plan.untilUs / (isWide ? 2 : 6)));
   const forUs = Math.min(Math.max(min, wantedUs), plan.untilUs - atUs);
   const field = { ...chaosFieldOf(plan, context), draws: new GreatestDraws(context.key, version), version };
-  const fields = kind.draw({ name: 'single', who, atRecord: false }, field);
+  const fields = kind.draw({ name: 'single', who, atRecord: isAimed }, field);
   if (fields === undefined) return undefined;
 
   const effect = effectOf(kind.of, fields, stopsNodes(kind) ? { restartAfterUs: forUs } : { forUs });
-  return [{ id: `chaos-${kind.name}-01`, drawn: true, trigger: { kind: 'time', atUs }, effect }];
+  const match = { where: {}, occurrence: singleOccurrence, ...(fromUs > 0 && { sinceUs: fromUs }) };
+  const trigger: Trigger = isAimed
+    ? { kind: 'record', record: observation, ...match, offsetUs: 0, beforeUs: plan.untilUs - forUs }
+    : { kind: 'time', atUs };
+  return [{ id: `chaos-${kind.name}-01`, drawn: true, trigger, effect }];
 }
 
 /** The nodes and links that a plan may strike. */
@@ -227,10 +240,13 @@ class Drawing {
     return same;
   }
 
-  #mannerOf({ role, atOnceMax, aim }: StruckRole): Manner {
+  #mannerOf({ role, atOnceMax, aim, observation }: StruckRole): Manner {
+    const mayAim = observation !== undefined && this.#kinds.some(mayStrikeObserver);
+    const keepsToSameNodes = this.#kinds.some(({ sameNodes }) => sameNodes === true);
+    if (mayAim && !keepsToSameNodes && this.#draws.chance(`observers of ${role}`, observersChance)) return 'observers';
     if (atOnceMax === Infinity && aim === null && !this.#isCoupled(role)) return 'anybody';
     // A lying disk may lose records at any later time, so this kind strikes only the same few nodes.
-    if (this.#kinds.some(({ sameNodes }) => sameNodes === true)) return 'the same';
+    if (keepsToSameNodes) return 'the same';
     if (this.#isCoupled(role)) {
       // Strikes at observations stay within the limits only if all these roles keep to the same machines.
       if (this.#draws.chance('the same machines', 0.5)) return 'the same';
@@ -251,7 +267,8 @@ class Drawing {
     const manner = this.#mannerOf(role);
     if (manner === 'the same' && this.#same(role).length === 0) return [];
     const awaiting = this.#awaits(name, role, manner, kinds);
-    const kind = this.#draws.pick(`${name} kind`, awaiting ? kinds.filter(mayAwait) : kinds);
+    const fitsAwaiting = manner === 'observers' ? mayStrikeObserver : mayAwait;
+    const kind = this.#draws.pick(`${name} kind`, awaiting ? kinds.filter(fitsAwaiting) : kinds);
     const who = this.#victim(name, role, manner);
     const begun = awaiting ? this.#atObservation(name, role, manner, kind) : this.#atTime(name, role, kind, who);
     if (begun === undefined) return [];
@@ -273,6 +290,7 @@ class Drawing {
    * Whether a strike begins at an observation: its time is unknown, so not where others of the role may be struck then.
    */
   #awaits(name: string, { role, atOnceMax }: StruckRole, manner: Manner, kinds: readonly ChaosKind[]): boolean {
+    if (manner === 'observers') return true;
     if (this.#plan.records.length === 0 || !kinds.some(mayAwait)) return false;
     if (manner === 'by state at observations') return true;
     const isLimited = atOnceMax < Infinity || this.#isCoupled(role);
@@ -281,6 +299,7 @@ class Drawing {
   }
 
   #victim(name: string, role: StruckRole, manner: Manner): Selection {
+    if (manner === 'observers') return observerSelection;
     if (manner === 'by state' || manner === 'by state at observations') {
       return { kind: 'state', role: role.role, state: role.aim! };
     }
@@ -342,9 +361,10 @@ class Drawing {
   }
 
   /** A strike at an observation, unless none is left to await. */
-  #atObservation(name: string, { role, atOnceMax }: StruckRole, manner: Manner, kind: ChaosKind): Begun | undefined {
+  #atObservation(name: string, struck: StruckRole, manner: Manner, kind: ChaosKind): Begun | undefined {
+    const { role, atOnceMax, observation } = struck;
     const { records, untilUs, recoveryUs, lastingUs } = this.#plan;
-    const record = this.#draws.pick(`${name} record`, records);
+    const record = manner === 'observers' ? observation! : this.#draws.pick(`${name} record`, records);
     const soon = this.#draws.between(`${name} soon`, 1, 60_000);
     const offsetUs = this.#draws.pick(`${name} offset`, [0, soon, this.#draws.between(`${name} later`, 1, 500_000)]);
     const longestUs = Math.max(lastingUs.min, Math.floor((untilUs - this.#fromUs) / 2));
@@ -352,12 +372,13 @@ class Drawing {
     const forUs = this.#lasting(name, lastsAsWritten ? longestUs : awaitedLastingUsMax);
     const beforeUs = untilUs - offsetUs - forUs;
     if (beforeUs < 0) return undefined;
-    const match = isEnabled('chaosAwaitsAnyOccurrence', this.#edition)
-      ? this.#anyMatch(name, beforeUs)
-      : this.#firstOfRound(name, role, manner, record);
+    const match =
+      manner === 'observers' || isEnabled('chaosAwaitsAnyOccurrence', this.#edition)
+        ? this.#anyMatch(name, beforeUs)
+        : this.#firstOfRound(name, role, manner, record);
     if (match === undefined) return undefined;
     // Rounds may follow each other faster than strikes end, and the struck nodes are known only then.
-    const isOpen = manner === 'by state at observations' && atOnceMax < Infinity;
+    const isOpen = (manner === 'by state at observations' || manner === 'observers') && atOnceMax < Infinity;
     const atOnce = { nodes: atOnceMax, forUs: forUs + (stopsNodes(kind) ? recoveryUs : 0) };
     const trigger: Trigger = { kind: 'record', record, ...match, offsetUs, beforeUs, ...(isOpen ? { atOnce } : {}) };
     return { trigger, forUs, dies: false };

@@ -24,6 +24,8 @@ export interface StruckRole {
   readonly deadMax: number;
   /** A state whose holders some seeds strike; null where the file names none. */
   readonly aim: string | null;
+  /** An observation whose observers some seeds strike; absent where the file names none. */
+  readonly observation?: string;
 }
 
 /** Rounds of which an observation may be awaited, both included; null where no role counts rounds. */
@@ -69,6 +71,7 @@ export function readChaos(words: ChaosWords, virtualTimeMaxUs: Micros, context: 
   checkTimes(words, virtualTimeMaxUs, context);
   checkKinds(words, kinds, context);
   checkRoles(words, context);
+  checkObservers(words, context);
   const { records } = context.vocabulary;
   for (const [index, record] of (words.at ?? []).entries()) {
     if (isObservable(context.vocabulary, record)) continue;
@@ -166,13 +169,30 @@ function checkRoles({ atOnce, dead = {}, aim = {} }: ChaosWords, context: Resolv
   }
 }
 
-function struckRole(role: string, { atOnce, dead = {}, aim = {} }: ChaosWords, nodes: readonly NodeId[]): StruckRole {
+function checkObservers({ atOnce, observers = {} }: ChaosWords, context: ResolveContext): void {
+  const { report, vocabulary } = context;
+  for (const [role, observation] of Object.entries(observers)) {
+    const path = ['chaos', 'observers', role];
+    if (atOnce[role] === undefined) {
+      report(path, `atOnce does not name the role ${role}, so none of its nodes gets a fault`);
+    } else if (context.machines !== undefined) {
+      report(path, 'cannot keep to atOnce where nodes share machines: remove it, or remove machines');
+    } else if (!isObservable(vocabulary, observation!)) {
+      reportUnknownKind(context, path, 'observation', observation!, vocabulary.records.keys());
+    }
+  }
+}
+
+function struckRole(role: string, words: ChaosWords, nodes: readonly NodeId[]): StruckRole {
+  const { atOnce, dead = {}, aim = {}, observers = {} } = words;
   const limit = atOnce[role]!;
+  const observation = observers[role];
   return {
     role,
     nodes,
     atOnceMax: limit === 'all' ? Infinity : limit,
     deadMax: dead[role] ?? 0,
     aim: aim[role] ?? null,
+    ...(observation !== undefined && { observation }),
   };
 }

@@ -144,6 +144,12 @@ export function chaosWords(roleNames: readonly string[]) {
     ),
     dead: optional(ofRoles(Count, 'How many nodes of a role may stay dead for good.')),
     aim: optional(ofRoles(Schema.String, 'A state or label of a role: some seeds strike the nodes that have it.')),
+    observers: optional(
+      ofRoles(
+        Schema.String,
+        "An observation that only this role makes, such as being asked for work. Half of the seeds, and `singles`, strike the role's nodes as they make it.",
+      ),
+    ),
     at: optional(Schema.Array(Schema.String)).annotateKey(about('Observations at which some faults begin.')),
     buggify: optional(Share).annotateKey(
       about('The share of buggify points that are enabled in a run; none when left out.'),

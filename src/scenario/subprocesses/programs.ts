@@ -120,9 +120,11 @@ export function refusalOfVariants(files: Files): string | undefined {
 /** What the first reply of a scenario's program depends on, for callers that read equal data files once. */
 export function programKey(scenario: ResolvedScenario, registry: Registry): string {
   const named = namedProgram(scenario, registry);
-  return named === undefined
-    ? ''
-    : JSON.stringify([scenario.programFolder, named.sites && countsOf(scenario), scenario.sections[named.section]]);
+  if (named === undefined) return '';
+
+  const { seedKeys = {} } = registry.sections.get(named.section)!;
+  const options = Object.entries(scenario.sections[named.section]!).filter(([key]) => !Object.hasOwn(seedKeys, key));
+  return JSON.stringify([scenario.programFolder, named.sites && countsOf(scenario), options]);
 }
 
 const countsOf = ({ nodes }: ResolvedScenario): Record<string, number> =>

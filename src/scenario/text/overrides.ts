@@ -13,8 +13,9 @@
 import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { isEnabled } from '../../kernel/editions.ts';
 import { isModulePath } from '../../kernel/user-code/modules.ts';
-import { namesEdition } from '../edition-key.ts';
+import { namesEdition, readProjectEdition } from '../edition-key.ts';
 import { nearestWord } from '../nearest-word.ts';
 import type { Position, Problem } from '../problems.ts';
 import { progressKeys } from '../properties/expectations.ts';
@@ -125,7 +126,12 @@ export function withProjectDefaults(root: SourceNode, registry: Registry): Sourc
   const words = edition === undefined || namesEdition(root, registry) ? others : { edition, ...others };
   const expected = entries.get('expect');
   if (expected !== undefined) entries.set('expect', { ...expected, node: withProgress(expected.node, words) });
-  return withDefaults({ ...root, entries }, { ...words, ...(chaos !== false && { chaos: defaults.chaos }) });
+
+  // The commands that earlier hunts have printed set `chaos` and name no edition. They keep their traces.
+  const mayBeEarlierFind = written !== undefined && !namesEdition(root, registry);
+  const endsAtStall = !mayBeEarlierFind && isEnabled('stalledProjectsEnd', readProjectEdition(root, registry));
+  const limited = withDefaults({ ...root, entries }, endsAtStall ? { limits: { stalledAfter: 'certain' } } : {});
+  return withDefaults(limited, { ...words, ...(chaos !== false && { chaos: defaults.chaos }) });
 }
 
 /** Adds the default `expect` to one that asks for nothing to happen. */

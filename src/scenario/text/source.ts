@@ -230,3 +230,9 @@ export function idOf(node: SourceNode): string | undefined {
   const entry = node.kind === 'map' ? node.entries.get('id') : undefined;
   return entry?.node.kind === 'scalar' && entry.node.value !== null ? String(entry.node.value) : undefined;
 }
+
+/** A map without one of its keys. Any other node stays as it is. */
+export function withoutKey(node: SourceNode, unwanted: string): SourceNode {
+  if (node.kind !== 'map') return node;
+  return { ...node, entries: new Map([...node.entries].filter(([key]) => key !== unwanted)) };
+}

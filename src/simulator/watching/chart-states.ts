@@ -4,6 +4,7 @@ import type { ChartSnapshot } from '../../host/stepper/stepper.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { chartLabelsOf } from '../../kernel/node/labels.ts';
+import type { Micros } from '../../kernel/time.ts';
 import { readNodeState, stateKindOf } from '../../kernel/verdicts/node-states.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { Recorder } from './recorder.ts';
@@ -82,4 +83,13 @@ export interface WaitingNode {
 /** Where a running node stands. */
 export function describeWaitingNode(hosted: HostedNode): WaitingNode {
   return { node: hosted.id, states: hosted.charts.flatMap(innermostStates), waiting: hosted.describeWait() };
+}
+
+/** The shortest time without progress after which a living node is sure of a stall; Infinity if none is. */
+export function findStallLimit(nodes: readonly SimNode[], endUs: Micros): Micros {
+  const limitsUs = nodes.flatMap(({ up, hosted }) => {
+    const [chart] = up && hosted.role.stalledAfter !== undefined ? hosted.charts : [];
+    return (chart && hosted.role.stalledAfter!(chart.context, endUs)) ?? [];
+  });
+  return Math.min(...limitsUs);
 }

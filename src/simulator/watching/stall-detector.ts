@@ -11,6 +11,8 @@
  *
  * User-defined roles may work for longer than that in short, similar steps without observations, so each new state of
  * their nodes also counts as progress.
+ *
+ * A role may hide a long wait behind short timers. With `stalledAfter: certain`, the roles therefore state the limit.
  */
 import { isAwaited as isAwaitedNode } from '../../faults/calls/plan.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -28,6 +30,8 @@ const checksPerLimit = 16;
 /** Maximum number of remembered observations; past it the set is cleared. */
 const observationsMax = 4_096;
 const kindsPerNodeMax = 1_024;
+/** The least time without progress after which the roles are asked. Connections have timed out by then. */
+const certainLimitUs: Micros = 300_000_000;
 
 /** These events always count as progress, however soon they are due. */
 const changesOfTheWorld: ReadonlySet<SimEvent['kind']> = new Set([
@@ -90,9 +94,13 @@ function kindOfAnswer(type: string, key: string): number {
 
 export type OwnStates = () => Iterable<readonly [node: NodeId, state: ValueMap]>;
 
+/** The time without progress after which the roles are sure of a stall now; Infinity while they may go on. */
+export type LimitOfRoles = () => Micros;
+
 export class StallDetector implements WorldExtension {
   readonly name = 'standstill';
   readonly #ownStates: OwnStates;
+  readonly #limitOfRoles: LimitOfRoles | undefined;
   readonly #timeline: Timeline;
   readonly #limitUs: Micros;
   readonly #endUs: Micros;
@@ -111,7 +119,14 @@ export class StallDetector implements WorldExtension {
   #queueSamples: { readonly at: Micros; readonly sequence: number }[] = [];
 
   /** `ownStates` gives the present states of nodes of the scenario's own roles. */
-  constructor(timeline: Timeline, limitUs: Micros, endUs: Micros, ownStates: OwnStates = () => []) {
+  constructor(
+    timeline: Timeline,
+    limitUs: Micros,
+    endUs: Micros,
+    ownStates: OwnStates = () => [],
+    limitOfRoles?: LimitOfRoles,
+  ) {
+    this.#limitOfRoles = limitOfRoles;
     this.#ownStates = ownStates;
     this.#timeline = timeline;
     this.#limitUs = limitUs;
@@ -119,11 +134,21 @@ export class StallDetector implements WorldExtension {
   }
 
   /** Only a run that waits for nodes to finish can stall; a recording has its own end. */
-  static of(options: SimWorldOptions, timeline: Timeline, ownStates: OwnStates): StallDetector | undefined {
+  static of(
+    options: SimWorldOptions,
+    timeline: Timeline,
+    ownStates: OwnStates,
+    limitOfRoles?: LimitOfRoles,
+  ): StallDetector | undefined {
     const { stalledAfterUs = null, recording, virtualTimeMaxUs, nodes, calls } = options;
     const awaitsNodes = nodes.some((node) => isAwaitedNode(node, calls !== undefined));
-    if (stalledAfterUs === null || recording !== undefined || !awaitsNodes) return undefined;
-    return new StallDetector(timeline, stalledAfterUs, virtualTimeMaxUs, ownStates);
+    if (recording !== undefined || !awaitsNodes) return undefined;
+    if (options.stallsWhenCertain === true) {
+      return new StallDetector(timeline, certainLimitUs, virtualTimeMaxUs, ownStates, limitOfRoles);
+    }
+    return stalledAfterUs === null
+      ? undefined
+      : new StallDetector(timeline, stalledAfterUs, virtualTimeMaxUs, ownStates);
   }
 
   /** When the run last made progress. */
@@ -183,7 +208,8 @@ export class StallDetector implements WorldExtension {
       ...this.#queueSamples.filter((sample) => now - sample.at <= this.#limitUs),
       { at: now, sequence },
     ];
-    if (at - this.#progressAt >= this.#limitUs) {
+    const idleUs = at - this.#progressAt;
+    if (idleUs >= this.#limitUs && idleUs >= (this.#limitOfRoles?.() ?? 0)) {
       const awaited = this.#nextAwaitedAt();
       if (awaited === undefined) return true;
       this.#progressAt = awaited;

@@ -24,7 +24,5 @@ test.for([
   cpSync(projectPath(name), folder, { recursive: true });
 
   const { exitCode, stdout, stderr } = await orrery(['hunt', '.', '--seeds', '1..40', '--jobs', '1'], { folder });
-  // Flower's own FedAvg has this bug (docs/guides/package-bugs.md).
-  const hasOnlyKnownHang = /known, rare race in Flower.* failed=1 /su.test(stdout);
-  expect(exitCode, stdout + stderr).toBe(hasOnlyKnownHang ? 20 : 0);
+  expect(exitCode, stdout + stderr).toBe(0);
 });

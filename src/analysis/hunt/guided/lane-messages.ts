@@ -1,5 +1,6 @@
 /** Messages between a guided hunt and the processes of its lanes. Types only. */
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
+import type { ListedFailure } from '../../results/known-failures.ts';
 import type { SearchTally } from '../../search/types.ts';
 import type { HuntScenario } from '../work.ts';
 import type { FindFailure } from './outcome.ts';
@@ -61,7 +62,13 @@ export type LaneSource = Pick<HuntScenario, 'file' | 'text' | 'overrides'>;
 export type ToLane =
   | { readonly kind: 'setup'; readonly dataFolder: string | undefined }
   /** Runs an earlier find. */
-  | { readonly kind: 'repeat'; readonly file: string; readonly causeKey: string; readonly overrides: readonly string[] }
+  | {
+      readonly kind: 'repeat';
+      readonly file: string;
+      readonly causeKey: string;
+      readonly overrides: readonly string[];
+      readonly knownFailures: readonly ListedFailure[];
+    }
   | { readonly kind: 'open'; readonly source: LaneSource; readonly order: LaneOrder }
   /** Searches until a find, or until the time or the runs are used up. */
   | { readonly kind: 'advance'; readonly timeMs: number; readonly runs: number; readonly wantsCorpus: boolean }
@@ -70,7 +77,15 @@ export type ToLane =
 
 export type FromLane =
   | { readonly kind: 'ready' }
-  /** `isExcused`: the run fails, but neither as it did nor in a way that a search counts. */
-  | { readonly kind: 'repeated'; readonly failure: LaneFailure | null; readonly isExcused: boolean }
+  /**
+   * `isExcused`: the run fails, but neither as it did nor in a way that a search counts. `isKnown`: it fails only in
+   * ways that the scenario lists as known.
+   */
+  | {
+      readonly kind: 'repeated';
+      readonly failure: LaneFailure | null;
+      readonly isExcused: boolean;
+      readonly isKnown?: boolean;
+    }
   | LaneReport
   | LaneRefusal;

@@ -2,6 +2,7 @@
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { startBackends } from '../../../compute/backends.ts';
 import { failureShape, shapeDepth, shapeText } from '../../../judge/failure-shape.ts';
+import type { Finding } from '../../../judge/verdict.ts';
 import { present } from '../../../kernel/assert.ts';
 import { trialEnd, TrialRunner } from '../../../run/trial.ts';
 import { readDataFiles } from '../../../scenario/data/data-files.ts';
@@ -9,6 +10,7 @@ import { loadScenario, type LoadRequest } from '../../../scenario/load.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { systemsOnDemand } from '../../../scenario/systems-on-demand.ts';
 import { answerParent } from '../../processes/answer-parent.ts';
+import { sortFindings } from '../../results/known-failures.ts';
 import { sketchFailure } from '../../results/sketch.ts';
 import { GuidedSearch, SearchRefused } from '../../search/search.ts';
 import type { Find } from '../../search/types.ts';
@@ -54,15 +56,22 @@ async function coldRun({ scenario, registry, files }: Subject): Promise<Omit<Who
  * A find has more faults than its scenario's bounds on time and measures allow for. So once its own failure is gone, it
  * is judged as a search judges its runs.
  */
-async function repeated({ file, causeKey, overrides }: Extract<ToLane, { kind: 'repeat' }>): Promise<FromLane> {
+async function repeated(request: Extract<ToLane, { kind: 'repeat' }>): Promise<FromLane> {
+  const { file, causeKey, overrides, knownFailures } = request;
+  const listUnknown = ({ failures, execution }: Omit<WholeRun, 'isHeldTo'>): readonly Finding[] =>
+    sortFindings(failures, knownFailures, execution.evidence.expectations).others;
+
   const subject = await load({ file, overrides });
   const { scenario, registry, files } = subject;
   let run = await coldRun(subject);
   if (run.failures.length === 0) return { kind: 'repeated', failure: null, isExcused: false };
-  let finding = run.failures.find((one) => keyOf(causeOf(one)) === causeKey);
+  let finding = listUnknown(run).find((one) => keyOf(causeOf(one)) === causeKey);
   if (finding === undefined) {
     run = await new WholeRuns(scenario, new TrialRunner(), { registry, files }).judge(scenario, { isAsWritten: false });
-    [finding] = run.failures;
+    [finding] = listUnknown(run);
+  }
+  if (finding === undefined && run.failures.length > 0) {
+    return { kind: 'repeated', failure: null, isExcused: false, isKnown: true };
   }
   if (finding === undefined) return { kind: 'repeated', failure: null, isExcused: true };
   const shape = shapeText(failureShape(finding, run.execution.ancestors(finding.event, shapeDepth)));

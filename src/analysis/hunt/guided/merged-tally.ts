@@ -59,6 +59,7 @@ export class MergedTally {
     const [first] = this.#lanes.values();
     if (first !== undefined && this.lanes === 1) return first.tally;
     const { runs, situations } = this;
+    const knownFailures = this.#all('knownFailures').filter((counts) => counts !== undefined);
     return {
       runs,
       wholeRuns: sum(this.#all('wholeRuns')),
@@ -85,6 +86,7 @@ export class MergedTally {
       evidence: sumEvidence(this.#all('evidence')),
       inputs: joined(this.#all('inputs'), (counts) => joined(counts, sum)),
       failures: joined(this.#all('failures'), sum),
+      ...(knownFailures.length > 0 && { knownFailures: joined(knownFailures, sum) }),
       bounds: first?.tally.bounds ?? '',
       areBoundsAssumed: first?.tally.areBoundsAssumed ?? false,
     };

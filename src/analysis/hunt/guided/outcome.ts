@@ -4,6 +4,7 @@ import { counted } from '../../../kernel/text/plain-words.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
 import { findUnjudged } from '../../results/evidence.ts';
+import type { CountedKnownFailure } from '../../results/known-failures.ts';
 import type { FailureSketch } from '../../results/story.ts';
 import type { SearchSubject, SearchTally } from '../../search/types.ts';
 import type { HuntStop } from '../conduct.ts';
@@ -65,6 +66,8 @@ export interface SearchOutcome {
   /** One for each violated property and each kind of crash; those that this search met come first. */
   readonly finds: readonly StoredFind[];
   readonly lost: readonly LostLane[];
+  /** Each known failure, with its runs. Absent without a list. */
+  readonly knownFailures?: readonly CountedKnownFailure[];
   /** Why a run was aborted, with the remedy. */
   readonly aborted?: string;
   /** Until the end of this scenario's search, so the last outcome has the total. */

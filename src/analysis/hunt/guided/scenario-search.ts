@@ -197,7 +197,12 @@ class ScenarioSearch implements SharedSearch {
   }
 
   outcome(): SearchOutcome {
-    const { name, file, overrides, givenOverrides = overrides } = this.planned.scenario;
+    const { name, file, overrides, givenOverrides = overrides, knownFailures } = this.planned.scenario;
+    const tally = this.#tally();
+    const countedKnown = knownFailures?.map((failure, place) => ({
+      ...failure,
+      runs: tally.knownFailures?.[place] ?? 0,
+    }));
     return {
       name,
       file,
@@ -206,7 +211,8 @@ class ScenarioSearch implements SharedSearch {
       folder: this.#folder.path,
       seed: this.#options.seed,
       lanes: this.#merged.lanes,
-      tally: this.#tally(),
+      tally,
+      ...(countedKnown && { knownFailures: countedKnown }),
       finds: [...this.#finds.values()].sort((a, b) => Number(a.run === null) - Number(b.run === null)),
       lost: this.#lost,
       ...(this.#aborted !== undefined && { aborted: this.#aborted }),
@@ -310,8 +316,9 @@ class ScenarioSearch implements SharedSearch {
 
   async #passesNow({ path, seed, causeKey }: EarlierFind, lane: Lane): Promise<boolean> {
     const { tell, warn, stopsAtFailure, again, slice, timeMsMax } = this.#options;
-    const overrides = this.planned.scenario.baseline?.criteria ?? [];
-    const answer = await lane.ask({ kind: 'repeat', file: path, causeKey, overrides }, timeMsMax);
+    const { baseline, knownFailures = [] } = this.planned.scenario;
+    const overrides = baseline?.criteria ?? [];
+    const answer = await lane.ask({ kind: 'repeat', file: path, causeKey, overrides, knownFailures }, timeMsMax);
     if (answer === 'aborted') return false;
     if ('lost' in answer) {
       const { lost, abort } = answer;
@@ -323,7 +330,11 @@ class ScenarioSearch implements SharedSearch {
     }
     if (answer.kind === 'refused') warn(`the earlier find ${path} cannot be run: ${answer.message}`);
     if (answer.kind !== 'repeated') return false;
-    const { failure, isExcused } = answer;
+    const { failure, isExcused, isKnown } = answer;
+    if (isKnown === true) {
+      tell(`An earlier find still fails, as a known failure: ${path}`);
+      return false;
+    }
     if (isExcused) {
       tell(`The failure of ${path} is gone; its run still misses a bound that was not set for its faults.`);
     }

@@ -61,7 +61,8 @@ async function addControls(
     const failure = failures[place]!;
     // A crash may be a step that never ends, which nothing could stop in this process.
     if (session.settings.signal.aborted || !['fail', 'stalled'].includes(failure.verdict)) continue;
-    failures[place] = { ...failure, controls: await runControls(failure, run, session) };
+    const controls = [...(failure.controls ?? []), ...(await runControls(failure, run, session))];
+    failures[place] = { ...failure, controls };
   }
   return { ...digest, failures };
 }

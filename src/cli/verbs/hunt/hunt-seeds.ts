@@ -94,7 +94,9 @@ async function writeResults(
       return { path, seed, overrides: namesSeed ? [...overrides, `seed=${seed}`] : overrides };
     }),
   );
-  const found = seedsDigest(results, flags.out, (scenario, seed) => findRun(scenario, seed)?.findings[0]?.sketch);
+  const findSketch = (scenario: number, seed: number) => findRun(scenario, seed)?.findings[0]?.sketch;
+  const subjects = session.planned.map(({ subject }) => subject);
+  const found = seedsDigest(results, flags.out, findSketch, subjects);
   const evidence = results.tallies.map((tally) => tally.evidence);
   const digests = await addAttackControls(found, failedRuns, evidence, session);
   // The folder of --out may contain nothing but its own files.
@@ -148,7 +150,7 @@ function resultsOf(
 ): HuntResults {
   // The chart of a program has one state, and says nothing about its code.
   const coverage = new IntentTally(new Map([...roles].filter(([, role]) => role.isProgram !== true)));
-  const talliers = plan.scenarios.map(({ faultKinds }) => new HuntTallier(faultKinds));
+  const talliers = plan.scenarios.map(({ faultKinds, knownFailures }) => new HuntTallier(faultKinds, knownFailures));
   conducted.eachEntry((scenario, entry) => {
     talliers[scenario]!.add(entry);
     coverage.add(entry.intent);

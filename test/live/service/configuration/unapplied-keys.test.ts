@@ -29,6 +29,7 @@ const appliedEverywhere = [
   'about',
   'seed',
   'salt',
+  'vary',
   'edition',
   'draws',
   'nodes',
@@ -91,6 +92,7 @@ limits: { virtualTime: 9m, stalledAfter: 1m, events: 9999 }
 cryptography: stand-in
 siteRules: lenient
 warm: { until: 1s }
+knownFailures: [{ message: lost, because: it is rare }]
 faults: [{ id: dies, at: 2s, kill: { worker: 1 } }]
 chaos: { until: 9s, atOnce: { worker: 1 }, kinds: [pause] }
 `;

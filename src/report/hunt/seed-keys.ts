@@ -1,0 +1,42 @@
+/** What a hunt of either kind says about the seeds of sections: which ones it has varied, and which it held constant. */
+import type { SearchOutcome } from '../../analysis/hunt/guided/outcome.ts';
+import { isVaryingSeed, listSeedKeys, youngerKey, type PlacedSeedKey } from '../../scenario/registry.ts';
+import { nodeAt, plainValue } from '../../scenario/text/source.ts';
+import type { DigestFact } from './digest.ts';
+
+type Subject = Pick<SearchOutcome['subject'], 'root' | 'scenario' | 'registry'>;
+
+/** The keys that even seeds change. A key that the scenario writes keeps its value. */
+function listVaried({ root, scenario, registry }: Subject): PlacedSeedKey[] {
+  const node = nodeAt(root, [youngerKey('vary', registry)]);
+  const paths = node?.kind === 'list' ? node.items.map(plainValue) : [];
+  return listSeedKeys(scenario.sections, registry).filter(
+    ({ section, key, path }) => paths.includes(path) && nodeAt(root, [section, key]) === undefined,
+  );
+}
+
+const describeKey = ({ decides, path }: PlacedSeedKey): string => `${decides} (${path})`;
+
+/** The lines `varied` and `constant`. `seeds` are those of a hunt of seeds; a guided hunt draws its own. */
+export function listSeedKeyFacts(subject: Subject, seeds?: readonly number[]): DigestFact[] {
+  const { sections } = subject.scenario;
+  const hasVaried = seeds?.some((seed) => seed !== 0 && isVaryingSeed(seed)) ?? true;
+  const varied = hasVaried ? listVaried(subject) : [];
+  const constant = listSeedKeys(sections, subject.registry).filter(
+    ({ section, path, isUsed }) => !varied.some((one) => one.path === path) && isUsed?.(sections[section]!) !== false,
+  );
+  return [
+    ...(varied.length > 0
+      ? [{ label: 'varied', parts: [`in even seeds: ${varied.map(describeKey).join(', ')}`] }]
+      : []),
+    ...(constant.length > 0
+      ? [{ label: 'constant', parts: [`in all runs: ${constant.map(describeKey).join(', ')}`] }]
+      : []),
+  ];
+}
+
+/** A line with the values that a failed run had because of its seed; none if it had the usual ones. */
+export function describeVariedRun(subject: Subject, seed: number): string[] {
+  const values = isVaryingSeed(seed) ? listVaried(subject).map(({ path }) => `${path}=${seed}`) : [];
+  return values.length === 0 ? [] : [`this run has ${values.join(' and ')}`];
+}
