@@ -54,6 +54,10 @@ export const guards: Readonly<Record<string, Pins | NamedTest>> = {
   tunnelQueuesAreShort: pinnedBy('slow-tunnel'),
   tunnelsWaitForLines: pinnedBy('slow-tunnel'),
 
+  rateFollowsNoise: {
+    file: 'protocols/learning/private-training/defaults.test.ts',
+    title: 'edition 5 keeps its steps, and is warned of them',
+  },
   privateModelsAreScored: {
     file: 'protocols/learning/private-training/private-sites.test.ts',
     title: 'edition 5 keeps its results, and is told what edition 6 offers',

@@ -29,6 +29,7 @@ import {
   type LearnerOptions,
 } from '../learning/learner/options.ts';
 import { adviseOnSlowSteps, chooseTableSteps, type SiteDefaultsInput } from '../learning/learner/site-defaults.ts';
+import type { PrivateDefaults } from '../learning/private-training/defaults.ts';
 import {
   aggregationAdvice,
   aggregationModules,
@@ -192,11 +193,15 @@ function refuseRoundBound(chosen: NonNullable<StrategyOptions['strategy']>): voi
 /** At the default rates, softmax on `digits` was measured to learn at this lag, and to diverge at 19. */
 const stableLagMax = 3;
 
-function siteDefaults(section: ValueMap, input: SiteDefaultsInput): ValueMap {
-  const { isUntunedTable, isWritten, siteCount } = input;
-  // Under label skew, a buffer without room for every site lacks classes.
+/** Under label skew, a buffer without room for every site lacks classes. */
+function chooseBuffer(section: ValueMap, { isWritten, siteCount }: Parameters<PrivateDefaults>[1]): number {
   const mayGrow = section['aggregate'] === 'mean' && !isWritten('buffer') && !isWritten('concurrency');
-  const buffer = Math.max(Number(section['buffer']), mayGrow ? Math.min(siteCount, bufferMax) : 0);
+  return Math.max(Number(section['buffer']), mayGrow ? Math.min(siteCount, bufferMax) : 0);
+}
+
+function siteDefaults(section: ValueMap, input: SiteDefaultsInput): ValueMap {
+  const { isUntunedTable, siteCount } = input;
+  const buffer = chooseBuffer(section, input);
   // Staleness acts like momentum, and a strategy may bring its own.
   const takesMomentum = siteCount < 2 * buffer && (section['strategy'] ?? 'fedavg') === 'fedavg';
   const steps: ValueMap = isUntunedTable
@@ -255,6 +260,7 @@ const sectionOver = (written: ReadonlyMap<string, Uint8Array>): SectionDefinitio
       ),
     ],
     siteDefaults,
+    privateDefaults: (section, input) => ({ buffer: chooseBuffer(section, input) }),
     modules: (words) => [...strategyModules(words), ...aggregationModules(words)],
     prepare: (options, input) => prepare(options, input, ({ blob }) => written.get(blob)!),
     plannedTrainings: planTrainings,

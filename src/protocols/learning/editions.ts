@@ -27,6 +27,12 @@ export const { behaviours, isEnabled } = defineBehaviours({
     since: 5,
     about: 'A training that a simulation submits has the edition of its scenario, instead of the first.',
   },
+  rateFollowsNoise: {
+    since: 6,
+    about:
+      'A private training on the tables of sites has ' +
+      '[defaults that follow its noise](../learning/privacy.md#defaults-for-tables).',
+  },
   privateModelsAreScored: {
     since: 6,
     about:

@@ -202,6 +202,8 @@ export const swarmSection = learnerSection({
     ),
   ],
   siteDefaults,
+  // An outer momentum would add up the noise of many rounds.
+  privateDefaults: () => ({ optimizer: 'sgd', outerRate: 1, outerMomentum: 0 }),
   advise: (words, counts) => [
     ...sparsityAdvice(words),
     ...groupAdvice(words, counts['swarm-peer'] ?? 0),

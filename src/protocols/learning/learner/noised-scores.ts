@@ -156,6 +156,16 @@ const trivialDeviationMax = 0.05;
 
 const asShare = (value: number): number => Math.max(0, Math.min(1, value));
 
+/** The share of persons outside of the most common class, and its deviation. Undefined without the sums of classes. */
+export function estimateMinority(
+  scores: NoisedScores,
+): { readonly share: number; readonly deviation: number } | undefined {
+  const [, ...ofClasses] = scores.sums;
+  if (scores.isRegression || ofClasses.length === 0) return undefined;
+  const whole = classWeight * scores.persons;
+  return { share: asShare(1 - Math.max(...ofClasses) / whole), deviation: Math.sqrt(scores.variance) / whole };
+}
+
 /** Pools the scores of one or more sites. Undefined if the noise hides the spread of a regression's targets. */
 export function estimateScores(all: readonly NoisedScores[], names: readonly string[]): EstimatedScores | undefined {
   const { persons, isRegression, sums, variance } = joinScores(all);

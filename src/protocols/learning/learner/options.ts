@@ -26,6 +26,7 @@ import { faultOfSteps } from '../../../ml/tasks/local-training.ts';
 import { localStepsMax } from '../../../ml/tasks/task-inputs.ts';
 import { partitionAdvice } from '../../data-sets/words.ts';
 import { compressionOf, compressionOptionFields } from '../compression-options.ts';
+import { withPrivateDefaults, type PrivateDefaults } from '../private-training/defaults.ts';
 import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
 import {
   preparePrivate,
@@ -138,6 +139,7 @@ interface LearnerSection<Raw extends RawLearnerOptions> {
   /** For how many trainings of one node the default noise is planned; `rounds` if it is left out. */
   readonly plannedTrainings?: (options: LearnerOptions<Raw>) => number;
   readonly siteDefaults?: SiteDefaults;
+  readonly privateDefaults?: PrivateDefaults;
   readonly idleKeys?: SectionDefinition['idleKeys'];
   readonly advise?: (raw: Raw, counts: PrepareInput['counts']) => readonly string[];
   readonly timeouts?: SectionDefinition['timeouts'];
@@ -191,7 +193,8 @@ export function learnerSection<Raw extends RawLearnerOptions>(definition: Learne
     ...(isLocal && {
       withDefaults: (section: ValueMap, input: DefaultsInput) => {
         const atSites = withSiteNames(withDefaultComparison(section, input), input, role);
-        return withSiteDefaults(withDefaultResult(atSites, input), input, definition);
+        const plain = withSiteDefaults(withDefaultResult(atSites, input), input, definition);
+        return withPrivateDefaults(plain, input, definition);
       },
     }),
     summaryFor: (section, node) => summaryUseOf(asRawOptions(section), parseNodeId(node)?.role === role),

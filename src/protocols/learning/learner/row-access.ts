@@ -25,6 +25,7 @@ import {
   type ConsentContext,
   type Withdrawn,
 } from '../private-training/worker-acts.ts';
+import { siteDataOf } from '../training/site-options.ts';
 import { observation } from './observations.ts';
 import { siteUseOf } from './site-limit.ts';
 import { costsBudget, type CommonTrainingOptions, type TrainingNode } from './site.ts';
@@ -82,13 +83,15 @@ function observeOpening(options: CommonTrainingOptions, round: number, opened: O
   return observed;
 }
 
+/** Under `privacy.drift`, a site with few persons takes only a part of the rate, in every round of its schedule. */
+function lowerRate(options: CommonTrainingOptions, { rate }: ValueMap): ValueMap {
+  const highest = (options.ratePerPerson ?? Infinity) * Math.max(1, siteDataOf(options).samples);
+  return highest < options.rate ? { rate: (Number(rate) * highest) / options.rate } : {};
+}
+
 /** The task that trains on opened rows, by DP-SGD if the options ask for it. `plain` is an input of `learning/train`. */
-function trainingOn(
-  { privacy, consent }: CommonTrainingOptions,
-  opened: OpenedRows,
-  key: string,
-  plain: ValueMap,
-): ComputeCommand {
+function trainingOn(options: CommonTrainingOptions, opened: OpenedRows, key: string, plain: ValueMap): ComputeCommand {
+  const { privacy, consent } = options;
   const unsealed = opened !== null && 'shard' in opened ? opened : undefined;
   const input: ValueMap = { ...plain, ...(unsealed && { shard: unsealed.shard }) };
   if (privacy?.mechanism !== 'dp-sgd') return { type: 'compute', task: 'learning/train', key, input };
@@ -103,7 +106,12 @@ function trainingOn(
   const noise = { clip, noiseMultiplier, samplingRate, steps, ...persons, entropy };
   // `steps` would choose the batches by the public seed. DP-SGD must draw them in secret, from all rows.
   const { steps: _, ...onAllRows } = input;
-  return { type: 'compute', task: trainPrivatelyTask.name, key, input: { ...onAllRows, privacy: noise } };
+  return {
+    type: 'compute',
+    task: trainPrivatelyTask.name,
+    key,
+    input: { ...onAllRows, ...lowerRate(options, plain), privacy: noise },
+  };
 }
 
 /** What a training waits for. */

@@ -44,14 +44,21 @@ const totalPenalty = 3;
 /** Standardised rows seldom give a longer gradient. A site whose values are far beyond the declared scales does. */
 const gradientNormMax = 3;
 
-/** On a slow line, a training takes no more round trips than in earlier editions, and sends no more bytes. */
-function chooseRounds({ model, bandwidth }: ValueMap, { line }: SiteDefaultsInput, vectorsSent: number): number {
-  const { bandwidthBitsPerSecond, latencyUs = 0 } = line;
+function isNarrowLine({ bandwidth }: ValueMap, line: SiteDefaultsInput['line']): boolean {
   const declared = [bandwidth ?? []].flat().map(Number);
-  const isNarrow = Math.min(bandwidthBitsPerSecond, ...declared) <= slowLine.bitsPerSecond;
+  return Math.min(line.bandwidthBitsPerSecond, ...declared) <= slowLine.bitsPerSecond;
+}
+
+/** Gives `rounds`, or on a slow line no more round trips than a training took in earlier editions. */
+export function fitRoundsToLine(rounds: number, section: ValueMap, line: SiteDefaultsInput['line']): number {
+  return isNarrowLine(section, line) || (line.latencyUs ?? 0) >= slowLine.latencyUs ? slowLineRounds : rounds;
+}
+
+/** On a slow line, a training also sends no more bytes than in earlier editions. */
+function chooseRounds(section: ValueMap, { line }: SiteDefaultsInput, vectorsSent: number): number {
   // The weights of a linear model are a small part of a round's bytes.
-  if (isNarrow && model !== 'softmax') return slowLineRounds / vectorsSent;
-  return isNarrow || latencyUs >= slowLine.latencyUs ? slowLineRounds : usualRounds;
+  if (isNarrowLine(section, line) && section['model'] !== 'softmax') return slowLineRounds / vectorsSent;
+  return fitRoundsToLine(usualRounds, section, line);
 }
 
 /**

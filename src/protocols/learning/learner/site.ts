@@ -13,6 +13,7 @@ export type CommonTrainingOptions = SiteOptions &
     readonly model: Model;
     readonly seed: number;
     readonly rounds: number;
+    readonly rate: number;
     readonly learners?: { readonly role: string; readonly count: number };
     readonly siteMetrics?: 'shared' | 'noised' | 'local';
     readonly result?: 'full' | 'brief';

@@ -21,6 +21,7 @@ import { contributionLength } from '../../../ml/privacy/contribution.ts';
 import { whyNotPrivate } from '../../../ml/privacy/dp-sgd.ts';
 import { accountingRanges } from '../../../ml/privacy/mechanism.ts';
 import { refusalOf, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import type { Schedule } from '../../../ml/strategies/schedules.ts';
 import { Delta, Epsilon, isWithin, type Charge, type Limit } from '../../personal-data/budget.ts';
 import { DayOrTimestamp, Name } from '../../personal-data/documents.ts';
 import { personsMax } from '../../personal-data/store.ts';
@@ -28,6 +29,7 @@ import { prepareSecureSum, RawSecureSumOptions, type SecureSumOptions } from '..
 import { workersPerRound, type SelectionOptions } from '../training/participation.ts';
 import { whyMetricsLeak } from '../training/site-metrics.ts';
 import type { TrainingWay } from '../training/site-options.ts';
+import { adviseOnNoisySteps, computeClipOfDrift, computeRatePerPerson } from './defaults.ts';
 import type { EnrolledWeights } from './enrolled-weights.ts';
 
 const optional = <Word extends Schema.Top>(word: Word, description: string): Schema.optionalKey<Word> =>
@@ -49,7 +51,7 @@ const RawPrivacy = Schema.Struct({
   delta: described(withDefault(Delta, 1e-5), 'δ of the guarantee; keep it well below 1 / persons.'),
   clip: described(
     withDefault(numberBetween(clipRange.minimum, clipRange.maximum), 1),
-    "The largest norm of a row's gradient, or of an update.",
+    "The largest norm of a row's gradient, or of an update. Tables at sites have 4 under dp-sgd from edition 6 on.",
   ),
   noiseMultiplier: optional(
     numberBetween(...noiseRange),
@@ -57,7 +59,11 @@ const RawPrivacy = Schema.Struct({
   ),
   samplingRate: optional(
     Share,
-    'Poisson sampling. dp-sgd: of persons in a step, by default batch / persons, or 10% at sites. dp-fedavg: of workers.',
+    'Poisson sampling. dp-sgd: of persons in a step, by default batch / persons, or at sites 10%, and 100% for tables from edition 6 on. dp-fedavg: of workers.',
+  ),
+  drift: optional(
+    numberBetween(0.000_001, 1_000),
+    'At sites: the deviation by which noise may move a weight in the whole training. To keep it, dp-sgd lowers the rate of small sites, and dp-fedavg the clip.',
   ),
   adaptiveClip: optional(
     switchable(
@@ -146,6 +152,8 @@ export type PrivateOptions = {
   readonly secureAggregation?: SecureSumOptions;
   readonly privacy?: PrivacyOptions;
   readonly consent?: ConsentOptions;
+  /** With `privacy.drift` under DP-SGD: a site's rate is at most this times its persons. */
+  readonly ratePerPerson?: number;
   /** Only where updates are weighed by enrolled rows. */
   readonly enrolledWeights?: EnrolledWeights;
   /** Only at a worker under `consent.tables`: pairs of a subject and their encoded rows. */
@@ -208,6 +216,10 @@ type RawOptions = RawPrivateOptions &
     readonly batch: number;
     readonly localEpochs: number;
     readonly localSteps?: number;
+    readonly momentum?: number;
+    readonly optimizer?: string;
+    readonly rateSchedule?: Schedule;
+    readonly sites?: { readonly format?: unknown; readonly columns?: unknown };
     readonly selection?: Omit<SelectionOptions, 'availability'> & { readonly availability?: string };
     readonly clientMetrics?: boolean;
     readonly clientTest?: number;
@@ -366,6 +378,32 @@ function samplingOf(
   };
 }
 
+function refuseUnfitDrift(raw: RawOptions): void {
+  const { mechanism, drift, adaptiveClip } = raw.privacy!;
+  if (drift === undefined) return;
+  const refuseDrift = (why: string): never => refuse(`${why}: remove this key`, 'privacy', 'drift');
+  if (!isAtSites(raw)) refuseDrift('it applies only to dataset: sites');
+  if (adaptiveClip !== undefined) refuseDrift('adaptiveClip chooses the clipping norm instead');
+  if (mechanism !== 'dp-sgd') return;
+  if ((raw.optimizer ?? 'sgd') !== 'sgd') refuseDrift(`the steps of ${raw.optimizer} do not grow with the noise`);
+  if ((raw.sites?.format ?? raw.sites?.columns) === undefined) {
+    refuseDrift('Orrery cannot count the persons whom a trainer reads itself');
+  }
+}
+
+function prepareRateLimit(
+  { rounds, rateSchedule, momentum = 0 }: RawOptions,
+  { plan }: Training,
+  privacy: PrivacyOptions | undefined,
+  sitesPerRound: number,
+): Pick<PrivateOptions, 'ratePerPerson'> {
+  if (privacy?.mechanism !== 'dp-sgd' || privacy.drift === undefined) return {};
+  // Only federated rounds reset the momentum in each round.
+  const momentumSteps = plan === undefined ? privacy.steps : privacy.steps * rounds;
+  const stepping = { rounds, rateSchedule, momentum, momentumSteps, sitesPerRound };
+  return { ratePerPerson: computeRatePerPerson(privacy.drift, privacy, stepping) };
+}
+
 function preparePrivacy(
   raw: RawOptions,
   training: Training,
@@ -373,6 +411,7 @@ function preparePrivacy(
   perRound: number,
 ): PrivacyOptions {
   refuseLeaks(raw, 'privacy');
+  refuseUnfitDrift(raw);
   const given = raw.privacy!;
   const { mechanism, epsilon, delta } = given;
   const sampling = samplingOf(raw, training, consent);
@@ -414,8 +453,10 @@ function preparePrivacy(
     );
   }
   const expected = perRound / (raw.secureAggregation?.groups ?? 1);
+  const ofDrift = given.drift && computeClipOfDrift(given.drift, noiseMultiplier, expected, raw.rounds);
   return {
     ...privacy,
+    ...(ofDrift && { clip: Math.max(clipRange.minimum, Math.min(given.clip, ofDrift)) }),
     expected,
     ...(given.adaptiveClip && { countShare: countShareOf(privacy.noiseMultiplier, expected) }),
   };
@@ -463,9 +504,11 @@ export function preparePrivate(
   const poissonRate = raw.privacy?.mechanism === 'dp-fedavg' ? raw.privacy.samplingRate : undefined;
   const perRound = poissonRate === undefined ? workersPerRound(raw, training.workers) : poissonRate * training.workers;
   const consent = (raw.consent ?? raw.privacy) && prepareConsent(raw, training);
+  const privacy = raw.privacy && preparePrivacy(raw, training, consent, perRound);
   return {
     ...(consent && { consent }),
-    ...(raw.privacy && { privacy: preparePrivacy(raw, training, consent, perRound) }),
+    ...(privacy && { privacy }),
+    ...prepareRateLimit(raw, training, privacy, perRound),
     ...(sumsSecurely(raw) && {
       secureAggregation: prepareSums(raw, training, perRound),
       ...(raw.selection === undefined && { selection: { by: 'random', fraction: 1 } }),
@@ -491,8 +534,8 @@ export const privacyHooks = ({
   undeployable: (section) => whyUndeployable(section) ?? whyMetricsLeak(section, key),
 });
 
-export function privateAdvice({ privacy }: RawPrivateOptions): readonly string[] {
-  return privacy?.mock === true
+export function privateAdvice(raw: RawPrivateOptions): readonly string[] {
+  return raw.privacy?.mock === true
     ? ['MOCK_DP: this training adds no noise and charges no budget. Its model is not private.']
-    : [];
+    : adviseOnNoisySteps(raw);
 }

@@ -10,6 +10,7 @@ import { parseEncoding } from '../../../ml/data/encoding.ts';
 import { addUp, HeldOutSums } from '../../../ml/training/held-out-sums.ts';
 import { estimateScores, NoisedPool, type EstimatedScores } from '../learner/noised-scores.ts';
 import type { Learners } from '../learner/options.ts';
+import { noteNeededPersons, warnOfFewPersons, type PreparedPrivateTraining } from '../private-training/defaults.ts';
 import { defined } from '../round-commit/carried.ts';
 import { findContribution, LineageSchema, sumWeights } from '../training/contributions.ts';
 import { asTrainedSection } from '../training/provenance.ts';
@@ -151,6 +152,7 @@ export function makeResult(received: Received, section: ValueMap, way: ResultWay
     isDealt: section['sites'] === undefined,
     isMasked: section['secureAggregation'] !== undefined,
   });
+  warnings.unshift(...warnOfFewPersons(section as ValueMap & PreparedPrivateTraining, received.noised, way.key));
   return warnings.length === 0 ? result : { ...result, warnings };
 }
 
@@ -254,7 +256,15 @@ function writeNote(
 ): string | undefined {
   if (section['sites'] === undefined) return undefined;
   const ofFigures = noisesMetrics(section) ? noteOnNoise(received, section) : noteOnFigures(section, way, figures);
-  const notes = [ofFigures ?? [], noteOnCurves(section, figures) ?? [], noteOnMasks(section) ?? []].flat();
+  const sites = listExpectedSites(section).length;
+  const isUncounted = received.noised === undefined && sites > 0;
+  const ofPersons = isUncounted ? noteNeededPersons(section as ValueMap & PreparedPrivateTraining, sites) : undefined;
+  const notes = [
+    ofFigures ?? [],
+    ofPersons ?? [],
+    noteOnCurves(section, figures) ?? [],
+    noteOnMasks(section) ?? [],
+  ].flat();
   return notes.length === 0 ? undefined : notes.join(' ');
 }
 
@@ -262,7 +272,9 @@ function noteOnNoise(received: Received, section: ValueMap): string {
   const ofSites = "Each site's exact figures are in its log, in the lines site-evaluated.";
   const estimated = estimateNoised(received, section);
   if (estimated !== undefined) {
-    return `That score has noise of ±${estimated.margin.toFixed(3)}, and is within the training's ε. ${ofSites}`;
+    const ofNoise = `That score has noise of ±${estimated.margin.toFixed(3)}, and is within the training's ε.`;
+    const ofClipping = ' Persons with extreme targets or errors weigh less in it than in an exact R².';
+    return `${ofNoise}${estimated.scores.isRegression === true ? ofClipping : ''} ${ofSites}`;
   }
   if (received.noised?.scores !== undefined) return `Noise hides the score on so few held-out persons. ${ofSites}`;
   if (received.round < Number(section['rounds'])) {

@@ -31,6 +31,7 @@ import { partitionAdvice } from '../../data-sets/words.ts';
 import { compressionOptionFields, sparsityAdvice } from '../compression-options.ts';
 import { comparisonOptionFields, withDefaultComparison } from '../learner/comparison.ts';
 import { withSiteDefaults } from '../learner/site-defaults.ts';
+import { withPrivateDefaults } from '../private-training/defaults.ts';
 import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
 import {
   isPrivate,
@@ -310,7 +311,7 @@ export const trainingSection: SectionDefinition = {
   sizes: ['rounds'],
   withDefaults: (section, input) => {
     const atSites = withSiteDefaults(section, input, { ...federatedRounds, siteDefaults: chooseRoundDefaults });
-    const local = withoutIdleEpochs(asStatistics(atSites), input);
+    const local = withoutIdleEpochs(asStatistics(withPrivateDefaults(atSites, input, federatedRounds)), input);
     const compared = withSiteNames(withDefaultComparison(local, input), input, federatedRounds.role);
     const sized = withDefaultPartition(withDefaultResting(compared, input), input);
     return withDefaultTimeouts(withDefaultResult(sized, input), input);

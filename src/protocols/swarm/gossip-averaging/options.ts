@@ -173,6 +173,8 @@ export const gossipAveragingSection = learnerSection({
     idleIf(['compression.errorFeedback'], () => true, 'gossip always feeds the error of compression back'),
   ],
   siteDefaults,
+  // The more sites a mean has, the more of their noise cancels.
+  privateDefaults: (_, { isWritten }) => (isWritten('topology') ? {} : { neighbours: 8 }),
   prepare,
   timeouts: [
     {

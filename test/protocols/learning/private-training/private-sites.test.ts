@@ -112,6 +112,44 @@ describe('the pooled score', () => {
   });
 });
 
+describe('the defaults', () => {
+  /** A multiplier of 16 keeps ε = 3 for 60 steps, and for the reserve that FedBuff needs. */
+  const section = { model: 'mlp', rounds: 6, privacy: { ...privacy, noiseMultiplier: 16 } };
+
+  test.each(Object.keys(ways))('of %s learn from enough persons, without a warning', async (way) => {
+    const { result } = await train({ way, section, tables: [300, 400, 200].map(patients) });
+    expect(result.evaluation.accuracy).toBeGreaterThan(0.85);
+    expect(String(result.warnings)).not.toContain('too few persons');
+  });
+
+  test('keep the loss of few persons near that of a guess, where a fixed rate does not', async () => {
+    async function trainOnFew(changes: object) {
+      const { project, result } = await train({
+        section: { ...section, ...changes },
+        tables: [50, 40, 30].map(patients),
+      });
+      const last = (await readObservations(project))('site-evaluated').filter(({ round }) => round === 6);
+      expect(result.warnings[0]).toContain('There are too few persons for ε = 3');
+      return last.reduce((sum, { figures }) => sum + figures.loss, 0) / last.length;
+    }
+    expect(await trainOnFew({})).toBeLessThan(1.5 * Math.LN2);
+    expect(await trainOnFew({ privacy: { ...section.privacy, drift: 1000 } })).toBeGreaterThan(1.5 * Math.LN2);
+  });
+
+  test("are the same in a run's own scenario file", async () => {
+    const { project } = await train({ section, tables: [50, 40, 30].map(patients) });
+    const { stdout } = await project.orrery(
+      'run',
+      'run/scenario.resolved.yaml',
+      '--out',
+      'again',
+      '--no-report',
+      '--json',
+    );
+    expect(JSON.parse(stdout).trace).toBe(JSON.parse(project.read('run/verdict.json')).trace);
+  });
+});
+
 test('edition 5 keeps its results, and is told what edition 6 offers', async () => {
   const { result, stderr } = await train({ section: { privacy: quickly.privacy }, words: { edition: 5 } });
   expect(result.evaluation.accuracy).toBeUndefined();
