@@ -52,7 +52,7 @@ export async function runChartsOf(
   };
   const curves = planLearningCurve(scenario, tables);
   return {
-    training: await read([...curves, ...planResultCharts(result), planSiteShares(tables, result)]),
+    training: await read([...curves, planSiteShares(tables, result), ...planResultCharts(result)]),
     timeline: await read([timelinePlan(tables)]),
     rounds: await read(roundPlans(scenario, tables, clock).filter(({ name }) => name !== curves[0]?.name)),
     nodeMetrics: await read(tables.nodeMetrics.flatMap(nodeMetricsPlans)),

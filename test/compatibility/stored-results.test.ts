@@ -12,6 +12,7 @@ import { postedPiecesOf, shardedIds } from '../../src/actors/market/requester/sh
 import { listShares } from '../../src/actors/market/requester/shares.ts';
 import type { RequesterState } from '../../src/actors/market/requester/state.ts';
 import { decode, type ValueMap } from '../../src/kernel/codec.ts';
+import { describeDocument } from '../../src/protocols/learning/result/file-result.ts';
 import type { DataLease } from '../../src/protocols/market/data-leases/entries.ts';
 import { makeLeaseResult } from '../../src/protocols/market/result/lease-result.ts';
 import { WorkNetwork } from '../support/networks/work-network.ts';
@@ -61,6 +62,12 @@ test("a leased model gives its owner's score", () => {
     evaluation: { samples: 56, accuracy: 1 },
     note: expect.stringContaining('±0.078'),
   });
+});
+
+test('a metrics.json gives its AUC and its curves', () => {
+  const { sentences, charts } = describeDocument(JSON.parse(new TextDecoder().decode(stored('curves-metrics.json'))))!;
+  expect(sentences).toContain('For "yes", on 266 of these rows: AUC 0.809, calibration error 0.027.');
+  expect(charts).toMatchObject([{ file: 'roc-curve' }, { file: 'calibration-curve' }]);
 });
 
 test("a coordinator's records give its model of layers", () => {

@@ -17,7 +17,13 @@ import { describeRequestedStop } from '../../../protocols/learning/training/inva
 import { toShortText } from '../../../protocols/learning/training/messages.ts';
 import { evaluateTaskName, reportEvaluation } from './assessing.ts';
 import { noteStrayRequest } from './bypassing-members.ts';
-import { leads, type AggregatorArguments, type AggregatorContext, type AggregatorMessage } from './context.ts';
+import {
+  hasAllRounds,
+  leads,
+  type AggregatorArguments,
+  type AggregatorContext,
+  type AggregatorMessage,
+} from './context.ts';
 import { applyRaftOutcome } from './raft-member.ts';
 import { finishedModelOf } from './site-requests.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
@@ -77,7 +83,7 @@ function evaluate(step: AggregatorStep): void {
   const { model, test, seed } = options;
   step.set({ evaluating: ledger.round });
   const weights = present(ledger.model, 'the model of a decided round');
-  const input = { model, weights, test, seed, ...askTrainerForOutputs(options, ledger.round) };
+  const input = { model, weights, test, seed, ...askTrainerForOutputs(options, hasAllRounds(step.state)) };
   step.compute(evaluateTaskName, `evaluate-${ledger.round}`, input);
 }
 

@@ -7,6 +7,7 @@
  */
 import { buggify } from '../../../kernel/node/buggify.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { needsTrainerOutputs } from '../../../protocols/learning/learner/observations.ts';
 import { defined, serverStateOf, type ServerState } from '../../../protocols/learning/round-commit/carried.ts';
 import {
   askStandings,
@@ -36,7 +37,15 @@ import { workersPerCheckpointMax } from '../../../protocols/learning/round-commi
 import { committedAfter, entriesAfter, heldIndex } from '../../../protocols/raft/rules.ts';
 import { reportEvaluation } from './assessing.ts';
 import { openNextRound, reassignWorkers } from './assigning-workers.ts';
-import { hasLargeModel, isLarge, leads, seat, type AggregatorArguments, type AggregatorContext } from './context.ts';
+import {
+  hasAllRounds,
+  hasLargeModel,
+  isLarge,
+  leads,
+  seat,
+  type AggregatorArguments,
+  type AggregatorContext,
+} from './context.ts';
 import { fetchUpdates, releaseOldUpdates } from './fetching-updates.ts';
 import { ledgerLags, storeListResult, readCheckpointList, readCohort, writeCheckpointList } from './list-tasks.ts';
 import { beginLeading, endLeading, followMembers, noteMemberReply, prepareNextRound } from './serving-members.ts';
@@ -126,6 +135,8 @@ function observeClosedRound(step: AggregatorStep, { decree }: CommitteeEntry, be
   const optional = defined({ selected: before.selection?.count, carried: step.state.ledger.carried });
   step.observe('round-closed', { round, attendance, admitted, weights: model.digest, ...optional });
   if (evaluation === undefined || !leads(step.state)) return;
+  // The committed evaluation has only a loss and an accuracy, so the leader evaluates such a last model once more.
+  if (needsTrainerOutputs(step.state.options) && hasAllRounds(step.state)) return;
   step.set({ evaluated: round });
   reportEvaluation(step, round, evaluation);
 }

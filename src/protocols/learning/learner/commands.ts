@@ -74,7 +74,13 @@ export function evaluateCommand(
   round: number = 0,
 ): ComputeCommand {
   const { model, test, seed } = options;
-  return command('evaluate', key, { model, weights, test, seed, ...askTrainerForOutputs(options, round) });
+  return command('evaluate', key, {
+    model,
+    weights,
+    test,
+    seed,
+    ...askTrainerForOutputs(options, round >= options.rounds),
+  });
 }
 
 /** Only a method with error feedback gives a residual. */

@@ -76,16 +76,18 @@ export const roundOpened = (round: number): RecordCommand => observation('round-
 
 export const roundFinished = (round: number): RecordCommand => observation('round-finished', { round });
 
-type ScoredTraining = { readonly model: { readonly name: string }; readonly rounds: number; readonly figures?: string };
+type ScoredTraining = { readonly model: { readonly name: string }; readonly figures?: string };
 
 /**
- * Further keys for the evaluation of a round on dealt data. A trainer's process cannot be asked after the run, so its
- * last evaluation must give the figures that the run computes itself for any other model.
+ * Whether the last evaluation on dealt data must score the model's outputs. The run does that itself for any other
+ * model, but a trainer's process cannot be asked after the run.
  */
-export function askTrainerForOutputs({ model, rounds, figures }: ScoredTraining, round: number): ValueMap {
-  const isWanted = model.name === 'process' && figures === 'all' && round >= rounds;
-  return isWanted ? { wantsSums: true, wantsAllFigures: true, groupMin: 1 } : {};
-}
+export const needsTrainerOutputs = ({ model, figures }: ScoredTraining): boolean =>
+  model.name === 'process' && figures === 'all';
+
+/** The further keys of the task that evaluates a model on dealt data. */
+export const askTrainerForOutputs = (options: ScoredTraining, isLastModel: boolean): ValueMap =>
+  isLastModel && needsTrainerOutputs(options) ? { wantsSums: true, wantsAllFigures: true, groupMin: 1 } : {};
 
 /** The further keys of `round-evaluated` after such an evaluation; none after any other. */
 export function readTrainerScores({ sums, probabilities, metrics, whyUnscored }: Partial<TrainerReport>): ValueMap {

@@ -65,7 +65,7 @@ export function chartCurves(figures: ResultFigures | undefined): ResultChart[] {
   const calibration = {
     file: 'calibration-curve',
     title: `Calibration of "${name}"`,
-    caption: `${rows} A point has the rows in one tenth of the probabilities, and should lie on the diagonal.${grouping}`,
+    caption: `${rows} Each point is one of ten bins, sized by its rows, and should lie on the diagonal.${grouping}`,
     table: tableOf(['predicted', 'observed', 'samples'], curves.calibration),
   };
   if (curves.roc === undefined || auc === undefined) return [calibration];

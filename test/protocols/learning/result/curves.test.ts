@@ -165,10 +165,12 @@ test('a site with a small class releases neither its AUC nor groups, and a site 
   const [low, high] = [0, 1].map((label) => heldOut([0]).filter((row) => row.label === label));
   const { result, observed, predicted } = await train(rounds, atSites, {
     'sites/s0/test.csv': writeTable([...low!, ...high!.slice(0, 2)]),
+    'sites/s0/policy.yaml': 'metrics: [loss, auc, calibration, alone.loss, alone.auc, alone.calibrationError]',
     'sites/s1/test.csv': writeTable(high!),
     'sites/policy.yaml': '{}',
   });
   expect(JSON.stringify(observed('site-released', 'worker-00'))).not.toMatch(/auc|scoreGroups|calibration/iu);
+  expect(JSON.stringify(observed('site-released', 'worker-00'))).toContain('alone.loss');
   expect(observed('site-evaluated', 'worker-00').at(-1).figures).toHaveProperty('auc');
   const counted = predicted([...high!, ...heldOut([2, 3])]);
   expect(result.evaluation).toMatchObject({
@@ -238,6 +240,16 @@ serve(lambda job: first, lambda weights, job: (weights, {"loss": 1}), evaluate, 
     expect(result.evaluation).toMatchObject({
       auc: near(compareAllPairs(predicted(heldOut([0, 1]), 0))),
       classes: [{}, {}],
+    });
+  });
+
+  test('gets them on dealt data after an early stop too (needs NumPy)', async (context) => {
+    needs(context, 'numpy');
+    const section = { ...dealt, ...trainer, rounds: 9, earlyStopping: { patience: 1 } };
+    const { result, predicted } = await train(rounds, section, files('logits'));
+    expect(result).toMatchObject({
+      round: 2,
+      evaluation: { auc: near(compareAllPairs(predicted(heldOut([0, 1]), 0))) },
     });
   });
 
