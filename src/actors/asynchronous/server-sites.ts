@@ -28,6 +28,7 @@ import { judgeSilence, ruleInPeriods } from '../../protocols/learning/learner/si
 import { guardsRows } from '../../protocols/learning/learner/site.ts';
 import { joinCounts, replaceSpending } from '../../protocols/learning/private-training/spending.ts';
 import { addReasons, failingReason } from '../../protocols/learning/training/contributions.ts';
+import { keepEarlier } from '../../protocols/learning/training/earlier-figures.ts';
 import { toShortText } from '../../protocols/learning/training/messages.ts';
 import { hasFullResult } from '../../protocols/learning/training/site-metrics.ts';
 import type { Server, ServerStep } from './serving.ts';
@@ -186,7 +187,8 @@ export function isPoolComplete(server: Server): boolean {
 export function closePool(step: ServerStep): void {
   const { version, weights } = step.state.evaluated!;
   const { pool, ending } = attendanceOf(step.state);
-  const evaluation = poolReports(pool!.reports, { round: version });
+  const pooled = poolReports(pool!.reports, { round: version });
+  const evaluation = pooled && { ...pooled, ...keepEarlier(step.state.options, ending.evaluation?.earlier, pooled) };
   step.set({ reported: weights });
   change(step, { pool: null, ending: { ...ending, ...(evaluation && { evaluation }) } });
   step.issue(roundPooled(version, weights, evaluation));

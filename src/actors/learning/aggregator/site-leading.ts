@@ -1,6 +1,7 @@
 import { stampOf } from '../../../authoring/actors/define.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { countTakingPart } from '../../../protocols/learning/round-commit/ledger.ts';
+import { keepEarlier } from '../../../protocols/learning/training/earlier-figures.ts';
 import { progressOf } from '../../../protocols/learning/training/early-stopping.ts';
 import {
   countReporters,
@@ -44,7 +45,8 @@ function proposeEvaluation(step: AggregatorStep): void {
   const { ledger, options } = step.state;
   const { earlyStopping } = options;
   const joined = joinPools(currentPools(step.state).map(({ pool }) => pool));
-  const evaluation = evaluationOf(ledger.round, joined);
+  const pooled = evaluationOf(ledger.round, joined);
+  const evaluation = { ...pooled, ...keepEarlier(options, ledger.evaluation?.earlier, pooled) };
   const watched = (earlyStopping?.metric ?? 'loss').replace(/^metrics\./u, '');
   const reporters = countReporters(joined, watched);
   // The figure of a few sites cannot be compared with that of all.

@@ -14,6 +14,7 @@ import {
   reportsKept,
   roundPooled,
 } from '../../../protocols/learning/learner/pooling.ts';
+import { keepEarlier } from '../../../protocols/learning/training/earlier-figures.ts';
 import type { PooledEvaluation, SiteReport } from '../../../protocols/learning/training/site-figures.ts';
 import { poolsMetrics, sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
 import { sendStatus, othersOf } from './presence.ts';
@@ -79,16 +80,19 @@ export function closePools(step: PeerStep): void {
   const isAlive = (node: NodeId): boolean => node === peer.self || peer.heard.some((one) => one.peer === node);
 
   for (const pool of peer.site?.pools ?? []) {
-    const { pools, reports } = peer.site!;
+    const { pools, reports, earlier } = peer.site!;
     const isAwaited = pool.members.some((node) => isAlive(node) && !hasReported(reports, node, pool.round));
     if (isAwaited && pools.length < reportsKept && peer.phase !== 'closing') return;
 
-    changeSite(step, { pools: pools.slice(1) });
     const evaluation = pooledFiguresOf(peer, pool);
+    changeSite(step, { pools: pools.slice(1), ...keepEarlier(peer.options, earlier, evaluation) });
     if (evaluation !== undefined) step.issue(roundPooled(pool.round, pool.weights, evaluation));
   }
 }
 
 /** What the sites have reported of a model so far. */
-export const pooledFiguresOf = ({ site }: Peer, { round, weights }: Evaluation): PooledEvaluation | undefined =>
-  poolReports(site!.reports, { round, weights: weights.blob });
+export function pooledFiguresOf({ site }: Peer, { round, weights }: Evaluation): PooledEvaluation | undefined {
+  const { reports, earlier } = site!;
+  const pooled = poolReports(reports, { round, weights: weights.blob });
+  return pooled && { ...pooled, ...(earlier && { earlier }) };
+}

@@ -17,6 +17,7 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { StoredOptimizerState, OwnShard } from '../../../protocols/learning/learner/commands.ts';
 import type { LocalState } from '../../../protocols/learning/learner/local-learner.ts';
 import type { ReportsBySite } from '../../../protocols/learning/learner/pooling.ts';
+import type { EarlierFigures } from '../../../protocols/learning/training/site-figures.ts';
 import type { AllReduceState } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
 import type { AllReduceMessage } from '../../../protocols/swarm/all-reduce/messages.ts';
 import type { Group, MatchmakingMessage } from '../../../protocols/swarm/matchmaking/messages.ts';
@@ -76,6 +77,8 @@ export type SiteState = {
   /** Under `result: full`: the digest of the first weights, and the others whose latest training has failed. */
   readonly firstDigest?: string;
   readonly failing?: readonly NodeId[];
+  /** Under `figures: all`: what the last model's figures are compared with. */
+  readonly earlier?: EarlierFigures;
 };
 
 export interface Peer {

@@ -14,8 +14,9 @@ import { noteNeededPersons, warnOfFewPersons, type PreparedPrivateTraining } fro
 import { defined } from '../round-commit/carried.ts';
 import { findContribution, LineageSchema, sumWeights } from '../training/contributions.ts';
 import { asTrainedSection } from '../training/provenance.ts';
-import { siteMeanNames } from '../training/site-figures.ts';
+import { EarlierFigures, siteMeanNames } from '../training/site-figures.ts';
 import { hasAllFigures, hasFullResult, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
+import { warnOfConvergence } from './convergence.ts';
 import { readScoreGroups, ResultCurves } from './curves.ts';
 import type { WeighUpdates } from './observed-rounds.ts';
 import { listWarnings } from './warnings.ts';
@@ -114,6 +115,7 @@ const Received = Schema.Struct({
   sums: optional(HeldOutSums),
   evaluators: optional(Schema.Array(Schema.String)),
   noised: optional(NoisedPool),
+  earlier: optional(EarlierFigures),
   lineage: optional(Schema.Struct({ ...LineageSchema.fields, hasMoved: optional(Schema.Boolean) })),
 });
 
@@ -145,14 +147,15 @@ export function makeResult(received: Received, section: ValueMap, way: ResultWay
   const details = defined({ resumedRounds, bestRound, stopped, evaluation, note, hasMoved: lineage?.hasMoved, sites });
   const result = { format: 1, round, ...details } as const;
 
-  const warnings = listWarnings(result, {
+  const general = listWarnings(result, {
     key: way.key,
     warnsOfStop: way.warnsOfStop === true,
     selectsSites: selectsSites(section),
     isDealt: section['sites'] === undefined,
     isMasked: section['secureAggregation'] !== undefined,
   });
-  warnings.unshift(...warnOfFewPersons(section as ValueMap & PreparedPrivateTraining, received.noised, way.key));
+  const ofNoise = warnOfFewPersons(section as ValueMap & PreparedPrivateTraining, received.noised, way.key);
+  const warnings = [...ofNoise, ...general, ...warnOfConvergence(result, received.earlier, section, way.key)];
   return warnings.length === 0 ? result : { ...result, warnings };
 }
 

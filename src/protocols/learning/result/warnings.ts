@@ -9,8 +9,6 @@ const roundsPartMin = 0.5;
 const sharePartMin = 0.04;
 /** By how much gossiping sites' own models may score better at home than the delivered one does on all rows. */
 const disagreementMax = 0.03;
-/** A model is still learning if, late in a long training, its accuracy rises and its loss falls by so much. */
-const lateProgress = { roundsMin: 10, accuracyGain: 0.01, lossPart: 0.08 } as const;
 const namedSitesMax = 10;
 
 /** `key` is that of the training's section. A training that `selectsSites` leaves them out of rounds on purpose. */
@@ -40,23 +38,6 @@ export function listWarnings(result: TrainingResult, training: Training): string
 function warnOfStop({ round, stopped }: TrainingResult, { warnsOfStop }: Training): string[] {
   if (warnsOfStop !== true || stopped === undefined) return [];
   return [`The training stopped early, after ${counted(round, 'round')}: ${stopped}.`];
-}
-
-/** Warns of a model that has become much better since the `earlier` figures of the same rows. */
-export function warnOfEarlyEnd(
-  result: TrainingResult,
-  earlier: Partial<ResultFigures>,
-  key: string,
-): string | undefined {
-  const { round, evaluation, stopped } = result;
-  if (round < lateProgress.roundsMin || stopped !== undefined) return undefined;
-  if (evaluation?.samples !== earlier.samples) return undefined;
-
-  const gain = Number(evaluation?.accuracy) - Number(earlier.accuracy);
-  const hasFallen = Number(evaluation?.loss) < (1 - lateProgress.lossPart) * Number(earlier.loss);
-  const found = `Its score rose by ${gain.toFixed(3)} after round ${earlier.round}`;
-  const isLearning = hasFallen && gain > lateProgress.accuracyGain;
-  return isLearning ? `The model may not have converged. ${found}: raise ${key}.rounds.` : undefined;
 }
 
 /** Behind masks a round may be empty. Where all sites miss the same rounds, none falls below the median. */

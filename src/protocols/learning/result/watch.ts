@@ -1,4 +1,5 @@
 /** Finds the result of a training in the observations of a run. */
+import * as Schema from 'effect/Schema';
 import type {
   BlobReader,
   DeliveredResult,
@@ -9,7 +10,8 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import { defined } from '../round-commit/carried.ts';
-import { siteMeanNames } from '../training/site-figures.ts';
+import { isBeforeLastQuarter } from '../training/earlier-figures.ts';
+import { EarlierFigures, siteMeanNames } from '../training/site-figures.ts';
 import { hasFullResult } from '../training/site-metrics.ts';
 import { DealtWatch } from './dealt-watch.ts';
 import { describeResult, isTrainingResult, listResultLines } from './description.ts';
@@ -23,7 +25,6 @@ import {
   type ResultFigures,
   type ResultWay,
 } from './training-result.ts';
-import { warnOfEarlyEnd } from './warnings.ts';
 
 type Measures = DeliveredResult['measures'];
 
@@ -36,10 +37,6 @@ function replaceFigures(latest: Measures, { accuracy, loss, metrics = {} }: Part
   return { ...Object.fromEntries([...others, ...named]), ...defined({ accuracy, loss }) };
 }
 
-/** Whether about a quarter of the sum of all rounds' rates is yet to come. A cosine schedule gets there early. */
-const isBeforeLastQuarter = (round: number, { rounds, rateSchedule }: ValueMap): boolean =>
-  round <= (rateSchedule === 'cosine' ? 0.4 : 0.75) * Number(rounds);
-
 class SitesWatch implements ResultWatch {
   readonly #section: ValueMap;
   readonly #way: ResultWay;
@@ -47,8 +44,8 @@ class SitesWatch implements ResultWatch {
   readonly #ofSites: SiteResultsWatch;
   /** By model: the receipt whose figures cover the most rows. A late site may have heard of no others. */
   readonly #receipts = new Map<unknown, { readonly node: NodeId; readonly received: Received }>();
-  /** The pooled figures from before the last quarter of the training. */
-  #earlier: ValueMap | undefined;
+  /** The pooled figures from before the last quarter of the training, for a model that comes without them. */
+  #earlier: EarlierFigures | undefined;
   #firstFailure: string | undefined;
 
   constructor(section: ValueMap, way: ResultWay) {
@@ -67,7 +64,7 @@ class SitesWatch implements ResultWatch {
     this.#ofSites.observe(observation);
     if (kind === 'task-failed' || kind === 'site-left') this.#firstFailure ??= `${node}: ${String(data['reason'])}`;
     if (kind === 'round-evaluated' && honest && isBeforeLastQuarter(Number(data['round']), this.#section)) {
-      this.#earlier = data;
+      this.#earlier = Schema.is(EarlierFigures)(data) ? data : undefined;
     }
     if (kind !== 'model-received' || !honest) return;
 
@@ -105,9 +102,8 @@ class SitesWatch implements ResultWatch {
     const { node, received } = receipt;
     const ofNodes = this.#rounds.hasHiddenFailures ? undefined : received.lineage?.sites;
     const sites = ofNodes ?? this.#rounds.count(node, received.round);
-    const plain = makeResult({ ...received, lineage: { ...received.lineage, sites } }, this.#section, this.#way);
-    const warning = this.#earlier && warnOfEarlyEnd(plain, this.#earlier, this.#way.key);
-    const result = warning === undefined ? plain : { ...plain, warnings: [...(plain.warnings ?? []), warning] };
+    const completed = { ...defined({ earlier: this.#earlier }), ...received, lineage: { ...received.lineage, sites } };
+    const result = makeResult(completed, this.#section, this.#way);
     const isEmpty = sites.every(({ rounds }) => rounds === 0) && result.round !== result.resumedRounds;
     return {
       stated: { document: result, lines: [...listResultLines(result), ...this.#ofSites.listLines()] },

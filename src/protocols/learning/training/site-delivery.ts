@@ -91,13 +91,14 @@ export function scoringFailed(round: number, worker: string, reason: string): Re
 
 export function modelReceived(model: FinishedModel): RecordCommand {
   const { round, weights, best, evaluation, lineage, stopped } = model;
+  const { sums, evaluators, noised, earlier } = evaluation ?? {};
   const data = {
     round,
     weights: weights.blob,
     ...(best && { best: best.weights.blob, bestRound: best.round }),
     ...(evaluation && { evaluation: shownEvaluation(evaluation) }),
     ...(stopped !== undefined && { stopped }),
-    ...defined({ lineage, sums: evaluation?.sums, evaluators: evaluation?.evaluators, noised: evaluation?.noised }),
+    ...defined({ lineage, sums, evaluators, noised, earlier }),
     ...spendingOf(model),
   };
   return { type: 'record', kind: 'model-received', data };

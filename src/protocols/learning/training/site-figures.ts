@@ -64,12 +64,22 @@ const counts = {
 export type Pool = typeof PoolSchema.Type;
 export const PoolSchema = Schema.Struct({ ...counts, totals: listOf(TotalSchema, figuresMax) });
 
+/** The pooled figures of a round before the last quarter of a training (earlier-figures.ts). */
+export type EarlierFigures = typeof EarlierFigures.Type;
+export const EarlierFigures = Schema.Struct({
+  round: CountSchema,
+  samples: CountSchema,
+  loss: Schema.Finite,
+  accuracy: Schema.Finite,
+});
+
 /** The committed evaluation of a round's model. */
 export type PooledEvaluation = typeof PooledEvaluationSchema.Type;
 export const PooledEvaluationSchema = Schema.Struct({
   round: CountSchema,
   ...counts,
   means: listOf(Schema.Struct({ name: Name, mean: Schema.Finite }), figuresMax),
+  earlier: Schema.optionalKey(EarlierFigures),
 });
 
 /** The figures that a model has really measured. A trainer's own `auc`, for example, takes the place of Orrery's. */

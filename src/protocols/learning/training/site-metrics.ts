@@ -22,7 +22,8 @@ export const siteMetricsOptionFields = {
   }),
   figures: Schema.optionalKey(Schema.Literals(['all', 'basic'])).annotateKey({
     description:
-      'With all, a model of two classes also gets its AUC and calibration. From edition 6 on, that is the default.',
+      'With all, a model of two classes also gets its AUC and calibration, and deployed nodes warn of a model that ' +
+      'has not converged. From edition 6 on, that is the default.',
   }),
 } as const;
 

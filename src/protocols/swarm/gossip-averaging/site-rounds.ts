@@ -34,6 +34,7 @@ import { logRelease, updateEntry } from '../../learning/learner/releases.ts';
 import { silentBeatsMax } from '../../learning/learner/silence.ts';
 import { joinCounts } from '../../learning/private-training/spending.ts';
 import { addReasons, type ModelLineage } from '../../learning/training/contributions.ts';
+import { keepEarlier } from '../../learning/training/earlier-figures.ts';
 import { asOwnFigures, type PooledEvaluation, type SiteReport } from '../../learning/training/site-figures.ts';
 import { hasFullResult } from '../../learning/training/site-metrics.ts';
 import {
@@ -236,14 +237,16 @@ function endEvaluation(step: GossipStep, report: SiteReport): void {
 
 /** The neighbours' figures of a round come with their next models, so they are pooled after the next mix. */
 function poolWithNeighbours(step: GossipStep): void {
-  const { unpooled, reports } = siteOf(step.state);
+  const { unpooled, reports, earlier } = siteOf(step.state);
   if (unpooled === null) return;
   const { round, weights } = unpooled;
   changeSite(step, { unpooled: null });
   const { options } = step.state;
   const pooled = poolReports(reports, { round });
   const isRenamed = pooled !== undefined && hasFullResult(options) && !mixesToOneModel(options);
-  step.issue(roundPooled(round, weights, isRenamed ? asOwnFigures(pooled) : pooled));
+  const evaluation = isRenamed ? asOwnFigures(pooled) : pooled;
+  changeSite(step, keepEarlier(options, earlier, evaluation));
+  step.issue(roundPooled(round, weights, evaluation));
 }
 
 // Between rounds
@@ -337,7 +340,8 @@ function deliverIfDue(step: GossipStep): void {
   if (site.isDelivered || isExcluded(site) || isAwaited) return;
 
   // After a restart, the other sites may be gone with their figures.
-  const evaluation = site.evaluation?.round === round ? site.evaluation : poolScores(state);
+  const scored = site.evaluation?.round === round ? site.evaluation : poolScores(state);
+  const evaluation = scored && { ...(site.earlier && { earlier: site.earlier }), ...scored };
   changeSite(step, { isDelivered: true, evaluation: evaluation ?? null });
   if (round > 0) {
     const details = {

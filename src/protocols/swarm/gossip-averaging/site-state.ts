@@ -11,7 +11,7 @@ import type { ModelReport, ReportsBySite } from '../../learning/learner/pooling.
 import { judgeSilence, ruleInPeriods, silentBeatsMax } from '../../learning/learner/silence.ts';
 import { joinSpending } from '../../learning/private-training/spending.ts';
 import { listedSitesMax, type Contributions } from '../../learning/training/contributions.ts';
-import type { PooledEvaluation } from '../../learning/training/site-figures.ts';
+import type { EarlierFigures, PooledEvaluation } from '../../learning/training/site-figures.ts';
 import { hasFullResult, poolsMetrics } from '../../learning/training/site-metrics.ts';
 import type { GossipStep, Learner } from './learner.ts';
 import type { MixInput } from './mixing.ts';
@@ -66,6 +66,8 @@ export type SiteState = {
   readonly countsInMix?: Readonly<Record<NodeId, Contributions>>;
   /** Under `result: full`, if figures may leave sites. */
   readonly scoring?: Scoring;
+  /** Under `figures: all`: what the last model's figures are compared with. */
+  readonly earlier?: EarlierFigures;
 };
 
 const ruleOf = ({ wait, awaitSites }: GossipOptions) => ruleInPeriods(silentBeatsMax, wait, awaitSites);
