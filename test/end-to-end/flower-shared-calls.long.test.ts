@@ -24,7 +24,9 @@ async function hunt(jobs: number, reuses: boolean): Promise<{ calls: string[][];
   insertBefore(folder, 'app/regression/client_app.py', 'model = fit', noteCall);
 
   const environment = { TMPDIR, CALLS: join(TMPDIR, 'calls'), REUSES: reuses ? '1' : '' };
-  const words = `hunt . --seeds 1..6 --jobs ${jobs} --run-seconds 600 --set vary=[]`.split(' ');
+  const words = `hunt . --seeds 1..6 --jobs ${jobs} --run-seconds 600 --set vary=[] --set flower.probes=false`.split(
+    ' ',
+  );
   const { exitCode, stdout, stderr } = await orrery(words, { folder, environment });
   expect(exitCode, stderr + stdout).toBe(0);
   expect(readdirSync(TMPDIR).join()).not.toContain('orrery-answers');

@@ -14,7 +14,7 @@ import { microsPerMs, microsPerSecond, type Micros } from '../../kernel/time.ts'
 import { flowerInvariants } from '../../protocols/flower/invariants.ts';
 import type { FlowerData } from '../../protocols/flower/observations.ts';
 import { flowerOptionsOf, type FlowerOptions } from '../../protocols/flower/options.ts';
-import type { Baseline } from '../../protocols/flower/rules.ts';
+import { probedRules, type Baseline } from '../../protocols/flower/rules.ts';
 import { aimAtSampledNodes } from './sampled-nodes.ts';
 
 const { isKind } = observing<FlowerData>();
@@ -135,8 +135,18 @@ function describeRules(baseline: Baseline, method: string, { rules = {}, serverR
   ];
 }
 
+function describeProbes({ answers }: FlowerData['flower-probed']): string[] {
+  const lines = probedRules.map((rule) => {
+    const words = answers.find((answer) => answer.rule === rule)?.words ?? 'turned off';
+    return `  ${rule.padEnd(12)} ${words}`;
+  });
+  const warnings = answers.flatMap((answer) => answer.warnings.map((words) => `Warning (${answer.rule}): ${words}`));
+  return ["Probes of the app's own functions, which are turned off in the same way:", ...lines, ...warnings];
+}
+
 function learnRules(run: ObservedBaseline): Adjustment {
   const [learned] = listData(run, 'flower-learned');
+  const [probed] = listData(run, 'flower-probed');
   const tell = (note: string): Adjustment => ({ settings: {}, notes: [note] });
   if (run.isWritten('flower.baseline')) return tell('Learning is judged by what flower.baseline states.');
   if (run.isWritten('wrap')) return tell('Learning is not judged, since a strategy may rightly resist adversaries.');
@@ -144,9 +154,14 @@ function learnRules(run: ObservedBaseline): Adjustment {
 
   // If clients keep no state, fading updates mean a falling learning rate. A sound model then stops where faults left it.
   const mayRestAnywhere = learned.hasFadingUpdates && listData(run, 'flower-state-kept').length === 0;
-  const baseline = { ...learned.baseline, ...(mayRestAnywhere && learned.baseline.recovery && { recovery: {} }) };
+  const baseline = {
+    ...learned.baseline,
+    ...probed?.laws,
+    ...(mayRestAnywhere && learned.baseline.recovery && { recovery: {} }),
+  };
   const options = flowerOptionsOf(run.sections);
   const notes = describeRules(baseline, learned.method, options);
+  if (probed !== undefined) notes.push(...describeProbes(probed));
   // An app may only evaluate or query, so this is no failure.
   if (options.rules?.movement !== false && !listData(run, 'flower-judged').some(({ rule }) => rule === 'movement')) {
     notes.push('Warning: no training of floating-point weights was seen, so it is unknown whether a model moves.');
@@ -181,10 +196,11 @@ function learn(run: ObservedBaseline): LearnedSettings | 'failed' {
 
 /** See `SystemDefinition.baseline`. */
 export const flowerLearner: BaselineLearner = {
-  settings: { 'flower.baseline': true, ...stallSettings },
+  settings: { 'flower.baseline': true, 'flower.probes': true, ...stallSettings },
   watches: [
     'flower-patience',
     'flower-learned',
+    'flower-probed',
     'flower-judged',
     'flower-state-kept',
     'flower-saving',

@@ -46,14 +46,17 @@ export function observeResult(step: LinkStep, { metrics, contents, finite }: Ser
 }
 
 /** Observes what Python has judged or learned of the training. */
-export function observeRules(step: LinkStep, { judged = [], sent = [], learned }: ServerResult): void {
+export function observeRules(step: LinkStep, { judged = [], sent = [], learned, probed }: ServerResult): void {
   for (const { nodes, ...judgement } of judged) {
+    // Outside a hunt, Python is not told which rules are off.
+    if (judgement.rule === 'movement' && step.state.options.rules?.movement === false) continue;
     const name = nodes?.map((nodeId) => nameLiveNode(step.state, nodeId)).find((one) => one !== undefined);
     const ofNode = name === undefined ? null : `${name} ${judgement.breach}`;
     step.observe('flower-judged', nodes === undefined ? judgement : { ...judgement, breach: ofNode });
   }
   for (const model of sent) step.observe('flower-model-sent', model);
   if (learned !== undefined) step.observe('flower-learned', learned);
+  if (probed !== undefined) step.observe('flower-probed', probed);
 }
 
 /** Undefined for the former id of a restarted node, which stays online for up to a minute. */

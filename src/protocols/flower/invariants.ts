@@ -115,22 +115,22 @@ const getsReplies: Property<{ isExcused: boolean }> = property({
   },
 });
 
-/** A rule of learning. Only a baseline run without faults can break `movement`, so every other run meets it. */
-function requireRule(rule: Rule): Property<{ hasFaults: boolean }> {
+/** A rule of learning. Faults and adversaries may rightly keep a model from moving, so a run with either meets `movement`. */
+function requireRule(rule: Rule): Property<{ isDisturbed: boolean }> {
   return property({
     name: ruleNames[rule],
     kind: 'always',
-    watches: ['flower-judged', 'flower-ended', 'world-fault-hit'],
-    start: (): { hasFaults: boolean } => ({ hasFaults: false }),
+    watches: ['flower-judged', 'flower-ended', 'world-fault-hit', 'world-adversary-started'],
+    start: (): { isDisturbed: boolean } => ({ isDisturbed: false }),
     observe(state, observation) {
-      if (observation.kind === 'world-fault-hit') {
-        state.hasFaults = true;
+      if (observation.kind === 'world-fault-hit' || observation.kind === 'world-adversary-started') {
+        state.isDisturbed = true;
         return irrelevant;
       }
       if (observation.kind === 'flower-ended') return rule === 'movement' ? satisfied : irrelevant;
       const { round, method, breach } = observation.data;
       if (observation.data.rule !== rule) return irrelevant;
-      if (breach === null || (rule === 'movement' && state.hasFaults)) return satisfied;
+      if (breach === null || (rule === 'movement' && state.isDisturbed)) return satisfied;
 
       const lines = [
         `after round ${round}, ${breach}`,

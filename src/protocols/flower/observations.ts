@@ -1,7 +1,7 @@
 /** What the SuperLink and the SuperNodes observe. */
 import * as Schema from 'effect/Schema';
 import { BlobRefSchema, CountSchema, NodeIdSchema, type DataByKind } from '../../authoring/protocols/define.ts';
-import { Baseline } from './rules.ts';
+import { LearnedLaws, ProbedLaws } from './rules.ts';
 
 const Text = Schema.String;
 const round = CountSchema;
@@ -23,7 +23,11 @@ export const flowerRecordFields = {
   'flower-measured': { round, metrics: Schema.Record(Text, Schema.Finite), replies: Schema.optionalKey(CountSchema) },
   'flower-weights': { round, isFinite: Schema.Boolean },
   'flower-judged': { rule: Text, round, method: Text, breach: Schema.NullOr(Text) },
-  'flower-learned': { baseline: Baseline, method: Text, hasFadingUpdates: Schema.Boolean },
+  'flower-learned': { baseline: LearnedLaws, method: Text, hasFadingUpdates: Schema.Boolean },
+  'flower-probed': {
+    answers: Schema.Array(Schema.Struct({ rule: Text, words: Text, warnings: Schema.Array(Text) })),
+    laws: ProbedLaws,
+  },
   'flower-model-sent': { at: Schema.Array(Schema.Finite), rounds: CountSchema },
   'flower-state-kept': {},
   'flower-patience': { waitUs: CountSchema, replies: CountSchema, missed: CountSchema },
@@ -56,6 +60,7 @@ export const flowerRecords: Readonly<Record<keyof FlowerData, string>> = {
   'flower-weights': 'whether the arrays that the ServerApp aggregated, sent or returned are finite',
   'flower-judged': 'a `rule` of learning was checked; `breach` says how it was broken, or is null',
   'flower-learned': 'a baseline run has ended, and these rules held in it',
+  'flower-probed': 'the probes of a baseline run have these `answers`, apart from breaches; later runs keep the `laws`',
   'flower-model-sent': 'a server that may be killed began one of its `rounds`; `at` is a projection of the model',
   'flower-state-kept': 'in a baseline run, a ClientApp changed its state or files',
   'flower-patience': 'a ServerApp has ended that got no `replies`, or waited for some only for `waitUs`',

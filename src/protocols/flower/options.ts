@@ -75,6 +75,10 @@ const FlowerSection = Schema.Struct({
     Schema.optionalKey(RuleSwitches),
     'The rules by which a hunt judges learning. `false` turns one off.',
   ),
+  probes: optional(
+    Schema.Boolean,
+    'Whether the run without faults, with which a hunt begins, probes the app. The hunt sets it unless it is `false`.',
+  ),
   baseline: described(
     Schema.optionalKey(Schema.Union([Schema.Literal(true), SeededBaseline])),
     'What a hunt has learned from its run without faults, or `true` in that run. The hunt sets it.',
@@ -105,10 +109,14 @@ export const flowerSection: SectionDefinition = {
     order: { decides: 'the order of replies', isUsed: (section) => ranksReplies(section as FlowerOptions) },
   },
   knownFailures: ({ knownFailures }) => (knownFailures === true ? failuresOfDefaults : []),
-  advise: ({ rules }) =>
-    Object.values(rules ?? {}).includes(true)
+  advise: ({ rules, probes, baseline }) => [
+    ...(Object.values(rules ?? {}).includes(true)
       ? ['flower.rules: true changes nothing. A hunt applies each rule that held in its run without faults.']
-      : [],
+      : []),
+    ...(probes === true && baseline === undefined
+      ? ['flower.probes: true changes nothing. Only a hunt probes the app, and does so by default.']
+      : []),
+  ],
   prepare(section, { counts: { superlink = 0, supernode = 0 }, indices }) {
     if (superlink !== 1 || supernode === 0) {
       const remedy = 'write nodes: { superlink: 1, supernode: 4 }';

@@ -16,10 +16,18 @@ export const ruleNames = {
   rejoin: 'a node that returns is asked again',
   recovery: 'the model recovers once faults have healed',
   resume: 'a restarted server resumes from the model of its round',
+  loading: "a client's reply depends on the model that it is sent",
+  settings: 'the settings of a training have an effect',
+  arrays: "each array is aggregated as the strategy's class promises",
+  memory: 'the replies of earlier rounds are not counted again',
+  metrics: "aggregated metrics follow from their round's replies",
 } as const;
 
 /** A key of `flower.rules`. */
 export type Rule = keyof typeof ruleNames;
+
+/** The rules that are not learned from the app, but probed in the baseline run. */
+export const probedRules: readonly Rule[] = ['loading', 'settings', 'arrays', 'memory', 'metrics'];
 
 const optional = <S extends Schema.Top>(schema: S, about: string) => described(Schema.optionalKey(schema), about);
 const Rounds = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1));
@@ -27,7 +35,7 @@ const Positive = Schema.Finite.check(Schema.isGreaterThan(0));
 
 /** `flower.rules`. */
 export const RuleSwitches = Schema.Struct({
-  movement: optional(Schema.Boolean, 'The run without faults changes the model that it sends for training.'),
+  movement: optional(Schema.Boolean, 'A run without faults changes the model that it sends for training.'),
   aggregation: optional(
     Schema.Boolean,
     "Each new model is the same function of its round's replies: a mean, weighted mean, median or trimmed mean of " +
@@ -48,6 +56,29 @@ export const RuleSwitches = Schema.Struct({
   resume: optional(
     Schema.Boolean,
     'With `serverRestarts`, a server that starts again from older or other weights repeats the rounds that they lack.',
+  ),
+  loading: optional(
+    Schema.Boolean,
+    'A client that is sent another model returns other arrays. If it keeps no state, it also measures another loss. ' +
+      'Turn it off for clients that compute their result in closed form.',
+  ),
+  settings: optional(
+    Schema.Boolean,
+    'A client that is sent another learning rate, proximal term or number of epochs returns something else.',
+  ),
+  arrays: optional(
+    Schema.Boolean,
+    'No array that clients read is left out of the aggregation, the mean gives each reply its own weight, and these ' +
+      'weights add up to 1.',
+  ),
+  memory: optional(
+    Schema.Boolean,
+    'The next model is no sum or mean over all rounds so far, and not that of the round before.',
+  ),
+  metrics: optional(
+    Schema.Boolean,
+    'An aggregated metric is not that of earlier rounds or of one reply, and is not divided by a wrong total. One ' +
+      'that is a mean without faults is a mean of the replies that came.',
   ),
 });
 
@@ -74,7 +105,7 @@ const Rest = Schema.Struct({
 });
 
 /** What a baseline run has learned. A rule that is left out does not apply. */
-export const Baseline = Schema.Struct({
+export const LearnedLaws = Schema.Struct({
   nodes: described(CountSchema, 'The number of SuperNodes. With another one, `noise` and `rest` do not apply.'),
   replies: optional(CountSchema, 'The fewest replies of a round.'),
   aggregation: optional(Law, 'How the next model follows from the replies.'),
@@ -95,6 +126,15 @@ export const Baseline = Schema.Struct({
     'The training that a restarted server must complete.',
   ),
 });
+
+/** What the probes of a baseline run add to that. */
+export const ProbedLaws = Schema.Struct({
+  counters: optional(Schema.Array(Schema.String), 'The arrays of integers in the first model, which no rule reads.'),
+  metrics: optional(Schema.Array(Schema.String), 'The aggregated metrics that were means of their replies.'),
+});
+
+/** `flower.baseline`. */
+export const Baseline = Schema.Struct({ ...LearnedLaws.fields, ...ProbedLaws.fields });
 export type Baseline = typeof Baseline.Type;
 
 /** `flower.baseline`, in which a hunt also states what the baseline run was seeded with. */

@@ -72,6 +72,7 @@ export type ServerResult = {
   readonly judged?: readonly (FlowerData['flower-judged'] & { readonly nodes?: readonly number[] })[];
   readonly sent?: readonly FlowerData['flower-model-sent'][];
   readonly learned?: FlowerData['flower-learned'];
+  readonly probed?: FlowerData['flower-probed'];
   readonly patience?: FlowerData['flower-patience'];
   readonly wait?: Wait;
   /** The `snapshot` of the pushed messages. */
@@ -132,8 +133,9 @@ export function settingsOf({ config, seed, timeout, roster }: FlowerOptions): Se
 
 /** The options that a call of the ServerApp carries. */
 export function serverSettingsOf(options: FlowerOptions): ServerInput['settings'] {
-  const { baseline, rules = {} } = options;
-  return { ...settingsOf(options), ...(baseline !== undefined && { audit: { baseline, rules } }) };
+  const { baseline, rules = {}, probes } = options;
+  if (baseline === undefined) return settingsOf(options);
+  return { ...settingsOf(options), audit: { baseline, rules, ...(probes === true && { probes }) } };
 }
 
 function askPython(request: () => ProgramRequest): ProgramReply | PythonFailure {

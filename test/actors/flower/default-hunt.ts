@@ -25,16 +25,17 @@ interface Hunted {
   readonly failures: Map<string, { readonly seed: number; readonly message: string }>;
 }
 
-/** By project. Reading them starts a Python, and every call carries its own configuration. */
+/** By project and commands of scripts. Reading them starts a Python, and every call carries its own configuration. */
 const opened = new Map<string, Pick<Planned['subject'], 'files'>>();
 
 function planProject(project: string, overrides: readonly string[], tell: (note: string) => void): Promise<Planned> {
   const request = { overrides, seeds: [1], systems: systemsOnDemand, dataFolder: undefined };
+  const program = [project, ...overrides.filter((one) => /^flower\.(?:server|clients)=/u.test(one))].join();
   const plan = async (learned: readonly string[]): Promise<Planned> => {
-    const fitting = { learned, ...opened.get(project) };
+    const fitting = { learned, ...opened.get(program) };
     const planned = await planScenario(join(project, 'pyproject.toml'), request, undefined, fitting);
     if (planned.kind === 'refused') assert.fail(JSON.stringify(planned.problems));
-    opened.set(project, { files: planned.subject.files });
+    opened.set(program, { files: planned.subject.files });
     return planned;
   };
   const isWritten = (path: string): boolean =>

@@ -1,7 +1,8 @@
 """Judges how a ServerApp learns. A baseline run learns the rules, and later runs are held to them.
 
 `baseline` is the scenario's `flower.baseline`: true in the baseline run, and otherwise what that run has learned:
-a *law* for each rule that applies. A *probe* runs the ServerApp again on the recorded replies, reordered or shifted.
+a *law* for each rule that applies. A *replay* runs the ServerApp again on the recorded replies, reordered or shifted.
+With `probes`, the baseline run is also asked the questions of the folder `probes`.
 """
 import contextlib
 import os
@@ -12,10 +13,15 @@ import flwr.server.server
 import numpy as np
 
 from .patches import replace
+from .probes.client_calls import ClientCalls
+from .probes.exchanges import ProbedTraffic
+from .probes.metrics import check_metrics
+from .probes.verdicts import Probes
+from .project import Project
 from .rule_aggregation import COMBINATION, check_law, learn_law
 from .rule_movement import check_movement
 from .rule_noise import Shifted, check_noise, learn_noise
-from .rule_order import Reordered, check_order
+from .rule_order import Reordered, check_arrays_order, check_order
 from .rule_recovery import check_frozen, check_rejoin, check_rest, has_fading_updates, learn_rejoin, learn_rest, locate
 from .scheduler import local
 from .traffic import Model, Step, Traffic
@@ -33,13 +39,13 @@ def _fit_clients(original: Callable, *arguments, **named) -> tuple:
 
 
 def watch_fit_results() -> None:
-    """Lets a probe reorder the results of `flwr.server.Server`, whose threads each wait for one reply."""
+    """Lets a replay reorder the results of `flwr.server.Server`, whose threads each wait for one reply."""
     replace(flwr.server.server, "fit_clients", _fit_clients)
 
 
 @contextlib.contextmanager
 def _muted() -> Iterator[None]:
-    """Keeps what a probe prints out of the run's log."""
+    """Keeps what a replay or a probe prints out of the run's log."""
     def redirect(targets: "list[int]") -> None:
         sys.stdout.flush()
         sys.stderr.flush()
@@ -60,30 +66,37 @@ def _judge(rule: str, step: Step, breach: "str | None") -> dict:
 
 
 class Audit:
-    """Applies the rules to one life of a ServerApp. `replay` runs the ServerApp again, through a probe."""
+    """Applies the rules to one life of a ServerApp. `replay` runs the ServerApp again, through another `Traffic`."""
 
-    def __init__(self, settings: dict, replay: Callable[[Traffic], None], may_restart: bool):
-        self.traffic = Traffic()
+    def __init__(self, settings: dict, project: Project, config: dict, replay: Callable[[Traffic], None], may_restart: bool):
         self._is_baseline = settings["baseline"] is True
         self._off = {rule for rule, is_on in settings["rules"].items() if not is_on}
         learned = {} if self._is_baseline else settings["baseline"]
         self._laws = {rule: law for rule, law in learned.items() if rule not in self._off}
+        has_probes = self._is_baseline and settings.get("probes", False)
+        self.traffic = ProbedTraffic(samples_arrays=has_probes) if has_probes or "metrics" in self._laws else Traffic()
+        self.traffic.counters = learned.get("counters", [])
+        self.client_calls = ClientCalls(project, config, self.traffic) if has_probes else None
         self._replay = replay
         self._may_restart = may_restart
         self._judged_steps = self._reported_rounds = 0
 
     @property
     def needs_replay(self) -> bool:
-        """Whether this run may need a probe. Most do not, since a known aggregate does not depend on the order."""
+        """Whether this run may need a replay. Most do not, since a known aggregate does not depend on the order."""
         law = self._laws.get("aggregation", {"of": []})
         return self._is_baseline or "noise" in law or ("order" in self._laws and law["of"] in ([], [COMBINATION]))
 
-    def report(self, has_returned: bool) -> dict:
-        """The judgements that are new, and at the end of a baseline run what it has `learned`."""
+    def report(self, has_returned: bool, new_metrics: "list[dict]") -> dict:
+        """The judgements that are new, and at the end of a baseline run what it has `learned` and `probed`."""
+        measured = self.traffic.note_metrics(new_metrics) if isinstance(self.traffic, ProbedTraffic) else []
         with np.errstate(all="ignore"):
             if self._is_baseline:
                 return self._learn() if has_returned else {}
             judged = [*self._judge_steps(has_returned), *(self._judge_end() if has_returned else [])]
+            for exchange in measured:
+                breach = check_metrics(self._laws["metrics"], exchange)
+                judged.append({"rule": "metrics", "round": exchange.round, "method": "", "breach": breach})
             sent = self._take_sent() if "resume" in self._laws else []
         return {key: news for key, news in (("judged", judged), ("sent", sent)) if news}
 
@@ -99,34 +112,50 @@ class Audit:
         places = (np.nan_to_num(locate(sample.values), posinf=0, neginf=0) for sample in samples)
         return [{"at": [float(f"{value:.7g}") or 0 for value in place], "rounds": law["rounds"]} for place in places]
 
-    def _probe(self, probe: Traffic) -> "list[tuple[Step, Step]]":
-        """The steps of this run beside those of a probe, for as long as the same nodes replied."""
+    def _pair_steps(self, replay: Traffic) -> "list[tuple[Step, Step]]":
+        """The steps of this run beside those of a replay, for as long as the same nodes replied."""
+        replay.counters = self.traffic.counters
         with _muted():
-            self._replay(probe)
-        if not (probe.steps and probe.steps[0].model.equals(self.traffic.steps[0].model)):
+            self._replay(replay)
+        if not (replay.steps and replay.steps[0].model.equals(self.traffic.steps[0].model)):
             return []  # The app has read something that its first run has changed.
 
         pairs = []
-        for step, other in zip(self.traffic.steps, probe.steps):
+        for step, other in zip(self.traffic.steps, replay.steps):
             if [reply.node for reply in step.replies] != [reply.node for reply in other.replies]:
                 break
             if step.replies and step.has_moved and other.has_moved and step.model.layout == other.model.layout:
                 pairs.append((step, other))
         return pairs
 
+    def _check_order(self, pairs: "list[tuple[Step, Step]]", noise: float, probes: "Probes | None") -> "tuple[Step, str | None] | None":
+        """As `check_order`, but with probes for each array. One that every client keeps to itself may be any reply's."""
+        dependence = check_order(pairs, noise)
+        is_sequential = dependence is not None and dependence[1] is None
+        if probes is None or is_sequential or not (found := check_arrays_order(pairs, noise)):
+            return dependence
+        step, words, keys = found
+        with _muted():
+            are_read = not self.client_calls.keep_state or probes.loading.reads(keys)
+        if are_read is None and dependence is not None:
+            return dependence
+        return step, words if are_read else None
+
     def _learn(self) -> dict:
         traffic, judged = self.traffic, []
+        with _muted():
+            probes = self.client_calls and Probes(traffic, self.client_calls, self._off)
         laws = {"nodes": len(traffic.batches[-1].online) if traffic.batches else 0, "rejoin": learn_rejoin(traffic.batches)}
         steps = [step for step in traffic.steps if step.has_moved]
         is_readable = bool(steps) and all(step.replies for step in steps) and all(one.is_shared for one in traffic.steps)
         if is_readable:
             laws["replies"] = min(len(step.replies) for step in steps)
             law = laws["aggregation"] = learn_law(steps)
-            noise = learn_noise(self._probe(Shifted())) if law and not law["of"] else None
+            noise = learn_noise(self._pair_steps(Shifted())) if law and not law["of"] else None
             if noise:
                 law["noise"] = noise
-            if "order" not in self._off and laws["replies"] > 1 and (pairs := self._probe(Reordered())):
-                dependence = check_order(pairs, noise["scale"] if noise else 0)
+            if "order" not in self._off and laws["replies"] > 1 and (pairs := self._pair_steps(Reordered())):
+                dependence = self._check_order(pairs, noise["scale"] if noise else 0, probes)
                 laws["order"] = None if dependence else True
                 judged.append(_judge("order", *(dependence or (steps[-1], None))))
             if law and len(steps) > 1 and all(len(step.batches) == 1 for step in steps):
@@ -136,9 +165,13 @@ class Audit:
         if "movement" not in self._off and (movement := check_movement(traffic)):
             judged.append(movement)
 
+        if probes:
+            judged += probes.list_judgements()
+
         kept = {rule: law for rule, law in laws.items() if law is not None and rule not in self._off}
         method, is_fading = (steps[0].method, has_fading_updates(steps)) if is_readable else ("", False)
-        return {"judged": judged, "learned": {"baseline": kept, "method": method, "hasFadingUpdates": is_fading}}
+        learned = {"baseline": kept, "method": method, "hasFadingUpdates": is_fading}
+        return {"judged": judged, "learned": learned, **({"probed": probes.report()} if probes else {})}
 
     def _judge_steps(self, has_returned: bool) -> Iterator[dict]:
         steps, law = self.traffic.steps, self._laws.get("aggregation")
@@ -159,10 +192,10 @@ class Audit:
 
         usual, noise = laws.get("replies", 1), laws.get("aggregation", {}).get("noise")
         if noise and any(0 < len(step.replies) < usual for step in steps):
-            if lack := check_noise(noise, usual, self._probe(Shifted())):
+            if lack := check_noise(noise, usual, self._pair_steps(Shifted())):
                 yield _judge("aggregation", *lack)
         if "order" in laws:
-            pairs = self._probe(Reordered()) if self.needs_replay else []
+            pairs = self._pair_steps(Reordered()) if self.needs_replay else []
             yield _judge("order", *(check_order(pairs, usual * noise["scale"] if noise else 0) or (steps[-1], None)))
         if "recovery" in laws:
             rest = laws["recovery"].get("rest")

@@ -11,6 +11,7 @@ import io
 import math
 import os
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import flwr
 from flwr.server.client_proxy import ClientProxy
@@ -30,6 +31,9 @@ from .rule_movement import watch_halts
 from .server import ServerRun, digest
 from .shared_answers import SharedAnswers
 from .shortcuts import install_shortcuts
+
+if TYPE_CHECKING:
+    from .scripts.simulation import Snapshot
 
 LIMIT_MS = 60_000
 IMPORT_LIMIT_FACTOR = 3  # The first import of a large library is slow.
@@ -102,11 +106,19 @@ class Host:
 
         if request["call"] == "open":
             return self._describe(config), []
+        probed_calls = self._server and self._server.client_calls
         if request["call"] == "client":
-            return self._call_client(request, body, limit_s)
+            snapshot = self._snapshots.get(request["snapshot"]) if "snapshot" in request else None
+            answer = self._call_client(request, body, limit_s, snapshot)
+            if probed_calls and "size" in answer[0]:
+                probed_calls.note_message(request, body, snapshot, answer, limit_s)
+            return answer
         try:
             if request["call"] == "script":
-                return self._call_script(request, io.BytesIO(body), limit_s)
+                answer = self._call_script(request, io.BytesIO(body), limit_s)
+                if probed_calls and "size" in answer[0]:
+                    probed_calls.note_script_step(request, answer, limit_s)
+                return answer
             return self._call_server(request, config, io.BytesIO(body), limit_s)
         except (Problem, Abort):
             if request["call"] == "script":
@@ -135,11 +147,10 @@ class Host:
         if self._answers.setdefault(question, answer) != answer:
             raise _unrepeatable(what)
 
-    def _call_client(self, request: dict, body: bytes, limit_s: float) -> Answer:
+    def _call_client(self, request: dict, body: bytes, limit_s: float, snapshot: "Snapshot | None") -> Answer:
         what = f"the ClientApp gave two results for the same {request['message']['type']} message, state and seed"
-        snapshot = None
         if "snapshot" in request:
-            if (snapshot := self._snapshots.get(request["snapshot"])) is None:
+            if snapshot is None:
                 return {"lacks": request["snapshot"]}, []
             request["snapshot"] = snapshot.digest
 

@@ -3,6 +3,7 @@ import sys
 import traceback
 from typing import Callable
 
+from flwr.app import Message, RecordDict
 from flwr.server import SimpleClientManager
 from flwr.server.workflow import SecAggPlusWorkflow
 
@@ -71,3 +72,28 @@ def check_movement(traffic: Traffic) -> "dict | None":
     if len(steps) <= 1 and not any(step.following or step.replies for step in steps):
         return None
     return judge(steps[-1].batches[-1].round, None if traffic.has_unsampled_move else _check_steps(steps), steps[-1].method)
+
+
+class MovementWatch(Traffic):
+    """Applies the rule to a run that has no audit. It reports only a breach, so the results of other runs stay the same.
+
+    The watch ends as soon as the model has moved, or a node or a reply is lost, which may be why it does not.
+    """
+
+    def note_nodes(self, nodes: "list[int]", now_us: int) -> None:
+        self.is_cut |= not self._online.issubset(nodes)
+        super().note_nodes(nodes, now_us)
+
+    def note_push(self, fields: dict, content: RecordDict) -> None:
+        self.is_cut |= len(self.steps) > 1 and _check_steps(self.steps[:-1]) is None
+        super().note_push(fields, content)
+
+    def note_pull(self, replies: "list[Message]", now_us: int) -> None:
+        self.is_cut |= any(reply.has_error() for reply in replies)
+        super().note_pull(replies, now_us)
+
+    def report(self) -> dict:
+        """What to add to the last result of a ServerApp that has returned."""
+        is_whole = not self.is_cut and all(batch.answers >= len(batch.asked) for batch in self.batches)
+        judgement = check_movement(self) if is_whole else None
+        return {"judged": [judgement]} if judgement and judgement["breach"] else {}

@@ -13,6 +13,8 @@ DIFFERING_SHARE_MIN = 0.25
 # A weight differs by more than rounding, this share of its range in the replies, and so many deviations of the noise.
 SPREAD_SHARE_MIN = 1e-3
 NOISE_DEVIATIONS = 8
+# An array has few sampled weights. Most of them must differ, and also by this share of the round's move.
+MOVE_SHARE_MIN = 0.02
 # A fitted number is a setting of the app if it is this close, relatively, to one of two digits.
 SETTING_ERROR = 1e-4
 
@@ -24,11 +26,25 @@ class Reordered(Traffic):
         return replies[1:] + replies[:1]
 
 
-def _differs(step: Step, other: Step, noise: float) -> bool:
+def _compare(step: Step, other: Step, margin: "float | np.ndarray") -> "tuple[np.ndarray, np.ndarray]":
+    """The weights in which the replies differ, and those of them in which the next models of both orders do."""
     spread, rounding = np.ptp(stack(step.replies), axis=0), JUDGING_ERROR * measure_rounding(step)
-    tolerance = rounding + SPREAD_SHARE_MIN * spread + NOISE_DEVIATIONS * noise
-    differs = np.abs(step.following.values - other.following.values) > tolerance
-    return differs[spread > rounding].sum() > DIFFERING_SHARE_MIN * (spread > rounding).sum()
+    tolerance = rounding + SPREAD_SHARE_MIN * spread + margin
+    could_differ = spread > rounding
+    return could_differ, could_differ & (np.abs(step.following.values - other.following.values) > tolerance)
+
+
+def _differs(step: Step, other: Step, noise: float) -> bool:
+    could_differ, differs = _compare(step, other, NOISE_DEVIATIONS * noise)
+    return differs.sum() > DIFFERING_SHARE_MIN * could_differ.sum()
+
+
+def _selects(step: Step) -> bool:
+    return bool(re.search("krum|bulyan", step.method, re.IGNORECASE))
+
+
+def _describe(step: Step, other_model: np.ndarray) -> str:
+    return f"{show_difference(step, other_model)[1]}, which the same {len(step.replies)} replies give if the first comes last"
 
 
 def _mix(model: np.ndarray, replies_and_shares: list) -> np.ndarray:
@@ -78,7 +94,7 @@ def _has_shares_by_node(step: Step, other: Step) -> bool:
 
 def _is_sequential(step: Step, other: Step) -> bool:
     """Whether the strategy selects replies, where the order breaks ties, or mixes one after another into the model."""
-    if re.search("krum|bulyan", step.method, re.IGNORECASE) or is_next_model(step, list_aggregates(SUBSET, step.replies)):
+    if _selects(step) or is_next_model(step, list_aggregates(SUBSET, step.replies)):
         return True
     orders = (step, step.replies), (other, Reordered().arrange(step.replies))
     if _has_shares_by_node(step, other) or all(_has_shares_by_position(*order) for order in orders):
@@ -93,7 +109,18 @@ def check_order(pairs: "list[tuple[Step, Step]]", noise: float) -> "tuple[Step, 
     """The first step that depends on the order, with the difference in words unless the strategy is sequential."""
     for step, other in pairs:
         if len(step.replies) > 1 and _differs(step, other, noise):
-            words = show_difference(step, other.following.values)[1]
-            words += f", which the same {len(step.replies)} replies give if the first comes last"
-            return step, None if _is_sequential(step, other) else words
+            return step, None if _is_sequential(step, other) else _describe(step, other.following.values)
+    return None
+
+
+def check_arrays_order(pairs: "list[tuple[Step, Step]]", noise: float) -> "tuple[Step, str, list[str]] | None":
+    """The first step in which some arrays depend on the order and others do not, with the difference and those arrays."""
+    for step, other in pairs:
+        move = np.abs(step.following.values - step.model.values)
+        could_differ, differs = _compare(step, other, NOISE_DEVIATIONS * noise + MOVE_SHARE_MIN * move)
+        keys = step.model.list_keys()
+        mixed = [key for key, _ in step.model.layout if could_differ[keys == key].any()]
+        ordered = [key for key in mixed if 2 * differs[keys == key].sum() > could_differ[keys == key].sum()]
+        if 0 < len(ordered) < len(mixed) and not _selects(step):
+            return step, _describe(step, np.where(np.isin(keys, ordered), other.following.values, step.following.values)), ordered
     return None

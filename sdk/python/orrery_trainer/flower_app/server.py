@@ -12,6 +12,7 @@ from .process import VirtualProcess
 from .project import LINK_NODE_ID, RUN_ID, Project, act_as, refuse_bad_setup
 from .records import Blob
 from .results import as_npz, average_metrics, is_finite, model_of, take_metrics
+from .rule_movement import MovementWatch
 from .saves import SaveLog, restore_files
 from .traffic import Traffic
 
@@ -19,7 +20,7 @@ from .traffic import Traffic
 IDLE_STEPS_MIN = 10
 # What it then does of its own accord is late by at most this share of the idle time.
 IDLE_DELAY_SHARE = 1 / 8
-# The probes of an audit repeat a run as far as its replies fit in here.
+# The replays of an audit repeat a run as far as its replies fit in here.
 REPLAYED_BYTES_MAX = 2**30
 
 
@@ -68,31 +69,36 @@ class ServerRun:
         self._start_again = lambda: ServerRun(project, config, seed, now_us, disk=disk)
         self._inputs: list[tuple[dict, float]] = []
         self._input_bytes = 0
-        self._audit = audit and Audit(audit, self._replay, may_restart=bool(disk))
-        self._grid.traffic = self.process.traffic = audit and self._audit.traffic
+        self._audit = audit and Audit(audit, project, config, self._replay, may_restart=bool(disk))
+        self._movement = None if audit or life else MovementWatch()
+        self._grid.traffic = self.process.traffic = self._audit.traffic if audit else self._movement
+        self.client_calls = self._audit and self._audit.client_calls  # The host notes them for the probes.
 
     def resume(self, step: dict, limit_s: float) -> "tuple[dict, list[bytes]]":
         """Runs the app with the step's time, nodes and replies, until it waits or ends."""
         head, parts = self._advance(step, limit_s)
         if "end" in head:
             head.update(self._grid.patience.report())
+        has_returned = "end" in head and "exception" not in head["end"]
+        if self._movement and has_returned:
+            head.update(self._movement.report())
         if self._audit:
             self._input_bytes += sum(len(reply["data"]) for reply in step["replies"])
             if self._audit.needs_replay and self._input_bytes <= REPLAYED_BYTES_MAX:
                 self._inputs.append((step, limit_s))
-            head.update(self._audit.report(has_returned="end" in head and "exception" not in head["end"]))
+            head.update(self._audit.report(has_returned, head["metrics"]))
         return head, parts
 
-    def _replay(self, probe: Traffic) -> None:
+    def _replay(self, traffic: Traffic) -> None:
         """Gives a new run of the app the inputs of this one, which has ended."""
         run = self._start_again()
-        run._grid.traffic = run.process.traffic = probe
+        run._grid.traffic = run.process.traffic = traffic
         try:
             for step, limit_s in self._inputs:
                 if "end" in run._advance(step, limit_s)[0]:
                     break
         except Problem:
-            pass  # The probe may have led the app astray. Its steps so far still count.
+            pass  # The changed replies may have led the app astray. Its steps so far still count.
         finally:
             run.process.end()
 

@@ -35,6 +35,10 @@ class Model(NamedTuple):
     def equals(self, other: "Model | None") -> bool:
         return other is not None and self.checksum == other.checksum and np.array_equal(self.values, other.values)
 
+    def list_keys(self) -> np.ndarray:
+        """The array of each sampled weight."""
+        return np.repeat([key for key, _ in self.layout], list(map(len, _choose_places(self.layout))))
+
     def name_weight(self, index: int) -> str:
         places = [(key, place) for (key, _), chosen in zip(self.layout, _choose_places(self.layout)) for place in chosen]
         return f"weight {places[index][1]} of array {places[index][0]!r}"
@@ -86,12 +90,16 @@ class Step:
         return not self.model.equals(self.following) and all(np.isfinite(part.values).all() for part in parts)
 
 
+def choose_places(size: int, count: int) -> np.ndarray:
+    """So many places of an array. Steps of a large prime visit no place twice, and keep to no column."""
+    return np.sort(np.arange(count) * (2**31 - 1) % size)
+
+
 @functools.lru_cache(maxsize=16)
 def _choose_places(layout: Layout) -> "list[np.ndarray]":
     sizes = [int(np.prod(shape)) for _, shape in layout]
     counts = [min(size, max(4, SAMPLED_WEIGHTS * size // sum(sizes))) for size in sizes]
-    # Steps of a large prime visit no place twice, and keep to no column.
-    return [np.sort(np.arange(count) * (2**31 - 1) % size) for size, count in zip(sizes, counts)]
+    return list(map(choose_places, sizes, counts))
 
 
 def read_floats(arrays: "Mapping[str, bytes]") -> "dict[str, np.ndarray]":
@@ -128,9 +136,9 @@ def _sample_layout(floats: "dict[str, np.ndarray]", layout: Layout) -> "Model | 
     return Model(layout, values, epsilon, sum(int(part.sum(dtype=np.uint32)) for part in words))
 
 
-def _find_model(content: RecordDict, like: "Model | None" = None) -> "Model | None":
+def _find_model(content: RecordDict, counters: "list[str]", like: "Model | None" = None) -> "Model | None":
     records = sorted(content.array_records.items(), key=lambda item: item[0] not in ("arrays", "model", "weights"))
-    models = (sample_model({key: array.data for key, array in record.items()}, like) for _, record in records)
+    models = (sample_model({key: one.data for key, one in record.items() if key not in counters}, like) for _, record in records)
     return next(filter(None, models), None)
 
 
@@ -144,28 +152,39 @@ def _changes_only_second_half(model: Model, other: Model) -> bool:
     return is_kept(model, other) and not is_kept(model.whole, other.whole)
 
 
-def _name_method() -> str:
-    """The strategy's method that will aggregate, or else the app's own main function."""
-    frames = [frame for frame, _ in reversed(local.thread.scheduler.main.frames())]
-    for frame in frames:
+def _find_method(strategy: object) -> object:
+    return getattr(type(strategy), "aggregate_train", None) or getattr(type(strategy), "aggregate_fit", None)
+
+
+def find_strategy() -> object:
+    """The strategy that the ServerApp is running, or None."""
+    for frame, _ in reversed(local.thread.scheduler.main.frames()):
         owner = frame.f_locals.get("self", frame.f_locals.get("context"))
         for holder in (owner, getattr(owner, "strategy", None)):
-            method = getattr(type(holder), "aggregate_train", None) or getattr(type(holder), "aggregate_fit", None)
-            if inspect.isfunction(method):
-                code = inspect.unwrap(method).__code__
-                return f"{method.__qualname__.rpartition('>.')[2]} at {portable(code.co_filename)}:{code.co_firstlineno}"
+            if inspect.isfunction(_find_method(holder)):
+                return holder
+    return None
 
-    own = (one for one in reversed(frames) if not is_library(one.f_code.co_filename) and not is_flower(one.f_code.co_filename))
+
+def _name_method() -> str:
+    """The strategy's method that will aggregate, or else the app's own main function."""
+    if method := _find_method(find_strategy()):
+        code = inspect.unwrap(method).__code__
+        return f"{method.__qualname__.rpartition('>.')[2]} at {portable(code.co_filename)}:{code.co_firstlineno}"
+
+    frames = [frame for frame, _ in local.thread.scheduler.main.frames()]
+    own = (one for one in frames if not is_library(one.f_code.co_filename) and not is_flower(one.f_code.co_filename))
     return next((f"{one.f_code.co_name} at {portable(one.f_code.co_filename)}:{one.f_lineno}" for one in own), "the ServerApp")
 
 
 class Traffic:
-    """The batches of a ServerApp but for its evaluations, and the steps of its model. Probes change what it gets."""
+    """The batches of a ServerApp but for its evaluations, and the steps of its model. Replays change what it gets."""
 
     def __init__(self) -> None:
         self.batches: list[Batch] = []
         self.steps: list[Step] = []
         self.is_cut = False
+        self.counters: list[str] = []  # Arrays of integers that a mean turns into floats, and that are no part of a step.
         self.has_unsampled_move = False  # Whether the server has changed only arrays that the steps leave out.
         self.failed_samples: list[str] = []  # In words, for each round that found too few nodes to train.
         self.secure_rounds: list[str] = []  # In words, for each round that began secure aggregation.
@@ -186,7 +205,7 @@ class Traffic:
         if self.is_cut or fields["type"].startswith(("evaluate", "get_", "reconnect")):
             return
 
-        model = _find_model(content)
+        model = _find_model(content, self.counters)
         if model is not None and self._samples_whole:
             model = model.whole or model
         self._note_unsampled_move(model)
@@ -232,7 +251,7 @@ class Traffic:
             if batch is None or not reply.has_content():
                 continue
             batch.answers += 1
-            model = batch.step and _find_model(reply.content, batch.step.model)
+            model = batch.step and _find_model(reply.content, self.counters, batch.step.model)
             if model is None:
                 continue
             model = self._choose_sample(model)

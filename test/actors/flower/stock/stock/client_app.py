@@ -22,7 +22,7 @@ class ListClient(Client):
         return GetParametersRes(self.status, encode(self.subject, task.first_model(self.subject)))
 
     def fit(self, ins):
-        model = task.train(self.subject, decode(self.subject, ins.parameters), self.partition)
+        model = task.train(self.subject, decode(self.subject, ins.parameters), self.partition, ins.config)
         return FitRes(self.status, encode(self.subject, model), EXAMPLES, {"dpfedavg_norm_bit": True})
 
     def evaluate(self, ins):
@@ -35,7 +35,7 @@ def answer(message: Message, context: Context) -> Message:
     call = message.metadata.message_type
     content = RecordDict({"metrics": MetricRecord({"num-examples": EXAMPLES, f"{call}_loss": task.loss(model)})})
     if call == "train":
-        trained = task.train(context.run_config["subject"], model, context.node_config["partition-id"])
+        trained = task.train(context.run_config["subject"], model, context.node_config["partition-id"], message.content["config"])
         content["arrays"] = ArrayRecord([trained])
     return Message(content, reply_to=message)
 

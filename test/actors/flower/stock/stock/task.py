@@ -12,9 +12,11 @@ def has_trees(subject: str) -> bool:
     return subject.endswith(("FedXgbBagging", "FedXgbCyclic"))
 
 
-def train(subject: str, model: np.ndarray, partition: int) -> np.ndarray:
+def train(subject: str, model: np.ndarray, partition: int, config: dict) -> np.ndarray:
     if not has_trees(subject):
-        return (model + partition + 1) / 2 + np.float32([0.1, 0.2, 0.3])
+        trained = (model + partition + 1) / 2 + np.float32([0.1, 0.2, 0.3])
+        mu = config.get("proximal_mu", config.get("proximal-mu", 0))
+        return (trained + mu * model) / (1 + mu)
 
     # The part of XGBoost's JSON that Flower reads.
     counts = {"num_trees": "1", "num_parallel_tree": "1"}
