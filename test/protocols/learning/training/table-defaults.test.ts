@@ -19,7 +19,9 @@ async function resolve({ key, role, servers }: Way, written: object, words: obje
     expect: [{ eventually: 'every site has the model' }],
     ...words,
   });
-  return scenario.sections[key]!;
+  // Edition 6 also has sites compare their models and state more figures, which changes nothing of the training.
+  const { trainAlone: _, figures: __, ...section } = scenario.sections[key]!;
+  return section;
 }
 
 describe('the defaults of edition 6', () => {
