@@ -193,15 +193,18 @@ function refuseRoundBound(chosen: NonNullable<StrategyOptions['strategy']>): voi
 /** At the default rates, softmax on `digits` was measured to learn at this lag, and to diverge at 19. */
 const stableLagMax = 3;
 
-/** Under label skew, a buffer without room for every site lacks classes. */
-function chooseBuffer(section: ValueMap, { isWritten, siteCount }: Parameters<PrivateDefaults>[1]): number {
-  const mayGrow = section['aggregate'] === 'mean' && !isWritten('buffer') && !isWritten('concurrency');
-  return Math.max(Number(section['buffer']), mayGrow ? Math.min(siteCount, bufferMax) : 0);
-}
+/** Whether the scenario leaves the size of the buffer to the number of sites. */
+const mayFitBuffer = (section: ValueMap, { isWritten }: Pick<SiteDefaultsInput, 'isWritten'>): boolean =>
+  section['aggregate'] === 'mean' && !isWritten('buffer') && !isWritten('concurrency');
+
+/** With one update of each site in a buffer, a site pays once for each round. */
+const privateDefaults: PrivateDefaults = (section, input): ValueMap =>
+  mayFitBuffer(section, input) && input.siteCount > 0 ? { buffer: Math.min(input.siteCount, bufferMax) } : {};
 
 function siteDefaults(section: ValueMap, input: SiteDefaultsInput): ValueMap {
   const { isUntunedTable, siteCount } = input;
-  const buffer = chooseBuffer(section, input);
+  // Under label skew, a buffer without room for every site lacks classes.
+  const buffer = Math.max(Number(section['buffer']), mayFitBuffer(section, input) ? Math.min(siteCount, bufferMax) : 0);
   // Staleness acts like momentum, and a strategy may bring its own.
   const takesMomentum = siteCount < 2 * buffer && (section['strategy'] ?? 'fedavg') === 'fedavg';
   const steps: ValueMap = isUntunedTable
@@ -260,7 +263,7 @@ const sectionOver = (written: ReadonlyMap<string, Uint8Array>): SectionDefinitio
       ),
     ],
     siteDefaults,
-    privateDefaults: (section, input) => ({ buffer: chooseBuffer(section, input) }),
+    privateDefaults,
     modules: (words) => [...strategyModules(words), ...aggregationModules(words)],
     prepare: (options, input) => prepare(options, input, ({ blob }) => written.get(blob)!),
     plannedTrainings: planTrainings,
