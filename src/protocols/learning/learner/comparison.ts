@@ -126,9 +126,9 @@ export function addComparison(site: ComparingSite, evaluation: ComputeCommand, p
  */
 export function listReleasedFigures(options: Options): string[] {
   const { metrics = [] } = policyOf(options);
-  const withheld = ['calibrationError', ...(siteDataOf(options).releasesClasses === true ? [] : ['auc'])];
+  const withheld = new Set(['calibrationError', ...(siteDataOf(options).releasesClasses === true ? [] : ['auc'])]);
   const mayLeave = (name: string): boolean =>
-    name.startsWith(alonePrefix) && !withheld.includes(name.slice(alonePrefix.length));
+    name.startsWith(alonePrefix) && !withheld.has(name.slice(alonePrefix.length));
   return sharesMetrics(options) ? metrics.filter(mayLeave) : [];
 }
 
