@@ -22,7 +22,7 @@ import { limits } from '../../../kernel/limits.ts';
 import { compressionName, type Compression } from '../../../ml/compression/compression.ts';
 import { updateBytes, type UpdateForm } from '../../../ml/tasks/compressed-updates.ts';
 import { compressionOf, type RawCompressionOptions } from '../compression-options.ts';
-import { sumsSecurely, withoutSiteDate } from '../private-training/options.ts';
+import { sumsSecurely, withoutSiteDate, type RawPrivateOptions } from '../private-training/options.ts';
 
 /** What a prepared section has in place of the key: both fields, or neither. */
 export interface CompressionOptions {
@@ -31,7 +31,7 @@ export interface CompressionOptions {
   readonly compressedBytes?: number;
 }
 
-type RawOptions = RawCompressionOptions & Parameters<typeof sumsSecurely>[0];
+type RawOptions = RawCompressionOptions & RawPrivateOptions;
 
 function refuse(message: string): never {
   throw new SectionRefused(message, ['compression']);
