@@ -1,3 +1,4 @@
+/** Concludes a run in any world: writes its verdict and moves its folder into place. */
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { RunArtifact } from '../authoring/protocols/define.ts';
@@ -19,7 +20,6 @@ import { expectationResults } from './expectation-results.ts';
 import { RunFolder } from './folder.ts';
 import { listLargeFiles, modelsFolder, outputFolder, runFiles, type Settled } from './folder/place.ts';
 import { replaceVerdict } from './folder/replace-verdict.ts';
-/** Concludes a run in any world: writes its verdict and moves its folder into place. */
 import type { VerdictFile } from './folder/verdict-file.ts';
 import type { FinishedRun } from './judged-run.ts';
 import type { KeptInputs } from './keep-inputs.ts';

@@ -1,3 +1,10 @@
+/**
+ * Executes a scenario in the simulator: scenario × seed → trace → findings.
+ *
+ * It is the only place that awaits between slices of the loop (for signals, progress, and results of
+ * compute threads), and it turns an `InvariantViolation` into the verdict `crash`. It imports nothing of
+ * Node: clock, yielding, hashing, threads and folder are ports, so it runs in a browser too.
+ */
 import { sha256Pure } from '../crypto/digest.ts';
 import { ed25519Pure } from '../crypto/ed25519.ts';
 import type { SignatureScheme } from '../crypto/identity.ts';
@@ -14,13 +21,6 @@ import { calledWords, concludedWords, type Finding } from '../judge/verdict.ts';
 import { InvariantViolation, present } from '../kernel/assert.ts';
 import { isEnabled } from '../kernel/editions.ts';
 import { compareNodeIds, parseNodeId, type NodeId } from '../kernel/ids.ts';
-/**
- * Executes a scenario in the simulator: scenario × seed → trace → findings.
- *
- * It is the only place that awaits between slices of the loop (for signals, progress, and results of
- * compute threads), and it turns an `InvariantViolation` into the verdict `crash`. It imports nothing of
- * Node: clock, yielding, hashing, threads and folder are ports, so it runs in a browser too.
- */
 import { limits } from '../kernel/limits.ts';
 import type { Observation } from '../kernel/properties.ts';
 import { BlobStore, diskBytesFor, largestBlobBytesIn, type Sha256 } from '../kernel/storage/blobs.ts';

@@ -1,5 +1,3 @@
-import { memoizeByIdentity } from '../../authoring/protocols/remembered.ts';
-import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
 /**
  * A table that may hold all nodes of a network: a persistent B-tree whose leaves are `NodeTable`s (roster.ts).
  *
@@ -7,6 +5,8 @@ import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
  * `tableOfTree` shows a tree as a `NodeTable`, for a field of a context whose shape users' code relies on.
  * "Roster" in these names means such a table, and not the network's signed list of members.
  */
+import { memoizeByIdentity } from '../../authoring/protocols/remembered.ts';
+import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
 import { addLate } from '../../kernel/values/late-fields.ts';
 import {
   makeNodeTable,
@@ -49,7 +49,9 @@ export function treeFilter<R extends RosterRow>(isWanted: (row: R) => boolean): 
   return filter;
 }
 
-/** Like `treeFilter`, but only tells whether any row is wanted. A single leaf is searched faster than it is looked up. */
+/**
+ * Like `treeFilter`, but only tells whether any row is wanted. A single leaf is searched faster than it is looked up.
+ */
 export function treeSearch<R extends RosterRow>(isWanted: (row: R) => boolean): (tree: RosterTree<R>) => boolean {
   const search = memoizeByIdentity((tree: RosterTree<R>): boolean =>
     'rows' in tree ? tree.rows.some(isWanted) : tree.children.some(search),
@@ -148,8 +150,8 @@ function buildTree<R extends RosterRow>(rows: readonly R[]): RosterTree<R> {
 const treesOfTables = new WeakMap<NodeTable<RosterRow>, RosterTree<RosterRow>>();
 
 /**
- * A table with the rows of a tree. Its `rows` and `place` are computed only if code reads them, as a checkpoint does, so
- * code that goes through `treeOfTable` never pays for all rows.
+ * A table with the rows of a tree. Its `rows` and `place` are computed only if code reads them, as a checkpoint does,
+ * so code that goes through `treeOfTable` never pays for all rows.
  */
 export function tableOfTree<R extends RosterRow>(tree: RosterTree<R>): NodeTable<R> {
   if ('rows' in tree) return tree;
@@ -163,7 +165,9 @@ function computeField(table: object, name: keyof NodeTable<RosterRow>): unknown 
   return name === 'rows' ? rows : placesOf(rows);
 }
 
-/** The tree with the rows of a table. It is built if the table is a plain one, such as that of a restored checkpoint. */
+/**
+ * The tree with the rows of a table. It is built if the table is a plain one, such as that of a restored checkpoint.
+ */
 export function treeOfTable<R extends RosterRow>(table: NodeTable<R>): RosterTree<R> {
   const known = treesOfTables.get(table) as RosterTree<R> | undefined;
   if (known !== undefined) return known;

@@ -301,7 +301,9 @@ const working = {
   left: { type: 'final' },
 } as const;
 
-/** Answers of the vault that may come in any state: about a secure sum, a revoked consent, the spent budget, or a score. */
+/**
+ * Answers of the vault that may come in any state: about a secure sum, a revoked consent, the spent budget, or a score.
+ */
 const vaultAnswers = [
   { guard: 'isOfSum', actions: 'answerSum' },
   { guard: 'isRevocation', actions: 'answerRevocation' },
@@ -333,7 +335,9 @@ const heartRegion = {
         ],
       },
     },
-    /** Only with `resting: silent`. The aggregator expects no heartbeats until it calls, or until the link to it breaks. */
+    /**
+     * Only with `resting: silent`. The aggregator expects no heartbeats until it calls, or until the link to it breaks.
+     */
     excused: {
       on: {
         PeersFound: askingAnother,

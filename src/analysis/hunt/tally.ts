@@ -49,7 +49,10 @@ export interface HuntTally {
   readonly failures: readonly DistinctFailure[];
   /** The aborted runs by their cause, which are no failures. Missing if there are none. */
   readonly aborted?: readonly DistinctFailure[];
-  /** Each known failure, with its runs. Those count as `failed` only if they also fail otherwise. Missing without a list. */
+  /**
+   * Each known failure, with its runs. Those count as `failed` only if they also fail otherwise. Missing without a
+   * list.
+   */
   readonly knownFailures?: readonly CountedKnownFailure[];
   /** By name. */
   readonly sometimes: readonly SometimesRate[];

@@ -1,7 +1,3 @@
-import { assert } from '../assert.ts';
-import type { Value } from '../codec.ts';
-import { toHex } from '../encoding/bytes.ts';
-import { limits } from '../limits.ts';
 /**
  * Blobs: immutable bytes named by their SHA-256.
  *
@@ -10,6 +6,10 @@ import { limits } from '../limits.ts';
  * Unreferenced blobs are freed by mark and sweep, because snapshots, frames and records are plain
  * values that can be walked.
  */
+import { assert } from '../assert.ts';
+import type { Value } from '../codec.ts';
+import { toHex } from '../encoding/bytes.ts';
+import { limits } from '../limits.ts';
 import { isLateTexts } from '../values/late-fields.ts';
 import { holdBuffer, isReusable, releaseBuffer, retireBuffer } from './reused-buffers.ts';
 

@@ -102,7 +102,9 @@ function ownersOf({ partition, seed, workers }: Division, data: Labels): Uint32A
   }
 }
 
-/** Deals the shuffled samples to the workers in turn. Workers are shuffled too, since the first ones may get one more. */
+/**
+ * Deals the shuffled samples to the workers in turn. Workers are shuffled too, since the first ones may get one more.
+ */
 function ownersByShuffle(seed: number, workers: number, samples: number): Uint32Array {
   const key = childKey(seedKey(seed, 0), 'partition by shuffle');
   const turns = permutation(workers, streamOf(childKey(key, 'workers')));

@@ -37,7 +37,10 @@ export type ScoreGroup = readonly [score: number, rows: number, deviation: numbe
 /** The groups of both classes. */
 export type GroupsByClass = { readonly negatives: readonly ScoreGroup[]; readonly positives: readonly ScoreGroup[] };
 
-/** The groups of so many `sites`. `wins` counts the pairs in which the positive row has the higher score, and half of the ties. */
+/**
+ * The groups of so many `sites`. `wins` counts the pairs in which the positive row has the higher score, and half of
+ * the ties.
+ */
 export type ScoreGroups = typeof ScoreGroups.Type;
 export const ScoreGroups = Schema.Struct({
   sites: Count,

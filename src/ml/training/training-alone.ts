@@ -2,9 +2,9 @@
  * Trains the model that a site would have without joining: the same model from the same first weights, on its own rows.
  *
  * The settings of a federated training do not suit one site: they may rely on the server's optimiser, and a small site
- * overfits long before all sites together do. So a trial on four fifths of the rows finds how long to train, by the loss
- * on the other fifth. Then the model learns from all rows for that long, and ends with a falling rate. The held-out
- * rows, on which the site compares the models, take no part in this.
+ * overfits long before all sites together do. So a trial on four fifths of the rows finds how long to train, by the
+ * loss on the other fifth. Then the model learns from all rows for that long, and ends with a falling rate. The
+ * held-out rows, on which the site compares the models, take no part in this.
  */
 import { TaskRefused } from '../../kernel/node/tasks.ts';
 import { selectSamples, type Dataset } from '../data/dataset.ts';

@@ -1,4 +1,6 @@
-/** What a hunt of either kind says about the seeds of sections: which ones it has varied, and which it held constant. */
+/**
+ * What a hunt of either kind says about the seeds of sections: which ones it has varied, and which it held constant.
+ */
 import type { SearchOutcome } from '../../analysis/hunt/guided/outcome.ts';
 import { isVaryingSeed, listSeedKeys, youngerKey, type PlacedSeedKey } from '../../scenario/registry.ts';
 import { nodeAt, plainValue } from '../../scenario/text/source.ts';

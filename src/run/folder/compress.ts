@@ -29,7 +29,9 @@ export function compressLargeFiles(folder: string): string[] {
   return notes;
 }
 
-/** Replaces a file that is not empty by its compressed form. Throws `FolderRefused`, after which the file is as before. */
+/**
+ * Replaces a file that is not empty by its compressed form. Throws `FolderRefused`, after which the file is as before.
+ */
 export function compressFile(path: string): void {
   const source = new FileSource(path);
   try {

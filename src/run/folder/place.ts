@@ -1,3 +1,10 @@
+/**
+ * The location of a run folder, and how it is moved into place.
+ *
+ * A run is written as DIR.tmp and renamed when it has ended, so DIR is either a readable run or absent. What becomes of
+ * an earlier run at DIR is decided in succession.ts. Only a folder that holds nothing but a run's own files is ever
+ * replaced, moved or removed: `--out` may name another folder by mistake.
+ */
 import {
   existsSync,
   lstatSync,
@@ -12,13 +19,6 @@ import {
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { checkpointFile, checkpointsFolder } from '../../authoring/protocols/results/checkpoints.ts';
-/**
- * The location of a run folder, and how it is moved into place.
- *
- * A run is written as DIR.tmp and renamed when it has ended, so DIR is either a readable run or absent. What becomes of
- * an earlier run at DIR is decided in succession.ts. Only a folder that holds nothing but a run's own files is ever
- * replaced, moved or removed: `--out` may name another folder by mistake.
- */
 import { limits } from '../../kernel/limits.ts';
 import { livingOwner, lockFileName, writeLock } from '../../live/node/storage/lock.ts';
 import { stripKeptSuffix } from '../../platform/own-files.ts';

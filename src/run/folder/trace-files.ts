@@ -112,8 +112,9 @@ export class FileSource implements ByteSource {
 /**
  * The format of a compressed file of a run, which compress.ts writes.
  *
- * It is a series of gzip members (RFC 1952), so `gunzip` gives the plain file. Each member holds `blockBytes` bytes, and
- * the last one the rest. A member's extra field has its own length, so a reader finds any block without unpacking others.
+ * It is a series of gzip members (RFC 1952), so `gunzip` gives the plain file. Each member holds `blockBytes` bytes,
+ * and the last one the rest. A member's extra field has its own length, so a reader finds any block without unpacking
+ * others.
  */
 export const compressedFormat = {
   number: 1,
@@ -121,7 +122,9 @@ export const compressedFormat = {
   blockBytes: 1_048_576,
   /** A member begins with these bytes: gzip's header, and that of an extra subfield `OR` of five bytes. */
   mark: Uint8Array.of(0x1f, 0x8b, 8, 4, 0, 0, 0, 0, 0, 255, 9, 0, 0x4f, 0x52, 5, 0),
-  /** Offsets in a member: of the number of the format as u8, of the member's length as u32, and of its deflated data. */
+  /**
+   * Offsets in a member: of the number of the format as u8, of the member's length as u32, and of its deflated data.
+   */
   numberAt: 16,
   lengthAt: 17,
   dataAt: 21,

@@ -78,6 +78,7 @@ export const hasUpdate = (row: ServedWorker): row is DeliveringWorker =>
 /** The workers whose updates were accepted in the open round. */
 export const listDelivering = workerFilter(hasUpdate) as (workers: Workers) => readonly DeliveringWorker[];
 
+/** Makes the search for a worker whose accepted update is missing from a part's list of `counted` updates. */
 const searchForUncounted = memoizeByIdentity((counted: readonly CountedUpdate[]) => {
   const held = new Set(counted.map(({ worker }) => worker));
   return workerSearch((row) => hasUpdate(row) && !held.has(row.node));

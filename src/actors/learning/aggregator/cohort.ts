@@ -1,8 +1,3 @@
-import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
-import { present } from '../../../kernel/assert.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
-import { firstPulse } from '../../../protocols/learning/membership/suspicion.ts';
-import { openSelection } from '../../../protocols/learning/round-commit/ledger.ts';
 /**
  * How a member learns the cohort of a round, which is the set of workers that were selected for it.
  *
@@ -14,6 +9,11 @@ import { openSelection } from '../../../protocols/learning/round-commit/ledger.t
  * *excused*: it sends nothing, and is not suspected for that. The member watches it again, and asks for its heartbeats,
  * once it is selected. A broken link ends the silence at both ends, so a worker that dies at rest is suspected too.
  */
+import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
+import { present } from '../../../kernel/assert.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { firstPulse } from '../../../protocols/learning/membership/suspicion.ts';
+import { openSelection } from '../../../protocols/learning/round-commit/ledger.ts';
 import { restsSilently } from '../../../protocols/learning/training/participation.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import type { NodeTable } from '../roster.ts';
@@ -96,6 +96,7 @@ export function withoutExcuse({ state, mono }: AggregatorStep, row: ServedWorker
   return { ...row, isExcused: false, pulse: firstPulse(mono, state.options.heartbeatEvery ?? 1) };
 }
 
+/** Lists the selected workers that have not delivered an update in the open round, and that are not leaving. */
 const listOwing = workerFilter(
   ({ resting, update, leaving }) => resting !== true && update === null && leaving === null,
 );

@@ -1,3 +1,4 @@
+/** Works out, for the entry that closes a round, which sites contributed or failed, and how much privacy was spent. */
 import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
@@ -8,7 +9,6 @@ import { hasFullResult } from '../../../protocols/learning/training/site-metrics
 import type { FailedWorkers } from '../../../protocols/learning/work-sharing/messages.ts';
 import { failedAmong } from '../../../protocols/learning/work-sharing/rules.ts';
 import { mergeResultWith } from './assessing.ts';
-/** Works out, for the entry that closes a round, which sites contributed or failed, and how much privacy was spent. */
 import { workerFilter } from './attendance.ts';
 import type { AggregatorArguments, AggregatorContext, OfferedPart } from './context.ts';
 import type { AggregatorStep } from './step.ts';

@@ -1,10 +1,10 @@
+/** Says for whom an aggregator waits: in the log and status of a live node, and in the message of a stalled run. */
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { countTakingPart, openSelection } from '../../../protocols/learning/round-commit/ledger.ts';
 import { lostRoundsAdvice } from '../../../protocols/learning/training/rules.ts';
 import { heldIndex } from '../../../protocols/raft/rules.ts';
 import { listRosterRows } from '../roster-tree.ts';
 import { rowOf } from '../roster.ts';
-/** Says for whom an aggregator waits: in the log and status of a live node, and in the message of a stalled run. */
 import { findWorker } from './attendance.ts';
 import { applicantsOf, isOver, leads, type AggregatorContext } from './context.ts';
 import { awaitedIn } from './secure-sums.ts';

@@ -1,7 +1,3 @@
-import type { RosterChanged } from '../../../kernel/contract.ts';
-import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { admissionOf, takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
-import { listsAreBlobs } from '../../../protocols/learning/round-commit/sizes.ts';
 /**
  * What an aggregator does when the roster, the list of the network's nodes, changes.
  *
@@ -9,6 +5,10 @@ import { listsAreBlobs } from '../../../protocols/learning/round-commit/sizes.ts
  * cannot announce that it leaves, so its member asks the committee to remove it. Quorums count the workers of the
  * ledger, and therefore need no adjustment.
  */
+import type { RosterChanged } from '../../../kernel/contract.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { admissionOf, takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
+import { listsAreBlobs } from '../../../protocols/learning/round-commit/sizes.ts';
 import { findWorker } from './attendance.ts';
 import { membersAfterRoster } from './committee-members.ts';
 import type { AggregatorContext } from './context.ts';

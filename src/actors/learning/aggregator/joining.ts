@@ -1,3 +1,10 @@
+/**
+ * How workers join, get their shards of the data, send heartbeats, and leave.
+ *
+ * A worker may ask any member. If that member serves the worker, it answers. The leader registers a worker that no
+ * member serves yet, and the other members redirect such a worker to the leader. Before the first round the leader only
+ * collects requests, so that the data is divided among all workers that have asked.
+ */
 import { assert } from '../../../kernel/assert.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
@@ -25,13 +32,6 @@ import {
 } from './assigning-workers.ts';
 import { findWorker, withWorker } from './attendance.ts';
 import { noteStrayHeartbeat, noteStrayRequest } from './bypassing-members.ts';
-/**
- * How workers join, get their shards of the data, send heartbeats, and leave.
- *
- * A worker may ask any member. If that member serves the worker, it answers. The leader registers a worker that no
- * member serves yet, and the other members redirect such a worker to the leader. Before the first round the leader only
- * collects requests, so that the data is divided among all workers that have asked.
- */
 import { grantRest } from './cohort.ts';
 import {
   applicantsOf,

@@ -1,3 +1,7 @@
+/**
+ * The aggregator's periodic check, which is the chart's region `watch`. It suspects nodes that have been silent for too
+ * long, and retries whatever a lost message or a failed device has left undone.
+ */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import {
@@ -10,10 +14,6 @@ import { logEntriesMax } from '../../../protocols/learning/round-commit/sizes.ts
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { mapRows } from '../roster.ts';
 import { cutMissingShards, openNextRound, reassignWorkers } from './assigning-workers.ts';
-/**
- * The aggregator's periodic check, which is the chart's region `watch`. It suspects nodes that have been silent for too
- * long, and retries whatever a lost message or a failed device has left undone.
- */
 import { workerFilter, workerUpdate } from './attendance.ts';
 import { stepAsideIfProbeUnanswered } from './bypassing-members.ts';
 import { isLarge, type AggregatorContext } from './context.ts';

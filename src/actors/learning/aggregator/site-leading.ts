@@ -1,3 +1,7 @@
+/**
+ * How a leader waits for the sites. It commits their evaluation of each model before it closes another round. It waits
+ * until they have the last model before it tells the clients that the training is over.
+ */
 import { stampOf } from '../../../authoring/actors/define.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { countTakingPart } from '../../../protocols/learning/round-commit/ledger.ts';
@@ -11,10 +15,6 @@ import {
 } from '../../../protocols/learning/training/site-figures.ts';
 import { hasQuorum } from '../../../protocols/learning/work-sharing/rules.ts';
 import { rowCountOf } from '../roster-tree.ts';
-/**
- * How a leader waits for the sites. It commits their evaluation of each model before it closes another round. It waits
- * until they have the last model before it tells the clients that the training is over.
- */
 import { findWorker } from './attendance.ts';
 import { applicantsOf, leads, type AggregatorArguments, type AggregatorContext } from './context.ts';
 import { firstMergeIsEmpty } from './contributions.ts';

@@ -1,3 +1,4 @@
+/** The worker's context, its events, its two records on disk, and its section of a scenario. */
 import * as Schema from 'effect/Schema';
 import type { GuardArguments, RoleEvent } from '../../../authoring/actors/define.ts';
 import type { SectionDefinition } from '../../../authoring/protocols/define.ts';
@@ -19,7 +20,6 @@ import type { SecureSumMessage } from '../../../protocols/learning/secure-sum/me
 import { onlyWithinRounds } from '../../../protocols/learning/training/idle-keys.ts';
 import type { TrainingMessage } from '../../../protocols/learning/training/messages.ts';
 import { trainingOptionsOf, type TrainingConfig } from '../../../protocols/learning/training/options.ts';
-/** The worker's context, its events, its two records on disk, and its section of a scenario. */
 import { restsSilently } from '../../../protocols/learning/training/participation.ts';
 import { resumedStateOf } from '../../../protocols/learning/training/resumed.ts';
 import type { MeasuredFigures, SiteReport } from '../../../protocols/learning/training/site-figures.ts';

@@ -50,7 +50,10 @@ import { trainingInput, trainTaskName } from './training.ts';
 
 type VaultAnswer = EventOf<'vaultDone' | 'vaultRefused'>;
 
-/** The ticket of a step of the secure sum: who has asked, and for which step. Apart from that of a score, all other tickets are strings. */
+/**
+ * The ticket of a step of the secure sum: who has asked, and for which step. The ticket of a noised score is an object
+ * too, and all other tickets are strings.
+ */
 type SumTicket = SumPlace & { readonly from: NodeId };
 
 const isOfVault = (event: WorkerEvent): event is VaultAnswer =>

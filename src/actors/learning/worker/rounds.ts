@@ -123,7 +123,10 @@ function noteReceipt(step: WorkerStep): void {
   step.set({ answered: round, submitted: null, pace: nextPace, ...afterAnAnswer });
 }
 
-/** The worker's round is committed, so no aggregator asks for its update again. Thousands of these would fill memory. */
+/**
+ * Drops the model and the update of the worker's round. That round is committed, so no aggregator asks for the update
+ * again, and the vectors of thousands of resting workers would fill the memory of a simulation.
+ */
 function forgetRound(step: WorkerStep): void {
   step.set({ weights: null, update: null });
 }

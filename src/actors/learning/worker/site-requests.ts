@@ -122,7 +122,9 @@ function endComputing(step: WorkerStep): void {
   if (step.state.isTraining === true) step.set({ isTraining: false });
 }
 
-/** Tells the aggregator which model the worker still evaluates, compares or trains on, so that the round waits for it. */
+/**
+ * Tells the aggregator which model the worker still evaluates, compares or trains on, so that the round waits for it.
+ */
 export function reportOngoingWork(step: WorkerStep): void {
   const { options, aggregator, isTraining, round, evaluation, comparing } = step.state;
   if (options.computingMaxUs === undefined || aggregator === null) return;

@@ -2,7 +2,8 @@
  * Tells a site's owner when its files change during a training.
  *
  * A site reads its files once for each training, so it goes on with rows that the owner has removed since. It does not
- * read them again by itself: an export may be half written, and two updates that differ by one person reveal that person.
+ * read them again by itself: an export may be half written, and two updates that differ by one person reveal that
+ * person.
  */
 import { readdirSync, statSync, type Stats } from 'node:fs';
 import { join, resolve } from 'node:path';

@@ -27,7 +27,9 @@ export interface SiteResultsParts extends Pick<ModelKeeperParts, 'folder' | 'log
   readonly personalLayers: () => BlobRef | undefined;
 }
 
-/** Watches the observations of a site. It must come before the `ModelKeeper`, whose model is the last file to appear. */
+/**
+ * Watches the observations of a site. It must come before the `ModelKeeper`, whose model is the last file to appear.
+ */
 export class SiteResultsKeeper {
   readonly #parts: SiteResultsParts;
 

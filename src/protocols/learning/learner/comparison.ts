@@ -1,8 +1,9 @@
 /**
- * Decides when a site compares the federated model with one of its own rows alone, and which of those figures may leave.
+ * Decides when a site compares the federated model with one of its own rows alone, and which of those figures may
+ * leave.
  *
- * The comparison is an observation for the site's owner, and is part of no message. Only a figure that the site's policy
- * names, such as `alone.loss`, joins the site's evaluation of the last round, and passes the gate with that.
+ * The comparison is an observation for the site's owner, and is part of no message. Only a figure that the site's
+ * policy names, such as `alone.loss`, joins the site's evaluation of the last round, and passes the gate with that.
  */
 import * as Schema from 'effect/Schema';
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
@@ -63,7 +64,10 @@ export function wantsComparison({ trainAlone = 'never', sites, site, model }: Op
   return trainAlone !== 'never' && sites !== undefined && !isRefused && model.name !== 'statistics';
 }
 
-/** The limits of `auto`. A run keeps a trainer's weights after each of up to a hundred calls. */
+/**
+ * Under `trainAlone: auto`, a site makes no comparison that takes more operations, or whose trainer has more weights.
+ * The weights are limited because a run stores them after each of up to a hundred calls of the trainer.
+ */
 const workMax = 1e11;
 const trainerWeightsMax = 200_000;
 

@@ -63,7 +63,10 @@ export function releasableReport(options: CommonTrainingOptions, report: SiteRep
   return { ...(training && { training }), ...(test && { test }), ...(hasFailed === true && { hasFailed }) };
 }
 
-/** The count of trained persons goes with every update anyway. Behind masks, it leaves only beside a score. */
+/**
+ * What leaves under `siteMetrics: noised`. Without masks, the count of trained persons may always leave, because every
+ * update states it anyway. Behind masks, that count leaves only beside a score.
+ */
 function releasableScores(options: CommonTrainingOptions, { noised }: SiteReport): SiteReport {
   if (noised === undefined) return {};
   const { trainedPersons, scores } = noised;
@@ -100,8 +103,8 @@ function releasableFigures(
 }
 
 /**
- * The AUC of a small class would show the ranks of its few persons. A site's own calibration error never leaves, because
- * its bins may hold single persons.
+ * The AUC of a small class would show the ranks of its few persons. A site's own calibration error never leaves,
+ * because its bins may hold single persons.
  */
 function releasableProbabilities(
   options: CommonTrainingOptions,
@@ -118,8 +121,8 @@ function releasableProbabilities(
 
 /**
  * The metric `trivial` allows the sums that describe the labels. If one class is small, all class counts are withheld,
- * since subtraction would reveal the small one. Groups of scores give both the AUC and the calibration, so a policy must
- * allow both.
+ * since subtraction would reveal the small one. Groups of scores give both the AUC and the calibration, so a policy
+ * must allow both.
  */
 function releasableSums(
   options: CommonTrainingOptions,

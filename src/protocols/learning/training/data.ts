@@ -1,5 +1,5 @@
-import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 /** Loads the data of a training, in the encoding of the model that it starts from (docs/learning/data.md). */
+import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';

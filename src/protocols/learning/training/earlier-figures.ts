@@ -1,8 +1,8 @@
-import { shownEvaluation, type EarlierFigures, type PooledEvaluation } from './site-figures.ts';
 /**
  * The pooled figures of an earlier round, by which a result tells whether its model was still improving. With
  * `figures: all` they travel with each later evaluation, so that every node that receives the model can warn.
  */
+import { shownEvaluation, type EarlierFigures, type PooledEvaluation } from './site-figures.ts';
 import { hasAllFigures } from './site-metrics.ts';
 
 type Options = Parameters<typeof hasAllFigures>[0] & { readonly rounds?: unknown; readonly rateSchedule?: unknown };

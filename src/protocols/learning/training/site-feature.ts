@@ -1,6 +1,7 @@
 /**
  * The key `sites.asFeature`, which adds a column to a table that names the site of each row. The model can then learn
- * what sets one site apart. site-shape.ts puts the column into the encoding, and each site fills it as it reads its rows.
+ * what sets one site apart. site-shape.ts puts the column into the encoding, and each site fills it as it reads its
+ * rows.
  */
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
