@@ -30,7 +30,7 @@ const opened = new Map<string, Pick<Planned['subject'], 'files'>>();
 
 function planProject(project: string, overrides: readonly string[], tell: (note: string) => void): Promise<Planned> {
   const request = { overrides, seeds: [1], systems: systemsOnDemand, dataFolder: undefined };
-  const program = [project, ...overrides.filter((one) => /^flower\.(?:server|clients)=/u.test(one))].join();
+  const program = [project, ...overrides.filter((one) => /^flower\.(?:server|clients|simulation)=/u.test(one))].join();
   const plan = async (learned: readonly string[]): Promise<Planned> => {
     const fitting = { learned, ...opened.get(program) };
     const planned = await planScenario(join(project, 'pyproject.toml'), request, undefined, fitting);

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { probedRules, ruleNames, type Rule } from '../../../src/protocols/flower/rules.ts';
+import { needs } from '../../support/python.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { huntProject, type Config } from './default-hunt.ts';
 import { runPlanted, useFlower } from './planted-runs.ts';
@@ -136,6 +137,17 @@ test.for<[string, boolean, Rule[]]>([
   const overrides = [...commands.map((command) => `flower.${command}`), 'nodes.supernode=4'];
   const { failures } = await huntProject(project, {}, { seeds: 0, overrides });
   expect([...failures.keys()]).toEqual(rules.map((rule) => ruleNames[rule]));
+});
+
+test.for<[string, boolean, Rule[]]>([
+  ['NeverLoaded', true, ['loading']],
+  ['StatisticsSkipped', false, []],
+])('a simulation is probed too: %s', async ([method, bug, rules], context) => {
+  needs(context, 'cloudpickle');
+  const overrides = [`flower.simulation=python simulation.py ${method} ${bug}`, 'nodes.supernode=4'];
+  const { notes, failures } = await huntProject(project, {}, { seeds: 0, overrides });
+  expect([...failures.keys()]).toEqual(rules.map((rule) => ruleNames[rule]));
+  expect(notes).not.toContain('Warning');
 });
 
 test.for<[string, Config]>([

@@ -166,7 +166,9 @@ class Audit:
             judged.append(movement)
 
         if probes:
-            judged += probes.list_judgements()
+            # Weights or an array that go by the order of replies are one mistake, which gets one name.
+            breaks_order = any(one["rule"] == "order" and one["breach"] for one in judged)
+            judged += [one for one in probes.list_judgements() if not (breaks_order and one["rule"] == "arrays")]
 
         kept = {rule: law for rule, law in laws.items() if law is not None and rule not in self._off}
         method, is_fading = (steps[0].method, has_fading_updates(steps)) if is_readable else ("", False)

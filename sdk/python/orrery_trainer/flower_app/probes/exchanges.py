@@ -73,11 +73,6 @@ def _sample(view: np.ndarray, places: np.ndarray) -> Sample:
     return Sample(view.shape, places, view.flat[places].astype(float), epsilon)
 
 
-def _sample_model(arrays: "dict[str, np.ndarray]") -> Samples:
-    count = max(SAMPLED_PER_ARRAY_MIN, SAMPLED_WEIGHTS // max(1, len(arrays)))
-    return {key: _sample(view, choose_places(view.size, min(count, view.size))) for key, view in arrays.items()}
-
-
 def _sample_like(arrays: "dict[str, np.ndarray]", model: Samples) -> Samples:
     return {key: _sample(view, model[key].places) for key, view in match_arrays(arrays, model).items()}
 
@@ -96,7 +91,7 @@ class ProbedTraffic(Traffic):
         self.strategy: object = None
         self.result: Samples = {}  # The model that the app has ended with.
         self._samples_arrays = samples_arrays
-        self._trainings = 0
+        self._trainings = self._places_per_array = 0
         self._latest: dict[str, Exchange] = {}  # By kind.
         self._answered: dict[str, Exchange] = {}  # By kind, the latest that has a reply.
         self._exchange_of: dict[str, Exchange] = {}
@@ -122,12 +117,19 @@ class ProbedTraffic(Traffic):
     def _open_exchange(self, kind: str, fields: dict, content: RecordDict) -> Exchange:
         self._trainings += kind == "train"
         is_sampled = self._samples_arrays and self._trainings <= SAMPLED_ROUNDS + 1
-        sent = _sample_model(read_model(content)) if is_sampled else {}
+        sent = self._sample_model(read_model(content)) if is_sampled else {}
         if self._samples_arrays and not self.exchanges:
             self.strategy = find_strategy()
         exchange = self._latest[kind] = Exchange(kind, fields.get("round", self._trainings), sent)
         self.exchanges.append(exchange)
         return exchange
+
+    def _sample_model(self, arrays: "dict[str, np.ndarray]") -> Samples:
+        """An array keeps its sampled places, even if later models have fewer arrays than the first."""
+        if arrays and not self._places_per_array:
+            self._places_per_array = max(SAMPLED_PER_ARRAY_MIN, SAMPLED_WEIGHTS // len(arrays))
+        count = self._places_per_array
+        return {key: _sample(view, choose_places(view.size, min(count, view.size))) for key, view in arrays.items()}
 
     def note_pull(self, replies: "list[Message]", now_us: int) -> None:
         super().note_pull(replies, now_us)
