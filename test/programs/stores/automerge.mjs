@@ -1,4 +1,5 @@
 // Stores a document of Automerge in files, and opens it again after a restart.
+import { hash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { Repo } from '@automerge/automerge-repo';
 import { NodeFSStorageAdapter } from '@automerge/automerge-repo-storage-nodefs';
@@ -10,10 +11,8 @@ if (existsSync('url')) {
   if (handle.doc().notes.length !== 200) throw new Error('notes are missing');
   console.log(JSON.stringify({ kind: 'recovered' }));
 } else {
-  const handle = repo.create({ notes: Array.from({ length: 200 }, () => String(Math.random())) });
+  const handle = repo.create({ notes: Array.from({ length: 200 }, (_, index) => hash('md5', String(index))) });
   await repo.flush();
-  // The repository saves once more, a moment after a change.
-  await new Promise((done) => setTimeout(done, 500));
   if (process.env.TWIN) syncFiles('data');
   writeFileSync('url', handle.url, { flush: true });
   console.log(JSON.stringify({ kind: 'stored' }));
