@@ -66,7 +66,7 @@ test("a leased model gives its owner's score", () => {
 
 test('a metrics.json gives its AUC and its curves', () => {
   const { sentences, charts } = describeDocument(JSON.parse(new TextDecoder().decode(stored('curves-metrics.json'))))!;
-  expect(sentences).toContain('For "yes", on 266 of these rows: AUC 0.809, calibration error 0.027.');
+  expect(sentences).toContain('For "yes", on 266 of these rows: AUC 0.809, calibration error about 0.027.');
   expect(charts).toMatchObject([{ file: 'roc-curve' }, { file: 'calibration-curve' }]);
 });
 

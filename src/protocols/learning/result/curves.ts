@@ -47,7 +47,8 @@ export function describeCurves(figures: ResultFigures | undefined): string[] {
   const brier = isOfAllRows ? metrics?.['brier'] : undefined;
   const parts = [
     auc === undefined ? 'no AUC, as all rows have one class' : `AUC ${auc.toFixed(3)}`,
-    `calibration error ${curves.calibrationError.toFixed(3)}`,
+    // The groups hide where in a bin each score lies.
+    `calibration error about ${curves.calibrationError.toFixed(3)}`,
     ...(brier === undefined ? [] : [`Brier score ${brier.toFixed(3)}`]),
   ];
   const rows = isOfAllRows ? '' : `, on ${curves.samples} of these rows`;

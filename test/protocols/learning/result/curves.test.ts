@@ -201,7 +201,7 @@ test('the summary and the report show them, and a study takes the AUC as a measu
   const { project } = prepare(rounds, atSites);
   const { stdout, stderr } = await project.orrery('run', 'sites.yaml', '--out', 'run', '--threads', '1');
   const auc = (JSON.parse(project.read('run/metrics.json')) as TrainingResult).evaluation!.auc!.toFixed(3);
-  expect(stdout + stderr).toContain(`For "high": AUC ${auc}, calibration error 0.`);
+  expect(stdout + stderr).toContain(`For "high": AUC ${auc}, calibration error about 0.`);
   expect(project.read('run/report.html')).toMatch(/id="chart-roc-curve"[^]*id="chart-calibration-curve"/u);
 
   const study = {
