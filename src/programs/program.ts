@@ -1,3 +1,4 @@
+/** Describes a program as the runtime gets it: its options, its bundle or image, and how it starts. */
 import type { HttpOptions } from '../authoring/protocols/http-calls.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Machine } from './machine/machine.ts';

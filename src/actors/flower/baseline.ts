@@ -169,7 +169,9 @@ function learnRules(run: ObservedBaseline): Adjustment {
   return { settings: { 'flower.baseline': { ...baseline, seed: options.seed } }, notes };
 }
 
-/** Lets some runs differ from the baseline run in more than their faults, and aims faults at the nodes that take part. */
+/**
+ * Lets some runs differ from the baseline run in more than their faults, and aims faults at the nodes that take part.
+ */
 function widenHunt(run: ObservedBaseline): Adjustment {
   const aim = aimAtSampledNodes(run);
   return { settings: { ...aim.settings, vary: ['flower.seed', 'flower.order'] }, notes: aim.notes };

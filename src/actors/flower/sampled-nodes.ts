@@ -5,7 +5,9 @@ import type { FlowerData } from '../../protocols/flower/observations.ts';
 
 const { isKind } = observing<FlowerData>();
 
-/** The fewest nodes that got the messages of one round and type. A request for set-up goes to one node, and is left out. */
+/**
+ * The fewest nodes that got the messages of one round and type. A request for set-up goes to one node, and is left out.
+ */
 function countFewestAsked({ observations }: ObservedRun): number {
   const asked = new Map<string, Set<string>>();
   for (const observation of observations) {

@@ -21,7 +21,9 @@ function hasCountedTwice(context: LinkContext, place: string): boolean {
   return place.startsWith(samplingFile) && wasShownTwice === true && areAllOnline && haveSufficed;
 }
 
-/** See `RoleDefinition.describeWait`. An app that awaits no reply usually waits for nodes. Only it knows for how many. */
+/**
+ * See `RoleDefinition.describeWait`. An app that awaits no reply usually waits for nodes. Only it knows for how many.
+ */
 export function describeWait(context: LinkContext): string | undefined {
   const { wait, round } = context;
   if (wait === null) return undefined;

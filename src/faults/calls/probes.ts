@@ -425,8 +425,8 @@ export class Probes {
   }
 
   /**
-   * Whether a probe repeats a change whose input came from an answer and works only once, as a ticket does. No probe can
-   * make up another such input, so its refusal is no failure.
+   * Whether a probe repeats a change whose input came from an answer and works only once, as a ticket does. No probe
+   * can make up another such input, so its refusal is no failure.
    */
   #isUsedUp({ node, name, input, workload }: Probe, reason: string): boolean {
     const isRefusal = isClientError(reason) || classifyDecline(reason) === 'absence' || usedUpPattern.test(reason);

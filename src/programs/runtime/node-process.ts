@@ -69,7 +69,7 @@ export class NodeProcess implements Runtime {
   promiseHooks: readonly unknown[] | undefined;
   /** Whether it was a step of the start script, and has ended so that the script goes on. */
   hasSuccessor = false;
-  /** Whether it has crashed of an addon's import, and its successor is the same process again. */
+  /** Whether the import of an addon has crashed this process, so that the same process is started again. */
   isRepeated = false;
   /** Whether it has loaded its first file, and then waited for time or input. */
   #hasWaited = false;

@@ -9,7 +9,9 @@ type FileSystem = typeof Fs;
 
 const globPattern = /[*?[{]/u;
 
-/** Runs `rm`, `cp` and `mkdir` through the program's own `node:fs`, so that they take time and faults can strike them. */
+/**
+ * Runs `rm`, `cp` and `mkdir` through the program's own `node:fs`, so that they take time and faults can strike them.
+ */
 export function runFileActions(runtime: Runtime, actions: readonly FileAction[]): void {
   const fs = runtime.library.require<FileSystem>('fs');
   for (const action of actions) {

@@ -115,7 +115,10 @@ const getsReplies: Property<{ isExcused: boolean }> = property({
   },
 });
 
-/** A rule of learning. Faults and adversaries may rightly keep a model from moving, so a run with either meets `movement`. */
+/**
+ * A rule of learning. Faults and adversaries may rightly keep a model from moving, so a run with either meets
+ * `movement`.
+ */
 function requireRule(rule: Rule): Property<{ isDisturbed: boolean }> {
   return property({
     name: ruleNames[rule],

@@ -1,4 +1,6 @@
-/** The two failures that nearly every app has from Flower's defaults. A hunt accepts them with `flower.knownFailures`. */
+/**
+ * The two failures that nearly every app has from Flower's defaults. A hunt accepts them with `flower.knownFailures`.
+ */
 import type { KnownFailure } from '../../authoring/protocols/sections/hunt-keys.ts';
 
 /** How the finding of a stalled run names the race in the sampling of `flwr.serverapp`. */

@@ -1,3 +1,4 @@
+/** The large files of a run are compressed, and every command reads them as it reads plain ones. */
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
@@ -6,14 +7,13 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { openStoredRun } from '../../../src/explorer/opened-run.ts';
 import { describeCredentialFiles } from '../../../src/platform/credential-files.ts';
 import { addMasker, startMasking } from '../../../src/platform/masking.ts';
-import { skipWithout } from '../../support/platform.ts';
-/** The large files of a run are compressed, and every command reads them as it reads plain ones. */
 import { Masker } from '../../../src/programs/wire/masker.ts';
 import { compressFile, compressLargeFiles } from '../../../src/run/folder/compress.ts';
 import { compressedFormat, openRunFile } from '../../../src/run/folder/trace-files.ts';
 import { systemsOnDemand as systems } from '../../../src/scenario/systems-on-demand.ts';
 import { lowerLimit } from '../../support/lower-limit.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
+import { skipWithout } from '../../support/platform.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const { blockBytes } = compressedFormat;

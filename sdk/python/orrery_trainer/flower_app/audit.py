@@ -129,7 +129,10 @@ class Audit:
         return pairs
 
     def _check_order(self, pairs: "list[tuple[Step, Step]]", noise: float, probes: "Probes | None") -> "tuple[Step, str | None] | None":
-        """As `check_order`, but with probes for each array. One that every client keeps to itself may be any reply's."""
+        """Does what `check_order` does. With `probes`, it also judges each array on its own.
+
+        An array that clients do not read may depend on the order, since each client keeps its own.
+        """
         dependence = check_order(pairs, noise)
         is_sequential = dependence is not None and dependence[1] is None
         if probes is None or is_sequential or not (found := check_arrays_order(pairs, noise)):

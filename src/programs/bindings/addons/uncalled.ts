@@ -1,13 +1,14 @@
 /**
  * Lets a program import a native addon that it never calls.
  *
- * Many packages catch the error of an import, and fall back on JavaScript. So an import first fails. Only if the process
- * crashes of that while it loads, it starts again, and then gets an object in the addon's place that refuses every call.
+ * Many packages catch the error of an import, and fall back on JavaScript. So an import fails at first. If that error
+ * crashes the process while it loads, the process starts again, and then gets an object in the addon's place that
+ * refuses every call.
  */
 import { adviseOnAddon } from '../../runtime/refusals.ts';
 import type { Runtime } from '../../runtime/runtime.ts';
 
-/** Each of them costs one more start. */
+/** The process starts once more for each addon that it is allowed to import, so their number is limited. */
 const uncalledAddonsMax = 16;
 
 /** The addons that the processes of one start of a node have imported, each named by its path and importer. */
@@ -32,7 +33,7 @@ export class AddonImports {
   }
 }
 
-/** Loaders and promises ask any module for these. */
+/** Loaders and promises ask any module for these members, so they must be undefined. */
 const absentMembers: ReadonlySet<string> = new Set(['then', '__esModule', 'default']);
 
 /** An addon whose members exist, and end the run when one is called, constructed or used as a number or text. */

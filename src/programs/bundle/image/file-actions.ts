@@ -19,7 +19,7 @@ const isWithin = (folder: string, path: string): boolean => path === folder || p
 /** The folder or file in which the matches of an action's pattern lie. */
 const findBase = ({ folder, path }: PlannedAction): string => resolve(folder, path.replace(/[^/]*[*?[{].*/su, ''));
 
-/** Whether an action only prepares a build, whose output the image has from the beginning. */
+/** Whether an action only prepares or completes a build, whose output the image has from the beginning. */
 function belongsToBuild(action: PlannedAction, { plan, contents, dataFiles }: FirstDisk): boolean {
   const base = findBase(action);
   if (plan.builds.flatMap((config) => findOutputFolder(config) ?? []).some((one) => isWithin(one, base))) return true;
@@ -30,8 +30,9 @@ function belongsToBuild(action: PlannedAction, { plan, contents, dataFiles }: Fi
   const pattern = resolve(action.folder, action.path);
   const isRemoved = (path: string): boolean => [pattern, `${pattern}/**`].some((one) => paths.matchesGlob(path, one));
   const files = [...contents.listOrigins(), ...dataFiles];
-  // The copy of a module is not repeated, so that module must stay.
-  return files.some((path) => isRemoved(path) && (action.precedesBuild ?? (path in plan.copies && isModuleName(path))));
+  // A node repeats neither a build nor the copy of a module, so nothing would bring back the files that these make.
+  const isCopiedModule = (path: string): boolean => path in plan.copies && isModuleName(path);
+  return files.some((path) => isRemoved(path) && (action.precedesBuild ?? isCopiedModule(path)));
 }
 
 function describeAction(action: PlannedAction, { plan, contents, dataFiles }: FirstDisk): FileAction {

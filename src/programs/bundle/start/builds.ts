@@ -62,6 +62,7 @@ function followCopy(shell: Shell, words: string[], name: string): void {
   const target = resolve(folder, written);
   const isMade = [...plan.folders, ...plan.builds.map(findOutputFolder)].includes(target);
 
+  // A copy that spares existing files, as `cp -n` does, acts only once: when the image is made.
   const repeats = !words.some((word) => /^-\w*[nu]$|^--(?:no-clobber|update|soft)/u.test(word));
 
   const findTarget = (pattern: string, file: string, match: string): string => {

@@ -14,7 +14,7 @@ from .verdict import Verdict
 
 
 class Probes:
-    """Those of the rules that are not `off`."""
+    """Makes the probe of each rule that is not in `off`, and keeps the verdicts."""
 
     def __init__(self, traffic: ProbedTraffic, calls: ClientCalls, off: "set[str]"):
         self._means: list[str] = []

@@ -21,7 +21,7 @@ type Request = { request: string; headers?: Part; body?: unknown; integers?: str
 /** What is collected while the values of one request are drafted. */
 interface RequestDraft {
   readonly endpoint: Endpoint;
-  /** The inputs of these types. */
+  /** The names of the inputs that are integers, and of those that are UUIDs. */
   readonly integers: Set<string>;
   readonly uuids: Set<string>;
   /** How many values it has so far. */
@@ -32,6 +32,7 @@ interface RequestDraft {
 
 const depthMax = 5;
 const searchedFieldsMax = 2_000;
+/** From this depth on, or after so many values, a request gets the least that its schema allows. */
 const sparseDepth = 4;
 const sparseValues = 100;
 const draftedDepthMax = 16;
@@ -295,7 +296,8 @@ export class OperationDrafter {
     const isObject = type === 'object' || Object.keys(asPart(schema['properties'])).length > 0;
     if (type !== 'array' && !isObject) return this.#draftText(schema, place === 0 ? field : `${field} ${place}`, draft);
 
-    // What may be empty is left so from some depth or size on, since schemas that name each other would grow without bound.
+    // Schemas that name each other would grow without bound. So from some depth or size on, the draft is sparse:
+    // a value that may be null is null, and a list that may be empty is empty.
     const identity = schema['$ref'] ?? written;
     const isRecursive = [identity, this.#api.resolve(schema['items'])['$ref']].some((one) => outer.includes(one));
     const isSparse = isRecursive || outer.length >= sparseDepth || draft.values > sparseValues;

@@ -48,12 +48,17 @@ export function fitsPattern({ pattern = '' }: Part, text: string): boolean {
   }
 }
 
-/** A bound and whether it is excluded. OpenAPI 3.1 writes an excluded bound as a number, and earlier versions as a flag. */
+/**
+ * A bound and whether it is excluded. OpenAPI 3.1 writes an excluded bound as a number, and earlier versions as a flag.
+ */
 function readBound(bound: unknown, exclusive: unknown, absent: number): [value: number, isExcluded: boolean] {
   return typeof exclusive === 'number' ? [exclusive, true] : [Number(bound ?? absent), exclusive === true];
 }
 
-/** The valid number nearest to `wanted`. Without an example that is 1, which `always: counter` counts for a fixed amount. */
+/**
+ * The valid number nearest to `wanted`. A field without an example wants 1, because `always: counter` counts 1 for a
+ * fixed amount.
+ */
 export function draftNumber(schema: Part, wanted: number): number {
   const [low, excludesLow] = readBound(schema['minimum'], schema['exclusiveMinimum'], -Infinity);
   const [high, excludesHigh] = readBound(schema['maximum'], schema['exclusiveMaximum'], Infinity);
@@ -66,7 +71,10 @@ export function draftNumber(schema: Part, wanted: number): number {
   return Number((factor * step).toPrecision(15));
 }
 
-/** The text for a schema under which a drawn input may be invalid; undefined if no valid text is known, or any input fits. */
+/**
+ * The text for a schema under which a drawn input may be invalid; undefined if no valid text is known, or any input
+ * fits.
+ */
 export function findFixedText(schema: Part): unknown {
   const minLength = Math.min(paddingLengthMax, Number(schema['minLength'] ?? 0));
   const maxLength = Number(schema['maxLength'] ?? Infinity);
