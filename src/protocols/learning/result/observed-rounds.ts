@@ -1,5 +1,5 @@
 /** Counts the rounds of each site from a run's observations, which also show what nodes do not count or cannot see. */
-import type { NodeId } from '../../../kernel/ids.ts';
+import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
 import { observing, type Observation } from '../../../kernel/properties.ts';
 import type { Contributions } from '../training/contributions.ts';
 import { findWayOfRole } from '../training/site-options.ts';
@@ -91,7 +91,7 @@ export class ObservedRounds {
       for (const site of new Set(updates.map(({ worker }) => worker))) counts.get(site)!.rounds += 1;
       for (const [at, weight] of weights.entries()) counts.get(updates[at]!.worker)!.weight += weight;
     }
-    return [...counts.values()];
+    return [...counts.values()].sort((a, b) => compareNodeIds(a.site, b.site));
   }
 
   *#listRounds(holder: NodeId, lastRound: number): Generator<readonly [number, readonly ObservedUpdate[]]> {
