@@ -6,6 +6,7 @@
  */
 import { isOwnFailure } from '../judge/verdict.ts';
 import type { ReportWriter } from '../run/result.ts';
+import { isLiveWorld } from '../scenario/resolved.ts';
 import { systemsOnDemand as systems } from '../scenario/systems-on-demand.ts';
 import type { Engine } from '../terminal/engine.ts';
 
@@ -15,10 +16,11 @@ const writeReport: ReportWriter = async (folder, registry) => {
 };
 
 const executeScenario: Engine['executeScenario'] = async (scenario, registry, options) => {
-  if (scenario.world === 'sim') {
+  if (!isLiveWorld(scenario.world)) {
     const { simulateScenario } = await import('../run/simulate.ts');
     const result = await simulateScenario(scenario, registry, options);
-    if (options.writeReport === undefined || !isOwnFailure(result.verdict.verdict)) return result;
+    const hasStory = scenario.world === 'sim' && isOwnFailure(result.verdict.verdict);
+    if (options.writeReport === undefined || !hasStory) return result;
     return (await import('./failure-stories.ts')).addRunStory(result, options);
   }
   const { runLive } = await import('../run/live/run-live.ts');

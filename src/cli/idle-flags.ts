@@ -50,7 +50,7 @@ const ofChecks = (checks: readonly string[], flags: readonly string[]): IdleFlag
 const idleFlags: Readonly<Record<string, readonly IdleFlags[]>> = {
   run: [
     beside('--path', ['--steps', '--seed']),
-    unless('--world', ['sim'], ['--stepper']),
+    unless('--world', ['sim', 'direct'], ['--stepper']),
     {
       flags: ['--pack', '--from-journal'],
       when: 'on a model',
@@ -59,7 +59,19 @@ const idleFlags: Readonly<Record<string, readonly IdleFlags[]>> = {
   ],
   replay: [without('--break-at', ['--inspect-port'])],
   export: [unless('--format', ['otel', 'tensorboard'], ['--begin'])],
-  study: [beside('--measures', ['--out', '--jobs', '--seeds', '--set', '--grid', '--ledger', '--again', '--gallery'])],
+  study: [
+    beside('--measures', [
+      '--out',
+      '--jobs',
+      '--seeds',
+      '--set',
+      '--grid',
+      '--ledger',
+      '--again',
+      '--gallery',
+      '--world',
+    ]),
+  ],
   why: [without('--inevitable', ['--moments', '--redraws', '--jobs'])],
   hunt: [
     without('--mutate', ['--mutants', '--equivalent', '--kill-share']),

@@ -23,6 +23,7 @@ export interface PastedStudy {
   readonly seeds?: string;
   readonly set: readonly string[];
   readonly gallery?: string;
+  readonly world?: string | undefined;
 }
 
 /** `npx orrery run scenarios/a.yaml --seed 7 --set network.loss=1%` */
@@ -37,8 +38,9 @@ export function pasteLine({ verb, scenario, seed, overrides, world, fromJournal,
 
 /** `npx orrery study sims/a.yaml --grid small`, with the flags that affect the results. */
 export function studyPasteLine(files: readonly string[], flags: PastedStudy): string {
-  const { grid, seeds, set, gallery } = flags;
+  const { grid, seeds, set, gallery, world } = flags;
   const words = [
+    ...(world === undefined ? [] : ['--world', world]),
     ...(grid === 'full' ? [] : ['--grid', grid]),
     ...(seeds === undefined ? [] : ['--seeds', seeds]),
     ...listSetFlags(set),

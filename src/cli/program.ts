@@ -126,7 +126,14 @@ function addRun(program: Command, surroundings: Surroundings, end: (exitCode: nu
     )
     .option('--watch', 'run again when the scenario, its code or its data change, and show the differences')
     .addOption(seedOption())
-    .addOption(new Option('--world <world>', 'where the nodes run').choices(['sim', 'memory', 'tcp']))
+    .addOption(
+      new Option('--world <world>', 'where the nodes run; direct: federated rounds without a network').choices([
+        'sim',
+        'direct',
+        'memory',
+        'tcp',
+      ]),
+    )
     .addOption(setOption())
     .option('--out <dir>', 'folder of the run (default: runs/<scenario>/<seed>)')
     .option('--twice', 'run a second time in a fresh process and compare')

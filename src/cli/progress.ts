@@ -88,9 +88,14 @@ export class ProgressWriter {
   }
 }
 
+function listDirectParts({ events, wallSeconds }: RunProgress): string[] {
+  return [`${groupDigits(events)} tasks`, `${wallSeconds.toFixed(1)} s`];
+}
+
 /** `round 5 of 20 · accuracy 0.873 · virtual 31.2 s · 41,250 events · 2.0 s` */
 export function progressLine(progress: RunProgress): string {
   const { virtualUs, events, wallSeconds } = progress;
+  if (progress.isDirect === true) return [...learningParts(progress), ...listDirectParts(progress)].join(' · ');
   const times = [
     `virtual ${(virtualUs / 1_000_000).toFixed(1)} s`,
     `${groupDigits(events)} events`,
@@ -154,6 +159,7 @@ export function statusLines(progress: RunProgress, eventsPerSecond: number | und
   const speed = eventsPerSecond === undefined ? [] : [`${groupDigits(Math.round(eventsPerSecond))} a second`];
   const learning = learningParts(progress).join(' · ') || (progress.rounds === null ? '' : 'no round yet');
   const lines: StatusLine[] = learning === '' ? [] : [{ text: learning, style: 'bold' }];
+  if (progress.isDirect === true) return [...lines, { text: listDirectParts(progress).join(' · '), style: 'dim' }];
   if (standing !== undefined) {
     const { nodesUp, activeFaults } = standing();
     const faults = activeFaults.length === 0 ? 'no faults' : `faults: ${activeFaults.join(', ')}`;

@@ -151,7 +151,11 @@ function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
     hits.length === 0
       ? ''
       : `; ${hits.filter((count) => count > 0).length} of ${counted(hits.length, 'fault')} took effect`;
-  const lines = [`${many(events, 'event')} and ${many(messages, 'message')} in ${time}${faults}`];
+  const work =
+    world === 'direct'
+      ? `${many(events, 'task')}, without a network or time`
+      : `${many(events, 'event')} and ${many(messages, 'message')} in ${time}`;
+  const lines = [`${work}${faults}`];
   const figures = [
     ...(rounds === null ? [] : [counted(rounds, 'round')]),
     ...learningParts({ round: null, rounds: null, measures: calls === undefined ? measures : withoutCalls(measures) }),
@@ -183,6 +187,10 @@ function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
 
 function nextCommands({ verdict, folder }: RunResult, file: string, { set, resume }: RunFlags): string[] {
   if (folder === null) return [];
+  const hunt = [file, ...listSetFlags(set)].map(shellWord).join(' ');
+  if (verdict.world === 'direct') {
+    return resume === undefined ? ['to search for failures in the simulator:', `  npx orrery hunt ${hunt}`] : [];
+  }
   const explore = ['to explore it:', `  npx orrery ui ${shellWord(folder)}`];
   if (
     verdict.verdict !== 'pass' ||
@@ -192,6 +200,5 @@ function nextCommands({ verdict, folder }: RunResult, file: string, { set, resum
   ) {
     return explore;
   }
-  const hunt = [file, ...listSetFlags(set)].map(shellWord).join(' ');
   return [...explore, 'to search for failures:', `  npx orrery hunt ${hunt} --search guided`];
 }

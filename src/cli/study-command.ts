@@ -26,6 +26,12 @@ export function addStudy(program: Command, surroundings: Surroundings, end: (exi
     .addOption(
       new Option('--grid <grid>', 'all values, or only those under "small"').choices(['full', 'small']).default('full'),
     )
+    .addOption(
+      new Option('--world <world>', 'where the runs take place; direct: federated rounds without a network').choices([
+        'sim',
+        'direct',
+      ]),
+    )
     .option('--ledger <file>', 'the database of finished runs', 'studies/ledger.sqlite')
     .option('--again', 'repeat runs that are already in the ledger, and compare their traces')
     .option('--gallery <dir>', 'run both grids, and write tables and charts for version control')

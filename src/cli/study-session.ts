@@ -76,7 +76,7 @@ export class StudySession {
   }
 
   async #plan(file: string, grid: 'full' | 'small'): Promise<Planned> {
-    const { set, seeds } = this.#flags;
+    const { set, seeds, world } = this.#flags;
     const read = await readStudy({
       file,
       overrides: set,
@@ -85,7 +85,14 @@ export class StudySession {
     });
     if (read.kind === 'refused') return { kind: 'refused', messages: read.problems.map(problemText) };
     const variables = this.#terminal.environment;
-    return planStudy(read.study, { file, grid, systems: this.#systems, dataFolder: this.#dataFolder, variables });
+    return planStudy(read.study, {
+      file,
+      grid,
+      world,
+      systems: this.#systems,
+      dataFolder: this.#dataFolder,
+      variables,
+    });
   }
 
   get #dataFolder(): string | undefined {
@@ -117,9 +124,10 @@ export class StudySession {
   }
 }
 
-function titleOf({ name, grid, cells, seeds, scenarioFile }: StudyPlan): string {
+function titleOf({ name, grid, world, cells, seeds, scenarioFile }: StudyPlan): string {
   const which = grid === 'small' ? ', on its small grid' : '';
-  return `Studying ${name}${which}: ${counted(cells.length, 'cell')} × ${counted(seeds.length, 'seed')} of ${scenarioFile}.`;
+  const where = world === 'direct' ? ', in the world direct' : '';
+  return `Studying ${name}${which}${where}: ${counted(cells.length, 'cell')} × ${counted(seeds.length, 'seed')} of ${scenarioFile}.`;
 }
 
 /** Parses the flag: a seed, a range, or seeds with commas. Throws `CommandRefused` for anything else. */

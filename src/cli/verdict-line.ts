@@ -1,10 +1,11 @@
 /** The last line on standard output, the same for every end of a run. */
 import { version } from '../platform/version.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
+import { isLiveWorld } from '../scenario/resolved.ts';
 
 /** `verdict=pass scenario=… seed=… world=… trace=… id=… events=… virtual=… wall=…` */
 export function verdictLine(verdict: VerdictFile): string {
-  const hash = verdict.world === 'sim' ? 'trace' : 'journal';
+  const hash = isLiveWorld(verdict.world) ? 'journal' : 'trace';
   const pairs: readonly (readonly [string, string | number])[] = [
     ['verdict', verdict.verdict],
     ['scenario', verdict.scenario],

@@ -10,7 +10,8 @@ import type { Value } from '../kernel/codec.ts';
 import { TaskRefused, type OwnThread, type TaskContext, type TaskDefinition } from '../kernel/node/tasks.ts';
 import type { BlobStore } from '../kernel/storage/blobs.ts';
 
-type TaskBlobs = Pick<BlobStore, 'get' | 'put'> & Partial<Pick<BlobStore, 'sha256'>>;
+type TaskBlobs = Pick<BlobStore, 'get' | 'put'> &
+  Partial<Pick<BlobStore, 'sha256'>> & { readonly putTransient?: TaskContext['writeTransient'] };
 
 /** Computes one task over a blob store. A refusal is an answer; any other error is a bug and thrown. */
 export function runTask(task: TaskDefinition, input: Value, blobs: TaskBlobs, ownThread?: OwnThread): TaskAnswer {
@@ -18,6 +19,7 @@ export function runTask(task: TaskDefinition, input: Value, blobs: TaskBlobs, ow
     const context: TaskContext = {
       read: (ref) => blobs.get(ref),
       write: (bytes) => blobs.put(bytes),
+      writeTransient: blobs.putTransient,
       sha256: blobs.sha256,
       ownThread,
     };

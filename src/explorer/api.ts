@@ -71,7 +71,7 @@ const verdicts = [
   'interrupted',
 ] as const;
 const Verdict = Schema.Literals(verdicts);
-const World = Schema.Literals(['sim', 'memory', 'tcp']);
+const World = Schema.Literals(['sim', 'direct', 'memory', 'tcp']);
 export type World = typeof World.Type;
 
 /** The name of a run on this server, which stays the same after a restart: `kill-five-workers/1`. */

@@ -6,7 +6,7 @@ import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { readStory } from '../report/story/story-file.ts';
 import { EventReader } from '../run/folder/event-reader.ts';
-import { openRunFolder } from '../run/folder/open.ts';
+import { openRunFolder, refuseDirectRun } from '../run/folder/open.ts';
 import { runFiles } from '../run/folder/place.ts';
 import { locateRunFile, openRunFile } from '../run/folder/trace-files.ts';
 import { storedCast } from '../run/stored-cast.ts';
@@ -40,6 +40,7 @@ export function openStoredRun(folder: string, dependencies: RunDependencies): Op
   try {
     const { path, trace, observations, verdict: standing, scenario: scenarioText } = stored;
     if (trace === null) throw new FolderRefused(`the run in ${folder} has no trace, so it cannot be shown`, folder);
+    refuseDirectRun(standing, folder, 'show');
     const events = new EventReader(openRunFile(eventsPath(path)));
     const listSecrets = (): string[] => listStoredSecrets(path, scenarioText);
     const contents = {

@@ -76,7 +76,7 @@ export function failureReport(input: FailureReportInput): string {
     ...listed('faults', input.faults, faultsMax, ({ id, words, hits }) => `${id} (${counted(hits, 'hit')}): ${words}`),
     ...listed('last steps, newest first', input.ancestors, ancestorsMax, ancestorText),
     `trace ${input.trace}`,
-    `id ${input.id}, ${input.events} events${numbers} in ${time}`,
+    `id ${input.id}, ${world === 'direct' ? counted(input.events, 'task') : `${input.events} events${numbers} in ${time}`}`,
   ];
   // The commands matter most, so the middle part is shortened to make room for them.
   const commands = input.commands.flatMap(([purpose, command]) => [

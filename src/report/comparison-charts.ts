@@ -87,6 +87,8 @@ export async function comparisonCharts(a: RunMaterial, b: RunMaterial): Promise<
     { delays: overlaid(a.tables.deliveryDelays, b.tables.deliveryDelays) },
     delayPlan,
   );
+  // A direct run has nothing to set against the times and the traffic of the other one.
+  if ([a, b].some(({ verdict }) => verdict.world === 'direct')) return [{ title: 'Rounds', charts: measured.flat() }];
   return [
     { title: 'Timelines', charts: strips.flat() },
     { title: 'Rounds', charts: [...measured.flat(), ...ofSystems.flat()] },

@@ -42,14 +42,7 @@ export async function runChartsOf(
   clock: Clock,
   result?: ResultSummary,
 ): Promise<RunCharts> {
-  const read = async (plans: readonly Plan[]): Promise<PageChart[]> => {
-    const charts: PageChart[] = [];
-    for (const { file, ...plan } of plans) {
-      const specification = withClock(withTimeAxis(await readChart(file ?? plan.name), seconds(tables.endUs)), clock);
-      if (hasData(specification, plan.tables)) charts.push({ ...plan, specification });
-    }
-    return charts;
-  };
+  const read = (plans: readonly Plan[]): Promise<PageChart[]> => readPlans(plans, tables, clock);
   const curves = planLearningCurve(scenario, tables);
   return {
     training: await read([...curves, planSiteShares(tables, result), ...planResultCharts(result)]),
@@ -62,21 +55,60 @@ export async function runChartsOf(
   };
 }
 
+/** The charts of a direct run, which has neither time nor traffic: each of them goes by round. */
+export async function directChartsOf(
+  scenario: StoredScenario,
+  tables: RunTables,
+  result?: ResultSummary,
+): Promise<RunCharts> {
+  const read = (plans: readonly Plan[]): Promise<PageChart[]> => readPlans(plans, tables, 'time');
+  const planByRound = (measured: MeasuredTable): Plan => measurePlan(scenario, measured, 'round', 'round');
+  const quality = findQuality(tables);
+  const curves = quality === undefined ? [] : [{ ...planByRound(quality), title: titleOfCurve(quality) }];
+  const others = tables.measures.filter((one) => one !== quality && one.measure.isFinal !== true && countsRounds(one));
+  return {
+    training: await read([...curves, planSiteShares(tables, result)]),
+    timeline: [],
+    rounds: await read(others.map(planByRound)),
+    nodeMetrics: await read(tables.nodeMetrics.flatMap(nodeMetricsPlans)),
+    network: [],
+    nodes: [],
+    observations: [],
+  };
+}
+
+async function readPlans(plans: readonly Plan[], { endUs }: RunTables, clock: Clock): Promise<PageChart[]> {
+  const charts: PageChart[] = [];
+  for (const { file, ...plan } of plans) {
+    const specification = withClock(withTimeAxis(await readChart(file ?? plan.name), seconds(endUs)), clock);
+    if (hasData(specification, plan.tables)) charts.push({ ...plan, specification });
+  }
+  return charts;
+}
+
 /** Without the system's own measure of quality, a user's metric stands in: the first that matches one of these. */
 const qualityPatterns = [/(?:eval|test|val).*acc/iu, /\..*(?:acc|auc|f1)/iu, /(?:^|\..*)loss/iu, /\./u];
 
-/** The learning curve takes the place and the name of its measure's chart by time. None if nothing was evaluated. */
-function planLearningCurve(scenario: StoredScenario, tables: RunTables): Plan[] {
+/** The measure of the learning curve; undefined if nothing was evaluated. */
+function findQuality(tables: RunTables): MeasuredTable | undefined {
   const byRound = tables.measures.filter(countsRounds);
   const [measured] = [
     ...byRound.filter(({ measure }) => measure.name === tables.quality),
     ...qualityPatterns.flatMap((pattern) => byRound.filter(({ measure }) => pattern.test(measure.name))),
   ];
+  return measured;
+}
+
+const titleOfCurve = ({ measure }: MeasuredTable): string => `Learning curve: ${measure.name}`;
+
+/** The learning curve takes the place and the name of its measure's chart by time. */
+function planLearningCurve(scenario: StoredScenario, tables: RunTables): Plan[] {
+  const measured = findQuality(tables);
   if (measured === undefined) return [];
 
   const plan = measurePlan(scenario, measured, 'time', 'time');
   const faults = tabulateFaultMarks(tables);
-  const title = `Learning curve: ${measured.measure.name}`;
+  const title = titleOfCurve(measured);
   const caption = `A point is the mean of a round's evaluations.${faults.rows.length > 0 ? ' A bar is a fault.' : ''}`;
   return [{ ...plan, file: 'learning-curve', title, caption, tables: { ...plan.tables, faults } }];
 }

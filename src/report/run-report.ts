@@ -26,7 +26,7 @@ import { slugOf, type PageChart } from './figure.ts';
 import { nodeMetricsOf } from './node-metrics-words.ts';
 import { pageOf, type PageSection } from './page.ts';
 import { readResultWords, renderResult } from './result-words.ts';
-import { runChartsOf, type RunCharts } from './run-charts.ts';
+import { directChartsOf, runChartsOf, type RunCharts } from './run-charts.ts';
 import type { NodeLog } from './run-tables/program-logs.ts';
 import { seconds } from './run-tables/reading.ts';
 import { runTablesOf, type RunTables } from './run-tables/run-tables.ts';
@@ -109,7 +109,10 @@ type ReportCharts = { readonly [Section in keyof RunCharts | 'statistics']: read
 
 /** The charts of a run in the order in which its report shows them. */
 export async function chartsOf({ verdict, scenario, tables, statistics, result }: RunMaterial): Promise<ReportCharts> {
-  const ofRun = await runChartsOf(scenario, tables, clockOf(verdict.world), result);
+  const ofRun =
+    verdict.world === 'direct'
+      ? await directChartsOf(scenario, tables, result)
+      : await runChartsOf(scenario, tables, clockOf(verdict.world), result);
   return { statistics: await statisticsCharts(statistics), ...ofRun };
 }
 
@@ -170,6 +173,8 @@ function sectionsOf(
   charts: ReportCharts,
 ): PageSection[] {
   const { traceReadUntilUs } = tables;
+  // The tables of faults and of observations say when each happened.
+  const isDirect = verdict.world === 'direct';
   const calls = tabulateOperations(verdict.operations ?? {});
   const bounded =
     traceReadUntilUs === undefined
@@ -185,7 +190,7 @@ function sectionsOf(
     ...(tables.scores.rows.length === 0
       ? []
       : [{ title: 'Measures of the whole run', body: listingOf(tables.scores) }]),
-    ...(Object.keys(verdict.faultHits).length + tables.faults.length === 0
+    ...(isDirect || Object.keys(verdict.faultHits).length + tables.faults.length === 0
       ? []
       : [{ title: 'Faults', body: faultsOf(tables, verdict) }]),
     ...(tables.logs.length === 0 ? [] : [logsSection(tables.logs)]),
@@ -205,7 +210,7 @@ function sectionsOf(
       ...(tables.rejected.rows.length === 0 ? { lead: 'Nothing was rejected.' } : {}),
     },
     { title: 'Nodes', charts: charts.nodes },
-    { title: 'Observations', charts: charts.observations, body: observationsOf(tables) },
+    ...(isDirect ? [] : [{ title: 'Observations', charts: charts.observations, body: observationsOf(tables) }]),
     {
       title: 'Scenario',
       lead:

@@ -94,7 +94,7 @@ interface HeadFact {
 
 function factsOf(
   verdict: VerdictFile,
-  { nodes }: StoredScenario,
+  { nodes, wrap }: StoredScenario,
   { facts: ofSystems, quality }: Pick<RunTables, 'facts' | 'quality'>,
 ): HeadFact[] {
   const total = Object.values(nodes).reduce((sum, indices) => sum + indices.length, 0);
@@ -103,15 +103,24 @@ function factsOf(
     .join(', ');
   const { rounds, accuracy } = verdict;
   const facts: HeadFact[] = [{ name: 'nodes', value: `${total}: ${roles}`, form: 'long' }, ...ofSystems];
-  facts.push(
-    {
-      name: clockOf(verdict.world),
-      value: `${toSecondsText(Math.round(verdict.virtualSeconds * 1_000_000))} s`,
-    },
-    { name: 'wall time', value: `${verdict.wallSeconds.toFixed(3)} s` },
-    { name: 'events', value: groupDigits(verdict.events) },
-    { name: 'messages', value: groupDigits(verdict.messages) },
-  );
+  const wallTime = { name: 'wall time', value: `${verdict.wallSeconds.toFixed(3)} s` };
+  if (verdict.world === 'direct') {
+    const attacks = wrap.filter((one) => one.nodes.length > 0);
+    for (const one of attacks) {
+      facts.push({ name: 'attack', value: `${one.as} by ${counted(one.nodes.length, 'node')}` });
+    }
+    facts.push(wallTime, { name: 'tasks', value: groupDigits(verdict.events) });
+  } else {
+    facts.push(
+      {
+        name: clockOf(verdict.world),
+        value: `${toSecondsText(Math.round(verdict.virtualSeconds * 1_000_000))} s`,
+      },
+      wallTime,
+      { name: 'events', value: groupDigits(verdict.events) },
+      { name: 'messages', value: groupDigits(verdict.messages) },
+    );
+  }
   for (const value of verdict.unexplored ?? []) facts.push({ name: 'not explored', value, form: 'long' });
   if (rounds !== null) facts.push({ name: 'rounds', value: String(rounds) });
   if (accuracy !== null) facts.push({ name: quality, value: accuracy.toFixed(4) });

@@ -10,6 +10,7 @@ import type { Finding } from '../judge/verdict.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Registry } from '../scenario/registry.ts';
 import {
+  isLiveWorld,
   withoutAttackers,
   type Expectation,
   type MeasureExpectation,
@@ -56,7 +57,8 @@ export async function learnBaseline(
 export function baselineOf(written: ResolvedScenario): ResolvedScenario {
   const { buggify: _, recording: __, ...scenario } = written;
   const expect = scenario.expect.filter((line) => !lacksBaseline(line));
-  return { ...scenario, world: 'sim', faults: [], reseed: [], wrap: withoutAttackers(scenario.wrap), expect };
+  const world = isLiveWorld(scenario.world) ? 'sim' : scenario.world;
+  return { ...scenario, world, faults: [], reseed: [], wrap: withoutAttackers(scenario.wrap), expect };
 }
 
 /** The learner of the system whose roles a scenario runs, or that of a service. */

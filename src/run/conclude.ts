@@ -13,7 +13,7 @@ import { shellWord } from '../platform/user-shell.ts';
 import { version } from '../platform/version.ts';
 import { runId } from '../scenario/identity.ts';
 import type { Registry } from '../scenario/registry.ts';
-import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { isLiveWorld, type ResolvedScenario } from '../scenario/resolved.ts';
 import { roleFilesOf } from '../scenario/roles/role-files.ts';
 import { programOf, repeatablePoolOf } from '../scenario/subprocesses/programs.ts';
 import { expectationResults } from './expectation-results.ts';
@@ -247,7 +247,7 @@ function artifactOf(
   virtualSeconds: number,
 ): RunArtifact | undefined {
   if (outcome.modelFile === null) return undefined;
-  const isSimulated = world === 'sim';
+  const isSimulated = !isLiveWorld(world);
   return outcome.artifact?.({
     job: `${name}/${seed}`,
     modelDigest: toHex(sha256Node(addVersion(outcome.modelFile))),

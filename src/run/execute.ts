@@ -18,7 +18,7 @@ import type { SignerPort } from '../host/ports.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
 import { withRunClock } from '../host/tripwires.ts';
 import { calledWords, concludedWords, type Finding } from '../judge/verdict.ts';
-import { InvariantViolation, present } from '../kernel/assert.ts';
+import { assert, InvariantViolation, present } from '../kernel/assert.ts';
 import { isEnabled } from '../kernel/editions.ts';
 import { compareNodeIds, parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
@@ -39,7 +39,7 @@ import { decodeRecording, recordingName, type Recording } from '../simulator/pla
 import type { WaitingNode } from '../simulator/watching/chart-states.ts';
 import type { Witness } from '../simulator/watching/recorder.ts';
 import type { SimWorldOptions, WireForm } from '../simulator/world-options.ts';
-import { SimWorld, type AdvanceResult } from '../simulator/world.ts';
+import { SimWorld, type AdvanceResult, type RunningWorld } from '../simulator/world.ts';
 import { withCookieRemark, withCorruptionRemark, withInterruptionRemark } from './fault-remarks.ts';
 import { JudgedRun, type FinishedRun, type JudgedRunPorts } from './judged-run.ts';
 import { requireMemory } from './machine-memory.ts';
@@ -93,6 +93,8 @@ export interface ExecutePorts extends Omit<Supplies, 'sha256' | 'publicKeyOf'> {
   readonly start?: StartSlot | undefined;
   /** The watch behind `honestRole`, whose coverage marks are saved with a warm start. */
   readonly coverage?: Pick<IntentWatch, 'save' | 'load'>;
+  /** @internal Makes the world of a direct run (direct.ts) in place of the simulator. */
+  readonly makeWorld?: (options: SimWorldOptions) => RunningWorld;
 }
 
 /** The result of a simulated run, with figures that only a simulator has. */
@@ -203,7 +205,7 @@ class RunningScenario {
   readonly #blobs: BlobStore;
   readonly #prepared: Prepared;
   readonly #judged: JudgedRun;
-  readonly #world: SimWorld;
+  readonly #world: RunningWorld;
   readonly #began: number;
   readonly #findings: Finding[] = [];
   readonly #signer: SignerPort;
@@ -244,8 +246,9 @@ class RunningScenario {
     this.#world = this.#makeWorld(registry, this.#signer, owners);
   }
 
-  #makeWorld(registry: Registry, signer: SignerPort, owners: Owners): SimWorld {
-    return new SimWorld({
+  #makeWorld(registry: Registry, signer: SignerPort, owners: Owners): RunningWorld {
+    const { makeWorld = (options) => new SimWorld(options) } = this.#ports;
+    return makeWorld({
       ...worldOptionsOf(this.#scenario, registry, this.#prepared, this.#ports),
       ...owners,
       runner: this.#ports.runnerFor(this.#blobs),
@@ -337,6 +340,11 @@ class RunningScenario {
     }
   }
 
+  #requireSimulator(): SimWorld {
+    assert(this.#world instanceof SimWorld, 'only the simulator saves and loads warm starts');
+    return this.#world;
+  }
+
   #begin(): void {
     const { start: slot, coverage } = this.#ports;
     const { warm } = this.#scenario;
@@ -345,7 +353,7 @@ class RunningScenario {
       if (slot !== undefined && warm !== undefined) this.#saving = { slot, untilUs: warm.untilUs, observations: [] };
       return this.#world.begin();
     }
-    this.#world.load(saved.world);
+    this.#requireSimulator().load(saved.world);
     this.#judged.load(saved.judged);
     if (saved.coverage !== undefined) coverage?.load(saved.coverage);
   }
@@ -375,7 +383,8 @@ class RunningScenario {
     else if (progress.kind === 'budget' && (world.nextAt ?? Infinity) >= untilUs) {
       const judged = this.#judged.save(observations);
       const coverage = this.#ports.coverage?.save();
-      slot.keep({ prepared: this.#prepared, signer: this.#signer, world: world.save(), judged, coverage }, size);
+      const saved = this.#requireSimulator().save();
+      slot.keep({ prepared: this.#prepared, signer: this.#signer, world: saved, judged, coverage }, size);
       this.#saving = undefined;
     }
     return progress;

@@ -16,11 +16,12 @@ import { sha256Node } from '../platform/sha256.ts';
 import { dataSourceOf } from '../scenario/data/data-sources.ts';
 import { digestOfFile } from '../scenario/prepare.ts';
 import { notesOnStoredPrograms } from '../scenario/programs/stored-programs.ts';
+import { isLiveWorld } from '../scenario/resolved.ts';
 import { hasProgramChanged, programFilesOf, programOf } from '../scenario/subprocesses/programs.ts';
 import { findingOfDifference } from './difference.ts';
 import { firstUnfoldedRecord } from './fold-trace.ts';
 import { firstJournalDifference } from './folder/journal.ts';
-import { againLine, openRunFolder, type OpenRun } from './folder/open.ts';
+import { againLine, openRunFolder, refuseDirectRun, type OpenRun } from './folder/open.ts';
 import { replayLive } from './live/replay-live.ts';
 import { endOfOtherCode, isMadeByOtherCode, otherNodeWords } from './other-code.ts';
 import type { RunResult } from './result.ts';
@@ -40,7 +41,8 @@ export async function replayFolder(
     const again = join(place.path, 'run');
     const scenario = await loadAgain(stored, systems, request.dataFolder);
     requireSameModels(stored, scenario, folder);
-    if (stored.verdict.world !== 'sim') return await replayLive(stored, scenario, request, folder);
+    if (isLiveWorld(stored.verdict.world)) return await replayLive(stored, scenario, request, folder);
+    if (request.breakPoint !== undefined) refuseDirectRun(stored.verdict, folder, 'stop at');
     for (const note of notesOnPrograms(stored, scenario)) request.onNote?.(note);
     if (hasProjectChanged(scenario)) {
       request.onNote?.('The project has changed since this run. A replay uses the recorded answers of the old code.');
@@ -107,6 +109,7 @@ function executeAgain(
 
 /** Steps each node through its recorded inputs without a world: the same commands must come out. */
 function foldAgain(stored: OpenRun, scenario: StoredScenario): Finding | undefined {
+  if (stored.verdict.world === 'direct') return undefined; // Its trace lacks most inputs.
   const crash = stored.verdict.findings.find((found) => found.class === 'crash' && found.property === '');
   return stored.trace === null ? undefined : firstUnfoldedRecord(stored.trace.reader, castOfSimulated(scenario), crash);
 }

@@ -22,6 +22,8 @@ import type { VerdictFile } from './folder/verdict-file.ts';
 export interface RunProgress {
   readonly virtualUs: Micros;
   readonly events: number;
+  /** Set in the world `direct`, which has no virtual time, and whose events are tasks. */
+  readonly isDirect?: true;
   readonly wallSeconds: number;
   /** The latest round that was opened, and how many there will be; null where there are no rounds. */
   readonly round: number | null;

@@ -52,7 +52,12 @@ export async function simulateScenario(
   const collector = collectProgramReads();
   try {
     const finishInputs = folder && keepInputs(folder, scenario, registry, options);
-    const execution = await executeWithAnswers(scenario, registry, options.twice ? undefined : answers, {
+    const direct =
+      scenario.world === 'direct'
+        ? await (await import('./direct.ts')).prepareDirectRun(scenario, registry, threads > 1 ? pool : undefined)
+        : undefined;
+    const run = direct?.execute ?? ((ports: ExecutePorts) => execute(scenario, registry, ports));
+    const execution = await executeWithAnswers(scenario, run, options.twice ? undefined : answers, {
       files: options.files,
       memoryBytes: Math.min(totalmem(), process.constrainedMemory() || Infinity),
       gunzip: gunzipData,
@@ -60,7 +65,7 @@ export async function simulateScenario(
       sha256: sha256Node,
       signatures: ed25519Node,
       primitives: primitivesNode,
-      runnerFor: program.beside(cachedRunners(pool, options.taskMemory)),
+      runnerFor: program.beside(direct?.runnerFor ?? cachedRunners(pool, options.taskMemory)),
       taskTrouble: () => program.trouble,
       wallSeconds: () => performance.now() / 1_000,
       yieldTurn: () => new Promise((done) => setImmediate(done)),
@@ -94,11 +99,10 @@ export async function simulateScenario(
 /** Executes a run, which may read or write the results of its tasks in place of a program's `answers`. */
 async function executeWithAnswers(
   scenario: ResolvedScenario,
-  registry: Registry,
+  run: (ports: ExecutePorts) => Promise<Execution>,
   answers: Answers | undefined,
   ports: ExecutePorts,
 ): Promise<Execution> {
-  const run = (given: ExecutePorts): Promise<Execution> => execute(scenario, registry, given);
   const program = ports.files && programOf(ports.files);
   if (program === undefined) return run(ports);
 

@@ -120,8 +120,14 @@ export class TrialRunner {
     const program = new ProgramRunner(opened, options.asksAgain === true ? new AnswersInMemory() : this.#answers);
     const mayReplay = opened?.stored !== undefined && !restores;
     const runnerFor = mayReplay && (await import('./kept-results.ts')).findReplayRunner(opened, scenario);
-    const execution = await execute(scenario, registry, {
+    const direct =
+      scenario.world === 'direct'
+        ? await (await import('./direct.ts')).prepareDirectRun(scenario, registry)
+        : undefined;
+    const run = direct?.execute ?? ((ports: ExecutePorts) => execute(scenario, registry, ports));
+    const execution = await run({
       ...this.machineFor(files, program),
+      ...(direct && { runnerFor: program.beside(direct.runnerFor) }),
       ...(runnerFor && { runnerFor }),
       taskTrouble: () => program.trouble,
       wallSeconds: () => performance.now() / 1_000,

@@ -2,14 +2,7 @@
 import type { Fault } from '../faults/faults.ts';
 import { faultWords } from '../faults/naming.ts';
 import { failureReport } from '../judge/failure-report.ts';
-import {
-  inOrderOfWeight,
-  isCausedByItsEvent,
-  isOwnFailure,
-  verdictOf,
-  type Finding,
-  type VerdictClass,
-} from '../judge/verdict.ts';
+import { inOrderOfWeight, isCausedByItsEvent, isOwnFailure, verdictOf, type Finding } from '../judge/verdict.ts';
 import { microsPerSecond } from '../kernel/time.ts';
 import { isWindows, shellWord } from '../platform/user-shell.ts';
 import { programsAmong } from '../scenario/programs/program-roles.ts';
@@ -92,7 +85,7 @@ export function reportOf(
   const hit = (fault: Fault): boolean =>
     (verdict.faultHits[fault.id] ?? 0) > 0 || execution.activeFaults.includes(fault.id);
   const isWhole = folder !== null && verdict.partial !== true;
-  const commands = isWhole ? folderCommands(verdict.verdict, shellWord(folder)) : [];
+  const commands = isWhole ? folderCommands(verdict, folder) : [];
   commands.push(['run it again', verdict.replay]);
   return failureReport({
     keepsCommandsWhole: isWindows(),
@@ -116,7 +109,11 @@ export function reportOf(
 }
 
 /** What can be done with the folder of a run that did not pass. */
-function folderCommands(verdict: VerdictClass, folder: string): [string, string][] {
+function folderCommands({ verdict, world }: VerdictFile, path: string): [string, string][] {
+  if (world === 'direct') {
+    return [['run it in the simulator', `npx orrery run ${shellWord(`${path}/scenario.resolved.yaml`)} --world sim`]];
+  }
+  const folder = shellWord(path);
   const replay: [string, string] = ['replay', `npx orrery replay ${folder}`];
   if (!isOwnFailure(verdict)) return [replay];
   return [

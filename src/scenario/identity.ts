@@ -52,8 +52,7 @@ export function runId(scenario: ResolvedScenario, roleFiles: readonly string[], 
 
 /** The same from digests of the role files. */
 export function runIdOf(scenario: ResolvedScenario, own: readonly Uint8Array[], data: ValueMap): string {
-  const { world: _, recording: __, dataFolder: ___, programFolder: ____, roles, ...rest } = scenario;
-  const whole = encode([digestOfCode(), rest as unknown as Value, Object.keys(roles), own, data]);
+  const whole = encode([digestOfCode(), withoutPlaces(scenario), Object.keys(scenario.roles), own, data]);
   return toHex(sha256Node(whole)).slice(0, 12);
 }
 
@@ -74,9 +73,17 @@ export const ownCodeId = (roleFile: string): string => toHex(roleFileDigest(role
 
 /** Names everything about a run but its code: 64 hexadecimal digits. `roleFiles` are as in `runId`. */
 export function scenarioId(scenario: ResolvedScenario, roleFiles: readonly string[], data: ValueMap): string {
-  const { world: _, recording: __, dataFolder: ___, programFolder: ____, roles, ...rest } = scenario;
   const own = roleFiles.map(roleFileDigest);
-  return toHex(sha256Node(encode([rest as unknown as Value, Object.keys(roles), own, data])));
+  return toHex(sha256Node(encode([withoutPlaces(scenario), Object.keys(scenario.roles), own, data])));
+}
+
+/**
+ * A scenario without its paths, and without its world unless that is `direct`. A ledger must never take a direct run
+ * for a simulated one, which judges more.
+ */
+function withoutPlaces(scenario: ResolvedScenario): Value {
+  const { world, recording: _, dataFolder: __, programFolder: ___, roles: ____, ...rest } = scenario;
+  return { ...rest, ...(world === 'direct' && { world }) } as unknown as Value;
 }
 
 /**

@@ -17,10 +17,11 @@ import { isModulePath, type OwnModule } from '../kernel/user-code/modules.ts';
 import { programFileName } from '../kernel/user-code/programs.ts';
 import { recordingName } from '../simulator/playback/recording.ts';
 import { isPublishedFile, isShipped } from './data/data-sources.ts';
+import type { KeyRemark } from './direct.ts';
 import { describeUnnamedEdition, namesEdition } from './edition-key.ts';
 import { nearestWord } from './nearest-word.ts';
 import { isUnloaded, loadStewards, loadSystems, roleNamesIn } from './needed-systems.ts';
-import type { KeyPath, Problem } from './problems.ts';
+import { inOrderOfPlace, type KeyPath, type Problem } from './problems.ts';
 import { learnCredentials } from './programs/program-imports.ts';
 import { fileOfRole, pathOfRole, programAt, isProgramPath } from './programs/program-roles.ts';
 import { problemsOfPrograms, replacedPrograms, type ProgramWords } from './programs/program-words.ts';
@@ -227,6 +228,9 @@ async function loadAmong(
     ...(ofProperties?.problemsOfProperties(scenario, available, opened.root) ?? []),
   ];
   if (mistakes.length > 0) return { kind: 'refused', problems: mistakes };
+  const isDirect = scenario.world === 'direct' && request.isDeployed !== true && request.isUnjudged !== true;
+  const ofDirect = isDirect ? await checkDirect(scenario, registry, resolution.root) : { problems: [], notes: [] };
+  if (ofDirect.problems.length > 0) return { kind: 'refused', problems: ofDirect.problems };
   const misfit = await findMisfit(scenario, registry);
   if (misfit !== undefined) {
     return { kind: 'refused', problems: [{ ...placeOf(opened.root, misfit.path), message: misfit.message }] };
@@ -244,6 +248,7 @@ async function loadAmong(
     place: (path) => placeOf(opened.root, path),
     idleKeys,
     notes: [
+      ...ofDirect.notes,
       ...seedNotes(request.seed, scenario.seed),
       ...notesOnStoredRoles(scenario.roles, file),
       ...notesOnStoredPrograms(scenario.roles, file),
@@ -256,6 +261,20 @@ async function loadAmong(
       ...unknownRoles(scenario, available, opened.root).map(warningText),
     ],
   };
+}
+
+/** What the world `direct` refuses of a scenario, and what it leaves unjudged or unapplied. */
+async function checkDirect(
+  scenario: ResolvedScenario,
+  registry: Registry,
+  root: SourceNode,
+): Promise<{ readonly problems: readonly Problem[]; readonly notes: readonly string[] }> {
+  const { describeUnjudgeable, listDirectRefusals, listUnappliedLimits } = await import('./direct.ts');
+  const place = ({ path, message }: KeyRemark): Problem => ({ ...placeOf(root, path), message });
+  const problems = inOrderOfPlace((await listDirectRefusals(scenario, registry, root)).map(place));
+  if (problems.length > 0) return { problems, notes: [] };
+  const ofLimits = listUnappliedLimits(scenario).map(place).map(warningText);
+  return { problems, notes: [...(await describeUnjudgeable(scenario, registry)), ...ofLimits] };
 }
 
 function withExpectation(opened: Opened, phrase: string | undefined): Opened {

@@ -40,7 +40,7 @@ import { modelFilesOf, resolveLinearizable } from './properties/linearizable.ts'
 import { checkDatagrams, checkOutcomes } from './protocol-checks.ts';
 import { dataFolderKey, isVaryingSeed, listSeedKeys, vocabularyOf, youngerKey, type Registry } from './registry.ts';
 import type { ResolveContext } from './resolve-context.ts';
-import type { ResolvedScenario, WarmStart } from './resolved.ts';
+import { isLiveWorld, type ResolvedScenario, type WarmStart } from './resolved.ts';
 import { codeFiles, versionFilesIn, withOptionsOfVersions, wrongWithVersion } from './roles/role-versions.ts';
 import { eventsDefault, resolveCertainStall, resolveStalledAfter, resolveVirtualTime } from './run-limits.ts';
 import { withSiteRules } from './site-rules.ts';
@@ -284,9 +284,8 @@ class Resolver {
 
   /** False for a live run, and for one that re-creates it. */
   #isSimulated({ world, recording }: ScenarioWords): boolean {
-    return (
-      (this.#options.world ?? world ?? 'sim') === 'sim' && recording === undefined && this.#options.recreates !== true
-    );
+    const isLive = isLiveWorld(this.#options.world ?? world ?? 'sim');
+    return !isLive && recording === undefined && this.#options.recreates !== true;
   }
 
   #placing(
@@ -363,7 +362,7 @@ class Resolver {
   /** The drawn faults that the world can inject. All are drawn first, so that the rest are those of the simulator. */
   #possibleOf(drawn: ResolvedScenario['faults'], words: ScenarioWords): ResolvedScenario['faults'] {
     const world = this.#options.world ?? words.world ?? 'sim';
-    if (world === 'sim') return drawn;
+    if (!isLiveWorld(world)) return drawn;
     const leftOut = drawn.filter(({ effect }) => faultKindOf(effect).liveRefusal?.(effect, world) !== undefined);
     const names = leftOut.map(({ id, effect }) => `${id} (${effect.kind})`).join(', ');
     if (leftOut.length > 0) this.#notes.push(`chaos leaves out what the world ${world} cannot do: ${names}.`);

@@ -75,6 +75,13 @@ export interface WarmStart {
  */
 export const startSeedOf = ({ seed, warm }: Pick<ResolvedScenario, 'seed' | 'warm'>): number => warm?.seed ?? seed;
 
+/** The worlds that a scenario can name. */
+export const worldNames = ['sim', 'direct', 'memory', 'tcp'] as const;
+export type WorldName = (typeof worldNames)[number];
+
+/** Whether the nodes of a world run in real time, so that its runs do not repeat. */
+export const isLiveWorld = (world: string): boolean => world === 'memory' || world === 'tcp';
+
 export interface ResolvedScenario {
   readonly name: string;
   readonly about: string;
@@ -89,7 +96,7 @@ export interface ResolvedScenario {
   readonly siteRules?: SiteRules;
   /** Left out for a cold run. */
   readonly warm?: WarmStart;
-  readonly world: 'sim' | 'memory' | 'tcp';
+  readonly world: WorldName;
   /** Indices of the nodes of each role, in order; shrinking leaves gaps. */
   readonly nodes: Readonly<Record<string, readonly number[]>>;
   /**

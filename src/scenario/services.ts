@@ -10,6 +10,7 @@ import type { ValueMap } from '../kernel/codec.ts';
 import type { TaskPlacement, TaskDefinition } from '../kernel/node/tasks.ts';
 import type { BlobStore } from '../kernel/storage/blobs.ts';
 import type { JobQueue } from './invitations/stewardship.ts';
+import type { KeyPath } from './problems.ts';
 import type { Registry } from './registry.ts';
 
 export interface SystemServices {
@@ -21,8 +22,32 @@ export interface SystemServices {
   readonly frequentTasks?: (wanted: string) => Promise<readonly TaskDefinition[]>;
   /** Loads the queue in which a scenario with `invite` runs the system's work. */
   readonly queue?: () => Promise<JobQueue>;
+  /** Loads what the system's rounds can do in the world `direct`. */
+  readonly directRounds?: () => Promise<DirectRounds>;
   /** `changed` is called when a device was taken, or has failed. */
   readonly accelerator?: (changed?: (placement: TaskPlacement) => void) => Promise<Accelerator>;
+}
+
+/** A setting that the world `direct` cannot apply. */
+export interface DirectRefusal {
+  readonly path: KeyPath;
+  readonly because: string;
+  /** How to run without the setting, as the end of a sentence. */
+  readonly remedy: string;
+}
+
+/** What the world `direct` runs and judges of a system (direct.ts). */
+export interface DirectRounds {
+  readonly roles: readonly string[];
+  /** The adversaries that change only what a node computes. */
+  readonly adversaries: readonly string[];
+  /** The expectations that depend on neither time nor messages nor faults. */
+  readonly phrases: readonly string[];
+  /** The keys of the system's sections that need time or messages. */
+  listRefusals(
+    sections: Readonly<Record<string, ValueMap>>,
+    isWritten: (path: readonly string[]) => boolean,
+  ): readonly DirectRefusal[];
 }
 
 export interface BrowserServices {

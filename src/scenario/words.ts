@@ -24,6 +24,7 @@ import { programWords } from './programs/program-words.ts';
 import { expectationWords, type ExpectationWords } from './properties/expectations.ts';
 import { linearizableWords } from './properties/linearizable.ts';
 import { dataFolderKey, editionKeys, youngerKey, type Registry } from './registry.ts';
+import { worldNames } from './resolved.ts';
 import { warmWords } from './warm.ts';
 
 const optional = Schema.optionalKey;
@@ -75,8 +76,8 @@ function builtInWords(registry: Registry) {
     seed: described(optional(Seed), 'The seed of all random draws; 1 by default.'),
     salt: described(optional(Seed), 'Mixed into the seed, for different draws under the same seed; 0 by default.'),
     world: described(
-      optional(Schema.Literals(['sim', 'memory', 'tcp'])),
-      'The simulator (default), live nodes in one process, or live processes over TCP.',
+      optional(Schema.Literals(worldNames)),
+      'The simulator (default), federated rounds without a network or time, live nodes in one process, or live processes over TCP.',
     ),
     nodes: Schema.Struct(ofRoles).annotate({ title: 'role', description: 'The nodes of each role.' }),
     roles: optional(

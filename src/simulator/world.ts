@@ -41,6 +41,24 @@ export type AdvanceResult =
   | { readonly kind: 'waiting'; readonly job: TaskJob }
   | { readonly kind: 'budget' };
 
+/** What a run needs of the world that it advances. The direct world (direct/world.ts) has this much too. */
+export type RunningWorld = Pick<
+  SimWorld,
+  | 'begin'
+  | 'advance'
+  | 'now'
+  | 'nextAt'
+  | 'counters'
+  | 'recreation'
+  | 'pending'
+  | 'lastProgressAt'
+  | 'nodesUp'
+  | 'activeFaults'
+  | 'unfinished'
+  | 'listAbandoned'
+  | 'waits'
+>;
+
 /** One simulated network of nodes. Call `begin` or `restore`, and then `advance` until the run is done. */
 export class SimWorld implements WorldListener {
   readonly #options: SimWorldOptions;

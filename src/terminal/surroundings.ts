@@ -5,6 +5,7 @@ import type { ExportFormat } from '../report/export/export-run.ts';
 import type { JepsenFlags } from '../report/export/jepsen/choose-model.ts';
 import type { RunResult } from '../run/result.ts';
 import type { Loaded } from '../scenario/load.ts';
+import type { WorldName } from '../scenario/resolved.ts';
 import type { WireForm } from '../simulator/world-options.ts';
 import type { Engine } from './engine.ts';
 import type { Terminal } from './terminal.ts';
@@ -29,7 +30,7 @@ export interface RunObserver {
 /** Flags of `run`. */
 export interface RunFlags {
   readonly seed?: number;
-  readonly world?: 'sim' | 'memory' | 'tcp';
+  readonly world?: WorldName;
   readonly set: readonly string[];
   readonly out?: string;
   readonly watch?: boolean;
@@ -95,6 +96,7 @@ export interface DoctorFlags {
 
 /** Flags of `study`. */
 export interface StudyFlags {
+  readonly world?: 'sim' | 'direct';
   readonly out?: string;
   readonly jobs?: number;
   readonly seeds?: string;

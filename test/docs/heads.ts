@@ -55,6 +55,7 @@ export const followedGuides: Readonly<Record<string, Preparation>> = {
   'learning/secure-aggregation': {},
   'learning/strategies': {},
   'learning/trainers': { pythonModule: 'numpy' },
+  'learning/tuning': {},
   'learning/ways-of-training': {},
   'operate/abuse-controls': {},
   'operate/live': {},

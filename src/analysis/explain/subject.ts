@@ -9,7 +9,7 @@ import { dirname, join, resolve } from 'node:path';
 import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
-import { openRunFolder } from '../../run/folder/open.ts';
+import { openRunFolder, refuseDirectRun } from '../../run/folder/open.ts';
 import { runFiles } from '../../run/folder/place.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { loadScenario } from '../../scenario/load.ts';
@@ -72,6 +72,7 @@ export async function findSubject(request: SubjectRequest): Promise<FoundSubject
     if (stored.verdict.trace === '-') {
       return refused(`orrery: the run in ${path} has no trace, so there is nothing to run again`);
     }
+    if (stored.verdict.verdict !== 'pass') refuseDirectRun(stored.verdict, path, 'explain');
     if (stored.verdict.verdict === 'pass') {
       const passed = await load(request, join(stored.path, runFiles.scenario), stored.verdict.trace);
       return passed.kind === 'found' && expectsViolation(passed.subject)
@@ -112,7 +113,8 @@ async function load(
   if (loaded.kind === 'refused') return refused(...loaded.problems.map(problemText));
   const { scenario, registry, notes } = loaded;
   if (scenario.world !== 'sim') {
-    return refused(`orrery: only simulated runs can be explained; this one ran in "${scenario.world}"`);
+    const advice = scenario.world === 'direct' ? ': add --set world=sim' : '';
+    return refused(`orrery: only simulated runs can be explained; this one ran in "${scenario.world}"${advice}`);
   }
   const data = await readDataFiles(scenario, registry, loaded.place, dataFolder, request.opening);
   if (data.kind === 'refused') return refused(...data.problems.map(problemText));

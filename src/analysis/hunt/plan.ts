@@ -257,7 +257,9 @@ function toKeyed(root: SourceNode, registry: Registry): SourceNode {
 }
 
 function findUnhuntable({ scenario: { world, recording }, place }: LoadedScenario): Problem | undefined {
-  if (world !== 'sim') return { ...place(['world']), message: `a hunt runs in the world "sim", not in "${world}"` };
+  if (world !== 'sim') {
+    return { ...place(['world']), message: `a hunt runs in the world "sim", not in "${world}": add --set world=sim` };
+  }
   if (recording === undefined) return undefined;
   return { ...place(['recording']), message: 'a re-created live run has no other seeds, so it cannot be hunted' };
 }

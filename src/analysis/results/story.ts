@@ -57,7 +57,8 @@ export function sketchStory(
   faults: readonly TimedFault[],
   ancestors: Judged['ancestors'] = () => [],
 ): FailureStory | undefined {
-  if (finding === undefined || !isOwnFailure(finding.class)) return undefined;
+  // A direct run has no steps or faults to tell of.
+  if (finding === undefined || !isOwnFailure(finding.class) || world === 'direct') return undefined;
 
   const own = { ...finding, sequence: finding.event, words: finding.message.split('\n')[0]! };
   // An expectation may build its facts itself, and a ledger refuses malformed ones.

@@ -10,6 +10,7 @@ import { isAbsolute, join, relative } from 'node:path';
 import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
+import { shellWord } from '../../platform/user-shell.ts';
 import { namedRun } from '../../run/folder/named-run.ts';
 import { openRunFolder } from '../../run/folder/open.ts';
 import { defaultRunPath, runFiles } from '../../run/folder/place.ts';
@@ -96,7 +97,11 @@ async function openFile(
   if (loaded.kind === 'refused') return refused(...loaded.problems.map(problemText));
   const { scenario, registry, place } = loaded;
   if (scenario.world !== 'sim') {
-    return refused(`orrery: only runs of the simulator can be shrunk, and this one ran in ${scenario.world}`);
+    const advice =
+      scenario.world === 'direct'
+        ? `. Shrink it there: npx orrery shrink ${shellWord(fromHere(file))} --set world=sim`
+        : '';
+    return refused(`orrery: only runs of the simulator can be shrunk, and this one ran in ${scenario.world}${advice}`);
   }
   const data = await readDataFiles(scenario, registry, place, dataFolder, { isHunt: true });
   if (data.kind === 'refused') return refused(...data.problems.map(problemText));

@@ -16,7 +16,7 @@ import { loadScenario, type Loaded, type LoadRequest } from '../../scenario/load
 import { nearestWord } from '../../scenario/nearest-word.ts';
 import { problemText, type KeyPath, type Problem, type ReportProblem } from '../../scenario/problems.ts';
 import type { Registry } from '../../scenario/registry.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { isLiveWorld, type ResolvedScenario } from '../../scenario/resolved.ts';
 import { programKey } from '../../scenario/subprocesses/programs.ts';
 import type { Change } from '../../scenario/text/overrides.ts';
 import { decodeStrictly } from '../../scenario/text/schema-problems.ts';
@@ -45,6 +45,8 @@ export interface StudyPlan {
   /** The scenario file, as a path from the working folder. */
   readonly scenarioFile: string;
   readonly grid: 'full' | 'small';
+  /** Set if any of its runs is direct. */
+  readonly world?: 'direct';
   readonly axes: readonly Axis[];
   readonly cells: readonly Cell[];
   readonly seeds: readonly number[];
@@ -75,6 +77,8 @@ export type Planned =
 export interface PlanRequest extends Pick<LoadRequest, 'variables'> {
   readonly file: string;
   readonly grid: 'full' | 'small';
+  /** Wins over the key `world` of the scenario. */
+  readonly world?: 'sim' | 'direct' | undefined;
   readonly systems: readonly SystemDefinition[];
   /** The folder of data files; undefined when none is set. */
   readonly dataFolder: string | undefined;
@@ -110,7 +114,8 @@ class Planner {
     this.#scenarioFile = isAbsolute(scenario) ? scenario : join(dirname(request.file), scenario);
     this.#cells = cellsOf(study.axes);
     const smallSet = request.grid === 'small' ? changesOf(nodeAt(study.root, ['small', 'set'])) : [];
-    this.#changes = [...changesOf(nodeAt(study.root, ['set'])), ...smallSet];
+    const ofWorld = request.world === undefined ? [] : [plainChange('world', request.world, { file: '--world' })];
+    this.#changes = [...changesOf(nodeAt(study.root, ['set'])), ...smallSet, ...ofWorld];
   }
 
   readonly #report: ReportProblem = (path, message, nearest) => {
@@ -126,7 +131,9 @@ class Planner {
         if (this.#messages.size >= messagesMax) return { kind: 'refused', messages: [...this.#messages] };
       }
     }
+    const isDirect = this.#runs.some(({ scenario }) => scenario.world === 'direct');
     const measures = this.#registry === undefined ? [] : chooseMeasures(words.measures, this.#registry, this.#report);
+    if (isDirect) refuseSimulatedMeasures(words.measures, this.#registry!, this.#report);
     if (this.#messages.size > 0) return { kind: 'refused', messages: [...this.#messages] };
     const { time, memory } = words.limits ?? {};
     const plan: StudyPlan = {
@@ -134,6 +141,7 @@ class Planner {
       about: words.about,
       scenarioFile: this.#scenarioFile,
       grid: this.#request.grid,
+      ...(isDirect && { world: 'direct' }),
       axes,
       cells: this.#cells,
       seeds,
@@ -187,9 +195,9 @@ class Planner {
     this.#keys.set(cell, { root, idleKeys });
     const idle = new Set(idleKeys.map(warningText));
     for (const note of [...loaded.notes, ...data.notes]) if (!idle.has(note)) this.#notes.add(note);
-    if (loaded.scenario.world !== 'sim') {
+    if (isLiveWorld(loaded.scenario.world)) {
       return void this.#messages.add(
-        `${this.#request.file}: a study runs in the world "sim", not in "${loaded.scenario.world}"`,
+        `${this.#request.file}: a study runs in the world "sim" or "direct", not in "${loaded.scenario.world}"`,
       );
     }
     if (loaded.scenario.recording !== undefined) {
@@ -268,6 +276,21 @@ export function chooseMeasures(
   words.forEach((choice, index) => choose(choice, ['measures', index]));
   if (!words.map(columnOf).includes(passedMeasure)) choose(passedMeasure, ['measures']);
   return chosen;
+}
+
+/** Reports the measures of time, traffic and devices, which a direct run does not have. */
+function refuseSimulatedMeasures(
+  words: readonly MeasureChoiceWords[],
+  registry: Registry,
+  report: ReportProblem,
+): void {
+  const known = studyMeasures(registry);
+  for (const [index, choice] of words.entries()) {
+    const measure = known.get(typeof choice === 'string' ? choice : choice.measure);
+    if (measure === undefined || measure.worksDirectly === true) continue;
+    const reason = `the world direct has no network or time, so it cannot measure "${measure.name}"`;
+    report(['measures', index], `${reason}. Use the world sim, or remove the measure`);
+  }
 }
 
 function measureOf(

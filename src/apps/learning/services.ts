@@ -37,6 +37,7 @@ export const services: LiveServices = {
   publishedFiles: knownDataFiles.map(publishedFileOf),
   dataSource: (name) => folderSourceOf(name) ?? policySourceOf(name),
   queue: async () => (await import('./simulated-queue/job-queue.ts')).jobQueue,
+  directRounds: async () => (await import('./direct-rounds.ts')).directRounds,
   backend: {
     wideKernels: denseKernels,
     async start(compiled) {

@@ -73,8 +73,8 @@ async function makeEach(
   terminal: Terminal,
 ): Promise<number> {
   const codes: number[] = [];
-  const folderOf = ({ name, grid }: StudyPlan): string =>
-    flags.out ?? join('studies', grid === 'small' ? `${name}-small` : name);
+  const folderOf = ({ name, grid, world }: StudyPlan): string =>
+    flags.out ?? join('studies', `${name}${grid === 'small' ? '-small' : ''}${world === 'direct' ? '-direct' : ''}`);
   for (const file of files) {
     const ended = await session.conduct(file, flags.grid, (plan) => refuseForeignFolder(folderOf(plan)));
     if (ended.kind === 'done') {
@@ -131,8 +131,8 @@ async function makeGallery(
 }
 
 /** The flags that affect the results. */
-function pastedFlags({ grid, seeds, set }: StudyFlags): PastedStudy {
-  return { grid, set, ...(seeds === undefined ? {} : { seeds }) };
+function pastedFlags({ grid, seeds, set, world }: StudyFlags): PastedStudy {
+  return { grid, set, world, ...(seeds === undefined ? {} : { seeds }) };
 }
 
 /** Prints the results and the last line, and returns the exit code. */

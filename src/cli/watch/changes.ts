@@ -1,6 +1,7 @@
 /** Compares two runs of `--watch`: verdict, findings, trace and measures. */
 import { findingTitle } from '../../judge/verdict.ts';
 import type { RunResult } from '../../run/result.ts';
+import { isLiveWorld } from '../../scenario/resolved.ts';
 import { verdictStyle, type StyledLine } from '../styled-lines.ts';
 
 export type ComparedRun = Pick<RunResult, 'verdict' | 'measures'>;
@@ -24,7 +25,7 @@ export function changeLines(before: ComparedRun, after: ComparedRun): StyledLine
     ...[
       ...isFound.filter((title) => !wasFound.includes(title)).map((title) => `new ${title}`),
       ...wasFound.filter((title) => !isFound.includes(title)).map((title) => `no longer ${title}`),
-      `${is.world === 'sim' ? 'trace' : 'journal'}: ${hash}`,
+      `${isLiveWorld(is.world) ? 'journal' : 'trace'}: ${hash}`,
       ...(changed.length === 0
         ? ['measures: unchanged']
         : changed.map((name) => `${name}: ${changeText(old.get(name), now.get(name))}`)),

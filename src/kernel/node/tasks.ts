@@ -14,6 +14,11 @@ export interface TaskContext {
   read(ref: BlobRef): Uint8Array;
   /** Keeps a large result and returns its name. */
   write(bytes: Uint8Array): BlobRef;
+  /**
+   * @internal Keeps a result that no node reads after the next round, and that is never stored. Its name need not be
+   * its hash. Present only in the world `direct`.
+   */
+  readonly writeTransient?: ((bytes: Uint8Array) => BlobRef) | undefined;
   /** The platform's SHA-256, for a task that hashes much. All implementations give the same bytes. */
   readonly sha256?: Sha256 | undefined;
   /** Present where the thread computes for one live node, so that what this node gives up is of use to no other. */

@@ -344,6 +344,11 @@ function makeResult(
   return { ...result, metrics, own: { weights: writeVectors([trained.weights], context), test } };
 }
 
+/** The context in which an update is written. Only its own round needs it, so a world may spare it the hash. */
+function forUpdate(context: TaskContext): TaskContext {
+  return context.writeTransient === undefined ? context : { ...context, write: context.writeTransient };
+}
+
 /** Writes a change of the weights as an update of one vector. `pack` adds what travels with it. */
 function writeUpdate(
   input: Input,
@@ -352,7 +357,7 @@ function writeUpdate(
   pack: (bytes: Uint8Array) => Uint8Array = (bytes) => bytes,
 ): Pick<TrainResult, 'update' | 'kept'> {
   const kept = applyMomentum(input, change, context);
-  return { update: context.write(pack(bytesOfFloats(change))), ...(kept && { kept }) };
+  return { update: forUpdate(context).write(pack(bytesOfFloats(change))), ...(kept && { kept }) };
 }
 
 /** The quadratic model also trains on machines without SIMD. */
@@ -415,7 +420,7 @@ function updateByStrategy(
     ...(own.length > 0 && { personal: writeVectors(own, context) }),
     ...applyMomentum(input, sent[0]!, context),
   };
-  return { update: writeVectors(sent, context), ...(Object.keys(kept).length > 0 && { kept }) };
+  return { update: writeVectors(sent, forUpdate(context)), ...(Object.keys(kept).length > 0 && { kept }) };
 }
 
 function afterTraining(

@@ -11,7 +11,7 @@ import { TraceRefused } from '../../judge/trace-format.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
-import { openRunFolder, type OpenRun } from '../../run/folder/open.ts';
+import { openRunFolder, refuseDirectRun, type OpenRun } from '../../run/folder/open.ts';
 import type { ReadingWatch } from '../../run/folder/trace-files.ts';
 import type { VerdictFile } from '../../run/folder/verdict-file.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';
@@ -104,6 +104,7 @@ export async function exportRun(request: ExportRequest): Promise<Export> {
       const write = await chosen.numbers();
       return { verdict, ending, bytes: closing(run, write(numbersOf(stored, about, { folder, format, systems }))) };
     }
+    refuseDirectRun(verdict, folder, `export as ${format}; csv and tensorboard take its numbers`);
     const { writer, notes } =
       'writer' in chosen
         ? { writer: new (await chosen.writer())(about), notes: [] }

@@ -103,9 +103,10 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
   const read = reports.map((report) => ({ ...report, tables: report.reader.tables() }));
   const measured = measures.tables();
   const quality = measured.find(({ measure }) => measure.name === vocabulary.progress?.quality);
-  const cost = quality && qualityCostOf(quality, traffic, endUs, traceReadUntilUs);
+  const hasCost = quality !== undefined && verdict.world !== 'direct';
+  const cost = hasCost ? qualityCostOf(quality, traffic, endUs, traceReadUntilUs) : undefined;
   const costListing = cost && {
-    title: `Traffic and ${quality.measure.name}`,
+    title: `Traffic and ${quality!.measure.name}`,
     table: cost.totals,
     lead: 'What all nodes together had sent: messages, the blobs that they name, envelopes and signatures.',
     isInSummary: vocabulary.progress?.isTrafficInSummary?.(scenario.sections) === true,

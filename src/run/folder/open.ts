@@ -44,6 +44,16 @@ export interface OpenRun {
 export const againLine = (folder: string, verb: 'run' | 'why' = 'run'): string =>
   `npx orrery ${verb} ${shellWord(join(folder, runFiles.scenario))}`;
 
+/**
+ * Throws `FolderRefused` for a run of the world `direct`, with the command that simulates it. `purpose` is what the
+ * caller would do with the run's steps, such as `show`.
+ */
+export function refuseDirectRun({ world }: Pick<VerdictFile, 'world'>, folder: string, purpose: string): void {
+  if (world !== 'direct') return;
+  const reason = `${folder} ran in the world direct, which records no steps or messages to ${purpose}`;
+  throw new FolderRefused(`${reason}. Simulate it first: ${againLine(folder)} --world sim`, folder);
+}
+
 export interface OpenOptions {
   readonly sha256: Sha256;
   /** Whether a run that was cut short is accepted. */

@@ -26,6 +26,7 @@ import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { answersFolder } from '../../platform/subprocesses/kept-answers.ts';
 import { isDraft } from '../../platform/whole-file.ts';
 import { programsFolder } from '../../scenario/programs/stored-programs.ts';
+import { isLiveWorld, type WorldName } from '../../scenario/resolved.ts';
 import { rolesFolder } from '../../scenario/roles/stored-roles.ts';
 import { againFrom, finishKilled } from './killed.ts';
 import { linkTo } from './links.ts';
@@ -152,17 +153,18 @@ export interface RunPaths {
 interface RunName {
   readonly name: string;
   readonly seed: number;
-  readonly world: 'sim' | 'memory' | 'tcp';
+  readonly world: WorldName;
 }
 
 /**
  * Where a run is kept unless the user says otherwise: `runs/<scenario>/<seed>` under `root`. Live runs, which cannot be
- * reproduced, have folders of their own beside it, and the newest is found under that path too.
+ * reproduced, have folders of their own beside it, and the newest is found under that path too. A direct run is in
+ * `<seed>-direct`, so that it can be compared with the simulated one.
  */
 export function defaultPlace(root: string, { name, seed, world }: RunName, ending = ''): RunPaths {
-  const path = `${defaultRunPath(root, name, seed)}${ending}`;
+  const path = `${defaultRunPath(root, name, seed)}${world === 'direct' ? '-direct' : ''}${ending}`;
   const latest = latestPath(root);
-  return world === 'sim' ? { folder: path, latest } : { folder: livePaths(path).next, newest: path, latest };
+  return isLiveWorld(world) ? { folder: livePaths(path).next, newest: path, latest } : { folder: path, latest };
 }
 
 /** The path that names the run of a scenario and seed: `runs/<scenario>/<seed>` under `root`. */

@@ -9,6 +9,7 @@ import { existsSync, lstatSync, readFileSync, readdirSync, renameSync, rmSync } 
 import { basename, dirname, join } from 'node:path';
 import { orRefuse } from '../../platform/refused.ts';
 import { draftOf } from '../../platform/whole-file.ts';
+import { isLiveWorld } from '../../scenario/resolved.ts';
 import { parseVerdictFile, type VerdictFile } from './verdict-file.ts';
 
 /** What is known of a run by its folder; `unreadable` for a verdict of another version. */
@@ -29,7 +30,7 @@ function isRepeatable({ world, verdict, findings }: VerdictFile): boolean {
   // A crash in a role's step names its node; any other crash is attributed to the machine.
   const isOfMachine =
     verdict === 'crash' && findings.some((finding) => finding.class === 'crash' && finding.node === '');
-  return world === 'sim' && verdict !== 'nondeterministic' && !isOfMachine;
+  return !isLiveWorld(world) && verdict !== 'nondeterministic' && !isOfMachine;
 }
 
 /**
@@ -46,7 +47,7 @@ export function fateOf(earlier: StoredVerdict, now: StoredVerdict): Fate {
   if (typeof now !== 'object' || !isRepeatable(earlier)) return isSame(earlier, now) ? 'replaced' : 'kept';
   if (!isWhole(earlier) || isSame(earlier, now)) return 'replaced';
   // Two differing runs with the same id show nondeterminism, which a rerun may not reproduce.
-  return earlier.id === now.id && now.world === 'sim' ? 'kept' : 'before';
+  return earlier.id === now.id && !isLiveWorld(now.world) ? 'kept' : 'before';
 }
 
 /** The fate of the folder `earlier`. One that could be replaced is kept if it holds work of the user. */
@@ -85,7 +86,7 @@ export function discard(folder: string): void {
 
 /** Whether two runs are the same to the last bit. */
 function isSame(earlier: VerdictFile, now: StoredVerdict): boolean {
-  if (typeof now !== 'object' || earlier.world !== 'sim' || now.world !== 'sim') return false;
+  if (typeof now !== 'object' || isLiveWorld(earlier.world) || isLiveWorld(now.world)) return false;
   return earlier.id === now.id && earlier.trace === now.trace;
 }
 

@@ -8,6 +8,7 @@ import * as Schema from 'effect/Schema';
 import { exitCodes, type VerdictClass } from '../../judge/verdict.ts';
 import { parseJson } from '../../kernel/values/plain-values.ts';
 import { timelineOutcomes } from '../../kernel/verdicts/call-timeline.ts';
+import { worldNames } from '../../scenario/resolved.ts';
 
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
 const Seconds = Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0));
@@ -68,7 +69,7 @@ export const VerdictFile = Schema.Struct({
   verdict: VerdictName,
   scenario: Schema.String,
   seed: Count,
-  world: Schema.Literals(['sim', 'memory', 'tcp']),
+  world: Schema.Literals(worldNames),
   /** Hash of the trace in hexadecimal; `-` where there is none. */
   trace: Schema.String.check(Schema.isPattern(/^(?:-|[0-9a-f]{64})$/u)),
   id: Schema.String.check(Schema.isPattern(/^(?:-|[0-9a-f]{12})$/u)),

@@ -15,7 +15,7 @@ import { encode, type Value } from '../../kernel/codec.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { isLiveWorld, type ResolvedScenario } from '../../scenario/resolved.ts';
 import { encodeRecording } from '../../simulator/playback/recording.ts';
 import { openRunFolder } from '../folder/open.ts';
 import { runFiles } from '../folder/place.ts';
@@ -37,7 +37,7 @@ export async function openLiveRun(
 ): Promise<RecordedSource> {
   const stored = openRunFolder(path, { sha256: sha256Node, acceptPartial: true });
   try {
-    if (stored.verdict.world === 'sim') {
+    if (!isLiveWorld(stored.verdict.world)) {
       const words = `${path} is not a live run: a simulated run is edited in its ${runFiles.scenario}, and run from there`;
       throw new FolderRefused(words, path);
     }

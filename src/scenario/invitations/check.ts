@@ -10,7 +10,7 @@ import { listObjectionsToInviting } from '../machines/joining-refusals.ts';
 import { castStandIns } from '../machines/placed-sections.ts';
 import type { ReportProblem } from '../problems.ts';
 import { youngerKey, type Registry } from '../registry.ts';
-import type { ResolvedScenario } from '../resolved.ts';
+import { isLiveWorld, type ResolvedScenario } from '../resolved.ts';
 import { planFirstRoster, sitesOf } from './first-roster.ts';
 
 /** A scenario with only the nodes that a deployment has. */
@@ -42,7 +42,7 @@ const listedIn = ({ founders, invited }: FirstRoster): NodeId[] => [
 export function checkInvitations(scenario: ResolvedScenario, registry: Registry, report: ReportProblem): void {
   const { roles, simulation } = registry.stewardship!;
   const key = youngerKey('invite', registry);
-  if (simulation !== undefined && (scenario.world !== 'sim' || scenario.recording !== undefined)) {
+  if (simulation !== undefined && (isLiveWorld(scenario.world) || scenario.recording !== undefined)) {
     const remedy = 'use the world sim, or start real nodes with orrery deploy';
     report([key], `a live run gives every node its key, and starts no registrar: ${remedy}`);
   }

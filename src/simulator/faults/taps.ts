@@ -10,10 +10,16 @@ import type { Frame } from '../../host/frames.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
-import { childKey, seedKey } from '../../kernel/draws.ts';
+import { childKey, seedKey, type DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { Timeline } from '../timeline.ts';
+import type { SimEvent } from '../timeline.ts';
+
+/** Where the inputs of listeners are queued: the simulator's timeline, or the queue of the direct world. */
+interface TapQueue {
+  readonly now: Micros;
+  push(at: Micros, key: DrawKey, event: Extract<SimEvent, { kind: 'overheard' }>): unknown;
+}
 
 interface Listener {
   readonly node: NodeId;
@@ -26,9 +32,9 @@ interface Listener {
 export class Taps {
   readonly #listeners: readonly Listener[];
   readonly #trafficListeners: readonly Listener[];
-  readonly #timeline: Timeline;
+  readonly #timeline: TapQueue;
 
-  constructor(nodes: readonly NodeSpecification[], timeline: Timeline) {
+  constructor(nodes: readonly NodeSpecification[], timeline: TapQueue) {
     this.#timeline = timeline;
     const withTap = (...taps: readonly Tap[]): Listener[] =>
       nodes.flatMap(({ id, wrapping }) =>

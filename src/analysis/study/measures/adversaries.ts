@@ -13,6 +13,7 @@ export const adversaryScore: StudyMeasure = {
   about: 'The last number from 0 to 1 that a wrapped node recorded in a field of an observation: with { of, field }.',
   unit: '',
   isShare: false,
+  worksDirectly: true,
   bounds: { min: 0, max: 1 },
   parameters: Schema.Struct({ of: Schema.String, field: Schema.String }) as unknown as LooseSchema,
   refuse: refuseUnknownKind,

@@ -69,6 +69,7 @@ export const countMeasures: readonly StudyMeasure[] = [
     about: 'Whether the run passed: every expectation of its scenario came true. Always in the table.',
     unit: 'share of runs',
     isShare: true,
+    worksDirectly: true,
     parameters: noParameters,
     start: () => ({ end: (_, passed) => (passed ? 1 : 0) }),
   },
@@ -77,6 +78,7 @@ export const countMeasures: readonly StudyMeasure[] = [
     about: 'How often honest nodes recorded a kind of observation: with { of }.',
     unit: 'times',
     isShare: false,
+    worksDirectly: true,
     parameters: Schema.Struct({ of: Schema.String }) as unknown as LooseSchema,
     refuse: refuseUnknownKind,
     start: ({ of }) => new KindCount(String(of)),
@@ -87,6 +89,7 @@ export const countMeasures: readonly StudyMeasure[] = [
       'The mean of all values that honest nodes reported for a measure, in its unit: with { of }, or { of, fromRound }.',
     unit: '',
     isShare: false,
+    worksDirectly: true,
     bounds: {},
     parameters: Schema.Struct({
       of: Schema.String,

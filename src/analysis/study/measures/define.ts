@@ -28,6 +28,8 @@ export interface StudyMeasure {
   readonly unit: string;
   /** Whether each run gives 0 or 1, so that the mean is a share of runs with a Wilson interval. */
   readonly isShare: boolean;
+  /** Whether it needs neither time nor messages nor devices, so that a direct run has it. */
+  readonly worksDirectly?: true;
   /** What its values can be. */
   readonly bounds?: Bounds;
   /** Decodes what the study says under `with`. */

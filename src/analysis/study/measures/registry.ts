@@ -34,6 +34,7 @@ function takeLastValue({ name, about, unit, bounds }: Measure): StudyMeasure {
     about: `${about} The last value of the run.`,
     unit: unit ?? '',
     isShare: false,
+    worksDirectly: true,
     ...(bounds === undefined ? {} : { bounds }),
     parameters: noParameters,
     start: () => ({ end: ({ outcome }) => outcome.legacyMeasures?.[name] ?? outcome.measures[name] ?? null }),

@@ -94,6 +94,7 @@ export const roundMeasures: readonly StudyMeasure[] = [
     about: 'Rounds that were closed.',
     unit: 'rounds',
     isShare: false,
+    worksDirectly: true,
     parameters: noParameters,
     start: () => ({ end: ({ outcome }) => outcome.rounds }),
   },

@@ -35,7 +35,7 @@ export async function openLive(
 ): Promise<LiveRun> {
   if (world !== undefined && world !== 'sim') {
     throw new CommandRefused(
-      `--from-journal re-creates a run in the simulator, and --world ${world} would run it live`,
+      `--from-journal re-creates a run in the simulator, and --world ${world} would run it ${world === 'direct' ? 'without a network' : 'live'}`,
     );
   }
   const path = namedRun(run);

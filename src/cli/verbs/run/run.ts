@@ -14,7 +14,7 @@ import { countLadderSeeds, describeAttack } from '../../../scenario/faults/attac
 import { loadScenario } from '../../../scenario/load.ts';
 import { loadSystems } from '../../../scenario/needed-systems.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
-import type { ResolvedScenario } from '../../../scenario/resolved.ts';
+import { isLiveWorld, type ResolvedScenario } from '../../../scenario/resolved.ts';
 import { overridesOf } from '../../../scenario/switches.ts';
 import { carrierNoteText } from '../../../scenario/warnings.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
@@ -65,7 +65,7 @@ export async function runScenario(file: string, flags: RunFlags, surroundings: S
   if (loaded.kind === 'refused') return endInvalid(request, undefined, loaded.problems.map(problemText));
   for (const note of loaded.notes) terminal.words(note);
   refuseInapplicableFlags(loaded.scenario.world, flags);
-  if (loaded.scenario.world !== 'sim') await tellUnappliedKeys(loaded, request);
+  if (isLiveWorld(loaded.scenario.world)) await tellUnappliedKeys(loaded, request);
   observer?.loaded(loaded);
   const folders = dataFoldersOf(terminal.environment);
   const reading = {
@@ -118,7 +118,7 @@ function refuseInapplicableFlags(world: ResolvedScenario['world'], { twice, pure
       `--pack requires --world tcp, whose nodes are processes; this run uses the world ${world}`,
     );
   }
-  if (world === 'sim') return;
+  if (!isLiveWorld(world)) return;
   if (wire !== undefined) throw new CommandRefused('--wire requires --world sim: live nodes always exchange bytes');
   const flag = twice === true ? 'twice' : pure === true ? 'pure' : undefined;
   if (flag === undefined) return;
@@ -140,7 +140,7 @@ async function execute(
   const size = [
     describeNodes(scenario, registry),
     ...(byzantine === 0 ? [] : [`${byzantine} of them Byzantine`]),
-    counted(scenario.faults.length, 'fault'),
+    scenario.world === 'direct' ? 'in the world direct' : counted(scenario.faults.length, 'fault'),
     ...(scenario.warm === undefined ? [] : [`the warm start of seed ${scenario.warm.seed}`]),
   ].join(', ');
   // Notes appear together with the title, once the data are known to be usable, so that an error appears

@@ -2,12 +2,12 @@
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { nodeIdsOf } from '../../../live/service/network/roster.ts';
-import type { ResolvedScenario } from '../../../scenario/resolved.ts';
+import { isLiveWorld, type ResolvedScenario } from '../../../scenario/resolved.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 
 /** `text` is `all`, or roles and nodes separated by commas. Throws `CommandRefused`. */
 export function webGpuNodes(text: string, { world, nodes }: ResolvedScenario): NodeId[] {
-  if (world === 'sim') {
+  if (!isLiveWorld(world)) {
     throw new CommandRefused(
       '--webgpu requires --world memory or tcp: simulated runs are bit-exact, and devices round differently',
     );

@@ -59,7 +59,8 @@ export type TimeoutOptions = {
   readonly shardsGraceUs?: Micros;
 };
 
-const assumedBitsPerSecond = 20_000_000;
+/** The default of `bandwidth`. */
+export const assumedBitsPerSecond = 20_000_000;
 /** How fast a node is assumed to hash, copy and save a blob. It may be silent for that long. */
 const handledBytesPerSecond = 100_000_000;
 const allowanceSecondsMax = 7 * 86_400;

@@ -1,0 +1,112 @@
+/**
+ * Computes the tasks of a direct run, and frees their blobs.
+ *
+ * A round of many small trainings spends more on hashing updates and on passing them between threads than on training.
+ * So a light task runs on this thread, and what it writes as transient is named by the task's input, which decides the
+ * content just as well. Such a blob is freed a round later, although the worker that made it still knows its name.
+ */
+import type { TaskAnswer, TaskJob, TaskRunner } from '../host/task-runner.ts';
+import { encode, type Value } from '../kernel/codec.ts';
+import { toHex } from '../kernel/encoding/bytes.ts';
+import type { TaskDefinition } from '../kernel/node/tasks.ts';
+import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/storage/blobs.ts';
+import { computeLargeTask } from '../platform/watchdog.ts';
+import type { BlobRoots } from '../simulator/direct/world.ts';
+import { runTask } from './inline-runner.ts';
+
+/** A task of fewer floating-point operations is light. The others take long enough to be worth a thread and a hash. */
+const heavyWorkMin = 100_000_000;
+
+/** A collection walks the memory of all nodes, so it waits until the blobs have grown by this much. */
+const bytesBeforeCollection = 32 * 1024 * 1024;
+
+/** A task that is computed when its answer is first asked for, unless it has gone to a thread by then. */
+interface DeferredTask {
+  readonly task: TaskDefinition;
+  readonly input: Value;
+  onThread?: TaskJob;
+  answer?: TaskAnswer | undefined;
+}
+
+/** The runner of one run. Its answers do not depend on whether it has threads. */
+export class DirectRunner implements TaskRunner {
+  readonly #blobs: BlobStore;
+  readonly #threads: TaskRunner | undefined;
+  /** The tasks of this round by the digests of their inputs. Aggregators and colluders ask for the same ones. */
+  readonly #ofRound = new Map<string, DeferredTask>();
+  /** The heavy tasks that have not begun. */
+  readonly #heavy = new Set<DeferredTask>();
+  /** The names of the transient blobs of this round, and of those that are freed at its end. */
+  #newTransients: string[] = [];
+  #oldTransients: string[] = [];
+  #bytesAfterCollection = 0;
+
+  constructor(blobs: BlobStore, threads?: TaskRunner) {
+    this.#blobs = blobs;
+    this.#threads = threads;
+  }
+
+  begin(task: TaskDefinition, input: Value): TaskJob {
+    const digest = this.#digestOf([task.name, task.version, input]);
+    const isHeavy = task.work(input) >= heavyWorkMin;
+    const deferred = this.#ofRound.get(digest) ?? { task, input };
+    if (isHeavy && !this.#ofRound.has(digest)) this.#heavy.add(deferred);
+    this.#ofRound.set(digest, deferred);
+    return {
+      answer: () => (deferred.answer ??= isHeavy ? this.#answerHeavy(deferred) : this.#answerLight(deferred, digest)),
+      ready: () => deferred.onThread?.ready() ?? Promise.resolve(),
+    };
+  }
+
+  #digestOf(value: Value): string {
+    return toHex(this.#blobs.sha256(encode(value)));
+  }
+
+  #answerLight({ task, input }: DeferredTask, digest: string): TaskAnswer {
+    const blobs = this.#blobs;
+    let written = 0;
+    const putTransient = (bytes: Uint8Array): BlobRef => {
+      written += 1;
+      const ref = { blob: this.#digestOf([digest, written]), bytes: bytes.length };
+      blobs.putHashed(ref, bytes);
+      this.#newTransients.push(ref.blob);
+      return ref;
+    };
+    const store = { sha256: blobs.sha256, get: blobs.get.bind(blobs), put: blobs.put.bind(blobs), putTransient };
+    return computeLargeTask(task.name, () => runTask(task, input, store));
+  }
+
+  /** A thread gains nothing for a task that is alone, such as the evaluation of a round, so only several go there. */
+  #answerHeavy(deferred: DeferredTask): TaskAnswer | undefined {
+    if (this.#threads !== undefined && this.#heavy.size > 1) {
+      for (const other of this.#heavy) other.onThread = this.#threads.begin(other.task, other.input);
+      this.#heavy.clear();
+    }
+    if (deferred.onThread !== undefined) return deferred.onThread.answer();
+
+    this.#heavy.delete(deferred);
+    const { task, input } = deferred;
+    return computeLargeTask(task.name, () => runTask(task, input, this.#blobs));
+  }
+
+  /** Frees the transient blobs of the round before, unless an adversary holds them, and at times all other garbage. */
+  endRound({ all, ofAdversaries }: BlobRoots): void {
+    const blobs = this.#blobs;
+    const held = new Set<string>();
+    for (const value of ofAdversaries) forEachBlobRef(value, ({ blob }) => held.add(blob));
+    for (const name of this.#oldTransients) {
+      if (held.has(name)) this.#newTransients.push(name);
+      else blobs.remove(name);
+    }
+    this.#oldTransients = this.#newTransients;
+    this.#newTransients = [];
+
+    if (blobs.residentBytes >= this.#bytesAfterCollection + bytesBeforeCollection) {
+      // A node that shares a task with another one may not have got its answer yet.
+      const answers = Array.from(this.#ofRound.values(), ({ answer }) => answer ?? null);
+      blobs.collect([...all, ...answers]);
+      this.#bytesAfterCollection = blobs.residentBytes;
+    }
+    this.#ofRound.clear();
+  }
+}

@@ -1,0 +1,76 @@
+/** Executes a scenario in the world `direct`, and withholds the verdict on what that world cannot judge. */
+import { startBackends } from '../compute/backends.ts';
+import { DirectRunner } from '../compute/direct-runner.ts';
+import type { ThreadPool } from '../compute/threads.ts';
+import type { Finding } from '../judge/verdict.ts';
+import { present } from '../kernel/assert.ts';
+import { listUnjudgeable } from '../scenario/direct.ts';
+import { vocabularyOf, type Registry } from '../scenario/registry.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { DirectWorld } from '../simulator/direct/world.ts';
+import { execute, type ExecutePorts, type Execution } from './execute.ts';
+import type { RunProgress } from './result.ts';
+
+/** Each slice of the loop costs the watchdog a thread, and here a slice includes the tasks. */
+const sliceSecondsMax = 0.25;
+
+/** What differs from a simulated run. Give `execute` ports whose runner is, or wraps, that of `runnerFor`. */
+export interface DirectRun {
+  readonly runnerFor: ExecutePorts['runnerFor'];
+  readonly execute: (ports: ExecutePorts) => Promise<Execution>;
+}
+
+/** Prepares this thread for the tasks of a direct run. Several heavy tasks at a time go to `threads`, if given. */
+export async function prepareDirectRun(
+  scenario: ResolvedScenario,
+  registry: Registry,
+  threads?: ThreadPool,
+): Promise<DirectRun> {
+  await startBackends();
+  const unjudgeable = await listUnjudgeable(scenario, registry);
+  const progress = present(vocabularyOf(registry, Object.keys(scenario.nodes)).progress, 'the rounds of a direct run');
+  // A replay from stored results has a runner of its own, and no blobs to free.
+  const runners = new WeakMap<object, DirectRunner>();
+  const makeWorld: ExecutePorts['makeWorld'] = (options) =>
+    new DirectWorld({ ...options, progress, afterRound: (roots) => runners.get(options.blobs)?.endRound(roots) });
+  return {
+    runnerFor(blobs) {
+      const runner = new DirectRunner(blobs, threads?.runner(blobs));
+      runners.set(blobs, runner);
+      return runner;
+    },
+    async execute(ports) {
+      const onProgress = (made: RunProgress): void => ports.onProgress({ ...made, isDirect: true });
+      // Time-outs that were raised for the default network are no news in a world without one.
+      const changes = { onProgress, onCarrierNote: undefined, sliceSecondsMax, makeWorld };
+      const execution = await execute(scenario, registry, { ...ports, ...changes });
+      return withoutJudging(execution, unjudgeable);
+    },
+  };
+}
+
+/** Replaces whatever was found about these expectations by the reasons why they were not judged. The run is vacuous. */
+function withoutJudging(execution: Execution, reasons: ReadonlyMap<string, string>): Execution {
+  const { summary, evidence, complete, lastEvent: event = 0 } = execution;
+  const unjudged = Array.from(reasons, ([property, message]): Finding => {
+    return { class: 'vacuous', property, at: 0, node: '', event, message, facts: [] };
+  });
+  const judged = summary.findings.filter(({ property }) => !reasons.has(property));
+  const sometimes = Object.entries(summary.sometimes).map(([name, times]) => [name, reasons.has(name) ? 0 : times]);
+  const expectations = [
+    ...evidence.expectations.filter(({ name }) => !reasons.has(name)),
+    ...Array.from(reasons, ([name, because]) => {
+      const { kind = 'always', isRequired = false } = evidence.expectations.find((one) => one.name === name) ?? {};
+      return { kind, name, isRequired, isJudged: false, because };
+    }),
+  ];
+  return {
+    ...execution,
+    summary: {
+      ...summary,
+      findings: complete ? [...judged, ...unjudged] : judged,
+      sometimes: Object.fromEntries(sometimes),
+    },
+    evidence: { ...evidence, expectations },
+  };
+}

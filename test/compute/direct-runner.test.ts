@@ -1,0 +1,74 @@
+/** Where the runner of a direct run computes its tasks, and how long it keeps their blobs. */
+import { expect, test } from 'vitest';
+import { DirectRunner } from '../../src/compute/direct-runner.ts';
+import { InlineRunner } from '../../src/compute/inline-runner.ts';
+import { BlobStore } from '../../src/kernel/storage/blobs.ts';
+import { sha256Node } from '../../src/platform/sha256.ts';
+
+const noRoots = { all: [], ofAdversaries: [] };
+
+function createRunner() {
+  const blobs = new BlobStore(sha256Node);
+  const counts = { runs: 0, onThreads: 0 };
+  const threads = {
+    begin(...request) {
+      counts.onThreads += 1;
+      return new InlineRunner(blobs).begin(...request);
+    },
+  };
+  const task = {
+    name: 'test/write',
+    version: 1,
+    small: () => false,
+    work: ({ work = 1 }) => work,
+    run({ value, bytes = 8 }, { write, writeTransient = write }) {
+      counts.runs += 1;
+      return { update: writeTransient(Uint8Array.of(value)), state: write(new Uint8Array(bytes).fill(value)) };
+    },
+  };
+  const runner = new DirectRunner(blobs, threads);
+  return { blobs, counts, runner, begin: (input) => runner.begin(task, input) };
+}
+
+test('an update outlasts its round and goes with the next one, unless an adversary holds it', () => {
+  const { blobs, runner, begin } = createRunner();
+  const [honest, held] = [1, 2].map((value) => begin({ value }).answer().result);
+  const endRound = (ofAdversaries) => {
+    runner.endRound({ all: [honest, held], ofAdversaries });
+    return [honest.update, held.update, honest.state].map((ref) => blobs.has(ref));
+  };
+  expect(endRound([held])).toEqual([true, true, true]);
+  expect(endRound([held])).toEqual([false, true, true]);
+  expect(endRound([])).toEqual([false, false, true]);
+});
+
+test('other blobs go once no node names them, and enough of them have gathered', () => {
+  const { blobs, runner, begin } = createRunner();
+  const bytes = 17 * 1024 * 1024;
+  const [dropped, named] = [1, 2].map((value) => {
+    const { state } = begin({ value, bytes }).answer().result;
+    runner.endRound(noRoots);
+    return state;
+  });
+  expect([blobs.has(dropped), blobs.has(named)]).toEqual([false, true]);
+});
+
+test('a task that several nodes ask for in a round is computed once', () => {
+  const { counts, begin } = createRunner();
+  const jobs = [1, 1, 2].map((value) => begin({ value }));
+  const names = jobs.map((job) => job.answer().result.update.blob);
+  expect([counts.runs, new Set(names).size]).toEqual([2, 2]);
+});
+
+test('only heavy tasks that wait together go to threads, and their answers are the same there', () => {
+  const heavy = (value) => ({ value, work: 1e9 });
+  const alone = createRunner();
+  alone.begin({ value: 2 });
+  const answer = alone.begin(heavy(1)).answer();
+  expect(alone.counts.onThreads).toBe(0);
+
+  const together = createRunner();
+  const [first] = [heavy(1), heavy(2), { value: 3 }].map(together.begin);
+  expect(first.answer()).toEqual(answer);
+  expect(together.counts.onThreads).toBe(2);
+});

@@ -1,0 +1,83 @@
+/** Where every update arrives, the world `direct` gives the simulator's model, bit for bit. */
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { effectiveKeys } from '../support/learning/direct-keys.ts';
+import { summarizeResult, TuningProject } from '../support/learning/direct-runs.ts';
+import { sampled } from '../support/sampled.ts';
+
+const sometimes = (...values) => fc.constantFrom(undefined, ...values);
+const attackers = fc.record({
+  count: fc.constant(1),
+  as: fc.constantFrom('any', 'any', './attack.ts', 'backdoor', 'stale-replay'),
+  from: sometimes('round 2'),
+});
+
+const drawnSettings = fc.record({
+  edition: fc.constantFrom(2, 5, 6),
+  seed: fc.integer({ min: 1, max: 30 }),
+  nodes: fc.record({ aggregator: fc.constantFrom(1, 1, 3), worker: fc.integer({ min: 6, max: 8 }) }),
+  training: fc.record({
+    seed: fc.nat(1_000),
+    rounds: fc.constant(4),
+    partition: sometimes('sorted', 'dirichlet'),
+    selection: sometimes({ workers: 5 }, { workers: 5, by: 'oort', stragglerPenalty: 0 }),
+    strategy: sometimes('fedadam', 'fedprox', 'scaffold'),
+    aggregate: sometimes('median', 'multi-krum', 'centered-clipping', './rule.ts'),
+    byzantine: fc.constant(1),
+    compression: sometimes('int8', 'qsgd', { name: 'top-k', keep: '25%', errorFeedback: true }),
+  }),
+  wrap: fc.option(fc.record({ worker: attackers }), { nil: undefined, freq: 3 }),
+});
+
+function sameModel(project, changeTasks?) {
+  return fc.asyncProperty(drawnSettings, async (words) => {
+    // Some settings do not combine, in any world.
+    const simulated = await project.run('sim', words).catch(() => undefined);
+    fc.pre(simulated !== undefined && simulated.listData('round-overdue').length === 0);
+    const direct = await project.run('direct', words, changeTasks);
+    expect(direct.outcome.modelHash).toMatch(/^[0-9a-f]{64}$/u);
+    expect(summarizeResult(direct)).toEqual(summarizeResult(simulated));
+  });
+}
+
+test('drawn settings give the same model, model file and result in both worlds', async () => {
+  const numRuns = process.env['ORRERY_TEST_ALL'] === undefined ? 12 : 40;
+  await fc.assert(sameModel(new TuningProject()), { numRuns, maxSkipsPerRun: 2, endOnFailure: true });
+});
+
+test('that property fails if the workers of one world train differently in one round', async () => {
+  const plant = (tasks) => {
+    const train = tasks.get('learning/train');
+    const run = (input, context) =>
+      train.run(input.round === 3 ? { ...input, rate: input.rate * 1.01 } : input, context);
+    return new Map([...tasks].map(([name, task]) => [name, task === train ? { ...train, run } : task]));
+  };
+  const checking = fc.assert(sameModel(new TuningProject(), plant), {
+    numRuns: 3,
+    maxSkipsPerRun: 5,
+    endOnFailure: true,
+  });
+  await expect(checking).rejects.toMatchObject({ cause: { name: 'AssertionError' } });
+});
+
+test.each(sampled(Object.entries(effectiveKeys), 12))(
+  'training.%s has the same effect in both worlds',
+  async (key, [value, others]) => {
+    const project = new TuningProject();
+    const summarize = async (world, training) => {
+      const run = await project.run(world, { training });
+      return {
+        ...summarizeResult(run),
+        comparisons: run.listData('site-compared').length,
+        ofClients: run
+          .listData('client-trained')
+          .map(({ loss }) => loss)
+          .sort(),
+      };
+    };
+    const changed = await summarize('direct', { ...others, [key]: value });
+    expect(changed.verdict).toBe('pass');
+    expect(changed).not.toEqual(await summarize('direct', others));
+    expect(changed).toEqual(await summarize('sim', { ...others, [key]: value }));
+  },
+);
