@@ -85,6 +85,8 @@ export const figures: readonly FigureSource[] = [
     byNameOnly: true,
     take: async (repeat) => (await import('./flower-project.ts')).compareRuns(repeat),
   },
+  { name: 'pfl', byNameOnly: true, take: async (repeat) => (await import('./pfl.ts')).besidePfl(repeat) },
+  { name: 'byzfl', byNameOnly: true, take: async (repeat) => (await import('./byzfl.ts')).besideByzfl(repeat) },
   { name: 'long-log', byNameOnly: true, take: longLog },
   { name: 'long-run', byNameOnly: true, take: longRun },
   {

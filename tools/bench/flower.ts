@@ -14,6 +14,7 @@ import { normalisedPixels } from '../../src/ml/data/dataset.ts';
 import { findDataset } from '../../src/ml/data/datasets.ts';
 import { samplesOfShares } from '../../src/ml/data/partitions.ts';
 import { firstWeights } from '../../src/ml/models/first-weights.ts';
+import type { Model } from '../../src/ml/models/models.ts';
 import type { Figure } from './figure.ts';
 import { bySize, isTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
@@ -27,7 +28,8 @@ const training = { hidden: 100, localEpochs: 2, batch: 32, rate: 0.1, momentum: 
 /** The two sides draw different batches. A tiny run ends before they converge, so it allows any difference. */
 const accuracyTolerance = bySize(0.02, 1);
 
-interface Usage {
+/** What a whole command took, and the accuracy that it reached. */
+export interface Usage {
   readonly seconds: number;
   readonly bytes: number;
   readonly accuracy: number;
@@ -35,11 +37,17 @@ interface Usage {
 
 type Measured = Omit<Usage, 'accuracy'> & { readonly output: string };
 
-/** Orrery's usage, then Flower's. */
+/** Orrery's usage, then that of the other tool. */
 export type Pair = readonly [Usage, Usage];
 
-function writeJob(folder: string, count: number, rounds: number): void {
-  const { seed, hidden } = training;
+/** Writes the digits, the first weights and the shards of `count` workers for a Python program, with its `settings`. */
+export function writeSamples<Settings extends { readonly seed: number }>(
+  folder: string,
+  model: Model,
+  count: number,
+  settings: Settings,
+): void {
+  const { seed } = settings;
   const { train, test } = findDataset('digits')!.load({ files: new Map(), gunzip: gunzipSync, seed });
   for (const [part, data] of Object.entries({ train, test })) {
     if (!('pixels' in data)) throw new Error('the digits are no images');
@@ -49,12 +57,19 @@ function writeJob(folder: string, count: number, rounds: number): void {
       new Float32Array(data.pixels).map((pixel) => table[pixel]!),
     );
   }
-  writeFileSync(join(folder, 'weights'), firstWeights({ name: 'mlp', inputs: 784, hidden, classes: 10 }, seed));
+  writeFileSync(join(folder, 'weights'), firstWeights(model, seed));
   const workers = Array.from({ length: count }, (_, index) => makeNodeId('worker', index));
   const shares = samplesOfShares({ partition: { name: 'iid' }, seed, workers, data: name }, train);
   const shards = workers.map((worker) => [...shares.get(worker)!]);
   const labels = { train: [...train.labels], test: [...test.labels] };
-  writeFileSync(join(folder, 'job.json'), JSON.stringify({ ...training, rounds, shards, labels }));
+  writeFileSync(join(folder, 'job.json'), JSON.stringify({ ...settings, shards, labels }));
+}
+
+function writeJob(folder: string, count: number, rounds: number): void {
+  writeSamples(folder, { name: 'mlp', inputs: 784, hidden: training.hidden, classes: 10 }, count, {
+    ...training,
+    rounds,
+  });
   writeFileSync(
     join(folder, 'job.yaml'),
     JSON.stringify({
@@ -105,7 +120,8 @@ export function measureCommand(
   return JSON.parse(stdout) as Measured;
 }
 
-function measure(folder: string, command: readonly string[]): Usage {
+/** Runs a command that prints its accuracy as JSON. */
+export function measureUsage(folder: string, command: readonly string[]): Usage {
   const { seconds, bytes, output } = measureCommand(folder, command);
   const accuracy = /"accuracy": ?([\d.]+)/u.exec(output)?.[1];
   if (accuracy === undefined) throw new Error(`${command.join(' ')} printed no accuracy:\n${output}`);
@@ -115,8 +131,8 @@ function measure(folder: string, command: readonly string[]): Usage {
 /** Runs job.yaml of a folder, and then `simulate` of a Python module in it. */
 export function measureBoth(folder: string, module: string): Pair {
   return [
-    measure(folder, [process.execPath, orrery, 'run', 'job.yaml', '--no-report', '--json', '--quiet']),
-    measure(folder, [python, '-c', `import ${module}; ${module}.simulate()`]),
+    measureUsage(folder, [process.execPath, orrery, 'run', 'job.yaml', '--no-report', '--json', '--quiet']),
+    measureUsage(folder, [python, '-c', `import ${module}; ${module}.simulate()`]),
   ];
 }
 
@@ -150,19 +166,24 @@ export async function besideFlower(repeat: number): Promise<readonly Figure[]> {
 }
 
 /** Throws if the accuracies of a pair differ by more than `tolerance`. */
-export function comparedFigures(title: string, pairs: readonly Pair[], tolerance: number): Figure[] {
+export function comparedFigures(
+  title: string,
+  pairs: readonly Pair[],
+  tolerance: number,
+  [own, peer] = ['Orrery', 'Flower'],
+): Figure[] {
   for (const [ours, theirs] of pairs) {
     if (Math.abs(ours.accuracy - theirs.accuracy) <= tolerance) continue;
     throw new Error(
-      `the accuracy is ${ours.accuracy} here and ${theirs.accuracy} in Flower, so the two do not do the same job`,
+      `the accuracy is ${ours.accuracy} here and ${theirs.accuracy} in ${peer}, so the two do not do the same job`,
     );
   }
   const compared = (what: string, unit: string, of: (usage: Usage) => number): Figure[] => [
-    { name: title, what: `${what}, Orrery`, unit, digits: 1, spread: spreadOf(pairs.map(([ours]) => of(ours))) },
-    { name: title, what: `${what}, Flower`, unit, digits: 1, spread: spreadOf(pairs.map(([, theirs]) => of(theirs))) },
+    { name: title, what: `${what}, ${own}`, unit, digits: 1, spread: spreadOf(pairs.map(([ours]) => of(ours))) },
+    { name: title, what: `${what}, ${peer}`, unit, digits: 1, spread: spreadOf(pairs.map(([, theirs]) => of(theirs))) },
     {
       name: title,
-      what: `${what}, Orrery / Flower`,
+      what: `${what}, ${own} / ${peer}`,
       unit: '×',
       digits: 2,
       spread: spreadOf(pairs.map((pair) => of(pair[0]) / of(pair[1]))),

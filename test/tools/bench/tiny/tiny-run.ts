@@ -17,9 +17,11 @@ import { repositoryRoot } from '../../../tidy/sources.ts';
 /** Saves most of the time that a benchmark takes to start. */
 const useCodeCache = `--import=${new URL('../../../../src/platform/code-cache/loader.ts', import.meta.url).href}`;
 
-function needsFlower(context: TestContext, ...modules: string[]): void {
+const needsFlower = (context: TestContext, ...modules: string[]): void => needsIsolated(context, 'flwr', ...modules);
+
+function needsIsolated(context: TestContext, ...modules: string[]): void {
   skipWithout('linux');
-  for (const name of ['flwr', ...modules]) needs(context, name);
+  for (const name of modules) needs(context, name);
   const { status } = spawnSync('unshare', [...isolated, 'ip', 'link']);
   context.skip(status !== 0, 'needs network namespaces, with unshare and ip');
 }
@@ -30,6 +32,8 @@ const preparations: Readonly<Record<string, (context: TestContext) => void>> = {
   'flower-hunt': (context) => needsFlower(context),
   'flower-run': (context) => needsFlower(context, 'ray'),
   'large-models': (context) => needsFlower(context, 'ray'),
+  pfl: (context) => needsIsolated(context, 'pfl', 'torch'),
+  byzfl: (context) => needsIsolated(context, 'byzfl', 'torch'),
   pytorch: (context) => needs(context, 'torch'),
   simpy: (context) => needs(context, 'simpy'),
   trainer: (context) => needs(context, 'numpy'),
