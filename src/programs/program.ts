@@ -64,7 +64,8 @@ type Texts = Readonly<Record<string, string>>;
 
 /** A command of a start script that changes files. Its paths begin at `folder`, or else at `programFolder`. */
 export type FileAction = { readonly path: string; readonly folder?: string } & (
-  | { readonly kind: 'remove' | 'makeFolder' }
+  | { readonly kind: 'remove'; readonly sparesFolders?: true }
+  | { readonly kind: 'makeFolder' }
   /** A copy whose source the disk lacks. The image has its contents at `path`. */
   | { readonly kind: 'restore' }
   | { readonly kind: 'copy'; readonly from: string }

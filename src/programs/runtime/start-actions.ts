@@ -23,20 +23,23 @@ export function runFileActions(runtime: Runtime, actions: readonly FileAction[])
     const path = locate(action.path);
     if (action.kind === 'copy') copyFromDisk(runtime, fs, locate(action.from), path);
     else if (action.kind === 'restore') restoreFile(runtime, fs, path);
-    else if (action.kind === 'remove') removeMatches(fs, path);
+    else if (action.kind === 'remove') removeMatches(fs, path, action.sparesFolders === true);
     else fs.mkdirSync(path, { recursive: true });
   }
 }
 
-function removeMatches(fs: FileSystem, pattern: string): void {
+function removeMatches(fs: FileSystem, pattern: string, sparesFolders: boolean): void {
   const paths = globPattern.test(pattern) ? fs.globSync(pattern).sort() : [pattern];
-  for (const path of paths) fs.rmSync(path, { recursive: true, force: true });
+  for (const path of paths) {
+    if (sparesFolders && fs.lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true) continue;
+    fs.rmSync(path, { recursive: true, force: true });
+  }
 }
 
 /** Gives a file the contents that it has in the image, which are those of the file that the script copies there. */
 function restoreFile({ program, machine, realm }: Runtime, fs: FileSystem, path: string): void {
+  if (machine.names.lookUp(path)?.isFromBundle === true) return;
   const original = Buffer.from(program.bundle.files?.[path] ?? '', 'base64');
-  if (machine.names.lookUp(path) !== undefined && original.equals(fs.readFileSync(path))) return;
   // A run folder keeps the contents of an ignored file only if the run has read them.
   machine.drive.onBundleRead?.(path);
   fs.mkdirSync(posix.dirname(path), { recursive: true });

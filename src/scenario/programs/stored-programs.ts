@@ -23,14 +23,17 @@ const quotedPattern = /(['"`])((?:\\.|(?!\1)[^\\])*)\1/gsu;
 const importPattern = /(?:\bfrom|\brequire\(|\bimport\(?)\s*(['"])[^'"\n]*\1/gu;
 const assignedSecretPattern = /(?:key|secret|token|default|exports)s?['"]?\s*[:=]?\s*\[?\s*['"`\d]/iu;
 /** A word in one case or in camel case, such as the name of a column. */
-const wordPattern = /^(?:[a-z]{1,12}(?:[A-Z_ -][a-z]{1,12}){0,3})?$/u;
+const wordPattern = /^(?:[a-z]{1,12}(?:[A-Z_][a-z]{1,12}){0,2})?$/u;
+/** Letters and digits in one name, in code or in a comment. */
+const keyLikePattern = /(?=[\w-]{12})[\w-]*\d/u;
 
 /**
  * Whether a module is named after API keys but holds none, as the description of their table does: each text in it is
  * a plain word, and none is the value of a name like a secret's. A password may be any word, so it has no such rule.
  */
 function onlyDescribesKeys(path: string, text = ''): boolean {
-  if (!/^api[-_]?keys?\.[cm]?[jt]s$/iu.test(basename(path)) || text === '') return false;
+  if (!/^api[-_]?keys?\.[cm]?[jt]s$/iu.test(basename(path)) || !/table|schema|model|entity/iu.test(text)) return false;
+  if (keyLikePattern.test(text)) return false;
   if (assignedSecretPattern.test(text.replaceAll(/['"]api[-_]?keys?['"]/giu, ''))) return false;
   return [...text.replaceAll(importPattern, '').matchAll(quotedPattern)].every(([, , word]) => wordPattern.test(word!));
 }

@@ -304,8 +304,10 @@ test.each(['secrets.js', 'credentials/db.js'])('an image with %s is not stored',
 
 test.each([
   ["exports.table = { name: 'api_keys', columns: ['id', 'createdAt'] };", true],
-  ["exports.all = ['sk-4eC39HqLyjWD'];", false],
-  ["exports.apiKey = 'letmein';", false],
+  ["exports.table = { sk_live_51Habc: 'admin' };", false],
+  ["exports.table = { partner: 'correct-horse-battery' };", false],
+  ["exports.table = { apiKey: 'letmein' };", false],
+  ["exports.all = ['letmein'];", false],
 ])('an image whose apiKeys.js says %s is stored: %s', async (text, isStored) => {
   const folder = folderWith({ ...listing, 'apiKeys.js': text });
   expect((await run(folder)).words.includes('If that file holds no secret, rename it')).toBe(!isStored);

@@ -35,6 +35,7 @@ function makeProject(start: string, files: Files = {}, fields: object = {}): str
     go: 'node b',
     postgo: 'node a post',
     clean: 'rm -r data',
+    postclean: 'mkdir data',
   };
   return folderWith({
     'package.json': JSON.stringify({ name: 'top', workspaces: ['apps/*'], scripts, config, ...fields }),
@@ -72,6 +73,7 @@ test.each([
   'node leave && rm -f *.lock $NONE && rm -rf data && mkdir data && node left',
   'node leave && cp sample kept && cp -n sample data/old && cp one.lock data && node left',
   'node leave && npm run clean && node left',
+  'node leave && cp -np sample kept; rm -f data *.lock; node left',
   'cp first.vars a.env && cp later.vars b.env && node --env-file=a.env --env-file b.env a',
   'node a $npm_package_config_port $npm_package_config_db_hosts_0',
 ])('%s does what npm does', async (start) => {

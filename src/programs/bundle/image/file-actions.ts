@@ -1,5 +1,5 @@
 /** Decides which `rm`, `cp` and `mkdir` of a start script a node repeats at each of its starts. */
-import paths, { isAbsolute, resolve, sep } from 'node:path';
+import paths, { isAbsolute, relative, resolve, sep } from 'node:path';
 import type { FileAction } from '../../program.ts';
 import type { PlannedAction, StartPlan } from '../start/plan.ts';
 import { findOutputFolder } from '../tsconfig.ts';
@@ -23,9 +23,9 @@ const findBase = ({ folder, path }: PlannedAction): string => resolve(folder, pa
 function belongsToBuild(action: PlannedAction, { plan, contents, dataFiles }: FirstDisk): boolean {
   const base = findBase(action);
   if (plan.builds.flatMap((config) => findOutputFolder(config) ?? []).some((one) => isWithin(one, base))) return true;
+  if (relative(plan.root, base).split(sep).includes('node_modules')) return true;
   if (action.kind === 'copy') return isModuleName(action.path) && base in plan.copies;
   if (action.kind === 'makeFolder') return false;
-  if (base.split(sep).includes('node_modules')) return true;
 
   const pattern = resolve(action.folder, action.path);
   const isRemoved = (path: string): boolean => [pattern, `${pattern}/**`].some((one) => paths.matchesGlob(path, one));
@@ -42,6 +42,7 @@ function describeAction(action: PlannedAction, { plan, contents, dataFiles }: Fi
     path: locate(action.path),
     ...(action.folder !== plan.root && { folder: contents.locate(action.folder) }),
   };
+  if (action.sparesFolders === true) return { kind: 'remove', sparesFolders: true, ...place };
   if (action.kind !== 'copy') return { kind: action.kind, ...place };
   const from = action.from!;
   const isOnlyInImage = plan.copies[action.path] === from && !dataFiles.includes(from);

@@ -42,8 +42,14 @@ function listMatches({ plan }: Shell, cwd: string, pattern: string, exclude: str
     .flatMap((match) => listDataFiles(plan.root, [match]).map((file): [string, string] => [file, match]));
 }
 
-function followRemoval({ plan, folder }: Shell, words: string[]): void {
-  for (const path of withoutOptions(words)) plan.actions.push({ kind: 'remove', folder, path });
+function followRemoval({ plan, folder }: Shell, words: string[], name: string): void {
+  if (words.some((word) => word.startsWith('!'))) {
+    return void plan.skipped.push(`${name} with an exception: name only the files that it should remove`);
+  }
+  const sparesFolders = name === 'rm' && !words.some((word) => /^-[a-z]*r|^--recursive$/iu.test(word));
+  for (const path of withoutOptions(words)) {
+    plan.actions.push({ kind: 'remove', folder, path, ...(sparesFolders && { sparesFolders }) });
+  }
 }
 
 function followMkdir({ plan, folder }: Shell, words: string[]): void {
@@ -63,7 +69,7 @@ function followCopy(shell: Shell, words: string[], name: string): void {
   const isMade = [...plan.folders, ...plan.builds.map(findOutputFolder)].includes(target);
 
   // A copy that spares existing files, as `cp -n` does, acts only once: when the image is made.
-  const repeats = !words.some((word) => /^-\w*[nu]$|^--(?:no-clobber|update|soft)/u.test(word));
+  const repeats = !words.some((word) => /^-[A-Za-z]*[nu]|^--(?:no-clobber|clobber=false|update|soft)/u.test(word));
 
   const findTarget = (pattern: string, file: string, match: string): string => {
     if (name === 'cpx') return join(target, relative(resolve(folder, dirname(pattern.replace(/[*{].*/u, '_'))), file));

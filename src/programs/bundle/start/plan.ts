@@ -10,6 +10,8 @@ export interface PlannedAction {
   readonly path: string;
   /** The source of a copy. */
   readonly from?: string;
+  /** Set for `rm` without `-r`. */
+  readonly sparesFolders?: true;
   /** Set if a build follows, which may make anew what was removed. */
   precedesBuild?: true;
 }

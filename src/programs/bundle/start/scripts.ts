@@ -30,13 +30,15 @@ function flattenSettings(name: string, value: unknown): Record<string, string> {
   return Object.assign({}, ...Object.entries(value).map(([key, part]) => flattenSettings(`${name}_${key}`, part)));
 }
 
-/** Follows the script `clean` only as far as it removes files. Its other commands would only prepare a build. */
-function followCleaning(shell: Shell, script: string): void {
-  const plan = { ...shell.plan, commands: [], builds: [], actions: [], problems: [] };
-  collectProblem(plan, () => followScript({ ...shell, plan }, script, 'the script "clean"'));
-  shell.plan.actions.push(...plan.actions);
+/** Follows the script `clean` only as far as it changes files. Its other commands would only prepare a build. */
+function followCleaning(shell: Shell, scripts: Readonly<Record<string, string>>): void {
+  const plan: StartPlan = { ...shell.plan, commands: [], builds: [], actions: [], problems: [] };
+  for (const name of ['preclean', 'clean', 'postclean']) {
+    collectProblem(plan, () => followScript({ ...shell, plan }, scripts[name] ?? '', `the script "${name}"`));
+  }
+  shell.plan.actions.push(...plan.commands.flatMap(({ actions }) => actions), ...plan.actions);
   if (plan.commands.length + plan.problems.length === 0) return;
-  shell.plan.skipped.push('parts of the script "clean": only its `rm` and `rimraf` are followed');
+  shell.plan.skipped.push('parts of the script "clean": only its commands for files, such as `rm`, are followed');
 }
 
 /** Follows a script of package.json, with those before and after it. */
@@ -45,7 +47,7 @@ function followNamed(shell: Shell, name: string, args: readonly string[] = []): 
   const manifest = readManifest(folder);
   const usual = isFile(join(folder, 'server.js')) ? 'node server.js' : 'node .';
   const scripts: Record<string, string> = { start: usual, ...manifest.scripts };
-  if (name === 'clean') return followCleaning({ ...shell, folder }, scripts[name] ?? '');
+  if (name === 'clean') return followCleaning({ ...shell, folder }, scripts);
   if (typeof scripts[name] !== 'string') refuse(`the script "${name}", which package.json lacks`);
 
   const env = { ...shell.env };
