@@ -218,7 +218,7 @@ entries:
   - kind: vault
     names: [site/account, site/steps]
     roles: [worker, async-worker, swarm-peer, gossip-learner]
-    holds: A site's privacy limit, what its trainings have spent, and whether one had no noise
+    holds: A site's privacy limit, what its trainings have spent, whether one had no noise, and a digest of the last one's rows
     personal: no
     purpose: No later training refunds the budget, or raises its limit.
     retention: As long as the worker's folder exists.

@@ -24,7 +24,7 @@ import {
 import { taskFailed } from '../../protocols/learning/learner/observations.ts';
 import { failingReason } from '../../protocols/learning/training/contributions.ts';
 import type { SiteReport } from '../../protocols/learning/training/site-figures.ts';
-import { hasFullResult } from '../../protocols/learning/training/site-metrics.ts';
+import { hasAllFigures, hasFullResult } from '../../protocols/learning/training/site-metrics.ts';
 import type { AsynchronousStep, EventOf } from './step.ts';
 import type { Worker } from './worker.ts';
 
@@ -41,6 +41,8 @@ export interface SiteState {
     readonly weights: BlobRef;
     readonly report: SiteReport | null;
   } | null;
+  /** The first model that the server has sent as the last one. No other gets groups of scores. */
+  readonly groupedDigest?: string;
   /** Held so that the host can write it to a file. */
   readonly lastModel: BlobRef | null;
 }
@@ -101,7 +103,12 @@ export function evaluateAtSite(
 ): void {
   const { evaluation, leftOut } = siteOf(step);
   if (evaluation?.report === null || leftOut?.wantsModel === false) return;
-  const isRunning = requestEvaluation(step, evaluationKey, { round: version, weights });
+
+  const { options } = step.state;
+  const isLast = hasAllFigures(options) && version === options.rounds;
+  if (isLast) change(step, { groupedDigest: siteOf(step).groupedDigest ?? weights.blob });
+  const skipsGroups = isLast && siteOf(step).groupedDigest !== weights.blob;
+  const isRunning = requestEvaluation(step, evaluationKey, { round: version, weights, skipsGroups });
   change(step, { evaluation: { version, weights, report: isRunning ? null : {} } });
   if (!isRunning) answerServer(step);
 }

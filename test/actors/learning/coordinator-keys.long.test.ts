@@ -12,6 +12,12 @@ test('every key is listed', () => {
   expect(listed.toSorted()).toEqual(keys.toSorted());
 });
 
+/** How many groups of scores a class has follows from its count and its scores, so that number is a figure too. */
+function hideFigure(key: string, value: unknown): unknown {
+  if (key === 'negatives' || key === 'positives') return 'groups of scores';
+  return typeof value === 'number' && key !== 'samples' ? 'a figure' : value;
+}
+
 /** All that the coordinator hears of the site, but the values of updates and figures, and how often it is told. */
 async function hear(training: object, policy: string | undefined, isTwin: boolean) {
   const project = siteProject(training, policy, isTwin, { limits: { virtualTime: '2m' } });
@@ -19,16 +25,18 @@ async function hear(training: object, policy: string | undefined, isTwin: boolea
   expect(['pass', 'fail', 'stalled'], stderr).toContain(verdict);
   const { sent, tasks } = await stepsOfSite(project);
   const heard = sent.map(({ kind, samples, reason, failure, report }) =>
-    JSON.stringify({ kind, samples, reason, failure, report }, (key, value) =>
-      typeof value === 'number' && key !== 'samples' ? 'a figure' : value,
-    ),
+    JSON.stringify({ kind, samples, reason, failure, report }, hideFigure),
   );
+  const groups = sent
+    .flatMap(({ report }) => report?.test?.sums?.scoreGroups ?? [])
+    .flatMap(({ negatives, positives }) => [...negatives, ...positives]);
   const counts = sent.flatMap(({ report }) => [report?.test?.samples ?? [], report?.training?.samples ?? []].flat());
   const trainings = tasks.filter(({ task }) => task === 'learning/train').map(({ input }) => input);
   const data = tasks.flatMap(({ input }) => [input.shard?.blob ?? [], input.test?.blob ?? []].flat());
   return {
     heard: new Set(heard),
     counts,
+    groups,
     trainings,
     namesData: data.some((blob) => JSON.stringify(sent).includes(blob)),
   };
@@ -41,6 +49,7 @@ async function findLeaks(training: object, policy?: string): Promise<string[]> {
   const leaks = unshared.map((line) => `only one of the twins sends ${line}`);
   if (twin.counts.some((count) => count !== rows && count !== 12)) leaks.push('a figure is of other rows');
   if (twin.trainings.some(({ batch }) => (rows % batch || batch) < 3)) leaks.push('a step has too few rows');
+  if (twin.groups.some(([, size]) => size < 3)) leaks.push('a group of scores has too few rows');
   if (twin.namesData) leaks.push("a message names the site's data");
   return leaks;
 }
@@ -67,6 +76,7 @@ test('a site that requires masks does not tell whether one row has made its trai
 
 test.each([
   [{}, 'heldOut: 1%', 'a figure is of other rows'],
+  [extremes['figures']![0]!, '', 'a group of scores has too few rows'],
   [extremes['batch']![0]!, '', 'a step has too few rows'],
   [extremes['missing']![0]!, '', 'only one of the twins sends'],
   [extremes['missing']![1]!, '', 'too few of its rows fit'],

@@ -76,6 +76,11 @@ export const extremes: Extremes = {
     shaped({ columns: { ward: ['a', 'b'] }, classes: [40, 50, 60, 89] }, { label: 'age' }),
     income({ ward: ['a', 'b'] }),
   ].map((training) => ({ ...training, result: 'full' })),
+  figures: [{}, shaped({ columns: { ward: ['a', 'b'] } }), { rate: 0 }].map((training) => ({
+    ...training,
+    result: 'full',
+    figures: 'all',
+  })),
   ...values('trainAlone', ['always']),
   'sites.asFeature': [shaped({ asFeature: true })],
   ...values('clientMetrics', [true]),

@@ -12,10 +12,9 @@ import {
   describeComparison,
   makeComparisonFile,
   makePersonalModelFile,
-  readComparison,
   replacesComparison,
 } from '../../../protocols/learning/result/site-results.ts';
-import { siteFileNames } from '../../../protocols/learning/training/site-delivery.ts';
+import { isKind, siteFileNames } from '../../../protocols/learning/training/site-delivery.ts';
 import { preferStored, putFile } from './delivered-model.ts';
 import type { ModelKeeperParts } from './model-keeper.ts';
 
@@ -43,7 +42,7 @@ export class SiteResultsKeeper {
     if (entry.entry !== 'observed') return;
     try {
       if (entry.kind === 'model-received') this.#takeModel(String(entry.data['weights']));
-      if (entry.kind === 'site-compared') this.#takeComparison(readComparison(entry.data));
+      if (isKind(entry, 'site-compared')) this.#takeComparison(entry.data);
     } catch (error) {
       const { folder, log } = this.#parts;
       log.say('error', `this site's own results were not written to ${folder}: ${(error as Error).message}`);

@@ -38,7 +38,7 @@ import {
   type Access,
   type RowAccessStage,
 } from './row-access.ts';
-import { judgeEvaluation, observeEvaluation, siteEvaluationCommand } from './site-evaluation.ts';
+import { judgeEvaluation, observeEvaluation, siteEvaluationCommand, type EvaluatedModel } from './site-evaluation.ts';
 import { countingTicket, countsSpending, spendingCalls } from './site-limit.ts';
 import { costsBudget, guardsRows, hostSettingsOf, type CommonTrainingOptions, type TrainingNode } from './site.ts';
 
@@ -277,7 +277,7 @@ export function logRefusalRelease(
 }
 
 /** The model of a round. It has an `owner` if it is another site's own. */
-type Evaluated = { readonly round: number; readonly weights: BlobRef; readonly owner?: NodeId };
+type Evaluated = EvaluatedModel & { readonly owner?: NodeId };
 
 const addComparisonIfChosen = ({ state }: LocalStep, evaluation: ComputeCommand): ComputeCommand =>
   evaluation.key === state.local?.comparingKey ? addComparison(state, evaluation) : evaluation;

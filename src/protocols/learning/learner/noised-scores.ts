@@ -31,7 +31,8 @@ const Bounded = Schema.Finite.check(Schema.isBetween({ minimum: -1e15, maximum: 
 /** What a site of a private training tells of its last model. Its counts of persons are public under DP-SGD. */
 export type NoisedReport = typeof NoisedReport.Type;
 export const NoisedReport = Schema.Struct({
-  trainedPersons: between(0, samplesMax),
+  /** Left out under masks. */
+  trainedPersons: Schema.optionalKey(between(0, samplesMax)),
   scores: Schema.optionalKey(
     Schema.Struct({
       ...NoisedScores.fields,
@@ -45,7 +46,8 @@ export const NoisedReport = Schema.Struct({
 export type NoisedPool = typeof NoisedPool.Type;
 export const NoisedPool = Schema.Struct({
   sites: CountSchema,
-  trainedPersons: CountSchema,
+  /** Left out unless each of the sites has stated its count. */
+  trainedPersons: Schema.optionalKey(CountSchema),
   scores: Schema.optionalKey(Schema.Struct({ ...NoisedScores.fields, persons: CountSchema })),
 });
 
@@ -141,9 +143,10 @@ function joinScores(all: readonly NoisedScores[]): NoisedScores {
 /** Adds the pools of different sites. */
 export function joinNoisedPools(pools: readonly NoisedPool[]): NoisedPool {
   const all = pools.flatMap(({ scores }) => scores ?? []);
+  const counts = pools.flatMap(({ trainedPersons }) => trainedPersons ?? []);
   return {
     sites: addUp(pools.map(({ sites }) => sites)),
-    trainedPersons: addUp(pools.map(({ trainedPersons }) => trainedPersons)),
+    ...(counts.length === pools.length && { trainedPersons: addUp(counts) }),
     ...(all.length > 0 && { scores: joinScores(all) }),
   };
 }

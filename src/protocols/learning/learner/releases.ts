@@ -65,16 +65,16 @@ export function releasableReport(options: CommonTrainingOptions, report: SiteRep
 
 /**
  * What leaves under `siteMetrics: noised`. Without masks, the count of trained persons may always leave, because every
- * update states it anyway. Behind masks, that count leaves only beside a score.
+ * update states it anyway. A masked update does not, so under masks that count stays at the site.
  */
 function releasableScores(options: CommonTrainingOptions, { noised }: SiteReport): SiteReport {
   if (noised === undefined) return {};
-  const { trainedPersons, scores } = noised;
+  const { scores, ...count } = noised;
   const isAllowed = (name: string): boolean => allows(policyOf(options).metrics, name);
   // An R² needs the spread of the targets.
   const mayLeave = scores !== undefined && isAllowed('accuracy') && (!scores.isRegression || isAllowed('trivial'));
-  if (mayLeave) return { noised };
-  return options.secureAggregation === undefined ? { noised: { trainedPersons } } : {};
+  if (options.secureAggregation !== undefined) return mayLeave ? { noised: { scores } } : {};
+  return { noised: mayLeave ? noised : count };
 }
 
 /** The policy names the figures of a training with `prefix`. A count leaves only beside a figure. */
@@ -122,7 +122,7 @@ function releasableProbabilities(
 /**
  * The metric `trivial` allows the sums that describe the labels. If one class is small, all class counts are withheld,
  * since subtraction would reveal the small one. Groups of scores give both the AUC and the calibration, so a policy
- * must allow both.
+ * must allow both. The groups then also show the class counts, and roughly the recall, as the policy's manual says.
  */
 function releasableSums(
   options: CommonTrainingOptions,
@@ -172,7 +172,8 @@ export function reportEntry(round: number, report: SiteReport): ValueMap | undef
   const { test, training, hasFailed, noised } = report;
   if (noised !== undefined) {
     const { trainedPersons: samples, scores } = noised;
-    return scores ? { what: 'noised scores', round, samples, scores } : { what: 'count of persons', round, samples };
+    const entry = { round, ...(samples !== undefined && { samples }) };
+    return scores ? { what: 'noised scores', ...entry, scores } : { what: 'count of persons', ...entry };
   }
   if ((test ?? training ?? hasFailed) === undefined) return undefined;
   return {

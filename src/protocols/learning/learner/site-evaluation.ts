@@ -16,15 +16,19 @@ import { warnOfSmallCount } from './releases.ts';
 import { siteUseOf } from './site-limit.ts';
 import type { CommonTrainingOptions, TrainingNode } from './site.ts';
 
+/** The model of a round. With `skipsGroups`, it gets no groups of scores, even if it is the last. */
+export type EvaluatedModel = { readonly round: number; readonly weights: BlobRef; readonly skipsGroups?: boolean };
+
 /**
  * The keys of the task that choose its figures. Groups of scores say more of the rows than any other figure, so a site
- * makes them only for a model that may be the last.
+ * makes them only for a model that may be the last. An aggregator chooses the round that it names, so a round beyond the
+ * planned ones gets none.
  */
-function chooseFigures(options: CommonTrainingOptions, round: number): ValueMap {
+function chooseFigures(options: CommonTrainingOptions, { round, skipsGroups = false }: EvaluatedModel): ValueMap {
   if (!hasAllFigures(options)) return hasFullResult(options) && sharesMetrics(options) ? { wantsSums: true } : {};
 
-  const mayBeLast = round >= options.rounds || options.earlyStopping !== undefined;
-  const grouping = mayBeLast && sharesMetrics(options) && { groupMin: policyOf(options).groupMin };
+  const mayBeLast = options.earlyStopping === undefined ? round === options.rounds : round <= options.rounds;
+  const grouping = mayBeLast && !skipsGroups && sharesMetrics(options) && { groupMin: policyOf(options).groupMin };
   return { wantsSums: true, wantsAllFigures: true, ...grouping };
 }
 
@@ -54,9 +58,10 @@ function beginScore(site: Evaluator, key: string, round: number, input: ValueMap
 export function siteEvaluationCommand(
   evaluator: Evaluator,
   key: string,
-  { round, weights, kept }: { readonly round: number; readonly weights: BlobRef; readonly kept?: BlobRef | undefined },
+  evaluated: EvaluatedModel & { readonly kept?: BlobRef | undefined },
 ): ComputeCommand | VaultCommand | undefined {
   const { self, options } = evaluator;
+  const { round, weights, kept } = evaluated;
   const { model, seed, sites, site = {} } = options;
   const { test } = siteDataOf(options);
   const trainerHasData = sites?.format === null && !('refused' in site);
@@ -68,7 +73,7 @@ export function siteEvaluationCommand(
     worker: self,
     round,
     ...(kept && { kept }),
-    ...chooseFigures(options, round),
+    ...chooseFigures(options, evaluated),
   };
   if (isScoredWithNoise(options, round)) return beginScore(evaluator, key, round, input);
   if (test === null && !trainerHasData) return undefined;

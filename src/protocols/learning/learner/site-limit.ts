@@ -1,15 +1,22 @@
 /** Applies the privacy limit that a site's owner has set to a training. */
 import { ActRefused, type ActContext } from '../../../crypto/acts.ts';
-import type { ValueMap } from '../../../kernel/codec.ts';
+import { sha256Pure } from '../../../crypto/digest.ts';
+import { encode, type ValueMap } from '../../../kernel/codec.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { VaultCall, VaultCommand } from '../../../kernel/vault.ts';
 import { isAtSites } from '../private-training/options.ts';
 import { chargedSiteAccount, siteAccountIn, type SiteUse } from '../private-training/site-budget.ts';
 import { countSpending, type StepCount } from '../private-training/step-count.ts';
 import { describeActRefusal } from '../private-training/worker-acts.ts';
-import { hasFullResult, sharesMetrics } from '../training/site-metrics.ts';
+import { hasFullResult, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
+import { siteDataOf } from '../training/site-options.ts';
 import { costsBudget, hostSettingsOf, type CommonTrainingOptions, type TrainingNode } from './site.ts';
 
 type Options = CommonTrainingOptions & { readonly selection?: { readonly by: string } };
+
+/** Tells one set of training rows from another, without naming their blob. */
+const digestTrainedRows = (options: CommonTrainingOptions): string =>
+  toHex(sha256Pure(encode(siteDataOf(options).train)));
 
 /** The input of the acts that check and charge a site's account. */
 export const siteUseOf = ({ options, host }: Pick<TrainingNode, 'options' | 'host'>): SiteUse => ({
@@ -17,6 +24,7 @@ export const siteUseOf = ({ options, host }: Pick<TrainingNode, 'options' | 'hos
   training: host.trainingNumber ?? 1,
   epsilonMax: host.epsilonMax ?? null,
   ...(options.namesPersons === true && { namesPersons: true }),
+  ...(noisesMetrics(options) && { trainedRows: digestTrainedRows(options) }),
 });
 
 /** Whether a site calls `countSpending`. A simulated one does only under `result: full`: earlier traces lack it. */

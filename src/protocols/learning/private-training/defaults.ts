@@ -173,6 +173,9 @@ function noiseInPersons(privacy: PrivacyOptions, trainings: number, sites: numbe
 
 const roundUp = (count: number): number => 10 * Math.ceil(count / 10);
 
+/** A site that holds out the usual 20% trains on so many persons for each one whom it scores. */
+const trainedPerScored = 4;
+
 /** Warns of a model that may be worse than a guess. `noised` is what the sites have reported of it. */
 export function warnOfFewPersons(
   section: PreparedPrivateTraining,
@@ -191,21 +194,25 @@ export function warnOfFewPersons(
   }
 
   if (noised === undefined) return [];
-  const { sites, trainedPersons, scores } = noised;
+  const { sites, scores } = noised;
+  // Under masks, sites state only how many persons they have scored.
+  const trainedPersons = noised.trainedPersons ?? (scores && trainedPerScored * scores.persons);
+  if (trainedPersons === undefined) return [];
+  const ofEstimate = noised.trainedPersons === undefined ? ' (estimated from the held-out persons)' : '';
   const needed = signalMin * noiseInPersons(privacy, plannedTrainings, sites);
   const remedy = `Add persons, or raise ${key}.privacy.epsilon.`;
   if (trainedPersons * minorityMax < needed) {
-    const found = `${counted(sites, 'site')} would need about ${roundUp(needed / minorityMax)}, and trained on ${trainedPersons}`;
+    const found = `${counted(sites, 'site')} would need about ${roundUp(needed / minorityMax)}, and trained on ${trainedPersons}${ofEstimate}`;
     return [`${lead}: ${found}. ${remedy}`];
   }
 
   const minority = scores && estimateMinority(scores);
   if (minority === undefined || trainedPersons * (minority.share - minority.deviation) >= needed) return [];
-  const found = `of the ${trainedPersons} in training, only about ${Math.ceil(100 * minority.share)}% are outside of the most common class`;
+  const found = `of the ${trainedPersons} in training${ofEstimate}, only about ${Math.ceil(100 * minority.share)}% are outside of the most common class`;
   return [`${lead}: ${found}. ${remedy}`];
 }
 
-/** Where sites report nothing, the result can only say how many persons they need. */
+/** Where sites report no count of trained persons, the result can only say how many persons they need. */
 export function noteNeededPersons(section: PreparedPrivateTraining, sites: number): string | undefined {
   const { privacy, rounds, plannedTrainings = rounds } = section;
   if (privacy?.mechanism !== 'dp-sgd' || privacy.drift === undefined || privacy.mock === true) return undefined;

@@ -22,6 +22,8 @@ const SiteAccount = Schema.Struct({
   /** The number of the latest training, and its part of the charges. */
   training: CountSchema,
   chargesOfTraining: Schema.Array(Charge),
+  /** The `trainedRows` of that training, if they were the same at each of its charges. */
+  trainedRows: Schema.optionalKey(Schema.String),
   /** Whether any training has used the rows without noise. */
   hasUnnoised: Schema.Boolean,
   /** The time of the last restore from a backup that the owner has accepted. */
@@ -65,6 +67,8 @@ export type SiteUse = {
   /** The node key of the site's owner; null if it is not set. */
   readonly epsilonMax: number | 'off' | null;
   readonly namesPersons?: true;
+  /** Where the model gets a noised score: a digest of the rows that the site trains on. */
+  readonly trainedRows?: string;
 };
 
 type Entries = Pick<ActContext, 'get'>;
@@ -105,12 +109,16 @@ export function chargedSiteAccount(vault: Entries, use: SiteUse): SiteAccount {
   // The coordinator has prepared these numbers, and negative steps would be a refund.
   if (!Schema.is(Charge)(charge) || !Schema.is(Limit)(noise)) throw new ActRefused('unfitNoise');
   const charges = withCharge(account.charges, charge);
-  const chargesOfTraining = withCharge(use.training === account.training ? account.chargesOfTraining : [], charge);
+  const earlierOfTraining = use.training === account.training ? account.chargesOfTraining : [];
+  const chargesOfTraining = withCharge(earlierOfTraining, charge);
   if (!isWithin(chargesOfTraining, noise)) throw new ActRefused('spentBudget');
   if (limit !== null && !isWithin(charges, limit)) throw new ActRefused('spentSiteBudget');
-  const { isByPerson = account.charges.length === 0, ...common } = account;
+  const { isByPerson = account.charges.length === 0, trainedRows: earlierRows, ...common } = account;
   const unit = isByPerson && use.namesPersons && { isByPerson };
-  return { ...common, ...unit, limit, charges, training: use.training, chargesOfTraining };
+  const { trainedRows } = use;
+  const areRowsUnchanged = earlierOfTraining.length === 0 || earlierRows === trainedRows;
+  const rows = areRowsUnchanged && trainedRows !== undefined && { trainedRows };
+  return { ...common, ...unit, ...rows, limit, charges, training: use.training, chargesOfTraining };
 }
 
 /**

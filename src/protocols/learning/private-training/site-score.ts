@@ -3,7 +3,8 @@
  *
  * The site's account charges each round to all its persons, but a round uses none of those who are held out. A score
  * spends those charges, with the same sampling and noise (../learner/noised-scores.ts). No person is both trained on
- * and scored, so the training's ε holds for everyone. The vault sees to it that no charged step is spent twice.
+ * and scored, so the training's ε holds for everyone. The vault sees to it that no charged step is spent twice:
+ * it grants each step once, and none if the site has trained on other rows than it has now.
  */
 import * as Schema from 'effect/Schema';
 import { CountSchema } from '../../../authoring/protocols/define.ts';
@@ -44,6 +45,8 @@ const ScoreInput = Schema.Struct({
       entropy: Blob,
     }),
   ),
+  /** Why the vault has granted no score, for the site's log. */
+  whyUnscored: Schema.optionalKey(Schema.String),
 });
 type ScoreInput = typeof ScoreInput.Type;
 type Scoring = NonNullable<ScoreInput['scoring']>;
@@ -74,7 +77,8 @@ export const evaluatePrivatelyTask = defineLearningTask({
   input: ScoreInput,
   work: ({ model, test }) => 2 * forwardOperations(model) * samplesOf(model, test),
   run(input, context): ScoreResult {
-    const failures: string[] = [];
+    const { scoring, whyUnscored, ...plain } = input;
+    const failures = whyUnscored === undefined ? [] : [whyUnscored];
     function attempt<Result>(work: () => Result): Result | undefined {
       try {
         return work();
@@ -86,7 +90,6 @@ export const evaluatePrivatelyTask = defineLearningTask({
       }
     }
 
-    const { scoring, ...plain } = input;
     const scores = scoring && attempt(() => scoreRows(input, scoring, context));
     const evaluation = plain.test && attempt(() => evaluateTask.run(plain as ValueMap, context));
     return { failures, ...(scores && { scores }), ...(evaluation && { evaluation }) };
@@ -120,6 +123,15 @@ export type ScoreRequest = SiteUse & {
 /** What a score may spend, and the secret seed of its sampling and noise. */
 export type ScoreGrant = { readonly charge: Charge; readonly entropy: BlobRef };
 
+/** The vault's answer if the site's owner must be told why there is no score. */
+type ScoreDenial = { readonly whyUnscored: string };
+
+const ofChangedRows: ScoreDenial = {
+  whyUnscored:
+    'the site releases no score, because its training rows have changed during this training: ' +
+    'a person who is held out now may have been trained on, and would spend ε twice',
+};
+
 /** The steps that the account has charged in this training, with the sampling and the noise of `privacy`. */
 function countPaidSteps(vault: ActContext, { privacy, training }: SiteUse): number {
   const account = siteAccountIn(vault);
@@ -131,43 +143,48 @@ function countPaidSteps(vault: ActContext, { privacy, training }: SiteUse): numb
 }
 
 /**
- * Grants a score, on disk before the actor learns of it. It gives null if no paid step is left. A site that is asked
- * again for the same score, as after a restart, gets the same noise, and so releases nothing new.
+ * Grants a score, on disk before the actor learns of it. It gives null if no paid step is left, and a denial if the
+ * training rows have changed. A site that is asked again for the same score, as after a restart, gets the same noise,
+ * and so releases nothing new.
  */
-export const grantScore = defineAct('privacy/grant-score', (asked: ScoreRequest, vault): ScoreGrant | null => {
-  const { privacy, training } = asked;
-  if (privacy?.mechanism !== 'dp-sgd') return null;
-  if (privacy.mock === true) {
-    // This refuses at a site that requires noise.
-    chargedSiteAccount(vault, asked);
-    const charge = { samplingRate: 1, noiseMultiplier: 0, steps: 1 };
-    return { charge, entropy: vault.blobs.write(vault.random(keyBytes)) };
-  }
+export const grantScore = defineAct(
+  'privacy/grant-score',
+  (asked: ScoreRequest, vault): ScoreGrant | ScoreDenial | null => {
+    const { privacy, training } = asked;
+    if (privacy?.mechanism !== 'dp-sgd') return null;
+    if (privacy.mock === true) {
+      // This refuses at a site that requires noise.
+      chargedSiteAccount(vault, asked);
+      const charge = { samplingRate: 1, noiseMultiplier: 0, steps: 1 };
+      return { charge, entropy: vault.blobs.write(vault.random(keyBytes)) };
+    }
 
-  const stored = vault.get(siteScoresHandle);
-  if (stored !== undefined && !acceptsGrants(stored)) return null;
-  const grants = (stored as Grants | undefined)?.training === training ? (stored as Grants).grants : [];
-  const { samplingRate, noiseMultiplier } = privacy;
-  const request = toHex(
-    sha256Pure(encode([asked.subject, samplingRate, noiseMultiplier, evaluatePrivatelyTask.version])),
-  );
-  const toGrant = ({ steps, seed }: Grants['grants'][number]): ScoreGrant => ({
-    charge: { samplingRate, noiseMultiplier, steps },
-    entropy: vault.blobs.write(seed),
-  });
+    const stored = vault.get(siteScoresHandle);
+    if (stored !== undefined && !acceptsGrants(stored)) return null;
+    const grants = (stored as Grants | undefined)?.training === training ? (stored as Grants).grants : [];
+    const { samplingRate, noiseMultiplier } = privacy;
+    const request = toHex(
+      sha256Pure(encode([asked.subject, samplingRate, noiseMultiplier, evaluatePrivatelyTask.version])),
+    );
+    const toGrant = ({ steps, seed }: Grants['grants'][number]): ScoreGrant => ({
+      charge: { samplingRate, noiseMultiplier, steps },
+      entropy: vault.blobs.write(seed),
+    });
 
-  const earlier = grants.find((grant) => grant.request === request);
-  if (earlier !== undefined) return asked.isRepeatable ? toGrant(earlier) : null;
+    const earlier = grants.find((grant) => grant.request === request);
+    if (earlier !== undefined) return asked.isRepeatable ? toGrant(earlier) : null;
 
-  const paid = Math.min(countPaidSteps(vault, asked), asked.round * privacy.steps);
-  const left = paid - addUp(grants.map(({ steps }) => steps));
-  const steps = Math.min(left, Math.floor(paid / asked.models));
-  if (steps < 1) return null;
+    const paid = Math.min(countPaidSteps(vault, asked), asked.round * privacy.steps);
+    const left = paid - addUp(grants.map(({ steps }) => steps));
+    const steps = Math.min(left, Math.floor(paid / asked.models));
+    if (steps < 1) return null;
+    if (siteAccountIn(vault).trainedRows !== asked.trainedRows) return ofChangedRows;
 
-  const grant = { request, steps, seed: vault.random(keyBytes) };
-  vault.put(siteScoresHandle, { format: 1, training, grants: [...grants, grant] }, 'disk');
-  return toGrant(grant);
-});
+    const grant = { request, steps, seed: vault.random(keyBytes) };
+    vault.put(siteScoresHandle, { format: 1, training, grants: [...grants, grant] }, 'disk');
+    return toGrant(grant);
+  },
+);
 
 // The commands.
 
@@ -196,7 +213,7 @@ export const answersScore = ({ ticket }: VaultEvent): boolean =>
 /** The task that follows the vault's answer. Without a grant, the site evaluates the model only for itself. */
 export function continueScore(event: VaultEvent): ComputeCommand {
   const { key, input, scoring } = (event.ticket as { readonly pendingScore: PendingScore }).pendingScore;
-  const grant = event.type === 'vaultDone' ? (event.results[0] as ScoreGrant | null) : null;
-  const granted = grant && { scoring: { ...scoring, ...grant } };
-  return { type: 'compute', task: evaluatePrivatelyTask.name, key, input: { ...input, ...granted } };
+  const answer = event.type === 'vaultDone' ? (event.results[0] as ScoreGrant | ScoreDenial | null) : null;
+  const ofAnswer = answer !== null && 'charge' in answer ? { scoring: { ...scoring, ...answer } } : answer;
+  return { type: 'compute', task: evaluatePrivatelyTask.name, key, input: { ...input, ...ofAnswer } };
 }

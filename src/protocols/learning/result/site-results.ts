@@ -11,10 +11,9 @@ import { alignedLines } from '../../../kernel/text/table.ts';
 import { parseEncoding } from '../../../ml/data/encoding.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../ml/floats.ts';
 import { withPersonalValues } from '../../../ml/strategies/strategy.ts';
-import type { Kept } from '../../../ml/tasks/local-training.ts';
 import type { ComparedFigures, Comparison } from '../learner/comparison-task.ts';
 import { asTrainedSection, trainedModelFile } from '../training/provenance.ts';
-import { roundFigure, siteFileNames, tabulateComparisons } from '../training/site-delivery.ts';
+import { isKind, roundFigure, siteFileNames, tabulateComparisons } from '../training/site-delivery.ts';
 import type { StrategyOptions } from '../training/strategy.ts';
 
 /**
@@ -27,9 +26,6 @@ export function makePersonalModelFile(section: ValueMap, shared: Uint8Array, val
   const weights = withPersonalValues(strategy!, trained.model, floatsOfBytes(shared), floatsOfBytes(values));
   return trainedModelFile(trained, bytesOfFloats(weights));
 }
-
-/** The data of the observation `site-compared`. */
-export const readComparison = (data: ValueMap): Comparison => data as ValueMap & Comparison;
 
 const verdicts: Readonly<Record<ComparedFigures['joining'], string>> = {
   paid: 'Joining paid',
@@ -75,15 +71,16 @@ export class SiteResultsWatch {
     this.#section = section;
   }
 
-  observe({ kind, node, data }: Observation): void {
-    if (kind === 'worker-state-kept') {
-      const { personal } = data['kept'] as Kept;
+  observe(observation: Observation): void {
+    const { kind, node } = observation;
+    if (isKind(observation, 'worker-state-kept')) {
+      const { personal } = observation.data.kept;
       if (personal !== undefined) this.#layers.set(node, personal.blob);
     }
     if (kind === 'model-received' && this.#layers.has(node)) this.#finalLayers.set(node, this.#layers.get(node)!);
-    if (kind !== 'site-compared') return;
+    if (!isKind(observation, 'site-compared')) return;
 
-    const comparison = readComparison(data);
+    const comparison: Comparison = observation.data;
     if (replacesComparison(comparison, this.#comparisons.get(node))) this.#comparisons.set(node, comparison);
   }
 

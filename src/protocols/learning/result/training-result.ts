@@ -260,7 +260,7 @@ function writeNote(
   if (section['sites'] === undefined) return undefined;
   const ofFigures = noisesMetrics(section) ? noteOnNoise(received, section) : noteOnFigures(section, way, figures);
   const sites = listExpectedSites(section).length;
-  const isUncounted = received.noised === undefined && sites > 0;
+  const isUncounted = received.noised?.trainedPersons === undefined && sites > 0;
   const ofPersons = isUncounted ? noteNeededPersons(section as ValueMap & PreparedPrivateTraining, sites) : undefined;
   const notes = [
     ofFigures ?? [],
@@ -311,7 +311,10 @@ function noteOnMasks(section: ValueMap): string | undefined {
     return `${doubt}: ${why}. Each owner finds such rounds in the site's log, in the lines failure-hidden.`;
   }
   if (!hasFullResult(section) || section['secureAggregation'] === undefined) return undefined;
-  return "Masks hide each site's share. Where a site hides a failed training, that round counts for it too.";
+  const ofShares = "Masks hide each site's share. Where a site hides a failed training, that round counts for it too.";
+  if (!noisesMetrics(section)) return ofShares;
+  const ofScores = "A site's score tells aggregators how many persons it holds out, and so about how large it is";
+  return `${ofShares} ${ofScores}: siteMetrics: local keeps that at the site.`;
 }
 
 function noteOnFigures(section: ValueMap, way: ResultWay, figures: ResultFigures | undefined): string | undefined {

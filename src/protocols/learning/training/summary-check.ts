@@ -57,7 +57,10 @@ function hasItsStrategy(raw: RawOptions, { strategy, model }: TrainingConfig): b
   return name === `flower:${server}` || name === `flower:${shortName}`;
 }
 
-type Protected = PrivateOptions & Parameters<typeof sharesMetrics>[0];
+/** The options that decide which figures leave a site, and for how many models. */
+type FigureOptions = Parameters<typeof sharesMetrics>[0] & { readonly rounds?: number };
+
+type Protected = PrivateOptions & FigureOptions;
 
 const firstUnkept = (isKept: Readonly<Record<string, boolean>>): string | undefined =>
   Object.entries(isKept).find(([, kept]) => !kept)?.[0];
@@ -66,7 +69,7 @@ const firstUnkept = (isKept: Readonly<Record<string, boolean>>): string | undefi
  * The first option that protects a site's data and in which `prepared` contradicts the written options, `raw`. It also
  * serves trainings without a committee. `prepare` derives the expected options from `raw`. Throws `SectionRefused`.
  */
-export function contradictedProtection<Written extends RawPrivateOptions & Parameters<typeof sharesMetrics>[0]>(
+export function contradictedProtection<Written extends RawPrivateOptions & FigureOptions>(
   raw: Written,
   prepared: Protected,
   prepare: (raw: Written) => PrivateOptions,
@@ -81,6 +84,8 @@ export function contradictedProtection<Written extends RawPrivateOptions & Param
   // is safe, because a site's privacy budget is charged for the noise that the site really adds.
   const noise = prepared.privacy && { noiseMultiplier };
   const expected = prepare({ ...raw, ...(raw.privacy && { privacy: { ...noise, ...raw.privacy } }) });
+  // Under early stopping, a site releases groups of scores in each of the rounds. Otherwise it does in only one.
+  const groupsEachRound = hasAllFigures(prepared) && prepared.earlyStopping !== undefined;
   return firstUnkept({
     privacy: isSame(prepared.privacy, expected.privacy),
     secureAggregation: isSame(secureAggregationWithoutTimeout(prepared), secureAggregationWithoutTimeout(expected)),
@@ -88,6 +93,8 @@ export function contradictedProtection<Written extends RawPrivateOptions & Param
     siteMetrics: sharesMetrics(prepared) === sharesMetrics(raw) && noisesMetrics(prepared) === noisesMetrics(raw),
     result: hasFullResult(prepared) === hasFullResult(raw),
     figures: hasAllFigures(prepared) === hasAllFigures(raw),
+    earlyStopping: !groupsEachRound || raw.earlyStopping !== undefined,
+    rounds: !groupsEachRound || prepared.rounds === raw.rounds,
   });
 }
 

@@ -142,11 +142,14 @@ describe('too few persons', () => {
   test.each([
     [399, undefined, '4 sites would need about 400, and trained on 399'],
     [400, undefined, undefined],
+    [undefined, { ...withRare(0.05), persons: 99 }, 'trained on 396 .estimated from the held-out persons.'],
+    [undefined, withRare(0.05), undefined],
+    [undefined, undefined, undefined],
     [2000, withRare(0.03125), 'of the 2000 in training, only about 4% are outside'],
     [2000, withRare(0.05), undefined],
     [2000, { ...withRare(0.05), variance: 100 }, 'are outside of the most common class'],
     [2000, { ...withRare(0), isRegression: true }, undefined],
-  ])('are %i with the scores %j: %s', (trainedPersons, scores, found) => {
+  ])('are %s with the scores %j: %s', (trainedPersons, scores, found) => {
     const warnings = warnOfFewPersons(section, { sites: 4, trainedPersons, scores }, 'training');
     expect(warnings.join('')).toMatch(
       found ? new RegExp(`^There are too few persons for ε = 3.*${found}`, 'u') : /^$/u,

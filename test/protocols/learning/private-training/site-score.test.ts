@@ -11,8 +11,13 @@ import { encodeDataset } from '../../../../src/ml/data/dataset.ts';
 import { bytesOfFloats } from '../../../../src/ml/floats.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { releasableReport, reportEntry } from '../../../../src/protocols/learning/learner/releases.ts';
-import { judgeEvaluation } from '../../../../src/protocols/learning/learner/site-evaluation.ts';
-import { resetSiteAccount, siteScoresHandle } from '../../../../src/protocols/learning/private-training/site-budget.ts';
+import { judgeEvaluation, siteEvaluationCommand } from '../../../../src/protocols/learning/learner/site-evaluation.ts';
+import { siteUseOf } from '../../../../src/protocols/learning/learner/site-limit.ts';
+import {
+  resetSiteAccount,
+  siteAccountHandle,
+  siteScoresHandle,
+} from '../../../../src/protocols/learning/private-training/site-budget.ts';
 import {
   answersScore,
   continueScore,
@@ -133,6 +138,31 @@ test('a stored entry keeps its steps spent', () => {
   expect(score('b').charge.steps).toBe(2);
 });
 
+test.each([
+  [['a', 'a', 'a'], 'a', true],
+  [['a', 'a', 'a'], 'b', false],
+  [['a', 'b', 'b'], 'b', false],
+  [['a', 'b', 'a'], 'a', false],
+  [[undefined, 'a', 'a'], 'a', false],
+  [['a', undefined, 'a'], 'a', false],
+])('after rounds on the rows %j, a site that has the rows %j scores: %s', (rounds, trainedRows, isScored) => {
+  const { pay, score } = newSite(0);
+  for (const rows of rounds) pay(rows && { trainedRows: rows });
+  expect(Object.keys(score('m', { trainedRows }))).toEqual(isScored ? ['charge', 'entropy'] : ['whyUnscored']);
+
+  pay({ training: 2, trainedRows });
+  expect(score('m', { training: 2, trainedRows }).charge.steps).toBe(2);
+});
+
+test('a stored account keeps the rows of its training', () => {
+  const file = join(import.meta.dirname, '../../../compatibility/stored/site-account-rows.json');
+  const account = JSON.parse(readFileSync(file, 'utf8'));
+  const { run, score } = newSite(0);
+  run(put.call({ [siteAccountHandle]: account }));
+  expect(score('a', { trainedRows: 'other' })).toHaveProperty('whyUnscored');
+  expect(score('a', { trainedRows: account.trainedRows }).charge.steps).toBe(6);
+});
+
 test('a mock is scored only at a site without a limit', () => {
   const mock = { privacy: { ...privacy, mock: true } };
   expect(newSite(0).score('a', mock).charge.noiseMultiplier).toBe(0);
@@ -181,6 +211,46 @@ test('only the noised score leaves a site, and the pool estimates the accuracy f
   expect(pooled).toMatchObject({ sites: 2, samples: 800, noised: { sites: 3, trainedPersons: 1807 } });
   expect(pooled.means).toEqual([{ name: 'accuracy', mean: expect.closeTo(0.75, 1) }]);
   expect(pooled.means[0].mean).not.toBe(0.75);
+});
+
+test('a site that restarts with other training rows releases no score, and its log says why', () => {
+  const { blobs, ask, run } = newSite(0);
+  const write = (value: number) => {
+    const data = { values: new Float32Array(9).fill(value), labels: new Uint8Array(9) };
+    return blobs.write(encodeDataset({ channels: 1, height: 1, width: 1, classes: 2, ...data }));
+  };
+  const siteWith = (train, scored) => ({
+    self: 'worker-00',
+    host: { epsilonMax: 'off' },
+    options: {
+      ...options,
+      model: { name: 'softmax', inputs: 1, classes: 2 },
+      seed: 1,
+      site: { train, scored, test: null, samples: 9, testSamples: 0 },
+    },
+  });
+  const weights = blobs.write(bytesOfFloats(new Float32Array(4)));
+  function evaluate(site) {
+    const { input } = continueScore(ask(siteEvaluationCommand(site, 'k', { round: 3, weights })));
+    return judgeEvaluation(site, 3, evaluatePrivatelyTask.run(input, blobs));
+  }
+  const before = siteWith(write(1), write(2));
+  run(chargeSite.call(siteUseOf(before)));
+
+  const { report, warnings } = evaluate(siteWith(write(2), write(1)));
+  expect(report).toEqual({ noised: { trainedPersons: 9 } });
+  expect(warnings).toMatchObject([{ data: { reason: expect.stringContaining('its training rows have changed') } }]);
+  expect(evaluate(before)).toMatchObject({ report: { noised: { scores: { persons: 9 } } }, warnings: [] });
+});
+
+test('under masks, the count of trained persons stays at the site', () => {
+  const report = scoreAtSite();
+  const released = releasableReport({ ...options, secureAggregation: {} }, report);
+  expect(released).toStrictEqual({ noised: { scores: report.noised.scores } });
+  expect(reportEntry(3, released)).toStrictEqual({ what: 'noised scores', round: 3, scores: report.noised.scores });
+
+  const { noised } = joinPools([poolOfSite('worker-00', released), poolOfSite('worker-01', report)]);
+  expect(noised).toStrictEqual({ sites: 2, scores: expect.objectContaining({ persons: 800 }) });
 });
 
 test('a failure of the exact evaluation changes nothing in what leaves', () => {

@@ -190,6 +190,15 @@ test.each([
   expect(observed('site-evaluated').at(-1).figures).toHaveProperty('auc');
 });
 
+test('under masks and a privacy budget, the model gets a score without the counts of trained persons', async () => {
+  const privacy = { mechanism: 'dp-sgd', epsilon: 8, noiseMultiplier: 6 };
+  const section = { ...atSites, privacy, secureAggregation: { protocol: 'secagg' } };
+  const { result, observed } = await train(rounds, section, { 'sites/policy.yaml': '{}' });
+  expect(observed('site-released').filter(({ samples }) => samples !== undefined)).toEqual([]);
+  expect(result.evaluation).toHaveProperty('accuracy');
+  expect(result.note).toContain('how many persons it holds out');
+});
+
 test('a training can stop early by the AUC of all rows', async () => {
   const earlyStopping = { metric: 'metrics.auc', better: 'higher', target: 0.8 };
   const { result } = await train(rounds, { ...atSites, rounds: 60, earlyStopping });
