@@ -14,7 +14,7 @@ import numpy as np
 
 from .patches import replace
 from .probes.client_calls import ClientCalls
-from .probes.exchanges import ProbedTraffic
+from .probes.exchanges import Exchange, ProbedTraffic
 from .probes.metrics import check_metrics
 from .probes.verdicts import Probes
 from .project import Project
@@ -80,6 +80,8 @@ class Audit:
         self._replay = replay
         self._may_restart = may_restart
         self._judged_steps = self._reported_rounds = 0
+        self._measured: list[Exchange] = []
+        self._has_breach = False
 
     @property
     def needs_replay(self) -> bool:
@@ -89,14 +91,15 @@ class Audit:
 
     def report(self, has_returned: bool, new_metrics: "list[dict]") -> dict:
         """The judgements that are new, and at the end of a baseline run what it has `learned` and `probed`."""
-        measured = self.traffic.note_metrics(new_metrics) if isinstance(self.traffic, ProbedTraffic) else []
+        if isinstance(self.traffic, ProbedTraffic):
+            self._measured += self.traffic.note_metrics(new_metrics)
         with np.errstate(all="ignore"):
             if self._is_baseline:
                 return self._learn() if has_returned else {}
             judged = [*self._judge_steps(has_returned), *(self._judge_end() if has_returned else [])]
-            for exchange in measured:
-                breach = check_metrics(self._laws["metrics"], exchange)
-                judged.append({"rule": "metrics", "round": exchange.round, "method": "", "breach": breach})
+            self._has_breach |= any(one["breach"] and one.get("nodes") != [] for one in judged)
+            if has_returned and not self._has_breach:  # Replies that spoil the model often spoil the metrics too.
+                judged += self._judge_metrics()
             sent = self._take_sent() if "resume" in self._laws else []
         return {key: news for key, news in (("judged", judged), ("sent", sent)) if news}
 
@@ -183,6 +186,11 @@ class Audit:
         ended = steps[self._judged_steps : None if has_returned else -1]
         self._judged_steps += len(ended)
         yield from (_judge("aggregation", step, check_law(law, step, steps[0])) for step in ended if law and step.has_moved)
+
+    def _judge_metrics(self) -> Iterator[dict]:
+        for exchange in self._measured:
+            breach = check_metrics(self._laws["metrics"], exchange)
+            yield {"rule": "metrics", "round": exchange.round, "method": "", "breach": breach}
 
     def _judge_end(self) -> Iterator[dict]:
         laws, batches, steps = self._laws, self.traffic.batches, self.traffic.steps
