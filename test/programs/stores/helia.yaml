@@ -3,7 +3,7 @@ about: A node loses power a moment after it has stored its data.
 edition: 6
 seed: 8
 roles:
-  store: { program: ., start: node helia.mjs }
+  store: { program: ./helia.mjs }
 nodes: { store: 1 }
 faults: [{ id: outage, at: 2s, powerOff: { store: 1 }, restart: 1s }]
 expect:

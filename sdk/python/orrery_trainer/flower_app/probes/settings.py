@@ -33,12 +33,15 @@ def _read_meaning(key: str) -> str:
     return _MEANINGS.get(words, " ".join(words))
 
 
-def _change(value: "int | float | str", is_raised: bool) -> "int | float | str":
+def _change(key: str, value: "int | float | str", is_raised: bool) -> "int | float | str":
     """A lower value is tried first, since it shortens a training, and brings a threshold into play."""
     if isinstance(value, str):
-        return str(_change(int(value) if value.isdecimal() else float(value), is_raised))
+        return str(_change(key, int(value) if value.isdecimal() else float(value), is_raised))
     if isinstance(value, int):
-        return value + 1 if is_raised or value == 1 else value // 2
+        if is_raised or value == 1:
+            return value + 1
+        # A client that stops early may need fewer than half of its epochs.
+        return 1 if _read_meaning(key) == LENGTH else value // 2
     return value * (3 if is_raised else 0.01)
 
 
@@ -55,11 +58,11 @@ def _has_effect(calls: ClientCalls, record: str, key: str) -> "bool | None":
         value = read_settings(content).get((record, key))
         if not value:
             return None
-        content[record][key] = _change(content[record][key], is_raised)
+        content[record][key] = _change(key, content[record][key], is_raised)
         # A client may take a constant from the run config, from which the server has it too.
         is_constant = len(calls.sent_values[record, key]) == 1
         twins = [name for name, given in calls.config.items() if given == value and _read_meaning(name) == _read_meaning(key)]
-        config = {name: _change(calls.config[name], is_raised) for name in twins if is_constant}
+        config = {name: _change(key, calls.config[name], is_raised) for name in twins if is_constant}
         outcome = calls.repeat(call, content, config)
         return outcome and _differs(call.outcome, outcome, value)
 

@@ -3,11 +3,11 @@ import { spawnSync } from 'node:child_process';
 import { globSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { runScenario } from '../../../src/testing/testing.ts';
-import { installPackagesOf } from '../../support/programs/published-packages.ts';
-import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { runScenario } from '../../src/testing/testing.ts';
+import { installPackagesOf } from '../support/programs/published-packages.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
-const folder = import.meta.dirname;
+const folder = join(import.meta.dirname, 'stores');
 
 beforeAll(() => installPackagesOf(folder));
 
