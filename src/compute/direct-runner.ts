@@ -2,8 +2,9 @@
  * Computes the tasks of a direct run, and frees their blobs.
  *
  * A round of many small trainings spends more on hashing updates and on passing them between threads than on training.
- * So a light task runs on this thread, and what it writes as transient is named by the task's input, which decides the
- * content just as well. Such a blob is freed a round later, although the worker that made it still knows its name.
+ * So a light task runs on this thread, and writes its update as a transient blob (`TaskContext.writeTransient`). Such a
+ * blob is named after the task's input instead of its own bytes. That name is unambiguous, because a task is a pure
+ * function of its input. The blob is freed when the next round closes, even if its worker still holds the name.
  */
 import type { TaskAnswer, TaskJob, TaskRunner } from '../host/task-runner.ts';
 import { encode, type Value } from '../kernel/codec.ts';
@@ -14,7 +15,10 @@ import { computeLargeTask } from '../platform/watchdog.ts';
 import type { BlobRoots } from '../simulator/direct/world.ts';
 import { runTask } from './inline-runner.ts';
 
-/** A task of fewer floating-point operations is light. The others take long enough to be worth a thread and a hash. */
+/**
+ * A task is heavy if it has at least this many floating-point operations, and light otherwise. A heavy task takes so
+ * long that passing it to a thread and hashing its update cost little in comparison.
+ */
 const heavyWorkMin = 100_000_000;
 
 /** A collection walks the memory of all nodes, so it waits until the blobs have grown by this much. */
@@ -36,8 +40,9 @@ export class DirectRunner implements TaskRunner {
   readonly #ofRound = new Map<string, DeferredTask>();
   /** The heavy tasks that have not begun. */
   readonly #heavy = new Set<DeferredTask>();
-  /** The names of the transient blobs of this round, and of those that are freed at its end. */
+  /** The names of the transient blobs that were written in this round, or that an adversary held at its start. */
   #newTransients: string[] = [];
+  /** The names of the transient blobs of the round before, which `endRound` frees next. */
   #oldTransients: string[] = [];
   #bytesAfterCollection = 0;
 
@@ -89,7 +94,10 @@ export class DirectRunner implements TaskRunner {
     return computeLargeTask(task.name, () => runTask(task, input, this.#blobs));
   }
 
-  /** Frees the transient blobs of the round before, unless an adversary holds them, and at times all other garbage. */
+  /**
+   * Frees the transient blobs of the round before, unless an adversary holds them, as `stale-replay` does. Once the
+   * store has grown by `bytesBeforeCollection`, this also frees all other blobs that nothing names any more.
+   */
   endRound({ all, ofAdversaries }: BlobRoots): void {
     const blobs = this.#blobs;
     const held = new Set<string>();

@@ -11,10 +11,16 @@ import { DirectWorld } from '../simulator/direct/world.ts';
 import { execute, type ExecutePorts, type Execution } from './execute.ts';
 import type { RunProgress } from './result.ts';
 
-/** Each slice of the loop costs the watchdog a thread, and here a slice includes the tasks. */
+/**
+ * The real time for which the event loop runs before it yields. The watchdog needs a thread for each such slice. A
+ * direct run computes its tasks within the slices, so it takes longer ones than a simulated run in order to need few.
+ */
 const sliceSecondsMax = 0.25;
 
-/** What differs from a simulated run. Give `execute` ports whose runner is, or wraps, that of `runnerFor`. */
+/**
+ * The two functions that a direct run uses in place of the simulator's. The ports that are given to `execute` must take
+ * their runner from `runnerFor`, or wrap that runner, because otherwise no blobs are freed.
+ */
 export interface DirectRun {
   readonly runnerFor: ExecutePorts['runnerFor'];
   readonly execute: (ports: ExecutePorts) => Promise<Execution>;
@@ -41,7 +47,7 @@ export async function prepareDirectRun(
     },
     async execute(ports) {
       const onProgress = (made: RunProgress): void => ports.onProgress({ ...made, isDirect: true });
-      // Time-outs that were raised for the default network are no news in a world without one.
+      // The notes about time-outs that were raised for the network are dropped, because this world has no network.
       const changes = { onProgress, onCarrierNote: undefined, sliceSecondsMax, makeWorld };
       const execution = await execute(scenario, registry, { ...ports, ...changes });
       return withoutJudging(execution, unjudgeable);
@@ -49,7 +55,10 @@ export async function prepareDirectRun(
   };
 }
 
-/** Replaces whatever was found about these expectations by the reasons why they were not judged. The run is vacuous. */
+/**
+ * Discards the findings about the expectations that `reasons` names, and marks those expectations as not judged. A
+ * complete run gets a vacuous finding for each of them, so it can still fail by another expectation, but cannot pass.
+ */
 function withoutJudging(execution: Execution, reasons: ReadonlyMap<string, string>): Execution {
   const { summary, evidence, complete, lastEvent: event = 0 } = execution;
   const unjudged = Array.from(reasons, ([property, message]): Finding => {

@@ -75,6 +75,7 @@ function refuseFaults({ faults, reseed }: ResolvedScenario, root: SourceNode): D
   return refusals;
 }
 
+/** For each section of the environment, the word that completes "the world direct has no …" in its refusal. */
 const lackedByEnvironment = {
   network: 'network',
   device: 'time',
@@ -97,6 +98,7 @@ function refuseEnvironment({ weather }: ResolvedScenario, root: SourceNode): Dir
   });
 }
 
+/** For each refused top-level key, the word that completes "the world direct has no …" in its refusal. */
 const lackedByKey: Partial<Record<YoungerKey, string>> = {
   operate: 'calls',
   workload: 'calls',

@@ -1,5 +1,6 @@
 /**
- * A grid of attacks and robust rules beside ByzFL: 12 honest clients with the same shards, and 3 attackers without data.
+ * A grid of attacks and robust rules beside ByzFL. Both sides have the same shards for their 12 honest clients, and 3
+ * attackers without data.
  *
  * Each side runs the whole grid as one command in one process at a time, as in flower.ts. `ORRERY_PYTHON` names a
  * Python that has ByzFL and PyTorch.

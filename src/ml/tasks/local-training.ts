@@ -344,7 +344,7 @@ function makeResult(
   return { ...result, metrics, own: { weights: writeVectors([trained.weights], context), test } };
 }
 
-/** The context in which an update is written. Only its own round needs it, so a world may spare it the hash. */
+/** The context that writes an update. An update is short-lived, so the world `direct` keeps it without hashing it. */
 function forUpdate(context: TaskContext): TaskContext {
   return context.writeTransient === undefined ? context : { ...context, write: context.writeTransient };
 }

@@ -30,9 +30,11 @@ import type { SimWorldOptions } from '../world-options.ts';
 import type { AdvanceResult, RunningWorld } from '../world.ts';
 import { DirectNode, type ArmedTimer, type DirectDependencies } from './node.ts';
 
-/** The values whose blobs must stay. Both lists are lazy, and valid only until the world's next step. */
+/** The values that name blobs. Both lists are lazy, and valid only until the world's next step. */
 export interface BlobRoots {
+  /** The pinned values, the state of all nodes, and the inputs and tasks that are waiting. */
   readonly all: Iterable<Value>;
+  /** The state of the nodes that adversaries wrap. Only these nodes can keep a transient blob for longer. */
   readonly ofAdversaries: Iterable<Value>;
 }
 
@@ -42,7 +44,7 @@ export interface DirectWorldOptions extends SimWorldOptions {
   readonly afterRound: (roots: BlobRoots) => void;
 }
 
-/** Nodes that have waited so long without closing a round only repeat their requests, so the run ends. */
+/** If the clocks advance this far without a round closing, the nodes only repeat their requests, so the run ends. */
 const waitingUsMax = 600 * microsPerSecond;
 
 /** A queue whose `take` costs the same at any length, which `Array.prototype.shift` does not promise. */
@@ -75,7 +77,7 @@ class Fifo<Item> {
 
 /** Runs the nodes of one scenario. Call `begin`, and then `advance` until the run is done. */
 export class DirectWorld implements RunningWorld {
-  // What a run asks of any world, and this one does not have.
+  // `RunningWorld` requires these members. They are constant, because this world reports no time and has no recording.
   readonly now = 0;
   readonly nextAt = undefined;
   readonly lastProgressAt = undefined;

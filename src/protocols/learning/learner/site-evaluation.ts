@@ -21,8 +21,8 @@ export type EvaluatedModel = { readonly round: number; readonly weights: BlobRef
 
 /**
  * The keys of the task that choose its figures. Groups of scores say more of the rows than any other figure, so a site
- * makes them only for a model that may be the last. An aggregator chooses the round that it names, so a round beyond the
- * planned ones gets none.
+ * makes them only for a model that may be the last. An aggregator chooses the round that it names, so a round beyond
+ * the planned ones gets none.
  */
 function chooseFigures(options: CommonTrainingOptions, { round, skipsGroups = false }: EvaluatedModel): ValueMap {
   if (!hasAllFigures(options)) return hasFullResult(options) && sharesMetrics(options) ? { wantsSums: true } : {};

@@ -22,7 +22,7 @@ const SiteAccount = Schema.Struct({
   /** The number of the latest training, and its part of the charges. */
   training: CountSchema,
   chargesOfTraining: Schema.Array(Charge),
-  /** The `trainedRows` of that training, if they were the same at each of its charges. */
+  /** The digest of that training's rows (`SiteUse.trainedRows`). It is kept only if all charges agree on it. */
   trainedRows: Schema.optionalKey(Schema.String),
   /** Whether any training has used the rows without noise. */
   hasUnnoised: Schema.Boolean,
