@@ -11,6 +11,7 @@ import { encode, type Value } from '../kernel/codec.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
 import type { TaskDefinition } from '../kernel/node/tasks.ts';
 import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/storage/blobs.ts';
+import { releaseBuffer, withPlainMemoryReused } from '../kernel/storage/reused-buffers.ts';
 import { computeLargeTask } from '../platform/watchdog.ts';
 import type { BlobRoots } from '../simulator/direct/world.ts';
 import { runTask } from './inline-runner.ts';
@@ -32,10 +33,13 @@ interface DeferredTask {
   answer?: TaskAnswer | undefined;
 }
 
+type Write = (bytes: Uint8Array) => BlobRef;
+
 /** The runner of one run. Its answers do not depend on whether it has threads. */
 export class DirectRunner implements TaskRunner {
   readonly #blobs: BlobStore;
   readonly #threads: TaskRunner | undefined;
+  readonly #mayReuse: boolean;
   /** The tasks of this round by the digests of their inputs. Aggregators and colluders ask for the same ones. */
   readonly #ofRound = new Map<string, DeferredTask>();
   /** The heavy tasks that have not begun. */
@@ -46,7 +50,9 @@ export class DirectRunner implements TaskRunner {
   #oldTransients: string[] = [];
   #bytesAfterCollection = 0;
 
-  constructor(blobs: BlobStore, threads?: TaskRunner) {
+  /** `mayReuse` is false if tasks run a user's module, which may keep views of blobs. */
+  constructor(blobs: BlobStore, threads?: TaskRunner, mayReuse = true) {
+    this.#mayReuse = mayReuse;
     this.#blobs = blobs;
     this.#threads = threads;
   }
@@ -77,8 +83,34 @@ export class DirectRunner implements TaskRunner {
       this.#newTransients.push(ref.blob);
       return ref;
     };
-    const store = { sha256: blobs.sha256, get: blobs.get.bind(blobs), put: blobs.put.bind(blobs), putTransient };
-    return computeLargeTask(task.name, () => runTask(task, input, store));
+    return this.#computeHere(task, input, putTransient);
+  }
+
+  /** A task that keeps no blobs only borrows their memory, which later updates can then reuse. */
+  #computeHere(task: TaskDefinition, input: Value, putTransient?: Write): TaskAnswer {
+    const blobs = this.#blobs;
+    const mayBorrow = task.keepsNoBlobs === true && this.#mayReuse;
+    // By buffer, because a task that writes back what it has read holds those bytes only once.
+    const held = new Map<ArrayBufferLike, Uint8Array>();
+    const hold = (bytes: Uint8Array): Uint8Array => {
+      if (mayBorrow) held.set(bytes.buffer, bytes);
+      return bytes;
+    };
+    const borrow = (ref: BlobRef): Uint8Array => {
+      const bytes = blobs.borrow(ref);
+      if (held.has(bytes.buffer)) releaseBuffer(bytes);
+      return hold(bytes);
+    };
+    const compute = (): TaskAnswer =>
+      runTask(task, input, {
+        sha256: blobs.sha256,
+        get: (ref) => (mayBorrow ? borrow(ref) : blobs.get(ref)),
+        put: (bytes) => blobs.put(hold(bytes)),
+        putTransient: putTransient && ((bytes) => putTransient(hold(bytes))),
+      });
+    const answer = computeLargeTask(task.name, mayBorrow ? () => withPlainMemoryReused(compute) : compute);
+    for (const bytes of held.values()) releaseBuffer(bytes);
+    return answer;
   }
 
   /** A thread gains nothing for a task that is alone, such as the evaluation of a round, so only several go there. */
@@ -90,8 +122,7 @@ export class DirectRunner implements TaskRunner {
     if (deferred.onThread !== undefined) return deferred.onThread.answer();
 
     this.#heavy.delete(deferred);
-    const { task, input } = deferred;
-    return computeLargeTask(task.name, () => runTask(task, input, this.#blobs));
+    return this.#computeHere(deferred.task, deferred.input);
   }
 
   /**

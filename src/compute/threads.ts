@@ -171,7 +171,9 @@ export class ThreadPool {
     this.#threads.get(thread)!.add(waiting);
     const { number, task, isStock, input } = waiting;
     const blobs = sentAlong.map(([ref, bytes]) => [ref, this.#share(bytes)] as const);
-    const spare = takeSpare(this.#reusableLengths.get(task) ?? 0);
+    const taken = takeSpare(this.#reusableLengths.get(task) ?? 0);
+    // A direct run leaves spares of plain memory, which a message would only copy.
+    const spare = taken?.buffer instanceof SharedArrayBuffer ? taken : undefined;
     const message: ToThread = { number, task, isStock, input, blobs, spare };
     thread.postMessage(message, buffersToMove(blobs));
   }

@@ -41,7 +41,8 @@ export async function prepareDirectRun(
     new DirectWorld({ ...options, progress, afterRound: (roots) => runners.get(options.blobs)?.endRound(roots) });
   return {
     runnerFor(blobs) {
-      const runner = new DirectRunner(blobs, threads?.runner(blobs));
+      const hasOwnCode = Object.keys(scenario.roles).length > 0;
+      const runner = new DirectRunner(blobs, threads?.runner(blobs), !hasOwnCode);
       runners.set(blobs, runner);
       return runner;
     },

@@ -109,6 +109,7 @@ const lackedByKey: Partial<Record<YoungerKey, string>> = {
   machines: 'machines',
   devices: 'devices',
   invite: 'invitations',
+  warm: 'time',
 };
 
 function refuseTopLevelKeys(registry: Registry, root: SourceNode): DirectRefusal[] {
@@ -160,6 +161,7 @@ export async function listUnjudgeable(scenario: ResolvedScenario, registry: Regi
   const needsSimulator = 'the world direct cannot judge it without a network, time and faults';
   const findReason = (expectation: Expectation): string | undefined => {
     if ('phrase' in expectation) return phrases.includes(expectation.phrase) ? undefined : needsSimulator;
+    if (expectation.measure === 'attendance') return 'no update is ever late in the world direct';
     return expectation.withinUs === undefined ? undefined : 'the world direct cannot judge a bound in time';
   };
 

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { DirectRunner } from '../../src/compute/direct-runner.ts';
 import { InlineRunner } from '../../src/compute/inline-runner.ts';
 import { BlobStore } from '../../src/kernel/storage/blobs.ts';
+import { allocateReusable, dropSpares } from '../../src/kernel/storage/reused-buffers.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 
 const noRoots = { all: [], ofAdversaries: [] };
@@ -71,4 +72,25 @@ test('only heavy tasks that wait together go to threads, and their answers are t
   const [first] = [heavy(1), heavy(2), { value: 3 }].map(together.begin);
   expect(first.answer()).toEqual(answer);
   expect(together.counts.onThreads).toBe(2);
+});
+
+test('the memory of a freed update is reused, unless a blob that stays has the same bytes', () => {
+  dropSpares();
+  const { blobs, runner } = createRunner();
+  const common = { version: 1, keepsNoBlobs: true, work: () => 1 };
+  const buffers = [];
+  const run = ({ value }, { writeTransient }) => {
+    const bytes = allocateReusable(16).fill(value);
+    buffers.push(bytes.buffer);
+    return writeTransient(bytes);
+  };
+  const train = (value) => runner.begin({ ...common, name: 'train', run }, { value }).answer().result;
+  const select = { ...common, name: 'select', run: (ref, { read, write }) => read(ref) && write(read(ref)) };
+
+  train(1);
+  const selected = runner.begin(select, train(2)).answer().result;
+  for (let round = 0; round < 2; round += 1) runner.endRound({ all: [selected], ofAdversaries: [] });
+  for (const value of [3, 4]) train(value);
+  expect(buffers.map((buffer) => buffers.indexOf(buffer))).toEqual([0, 1, 0, 3]);
+  expect(blobs.get(selected)[0]).toBe(2);
 });

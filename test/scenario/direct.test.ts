@@ -44,6 +44,7 @@ test.each([
   ['clock.skew', { clock: { skew: '1s' } }],
   ['start.stagger', { start: { stagger: '1s' } }],
   ['machines', { machines: [['aggregator-00', 'worker-00']] }],
+  ['warm', { warm: { until: '1s', starts: 2 } }],
   ['invite', { invite: 'worker' }],
   ['committee.electionTimeout', { committee: { electionTimeout: '3s' } }],
   ['membership.announceEvery', { membership: { announceEvery: '3s' } }],

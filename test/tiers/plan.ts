@@ -6,7 +6,7 @@ import { isCovering, isLong, isRotating, partsOf, sumSeconds, tierOf } from './t
  * The recorded processor seconds of all tests of `.ci/run`, those of `npm test` included. The rest of its 30 minutes
  * on 2 cores goes to installing, the type check, packing, loading modules, and tests that wait.
  */
-export const ciSecondsMax = 2_300;
+export const ciSecondsMax = 2_450;
 
 /** How many times as long a file takes while coverage is measured. */
 export const coverageSlowdown = 1.5;

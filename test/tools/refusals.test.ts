@@ -13,7 +13,8 @@ const returnedCode = /(?:return|\?| :|reason:|refusal:|code:) '([a-z]+[A-Z][A-Za
 /** Keys and outcomes that are written like codes. */
 const otherWords = new Set(
   `allRounds byOwner byRequester clientMetrics clientTest endRead minimumStake probeEvery probeSpareEvery stakePerPower
-  underWay withheldSecret exclusiveMaximum exclusiveMinimum notLeader allHonest finished wrap heldOut`.split(/\s+/u),
+  underWay withheldSecret exclusiveMaximum exclusiveMinimum notLeader allHonest finished wrap heldOut
+  bandwidth`.split(/\s+/u),
 );
 
 function findCodes(path: string, source: string): string[] {

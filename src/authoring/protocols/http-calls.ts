@@ -12,11 +12,13 @@ const Status = Schema.Int.check(Schema.isBetween({ minimum: 200, maximum: 599 })
 const Headers = Schema.Record(Schema.String, Schema.Union([Schema.String, Schema.Finite]));
 const Sources = Schema.Record(Schema.String, Schema.String);
 
+const FailureValue = described(
+  Schema.Union([Schema.String, Schema.Finite, Schema.Boolean, Schema.Null]),
+  'The value of this field of the body, such as `false` for `success`.',
+);
 const Failure = Schema.Union([
   Schema.Literal(false),
-  Schema.Record(Schema.String, Schema.Union([Schema.String, Schema.Finite, Schema.Boolean, Schema.Null])).annotate({
-    entry: 'FIELD',
-  }),
+  Schema.Record(Schema.String, FailureValue).annotate({ entry: 'FIELD' }),
 ]);
 
 const operationWords = Schema.Struct({

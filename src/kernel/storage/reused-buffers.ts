@@ -18,12 +18,27 @@ const holderCounts = new WeakMap<ArrayBufferLike, number>();
 /** They have one length, since the updates of a run have. */
 let spares: Uint8Array[] = [];
 let takenBytes = 0;
+let reusesPlainMemory = false;
+
+/**
+ * Calls `compute`, and counts the holders of the plain memory that it allocates too. A thread that makes many small
+ * updates would otherwise have V8 mark its whole heap every few rounds.
+ */
+export function withPlainMemoryReused<Result>(compute: () => Result): Result {
+  reusesPlainMemory = true;
+  try {
+    return compute();
+  } finally {
+    reusesPlainMemory = false;
+  }
+}
 
 /** Memory for a blob, with any content. The caller overwrites all of it, and keeps no view once its task has ended. */
 export function allocateReusable(length: number): Uint8Array {
   const spare = takeSpare(length);
   const bytes = spare ?? allocateBlob(length);
-  if (spare !== undefined || (isSharedBlob(bytes) && length <= reusedBlobBytesMax)) adoptBuffer(bytes);
+  const mayBeReused = (reusesPlainMemory || isSharedBlob(bytes)) && length <= reusedBlobBytesMax;
+  if (spare !== undefined || mayBeReused) adoptBuffer(bytes);
   return bytes;
 }
 

@@ -23,7 +23,7 @@ test('completion: the script knows nested commands, flags and their choices', as
   const script = await shell.run('completion bash');
   expect(script).toMatch(/^complete .*-F _orrery orrery$/mu);
   expect(script).toContain(' /peer/key-exchange/accept ');
-  expect(script).toMatch(/--world.*sim memory tcp/u);
+  expect(script).toMatch(/--world.*sim direct memory tcp/u);
 });
 
 test('data: a table is split into training and test samples, and among workers', async () => {

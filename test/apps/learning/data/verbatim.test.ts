@@ -56,7 +56,7 @@ it('drafts the codes, and widens only the scale of a count', async () => {
   const { format, columns } = JSON.parse(stdout).training.sites;
   expect(format).toBeUndefined();
   expect(columns).toMatchObject({
-    region,
+    region: { categories: region },
     icd,
     falls: { deviation: 1 },
     trace: { deviation: expect.closeTo(1.4e-5, 5) },
