@@ -89,7 +89,7 @@ def probe_settings(calls: ClientCalls) -> Verdict:
     for record, key in sorted(places, key=lambda place: not _must_have_effect(calls, *place)):
         has_effect, call = _has_effect(calls, record, key), candidates[0]
         words = f"the setting {key!r} has no effect: the client of partition {call.partition} returns the same for "
-        words += f"{settings[record, key]:g} and {float(_change(call.content[record][key], False)):g}"
+        words += f"{settings[record, key]:g} and {float(_change(key, call.content[record][key], False)):g}"
         if has_effect is None:
             untried.append(key)
         elif has_effect:
