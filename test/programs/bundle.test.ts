@@ -223,3 +223,17 @@ test.each([
   };
   expect(await printedBy({ ...files, 'main.js': "console.log(require('reader'));" })).toBe('own');
 });
+
+test("an image has what a program loads, whatever conditions Orrery's own process has", async () => {
+  const files = {
+    'package.json': '{ "scripts": { "start": "node main.js" } }',
+    'node_modules/two/package.json': '{ "exports": { "development": "./loud.js", "default": "./usual.js" } }',
+    'node_modules/two/loud.js': '',
+    'node_modules/two/usual.js': "module.exports = 'usual';",
+    'main.js': "console.log(require('two'));",
+    'other.mjs': "import two from 'two'; console.log(two);",
+  };
+  expect(await printedBy(files, '.')).toBe('usual');
+  const importing = { 'package.json': '{ "scripts": { "start": "node other.mjs" } }', 'main.js': '' };
+  expect(await printedBy({ ...files, ...importing }, '.')).toBe('usual');
+});

@@ -5,7 +5,10 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build, type Plugin } from 'esbuild';
 import { realModule } from '../../runtime/internals.ts';
 
-type Resolver = { defaultResolve(name: string, context: { parentURL: string }): { url: string } };
+type Resolver = { defaultResolve(name: string, context: { parentURL: string; conditions: string[] }): { url: string } };
+
+/** Those of a simulated process. Orrery's own may have others, such as `development` under vitest. */
+const usualConditions = ['node', 'module-sync', 'node-addons'];
 
 /** Resolves a name by the rules of Node; undefined if they find nothing. */
 export function resolveAsNode(importer: string, name: string, use: 'import' | 'require'): string | undefined {
@@ -13,9 +16,10 @@ export function resolveAsNode(importer: string, name: string, use: 'import' | 'r
   const noDeprecation: unknown = Reflect.get(process, 'noDeprecation');
   Reflect.set(process, 'noDeprecation', true);
   try {
-    if (use === 'require') return createRequire(importer).resolve(name);
+    const conditions = [...usualConditions, use];
+    if (use === 'require') return createRequire(importer).resolve(name, { conditions: new Set(conditions) } as object);
     const { defaultResolve } = realModule<Resolver>('internal/modules/esm/resolve');
-    return fileURLToPath(defaultResolve(name, { parentURL: pathToFileURL(importer).href }).url);
+    return fileURLToPath(defaultResolve(name, { parentURL: pathToFileURL(importer).href, conditions }).url);
   } catch {
     return undefined; // The program is told when it asks.
   } finally {
