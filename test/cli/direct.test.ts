@@ -89,7 +89,12 @@ test('verbs that need steps say how to simulate the run, and that command works'
 
 test("a trainer's process trains, and a replay takes its answers", async () => {
   const project = new TrainerProject({ trainerProcesses: 'each' });
-  const { verdict, rounds, modelHash } = await project.run('--world', 'direct');
+  const { verdict, rounds, modelHash } = await project.run(
+    '--world',
+    'direct',
+    '--set',
+    'expect=[{ eventually: training finished }]',
+  );
   expect({ verdict, rounds }).toEqual({ verdict: 'pass', rounds: 2 });
   expect(project.starts().length).toBeGreaterThanOrEqual(2);
   expect(JSON.parse((await project.orrery('replay', 'run', '--json')).stdout)).toMatchObject({ verdict, modelHash });
