@@ -80,6 +80,7 @@ test.for<[string, string]>([
   ['Momentum', 'Warning (arrays): the strategy derives from FedAvg'],
   ['DynamicRegularization', 'Warning (arrays): the strategy derives from FedAvg'],
   ['ErrorFeedback', 'Warning (memory): the model moves by the updates of all rounds'],
+  ['UnusedFirstRate', "Warning (settings): the setting 'lr0' has no effect"],
   ['UnusedThreshold', "Warning (settings): the setting 'patience' has no effect"],
   ['BiasNotLoaded', "Warning (loading): clients return the array 'bias'"],
 ])('%s may be meant, and only gets a warning', async ([method, words]) => {

@@ -372,6 +372,11 @@ class UnusedThreshold(Averaging):
         return {"lr": 0.1, "patience": 8}
 
 
+class UnusedFirstRate(Averaging):
+    def configure(self, number):
+        return {"lr": 0.1, "lr0": 0.2}
+
+
 class ManySettings(Averaging):
     def configure(self, number):
         return {"lr": 0.1, **dict.fromkeys("abcdefghijkl", 0.5)}

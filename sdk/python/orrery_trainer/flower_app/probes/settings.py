@@ -86,15 +86,19 @@ def probe_settings(calls: ClientCalls) -> Verdict:
         return inapplicable("no training is sent a setting that is a number")
 
     effective, untried, warnings = [], [], []
-    for record, key in sorted(places, key=lambda place: not _must_have_effect(calls, *place)):
-        has_effect, call = _has_effect(calls, record, key), candidates[0]
+    places.sort(key=lambda place: not _must_have_effect(calls, *place))
+    effects = {place: _has_effect(calls, *place) for place in places}
+    # A server may send its first rate, such as lr0, beside the rate of the round. One of the two is enough.
+    maybe_applied = {_read_meaning(key) for (_, key), has_effect in effects.items() if has_effect is not False}
+    for (record, key), has_effect in effects.items():
+        call = candidates[0]
         words = f"the setting {key!r} has no effect: the client of partition {call.partition} returns the same for "
         words += f"{settings[record, key]:g} and {float(_change(key, call.content[record][key], False)):g}"
         if has_effect is None:
             untried.append(key)
         elif has_effect:
             effective.append(key)
-        elif _must_have_effect(calls, record, key):
+        elif _must_have_effect(calls, record, key) and _read_meaning(key) not in maybe_applied:
             hint = "is the key misspelt, or the value overwritten?"
             if _read_meaning(key) == PROXIMAL:
                 hint = "the client must add the term to its loss, against a copy of the weights, and take more than one step"
