@@ -115,8 +115,11 @@ export function findPrincipalAxis(distances: readonly Float64Array[], weights: F
   const combine = (valueOf: (place: number) => number): number =>
     places.reduce((sum, place, row) => sum + eigenvector[row]! * roots[row]! * valueOf(place), 0);
   const projections = shares.map((_, one) => combine((other) => gram(one, other)));
+  const variance = combine((place) => projections[place]!) / dot(eigenvector, eigenvector);
   return {
-    variance: combine((place) => projections[place]!) / dot(eigenvector, eigenvector),
+    // A very distant update of tiny weight can round the variance far down, even below 0. The largest eigenvalue is at
+    // least the average one, and the sum of all, `mean / 2`, has no such error.
+    variance: Math.max(variance, mean / 2 / size),
     scores: projections.map((projection) => projection * projection),
   };
 }

@@ -182,6 +182,12 @@ describe('properties', () => {
     );
   });
 
+  test('CAF drops a near liar although rounding hides it behind two distant ones', () => {
+    const values = [...Array.from({ length: 14 }, () => 0), -13_139.628, -2.4817454978980166e38, -2.484318930028528e38];
+    const updates = values.map((value) => Float32Array.of(0, value));
+    expectNear(run('caf', 3, updates), [0, 0]);
+  });
+
   test.each(aggregationRuleNames.slice(1))(
     '%s after any step keeps what all agree on, of the fewest updates that it serves',
     (name) => {
