@@ -34,6 +34,7 @@ const withoutNotice = [
   ':!docs/reference/consents.md',
   ':!docs/reference/htx.md',
   ':!docs/reference/flower-scripts.md',
+  ':!docs/reference/topics',
 ];
 
 function hasNotice(path: string): boolean {
