@@ -9,6 +9,7 @@ import { present } from '../kernel/assert.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { isModulePath } from '../kernel/user-code/modules.ts';
 import { environmentWordsOf, resolveEnvironment } from './environment.ts';
+import { assumesSlowLines } from './machines/lines.ts';
 import type { KeyPath } from './problems.ts';
 import { evaluationOptions } from './properties/evaluation-options.ts';
 import { findAdversaryOfWrap, youngerKey, type Registry, type YoungerKey } from './registry.ts';
@@ -24,7 +25,8 @@ export interface KeyRemark {
   readonly message: string;
 }
 
-function loadDirectRounds(): Promise<DirectRounds> {
+/** Loads what the system of federated rounds can do in the world `direct`. */
+export function loadDirectRounds(): Promise<DirectRounds> {
   const load = systemServices.find(({ directRounds }) => directRounds !== undefined)?.directRounds;
   return present(load, 'the system that runs in the world direct')();
 }
@@ -42,6 +44,7 @@ export async function listDirectRefusals(
   const refusals = [
     ...refuseFaults(scenario, root),
     ...refuseEnvironment(scenario, root),
+    ...refuseLines(scenario, registry, root),
     ...refuseTopLevelKeys(registry, root),
     ...scenario.wrap.flatMap((wrap) => refuseAdversary(wrap, scenario, registry, rounds)),
     ...rounds.listRefusals(scenario.sections, (path) => nodeAt(root, path) !== undefined),
@@ -96,6 +99,22 @@ function refuseEnvironment({ weather }: ResolvedScenario, root: SourceNode): Dir
     const because = `the world direct has no ${lacked}`;
     return Array.from(named, (key) => ({ path: [section, key], because, remedy: `set ${section} to {}` }));
   });
+}
+
+/** These two keys of `network` are not part of the environment. They only decide which time-outs are raised. */
+function refuseLines(scenario: ResolvedScenario, registry: Registry, root: SourceNode): DirectRefusal[] {
+  if (scenario.lines === undefined) return [];
+  const { keepTimeouts } = scenario.lines;
+  const byDefault = { ...scenario, lines: { keepTimeouts } };
+  const isChanged = {
+    assumeSlow: assumesSlowLines(scenario, registry) !== assumesSlowLines(byDefault, registry),
+    // The default is the time-outs that the file states. The file of a stored run states all, and keeps only some.
+    keepTimeouts: keepTimeouts.some((path) => nodeAt(root, path.split('.')) === undefined),
+  };
+  const refusal = { because: 'the world direct has no network', remedy: 'set network to {}' };
+  return Object.entries(isChanged).flatMap(([key, changed]) =>
+    changed ? [{ path: ['network', key], ...refusal }] : [],
+  );
 }
 
 /** For each refused top-level key, the word that completes "the world direct has no …" in its refusal. */

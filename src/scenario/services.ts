@@ -43,6 +43,10 @@ export interface DirectRounds {
   readonly adversaries: readonly string[];
   /** The expectations that depend on neither time nor messages nor faults. */
   readonly phrases: readonly string[];
+  /** The kinds of observation that a run has equally often in both worlds, if every update arrives in its round. */
+  readonly countableKinds: readonly string[];
+  /** Whether the roles tell a user the hashes of updates, so that no update may have a transient name. */
+  statesHashesOfUpdates(sections: Readonly<Record<string, ValueMap>>): boolean;
   /** The keys of the system's sections that need time or messages. */
   listRefusals(
     sections: Readonly<Record<string, ValueMap>>,

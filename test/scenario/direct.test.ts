@@ -39,6 +39,10 @@ test.each([
   ['reseed', { reseed: { at: '1s', salt: 2 } }],
   ['network.loss', { network: { loss: '1%' } }],
   ['network.profile', { network: { profile: 'lan' } }],
+  ['network.guarded', { network: { guarded: false } }],
+  ['network.assumeSlow', { network: { assumeSlow: true } }],
+  ['network.assumeSlow', { network: { assumeSlow: false }, training: hospitals }],
+  ['network.keepTimeouts', { network: { keepTimeouts: ['training.roundTimeout'] } }],
   ['device.speed', { device: { speed: '2 GFLOP/s' } }],
   ['disk.save', { disk: { save: '1s' } }],
   ['clock.skew', { clock: { skew: '1s' } }],
@@ -78,6 +82,12 @@ test.each(editions)('the defaults of edition %i are taken, with selection and wi
 test('time-outs that are off, and an attack that does not wait, are taken', async () => {
   const training = { roundTimeout: 'off', heartbeatEvery: 'off', suspectAt: 'off' };
   expect(await listRefused({ training, ...attack({ as: './attack.ts', patience: '0s' }) })).toEqual([]);
+});
+
+test('the defaults of assumeSlow and keepTimeouts are taken, as the file of a stored run states them', async () => {
+  const network = { assumeSlow: false, keepTimeouts: ['training.roundTimeout'] };
+  expect(await listRefused({ network, training: { roundTimeout: 'off', retryAfter: 'off' } })).toEqual([]);
+  expect(await listRefused({ network: { assumeSlow: true }, training: hospitals })).toEqual([]);
 });
 
 test('the user is told of limits that are not applied, and of expectations that are not judged', async () => {

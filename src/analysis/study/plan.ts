@@ -24,6 +24,7 @@ import { nodeAt, placeOf } from '../../scenario/text/source.ts';
 import { warningText } from '../../scenario/warnings.ts';
 import type { RunKey } from '../results/entry.ts';
 import { cellText, cellsOf, type Axis, type Cell } from './grid.ts';
+import { countMeasure } from './measures/counts.ts';
 import type { ChosenMeasure } from './measures/define.ts';
 import { findStudyMeasure, passedMeasure, studyMeasures } from './measures/registry.ts';
 import { changesOf, inSection, plainChange, sectionWord } from './settings.ts';
@@ -133,7 +134,7 @@ class Planner {
     }
     const isDirect = this.#runs.some(({ scenario }) => scenario.world === 'direct');
     const measures = this.#registry === undefined ? [] : chooseMeasures(words.measures, this.#registry, this.#report);
-    if (isDirect) refuseSimulatedMeasures(words.measures, this.#registry!, this.#report);
+    if (isDirect) await refuseSimulatedMeasures(words.measures, this.#registry!, this.#report);
     if (this.#messages.size > 0) return { kind: 'refused', messages: [...this.#messages] };
     const { time, memory } = words.limits ?? {};
     const plan: StudyPlan = {
@@ -278,17 +279,30 @@ export function chooseMeasures(
   return chosen;
 }
 
-/** Reports the measures of time, traffic and devices, which a direct run does not have. */
-function refuseSimulatedMeasures(
+/** Reports the measures of time, traffic and devices, which a direct run does not have, and counts that need those. */
+async function refuseSimulatedMeasures(
   words: readonly MeasureChoiceWords[],
   registry: Registry,
   report: ReportProblem,
-): void {
+): Promise<void> {
+  const { loadDirectRounds } = await import('../../scenario/direct.ts');
+  const { countableKinds } = await loadDirectRounds();
   const known = studyMeasures(registry);
-  for (const [index, choice] of words.entries()) {
+  const findImpossibility = (choice: MeasureChoiceWords): string | undefined => {
     const measure = known.get(typeof choice === 'string' ? choice : choice.measure);
-    if (measure === undefined || measure.worksDirectly === true) continue;
-    const reason = `the world direct has no network or time, so it cannot measure "${measure.name}"`;
+    if (measure === undefined) return undefined;
+    if (measure.worksDirectly !== true) return `measure "${measure.name}"`;
+    if (measure.name !== countMeasure || typeof choice === 'string') return undefined;
+
+    // A kind that no role records has been reported already.
+    const kind = String(choice.with?.['of']);
+    return registry.records.has(kind) && !countableKinds.includes(kind) ? `count "${kind}"` : undefined;
+  };
+
+  for (const [index, choice] of words.entries()) {
+    const impossibility = findImpossibility(choice);
+    if (impossibility === undefined) continue;
+    const reason = `the world direct has no network or time, so it cannot ${impossibility}`;
     report(['measures', index], `${reason}. Use the world sim, or remove the measure`);
   }
 }

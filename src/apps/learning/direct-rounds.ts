@@ -110,6 +110,49 @@ function listRefusals(sections: Sections, isWritten: IsWritten): DirectRefusal[]
   return [...refuseTimeouts(sections), ...ofTraining.flat(), ...ofKeys];
 }
 
+/**
+ * The observations that follow from the rounds alone. The number of all others depends on elections, periods, repeated
+ * messages or time-outs. Even `round-evaluated` does, because the simulator skips an evaluation while another one runs.
+ */
+const countableKinds = [
+  'budget-charged',
+  'client-finished',
+  'client-started',
+  'client-trained',
+  'clip-adapted',
+  'failure-hidden',
+  'figures-refused',
+  'metric-missing',
+  'model-received',
+  'release-refused',
+  'round-closed',
+  'round-merging',
+  'round-opened',
+  'round-proposed',
+  'round-skipped',
+  'rows-opened',
+  'shard-stored',
+  'share-empty',
+  'shares-revealed',
+  'site-compared',
+  'site-evaluated',
+  'site-left',
+  'site-too-small',
+  'sum-unmasked',
+  'task-failed',
+  'training-finished',
+  'training-started',
+  'training-stopped',
+  'update-compressed',
+  'update-counted',
+  'update-masked',
+  'update-refused',
+  'update-sent',
+  'weight-limited',
+  'worker-state-kept',
+  'workers-selected',
+];
+
 const nameOf = ({ name }: { readonly name: string }): string => name;
 
 /** The system `learning` in the world `direct`. */
@@ -117,5 +160,8 @@ export const directRounds: DirectRounds = {
   roles: learning.roles.map(nameOf),
   adversaries: [...forgingAdversaries, staleReplay, labelFlip, backdoor].map(nameOf),
   phrases: [trainingFinished, finishedEarly, trainingStopped, everySiteServed, workersSelected, lieCounted].map(nameOf),
+  countableKinds,
+  // A site logs the SHA-256 of each update that it releases.
+  statesHashesOfUpdates: (sections) => sections[trainingSection.key]!['dataset'] === 'sites',
   listRefusals,
 };

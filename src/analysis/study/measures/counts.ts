@@ -23,6 +23,9 @@ const atTheEnd = (name: string, about: string, unit: string, take: (ended: Ended
   start: () => ({ end: take }),
 });
 
+/** The name of the measure that counts observations. */
+export const countMeasure = 'count';
+
 /** Counts observations of one kind. */
 class KindCount implements MeasureWatch {
   readonly #kind: string;
@@ -74,7 +77,7 @@ export const countMeasures: readonly StudyMeasure[] = [
     start: () => ({ end: (_, passed) => (passed ? 1 : 0) }),
   },
   {
-    name: 'count',
+    name: countMeasure,
     about: 'How often honest nodes recorded a kind of observation: with { of }.',
     unit: 'times',
     isShare: false,
