@@ -77,7 +77,12 @@ function loadStrip(strip: Float32Array, vector: Float32Array, first: number): nu
   return count;
 }
 
-const floatOfBits = (bits: number): number => new Float32Array(Int32Array.of(bits).buffer)[0]!;
+const oneNumber = new DataView(new ArrayBuffer(4));
+
+function floatOfBits(bits: number): number {
+  oneNumber.setInt32(0, bits);
+  return oneNumber.getFloat32(0);
+}
 
 /** a + b, as a new vector. */
 export function sumOf(a: Float32Array, b: Float32Array): Float32Array {

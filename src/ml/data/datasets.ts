@@ -51,6 +51,28 @@ const trainLabels = 'train-labels-idx1-ubyte.gz';
 const t10kImages = 't10k-images-idx3-ubyte.gz';
 const t10kLabels = 't10k-labels-idx1-ubyte.gz';
 
+let latestDigits: { readonly seed: number; split?: DatasetSplit<PixelDataset> } | undefined;
+
+/**
+ * The cells of a study need the same digits one after another, and drawing them takes half a second. Most other
+ * processes need them only once, so the digits are kept only from the second request for their seed on.
+ */
+function loadDigits(seed: number): DatasetSplit<PixelDataset> {
+  if (latestDigits?.seed !== seed) {
+    latestDigits = { seed };
+    return drawDigits(seed);
+  }
+
+  // The caller gets a copy, which it may change.
+  const { train, test } = (latestDigits.split ??= drawDigits(seed));
+  const copy = (part: PixelDataset): PixelDataset => ({
+    ...part,
+    labels: part.labels.slice(),
+    pixels: part.pixels.slice(),
+  });
+  return { train: copy(train), test: copy(test) };
+}
+
 /** The built-in datasets, in display order. */
 export const datasets: readonly DatasetDefinition[] = [
   {
@@ -58,7 +80,7 @@ export const datasets: readonly DatasetDefinition[] = [
     about: 'drawn from the seed: 8,000 training and 2,000 test images of ten digits, 28 × 28',
     files: [],
     layout: digitImages,
-    load: (input) => drawDigits(input.seed),
+    load: (input) => loadDigits(input.seed),
   },
   {
     name: 'mnist',

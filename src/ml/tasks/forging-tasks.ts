@@ -91,8 +91,18 @@ export const forgeTask = defineLearningTask({
   version: 2,
   input: ForgeInput,
   work: ({ model, attack, honest }) => parameterCount(model) * operationsOf(attack, honest.length),
+  decidingPartOf: findCommonPart,
   run: (input, context) => catchMistake(() => forge(input, context)),
 });
+
+/** IPM and ALIE follow from the honest updates alone, so all colluders forge the same update. */
+function findCommonPart(given: ForgeInput): ValueMap | undefined {
+  const { worker: _, own, ...input } = given;
+  const ignoresOwn = input.attack.name === 'ipm' || input.attack.name === 'alie';
+  // A whole model and a note are taken from the attacker's own update.
+  if (!ignoresOwn || input.origin !== undefined || noteBytesOf(input.strategy) > 0) return undefined;
+  return { ...input, ownBytes: own?.bytes ?? null } as ValueMap;
+}
 
 function forge(input: ForgeInput, context: TaskContext): ValueMap {
   if (noteBytesOf(input.strategy) > 0) return forgeWithNote(input, context);

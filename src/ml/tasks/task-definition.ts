@@ -33,6 +33,8 @@ interface LearningTask<Input extends { readonly model: Model }> {
   readonly input: Schema.Codec<Input, unknown> & InputSchema;
   /** Floating-point operations. */
   work(input: Input): number;
+  /** See `TaskDefinition.decidingPartOf`. Undefined where all of the input decides. */
+  decidingPartOf?(input: Input): Value | undefined;
   run(input: Input, context: TaskContext): Value;
 }
 
@@ -77,6 +79,11 @@ function definitionOf<Input extends { readonly model: Model }>(
         if (error instanceof ModelRefused) return 0;
         throw error;
       }
+    },
+    decidingPartOf(value) {
+      if (task.decidingPartOf === undefined) return value;
+      const decoded = decode(value);
+      return (Result.isSuccess(decoded) ? task.decidingPartOf(decoded.success) : undefined) ?? value;
     },
     small(value) {
       return (value as { model?: { name?: unknown } } | null)?.model?.name === 'bowl';

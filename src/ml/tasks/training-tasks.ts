@@ -81,7 +81,9 @@ export const trainTask = defineLearningTask({
     const begun = beginTraining(input, context);
     const needsWeights = (input.strategy ?? input.backdoor) !== undefined || input.addsWeights === true;
     const wantsUpdate = model.name === 'process' && !needsWeights;
-    const options = wantsUpdate ? { ...begun.options, wantsUpdate } : begun.options;
+    // A copy of the weights is the largest garbage of a training, and most trainings only subtract them.
+    const borrowsWeights = !needsWeights && input.measure !== 'models';
+    const options = { ...begun.options, borrowsWeights, ...(wantsUpdate && { wantsUpdate }) };
     return finishTraining(input, begun, trainLocally(model, begun.weights, begun.data, options), context);
   },
 });

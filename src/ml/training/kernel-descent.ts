@@ -142,8 +142,13 @@ export class KernelDescent implements Descent {
   }
 
   weights(): Float32Array {
+    return this.viewWeights().slice();
+  }
+
+  /** The parameters without a copy. The view outlasts `free`, but the next user of the kernels' memory overwrites it. */
+  viewWeights(): Float32Array {
     const { memory, parameters } = this.#loaded;
-    return memory.floatsAt(parameters, this.#network.parameterCount).slice();
+    return memory.floatsAt(parameters, this.#network.parameterCount);
   }
 
   free(): void {

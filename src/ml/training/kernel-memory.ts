@@ -215,11 +215,17 @@ export class KernelMemory {
 
   /** Allocates a zeroed buffer and returns its address. */
   allocate(bytes: number): number {
+    const at = this.reserve(bytes);
+    this.bytesAt(at, bytes).fill(0);
+    return at;
+  }
+
+  /** Allocates a buffer that still has what earlier computations left there. The caller overwrites all of it. */
+  reserve(bytes: number): number {
     const at = this.#end;
     this.#end = Math.ceil((at + bytes) / alignment) * alignment;
     const missing = Math.ceil((this.#end - this.#memory.buffer.byteLength) / pageBytes);
     if (missing > 0) this.#grow(missing);
-    this.bytesAt(at, bytes).fill(0);
     return at;
   }
 

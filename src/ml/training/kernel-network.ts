@@ -23,11 +23,26 @@ export const columnsFor = (samples: number): number => Math.ceil(samples / colum
 /** The number of samples that `multiplyRows` transposes at once. */
 export const panelColumns = 16;
 
-/** Room for one float per parameter, such that the weights of the first dense layer begin at a cache line. */
-export function allocateParameters(memory: KernelMemory, { parameterCount, dense }: Network): number {
+/**
+ * Room for one float per parameter, such that the weights of the first dense layer begin at a cache line. The room
+ * holds `values`, or zeros if none are given.
+ */
+export function allocateParameters(
+  memory: KernelMemory,
+  { parameterCount, dense }: Network,
+  values?: Float32Array,
+): number {
   const paddingBytes = alignment - ((dense[0]!.weight.offset * floatBytes) % alignment);
   // Optimisers work on whole vectors of floats, so they need room behind the last parameter too.
-  return memory.allocate(paddingBytes + parameterCount * floatBytes + alignment) + paddingBytes;
+  const bytes = paddingBytes + parameterCount * floatBytes + alignment;
+  if (values === undefined) return memory.allocate(bytes) + paddingBytes;
+
+  const at = memory.reserve(bytes);
+  const room = memory.bytesAt(at, bytes);
+  room.fill(0, 0, paddingBytes);
+  room.fill(0, paddingBytes + values.byteLength);
+  copyFloats(memory.floatsAt(at + paddingBytes, parameterCount), values);
+  return at + paddingBytes;
 }
 
 export class KernelNetwork {
@@ -48,8 +63,7 @@ export class KernelNetwork {
     const { memory } = this;
     const columns = columnsFor(batch);
     const matrix = (rows: number): number => memory.allocate(rows * columns * floatBytes);
-    this.parameters = allocateParameters(memory, network);
-    copyFloats(memory.floatsAt(this.parameters, network.parameterCount), weights);
+    this.parameters = allocateParameters(memory, network, weights);
     this.#samples = new SampleRows(memory, data);
     this.#sampleRows = matrix(inputsOf(network.model));
     this.stages = this.#stagesOf(network, columns);

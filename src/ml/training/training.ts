@@ -37,6 +37,8 @@ export interface LocalTrainingOptions extends DescentOptions, OptimizerOptions {
   readonly privacy?: TrainerPrivacy;
   /** For a trainer process: the caller has a use for `update`. */
   readonly wantsUpdate?: boolean;
+  /** The caller reads the trained weights before this thread computes another model, so they need not be a copy. */
+  readonly borrowsWeights?: boolean;
 }
 
 /** Loss and accuracy are those of the last epoch's samples, each measured before its own step. */
@@ -69,7 +71,8 @@ export function trainNetwork(
   }
   const descent = new KernelDescent(network, weights, shard, options);
   try {
-    return { ...runEpochs(shard, options, (samples) => descent.measuredStep(samples)), weights: descent.weights() };
+    const result = runEpochs(shard, options, (samples) => descent.measuredStep(samples));
+    return { ...result, weights: options.borrowsWeights === true ? descent.viewWeights() : descent.weights() };
   } finally {
     descent.free();
   }

@@ -56,6 +56,14 @@ test('digits are drawn from the seed of the input', () => {
   expect(load(1).test.pixels).not.toEqual(load(2).test.pixels);
 });
 
+test('digits that were kept for the next request are the drawn ones, whatever a caller has done to its copy', () => {
+  const load = () => findDataset('digits')!.load({ files: new Map(), gunzip, seed: 3 }) as DatasetSplit<PixelDataset>;
+  const bytesOf = ({ train, test: held }) => Buffer.concat([train.pixels, train.labels, held.pixels, held.labels]);
+  const drawn = bytesOf(load());
+  for (const part of Object.values(load())) [part.pixels, part.labels].forEach((bytes) => bytes.fill(0));
+  expect(bytesOf(load()).equals(drawn)).toBe(true);
+});
+
 test.each([
   ['packed', gzipSync(images), gzipSync(labels)],
   ['unpacked', images, labels],

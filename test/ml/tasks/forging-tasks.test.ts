@@ -44,6 +44,17 @@ describe('learning/forge', () => {
     expect(forge({ attack: { name: 'ipm', tau: 10 } })).toEqual(Float32Array.of(-20, -20, -20));
   });
 
+  test('colluders agree in the deciding part of their inputs only where they forge the same update', () => {
+    const other = { worker: 'worker-03', own: blobOf(4, 5, 6) };
+    const partOf = (change: ValueMap): string => JSON.stringify(task.decidingPartOf!(forgeInput(change)));
+    const shared = usual.filter((attack) => partOf({ attack }) === partOf({ attack, ...other }));
+    expect(shared.map(({ name }) => name).toSorted()).toEqual(['alie', 'ipm']);
+    for (const attack of shared) {
+      expect(forge({ attack, ...other })).toEqual(forge({ attack }));
+      expect(partOf({ attack, honest: [other.own, known.own] })).not.toBe(partOf({ attack }));
+    }
+  });
+
   test('costs something, and more where more is looked at', () => {
     for (const attack of usual) expect(task.work(forgeInput({ attack }))).toBeGreaterThan(0);
     const { honest } = known;
