@@ -14,6 +14,7 @@ import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/storage/
 import { releaseBuffer, withPlainMemoryReused } from '../kernel/storage/reused-buffers.ts';
 import { computeLargeTask } from '../platform/watchdog.ts';
 import type { BlobRoots } from '../simulator/direct/world.ts';
+import type { DirectGarbage } from './direct-garbage.ts';
 import { runTask } from './inline-runner.ts';
 
 /**
@@ -23,7 +24,7 @@ import { runTask } from './inline-runner.ts';
 const heavyWorkMin = 100_000_000;
 
 /** A collection walks the memory of all nodes, so it waits until the blobs have grown by this much. */
-const bytesBeforeCollection = 32 * 1024 * 1024;
+const bytesBeforeCollection = 8 * 1024 * 1024;
 
 /** A task that is computed when its answer is first asked for, unless it has gone to a thread by then. */
 interface DeferredTask {
@@ -35,11 +36,23 @@ interface DeferredTask {
 
 type Write = (bytes: Uint8Array) => BlobRef;
 
+/** How a runner treats blobs. */
+export interface DirectRunnerOptions {
+  /** False if tasks run a user's module, which may keep views of blobs. */
+  readonly mayReuse?: boolean;
+  /** True if a user is told the hashes of updates. No blob is transient then. */
+  readonly hashesUpdates?: boolean;
+  /** Without it, V8 alone decides when it collects garbage. */
+  readonly garbage?: DirectGarbage | undefined;
+}
+
 /** The runner of one run. Its answers do not depend on whether it has threads. */
 export class DirectRunner implements TaskRunner {
   readonly #blobs: BlobStore;
   readonly #threads: TaskRunner | undefined;
   readonly #mayReuse: boolean;
+  readonly #hashesUpdates: boolean;
+  readonly #garbage: DirectGarbage | undefined;
   /** The tasks of this round by the digests of their inputs. Aggregators and colluders ask for the same ones. */
   readonly #ofRound = new Map<string, DeferredTask>();
   /** The heavy tasks that have not begun. */
@@ -49,16 +62,22 @@ export class DirectRunner implements TaskRunner {
   /** The names of the transient blobs of the round before, which `endRound` frees next. */
   #oldTransients: string[] = [];
   #bytesAfterCollection = 0;
+  #bytesAfterRound = 0;
 
-  /** `mayReuse` is false if tasks run a user's module, which may keep views of blobs. */
-  constructor(blobs: BlobStore, threads?: TaskRunner, mayReuse = true) {
+  constructor(
+    blobs: BlobStore,
+    threads?: TaskRunner,
+    { mayReuse = true, hashesUpdates = false, garbage }: DirectRunnerOptions = {},
+  ) {
+    this.#garbage = garbage;
+    this.#hashesUpdates = hashesUpdates;
     this.#mayReuse = mayReuse;
     this.#blobs = blobs;
     this.#threads = threads;
   }
 
   begin(task: TaskDefinition, input: Value): TaskJob {
-    const digest = this.#digestOf([task.name, task.version, input]);
+    const digest = this.#digestOf([task.name, task.version, task.decidingPartOf?.(input) ?? input]);
     const isHeavy = task.work(input) >= heavyWorkMin;
     const deferred = this.#ofRound.get(digest) ?? { task, input };
     if (isHeavy && !this.#ofRound.has(digest)) this.#heavy.add(deferred);
@@ -70,10 +89,14 @@ export class DirectRunner implements TaskRunner {
   }
 
   #digestOf(value: Value): string {
-    return toHex(this.#blobs.sha256(encode(value)));
+    const { sha256 } = this.#blobs;
+    const bytes = encode(value);
+    return sha256.hex?.(bytes) ?? toHex(sha256(bytes));
   }
 
   #answerLight({ task, input }: DeferredTask, digest: string): TaskAnswer {
+    if (this.#hashesUpdates) return this.#computeHere(task, input);
+
     const blobs = this.#blobs;
     let written = 0;
     const putTransient = (bytes: Uint8Array): BlobRef => {
@@ -131,6 +154,7 @@ export class DirectRunner implements TaskRunner {
    */
   endRound({ all, ofAdversaries }: BlobRoots): void {
     const blobs = this.#blobs;
+    const writtenBytes = blobs.residentBytes - this.#bytesAfterRound;
     const held = new Set<string>();
     for (const value of ofAdversaries) forEachBlobRef(value, ({ blob }) => held.add(blob));
     for (const name of this.#oldTransients) {
@@ -147,5 +171,13 @@ export class DirectRunner implements TaskRunner {
       this.#bytesAfterCollection = blobs.residentBytes;
     }
     this.#ofRound.clear();
+    this.#garbage?.endRound(writtenBytes);
+    this.#bytesAfterRound = blobs.residentBytes;
+  }
+
+  /** Frees all transient blobs. No task may follow. */
+  endRun(): void {
+    for (const name of [...this.#oldTransients, ...this.#newTransients]) this.#blobs.remove(name);
+    this.#garbage?.endRun();
   }
 }

@@ -37,3 +37,8 @@ export function collectGarbage(): void {
 export function collectYoungGarbage(): void {
   collector()({ type: 'minor' });
 }
+
+/** Collects all garbage, and gives the free pages of both generations back to the system. It marks the heap thrice. */
+export function shrinkHeap(): void {
+  collector()({ type: 'major', flavor: 'last-resort' });
+}

@@ -23,13 +23,13 @@ export function readResultWords(folder: string, { protocols }: Registry): Result
   );
 }
 
-/** The figures of the delivered model and its warnings, with its tables folded. */
+/** The figures of the run's model and its warnings, with its tables folded. */
 export function renderResult({ sentences, tables, warnings }: ResultSummary): VNode {
   const folded = tables.map(
     (table) =>
       html`<details><summary>By ${table.columns[0]}, from ${runFiles.metrics}</summary>${listingOf(table)}</details>`,
   );
-  return html`<div>${sentences.length > 0 && html`<p><strong>The delivered model.</strong> ${sentences.join(' ')}</p>`}
+  return html`<div>${sentences.length > 0 && html`<p><strong>The model of the run.</strong> ${sentences.join(' ')}</p>`}
     ${warnings.map((warning) => html`<p><strong>Warning:</strong> ${warning}</p>`)}${folded}</div>` as VNode;
 }
 

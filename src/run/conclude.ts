@@ -112,7 +112,7 @@ export async function concludeRun(
     measures: reportLines.length === 0 ? measures : withoutFinal(measures, registry.measures),
     ...(reportLines.length > 0 && { reportLines }),
     ...(jobs.length > 0 && { jobLines: jobs.map((job) => describeJob(job, folder !== undefined)) }),
-    ...((result !== undefined || jobs.length > 0) && { resultLines: describeResults(execution.outcome) }),
+    ...((result !== undefined || jobs.length > 0) && { resultLines: describeResults(execution) }),
     ...(artifact && { artifactLines: artifact.lines }),
     ...(statistics && { statisticsLines: statistics.lines }),
   };
@@ -224,12 +224,15 @@ function writeJobs(folder: RunFolder, scenario: ResolvedScenario, jobs: readonly
 }
 
 /** The result of the run, or that of each of its jobs. */
-function describeResults({ result, jobs }: Outcome): string[] {
+function describeResults({ outcome: { result, jobs }, complete, stopReason, findings }: FinishedRun): string[] {
+  // A run has such a finding if nodes that it waits for have not finished.
+  const hasStalled = findings.some((finding) => finding.class === 'stalled');
+  const isFinished = complete && !hasStalled && stopReason === undefined;
   const titled = (title: string, stated: Outcome['result']): string[] =>
     stated === undefined ? [] : [`${title}:`, ...stated.lines.map((line) => `  ${line}`)];
   return (
     jobs?.flatMap(({ name, outcome }) => titled(`The model of ${name}`, outcome?.result)) ??
-    titled('The delivered model', result)
+    titled(isFinished ? 'The delivered model' : 'The latest model of the unfinished training', result)
   );
 }
 

@@ -1,10 +1,11 @@
 /** Executes a scenario in the world `direct`, and withholds the verdict on what that world cannot judge. */
 import { startBackends } from '../compute/backends.ts';
+import { DirectGarbage } from '../compute/direct-garbage.ts';
 import { DirectRunner } from '../compute/direct-runner.ts';
 import type { ThreadPool } from '../compute/threads.ts';
 import type { Finding } from '../judge/verdict.ts';
 import { present } from '../kernel/assert.ts';
-import { listUnjudgeable } from '../scenario/direct.ts';
+import { listUnjudgeable, loadDirectRounds } from '../scenario/direct.ts';
 import { vocabularyOf, type Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { DirectWorld } from '../simulator/direct/world.ts';
@@ -26,31 +27,42 @@ export interface DirectRun {
   readonly execute: (ports: ExecutePorts) => Promise<Execution>;
 }
 
-/** Prepares this thread for the tasks of a direct run. Several heavy tasks at a time go to `threads`, if given. */
+/** What a direct run may use of its process. */
+export interface DirectRunOptions {
+  /** Several heavy tasks at a time go to these threads. */
+  readonly threads?: ThreadPool | undefined;
+  /** Whether the run keeps the heap small. A process of a study does not, because it has chosen its heap for speed. */
+  readonly sparesMemory?: boolean;
+}
+
+/** Prepares this thread for the tasks of a direct run. */
 export async function prepareDirectRun(
   scenario: ResolvedScenario,
   registry: Registry,
-  threads?: ThreadPool,
+  { threads, sparesMemory = false }: DirectRunOptions = {},
 ): Promise<DirectRun> {
   await startBackends();
   const unjudgeable = await listUnjudgeable(scenario, registry);
   const progress = present(vocabularyOf(registry, Object.keys(scenario.nodes)).progress, 'the rounds of a direct run');
+  const hashesUpdates = (await loadDirectRounds()).statesHashesOfUpdates(scenario.sections);
   // A replay from stored results has a runner of its own, and no blobs to free.
-  const runners = new WeakMap<object, DirectRunner>();
+  let runner: DirectRunner | undefined;
   const makeWorld: ExecutePorts['makeWorld'] = (options) =>
-    new DirectWorld({ ...options, progress, afterRound: (roots) => runners.get(options.blobs)?.endRound(roots) });
+    new DirectWorld({ ...options, progress, afterRound: (roots) => runner?.endRound(roots) });
   return {
     runnerFor(blobs) {
       const hasOwnCode = Object.keys(scenario.roles).length > 0;
-      const runner = new DirectRunner(blobs, threads?.runner(blobs), !hasOwnCode);
-      runners.set(blobs, runner);
+      const garbage = sparesMemory ? new DirectGarbage() : undefined;
+      runner = new DirectRunner(blobs, threads?.runner(blobs), { mayReuse: !hasOwnCode, hashesUpdates, garbage });
       return runner;
     },
     async execute(ports) {
       const onProgress = (made: RunProgress): void => ports.onProgress({ ...made, isDirect: true });
       // The notes about time-outs that were raised for the network are dropped, because this world has no network.
-      const changes = { onProgress, onCarrierNote: undefined, sliceSecondsMax, makeWorld };
+      const changes = { onProgress, onCarrierNote: undefined, sliceSecondsMax, makeWorld, unjudgeable };
       const execution = await execute(scenario, registry, { ...ports, ...changes });
+      runner?.endRun();
+      runner = undefined;
       return withoutJudging(execution, unjudgeable);
     },
   };

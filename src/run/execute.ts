@@ -95,6 +95,8 @@ export interface ExecutePorts extends Omit<Supplies, 'sha256' | 'publicKeyOf'> {
   readonly coverage?: Pick<IntentWatch, 'save' | 'load'>;
   /** @internal Makes the world of a direct run (direct.ts) in place of the simulator. */
   readonly makeWorld?: (options: SimWorldOptions) => RunningWorld;
+  /** @internal The properties whose findings a direct run discards, as the keys of this map. */
+  readonly unjudgeable?: ReadonlyMap<string, unknown>;
 }
 
 /** The result of a simulated run, with figures that only a simulator has. */
@@ -178,6 +180,9 @@ export function worldOptionsOf(
 /** The parts of a world that call operations of its nodes. They are loaded on demand. */
 type Owners = Pick<SimWorldOptions, 'calls' | 'carriage'>;
 
+/** A place in a run: its virtual time, and the number of its event. */
+type Moment = Pick<Finding, 'at' | 'event'>;
+
 type EndReason = Extract<AdvanceResult, { kind: 'done' }>['why'];
 
 /** Why a run ended, as the end of a sentence. */
@@ -210,8 +215,8 @@ class RunningScenario {
   readonly #findings: Finding[] = [];
   readonly #signer: SignerPort;
   #abort: Abort | undefined;
-  /** The virtual time at which trouble of the real machine first failed a task. */
-  #taskTroubleUs: number | undefined;
+  /** When trouble of the real machine first failed a task. */
+  #taskTroubleMoment: Moment | undefined;
   #pendingPeak = 0;
   #sliceEvents = 0;
   /** Set while the run is in a warm start that it will save. */
@@ -301,7 +306,7 @@ class RunningScenario {
     };
     const abort = this.#abort ?? this.#findTroubleBehind([...execution.findings, ...execution.summary.findings]);
     if (abort !== undefined && !this.#ports.signal.aborted) {
-      return asAborted(execution, abort, this.#taskTroubleUs ?? now);
+      return asAborted(execution, abort, this.#listViolationsBeforeTrouble(execution));
     }
     if (this.#judged.waitObservations.length === 0) return execution;
     return (await import('./unexplored.ts')).excuseDelays(execution, this.#judged.waitObservations);
@@ -312,6 +317,21 @@ class RunningScenario {
     if (findings.length === 0) return undefined;
     const starved = findings.find(({ message }) => showsLackOfMemory(message));
     return starved === undefined ? this.#ports.taskTrouble?.() : createAbort('memory', starved.message.split('\n')[0]!);
+  }
+
+  #nextMoment(): Moment {
+    return { at: this.#world.now, event: this.#judged.lastEvent + 1 };
+  }
+
+  /** Trouble of the real machine may have caused any later finding, so only these violations are sound. */
+  #listViolationsBeforeTrouble({ findings, summary }: Execution): Finding[] {
+    const starved = [...findings, ...summary.findings].filter(({ message }) => showsLackOfMemory(message));
+    const troubles: Moment[] = [this.#taskTroubleMoment ?? this.#nextMoment(), ...starved];
+    // All times of a direct run are 0, so only the numbers of its events tell their order.
+    const order = this.#scenario.world === 'direct' ? 'event' : 'at';
+    return summary.findings
+      .filter((finding) => finding.class === 'fail' && this.#ports.unjudgeable?.has(finding.property) !== true)
+      .filter((finding) => troubles.every((trouble) => finding[order] < trouble[order]));
   }
 
   /** Advances until the world is done; every way to end early becomes a finding. */
@@ -325,7 +345,7 @@ class RunningScenario {
     }
     for (;;) {
       if (signal.aborted) return this.#interrupted();
-      if (this.#ports.taskTrouble?.() !== undefined) this.#taskTroubleUs ??= this.#world.now;
+      if (this.#ports.taskTrouble?.() !== undefined) this.#taskTroubleMoment ??= this.#nextMoment();
       let progress: AdvanceResult;
       try {
         progress = withRunClock(clock, () => watched(() => this.#slice()));
@@ -440,12 +460,9 @@ class RunningScenario {
   }
 }
 
-/** Keeps only the violations from before the trouble, which may have caused any later finding. */
-function asAborted(execution: Execution, abort: Abort, troubleUs: number): Execution {
+/** Replaces the findings by the abort, and by the violations from before it. */
+function asAborted(execution: Execution, abort: Abort, earlier: Finding[]): Execution {
   const { virtualUs: at, lastEvent: event = 0, summary } = execution;
-  const starved = [...execution.findings, ...summary.findings].filter((one) => showsLackOfMemory(one.message));
-  const soundUntilUs = Math.min(troubleUs, ...starved.map((one) => one.at));
-  const earlier = summary.findings.filter((one) => one.class === 'fail' && one.at < soundUntilUs);
 
   // A hunt shows only the message.
   const remark = earlier[0] === undefined ? '' : `. Before that, the run violated "${earlier[0].property}"`;

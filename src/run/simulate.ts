@@ -54,7 +54,9 @@ export async function simulateScenario(
     const finishInputs = folder && keepInputs(folder, scenario, registry, options);
     const direct =
       scenario.world === 'direct'
-        ? await (await import('./direct.ts')).prepareDirectRun(scenario, registry, threads > 1 ? pool : undefined)
+        ? await (
+            await import('./direct.ts')
+          ).prepareDirectRun(scenario, registry, { threads: threads > 1 ? pool : undefined, sparesMemory: true })
         : undefined;
     const run = direct?.execute ?? ((ports: ExecutePorts) => execute(scenario, registry, ports));
     const execution = await executeWithAnswers(scenario, run, options.twice ? undefined : answers, {

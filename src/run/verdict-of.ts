@@ -87,6 +87,8 @@ export function reportOf(
   const isWhole = folder !== null && verdict.partial !== true;
   const commands = isWhole ? folderCommands(verdict, folder) : [];
   commands.push(['run it again', verdict.replay]);
+  // A direct run does not record the steps that lead to an event.
+  const hasAncestors = first !== undefined && isCausedByItsEvent(first) && verdict.world !== 'direct';
   return failureReport({
     keepsCommandsWhole: isWindows(),
     verdict: verdict.verdict,
@@ -98,7 +100,7 @@ export function reportOf(
       ...scenario.wrap.filter(({ nodes }) => nodes.length > 0).map((wrap) => ({ id: wrap.id, words: wrapWords(wrap) })),
       ...scenario.faults.filter(hit).map((fault) => ({ id: fault.id, words: faultWords(fault) })),
     ].map((fault) => ({ ...fault, hits: verdict.faultHits[fault.id] ?? 0 })),
-    ancestors: first === undefined || !isCausedByItsEvent(first) ? [] : execution.ancestors(first.event, ancestorsMax),
+    ancestors: hasAncestors ? execution.ancestors(first.event, ancestorsMax) : [],
     trace: verdict.trace,
     id: verdict.id,
     events: verdict.events,

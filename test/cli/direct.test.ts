@@ -101,6 +101,38 @@ test("a trainer's process trains, and a replay takes its answers", async () => {
   expect(project.leftBehind()).toEqual([]);
 });
 
+test.each([
+  [{ always: { loss: '<= 0' } }, ['aborted', 'fail']],
+  [{ atEnd: { loss: '<= 0' } }, ['aborted']],
+  [{ always: { attendance: '>= 9' } }, ['aborted']],
+])('a run that lacks memory keeps only the judged violations from before: %j', async (line, classes) => {
+  const { orrery, project } = startProject();
+  project.write(
+    'hungry.ts',
+    `export function aggregate(updates, { round }) {
+  if (round === 3) throw new RangeError('WebAssembly.Memory(): could not allocate memory');
+  return updates[0];
+}`,
+  );
+  const lines = [line, { eventually: 'training finished' }];
+  project.write('hungry.yaml', describeTraining({ training: { aggregate: './hungry.ts' }, expect: lines }));
+  await orrery('run hungry.yaml --world direct --out run --no-report', 26);
+  const { findings } = JSON.parse(readFileSync(join(project.folder, 'run/verdict.json'), 'utf8'));
+  expect(findings.map((finding) => finding.class)).toEqual(classes);
+  expect(findings[0].message.includes('Before that, the run violated')).toBe(classes.includes('fail'));
+});
+
+test('a training that stops before its end has a latest model, and no delivered one', async () => {
+  const { orrery, project } = startProject({ expect: [{ eventually: { accuracy: '>= 0.9999' } }] });
+  expect(await orrery('run tuned.yaml --world direct --no-report', 20)).toContain('The delivered model:');
+
+  const wrap = { worker: { count: 1, as: 'non-finite', from: 'round 2' } };
+  project.write('stuck.yaml', describeTraining({ training: { quorum: '100%' }, wrap }));
+  const printed = await orrery('run stuck.yaml --world direct --no-report', 22);
+  expect(printed).toContain('The latest model of the unfinished training:');
+  expect(printed).not.toContain('The delivered model');
+});
+
 test('a study refuses the measures of time and traffic, and faults, before it runs anything', async () => {
   const { orrery, project } = startProject();
   const axes = { rate: { path: 'training.rate', values: [0.1] } };
@@ -108,6 +140,10 @@ test('a study refuses the measures of time and traffic, and faults, before it ru
   project.write('rates.yaml', { ...study, measures: ['accuracy', 'bytes-a-round', 'virtual-seconds'] });
   const printed = await orrery('study rates.yaml --world direct', 2);
   expect(printed.match(/(?<=cannot measure ")[\w-]+/gu)).toEqual(['bytes-a-round', 'virtual-seconds']);
+  const kinds = ['update-sent', 'worker-suspected', 'round-overdue', 'view-held'];
+  project.write('rates.yaml', { ...study, measures: kinds.map((of) => ({ measure: 'count', with: { of }, as: of })) });
+  const ofCounts = await orrery('study rates.yaml --world direct', 2);
+  expect(ofCounts.match(/(?<=cannot count ")[\w-]+/gu)).toEqual(kinds.slice(1));
   project.write('rates.yaml', { ...study, set: { 'network.loss': '1%' }, measures: ['accuracy'] });
   expect(await orrery('study rates.yaml --world direct', 2)).toContain('network.loss: the world direct has no network');
 });

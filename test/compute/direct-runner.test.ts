@@ -1,5 +1,5 @@
 /** Where the runner of a direct run computes its tasks, and how long it keeps their blobs. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { DirectRunner } from '../../src/compute/direct-runner.ts';
 import { InlineRunner } from '../../src/compute/inline-runner.ts';
 import { BlobStore } from '../../src/kernel/storage/blobs.ts';
@@ -93,4 +93,22 @@ test('the memory of a freed update is reused, unless a blob that stays has the s
   for (const value of [3, 4]) train(value);
   expect(buffers.map((buffer) => buffers.indexOf(buffer))).toEqual([0, 1, 0, 3]);
   expect(blobs.get(selected)[0]).toBe(2);
+});
+
+test('inputs that agree in their deciding part are computed once', () => {
+  const { runner } = createRunner();
+  const run = vi.fn<(input: { value: number }) => number>(({ value }) => value);
+  const task = { name: 'test/part', version: 1, work: () => 1, decidingPartOf: ({ value }) => value, run };
+  const inputs = [1, 1, 2].map((value, worker) => ({ value, worker }));
+  expect(inputs.map((input) => runner.begin(task, input).answer().result)).toEqual([1, 1, 2]);
+  expect(run).toHaveBeenCalledTimes(2);
+});
+
+test('the end of a run frees the updates of its last two rounds, and no other blob', () => {
+  const { blobs, runner, begin } = createRunner();
+  const older = begin({ value: 1 }).answer().result;
+  runner.endRound(noRoots);
+  const newer = begin({ value: 2 }).answer().result;
+  runner.endRun();
+  expect([older.update, newer.update, newer.state].map((ref) => blobs.has(ref))).toEqual([false, false, true]);
 });

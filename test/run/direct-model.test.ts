@@ -1,6 +1,7 @@
 /** Where every update arrives, the world `direct` gives the simulator's model, bit for bit. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { directRounds } from '../../src/apps/learning/direct-rounds.ts';
 import { effectiveKeys } from '../support/learning/direct-keys.ts';
 import { summarizeResult, TuningProject } from '../support/learning/direct-runs.ts';
 import { sampled } from '../support/sampled.ts';
@@ -29,6 +30,10 @@ const drawnSettings = fc.record({
   wrap: fc.option(fc.record({ worker: attackers }), { nil: undefined, freq: 3 }),
 });
 
+/** What a study's measure `count` gives for each kind of observation that it takes in the world `direct`. */
+const countKinds = ({ listData }) =>
+  Object.fromEntries(directRounds.countableKinds.map((kind) => [kind, listData(kind).length]));
+
 function sameModel(project, changeTasks?) {
   return fc.asyncProperty(drawnSettings, async (words) => {
     // Some settings do not combine, in any world.
@@ -37,6 +42,7 @@ function sameModel(project, changeTasks?) {
     const direct = await project.run('direct', words, changeTasks);
     expect(direct.outcome.modelHash).toMatch(/^[0-9a-f]{64}$/u);
     expect(summarizeResult(direct)).toEqual(summarizeResult(simulated));
+    expect(countKinds(direct)).toEqual(countKinds(simulated));
   });
 }
 
@@ -68,7 +74,7 @@ test.each(sampled(Object.entries(effectiveKeys), 12))(
       const run = await project.run(world, { training });
       return {
         ...summarizeResult(run),
-        comparisons: run.listData('site-compared').length,
+        counts: countKinds(run),
         ofClients: run
           .listData('client-trained')
           .map(({ loss }) => loss)

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { baselineOf } from '../../src/run/baseline.ts';
 import { scenarioId } from '../../src/scenario/identity.ts';
-import { summarizeResult, TuningProject } from '../support/learning/direct-runs.ts';
+import { hospitals, summarizeResult, TuningProject } from '../support/learning/direct-runs.ts';
 
 const finished = { eventually: 'training finished' };
 
@@ -78,3 +78,18 @@ test('a ledger does not take a direct run for a simulated one', async () => {
   const idIn = async (world) => scenarioId((await project.load(world, {})).scenario, [], {});
   expect(await idIn('direct')).not.toBe(await idIn('sim'));
 });
+
+test.each([{}, { strategy: 'scaffold' }, { compression: 'int8' }])(
+  'a site logs the true hashes of its updates, with %j',
+  async (options) => {
+    const project = new TuningProject();
+    project.write('hospitals/east/policy.yaml', { personsMin: 2 });
+    const listHashes = async (world) => {
+      const { listData } = await project.run(world, { training: { ...hospitals, ...options } });
+      return listData('site-released').flatMap(({ sha256 }) => sha256 ?? []);
+    };
+    const hashes = await listHashes('direct');
+    expect(hashes).toHaveLength(3);
+    expect(hashes).toEqual(await listHashes('sim'));
+  },
+);

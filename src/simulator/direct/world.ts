@@ -106,8 +106,9 @@ export class DirectWorld implements RunningWorld {
     const chance = new Chance(options.seed, options.salt);
     const roles = specifications.map(({ id, role }) => ({ id, role: role.name }));
     // A journal and a list of events would be of no use without the messages.
-    const { trace, observe, watches } = options.watcher;
-    this.#recorder = new Recorder({ trace, observe, watches }, roles, 'follow from the seed', this);
+    const { trace, observe, watches, causes } = options.watcher;
+    const watcher = { trace, observe, watches, ...(causes && { causes }) };
+    this.#recorder = new Recorder(watcher, roles, 'follow from the seed', this);
     this.#compute = new SimCompute(options.environment.device, chance, options.tasks, options.runner);
     this.#taps = new Taps(specifications, { now: 0, push: (_at, _key, { node, event }) => this.#inform(node, event) });
 
