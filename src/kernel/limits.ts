@@ -47,6 +47,9 @@ export const limits = {
   blobBytesOfStrangersMax: 128 * 1024 * 1024,
   /** Inputs that wait for a busy or paused node; further ones are counted and dropped. */
   mailboxInputsMax: 10_000,
+  /** Frames in the mailbox of a role that `batchesFrames` for which no link waits: of one peer, and of all peers. */
+  batchedFramesOfPeerMax: 64,
+  batchedFramesMax: 1_024,
   /** Timers that one node may have armed at one time. */
   timersPerNodeMax: 1_024,
   /** Timers with computed names, such as `expire/7`, that may run beside those, and the characters of such a name. */

@@ -24,6 +24,7 @@ export const figures: readonly FigureSource[] = [
   { name: 'hunt-memory', take: huntMemory },
   { name: 'checker', take: checkerFigures },
   { name: 'sphinx', take: async (repeat) => (await import('./sphinx.ts')).sphinxFigures(repeat) },
+  { name: 'mix', byNameOnly: true, take: async (repeat) => (await import('./mix.ts')).measureMix(repeat) },
   { name: 'webgpu', take: async (repeat) => (await import('./webgpu.ts')).webGpuFigures(repeat) },
   { name: 'vm', take: async (repeat) => (await import('./vm.ts')).vmFigures(repeat) },
   { name: 'vm-gas', byNameOnly: true, take: async (repeat) => (await import('./vm.ts')).vmGasFigures(repeat) },

@@ -156,6 +156,12 @@ export interface RoleDeployment {
   ) => readonly string[];
   /** Whether a node of this configuration gets the event `deviceRead`. The model checker gives none. */
   readonly sensesDevice?: (config: ValueMap) => boolean;
+  /**
+   * @internal Whether a live node takes several frames of one link before the first is handled, so that their steps
+   * share commits and writes. A role with `ciphers` must not set it, because a frame's check depends on the sessions
+   * that earlier frames have opened.
+   */
+  readonly batchesFrames?: boolean;
   /** How a node is restored from a backup. A role without a rule is neither backed up nor restored. */
   readonly recovery?: RecoveryRule;
   /**

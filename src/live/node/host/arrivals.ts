@@ -4,6 +4,9 @@
  * A frame that names blobs waits until its sender has sent them, and later frames of the same sender and
  * protocol wait behind it. Blobs are fetched only for frames that the host would accept, and only when there
  * is room for them.
+ *
+ * A link usually reads on only when the actor has handled its frame, which takes a turn of the event loop, and so a
+ * commit of its own if the step saves. For a role that `batchesFrames`, the link reads on at once, up to a limit.
  */
 import { decodeMessage, messageEvent, type ReceivedFrame } from '../../../host/frames.ts';
 import { isTooLarge } from '../../../host/large-messages.ts';
@@ -46,6 +49,9 @@ export class Arrivals {
   readonly #strangersBudget = new BlobBudget(limits.blobBytesOfStrangersMax);
   /** A large message holds its room while its blobs wait for theirs, so the two cannot share a budget. */
   readonly #messageBudget = new BlobBudget(2 * limits.messageBytesMax);
+  /** The numbers of frames in the mailbox for which their link does not wait: by peer, and in all. */
+  readonly #batchedOfPeer = new Map<NodeId, number>();
+  #batched = 0;
 
   constructor(parts: ArrivalsParts) {
     this.#parts = parts;
@@ -162,7 +168,22 @@ export class Arrivals {
     const taken = mailbox.put({ kind: 'message', event, frame: { incarnation, key, occurrence }, cause: step, sealed });
     // From now on the actor's state determines which blobs are kept: an unreferenced one can be freed after the step.
     this.#underWay.delete(message);
-    await taken;
+    if (!this.#mayBatch(from)) return await taken;
+    this.#countBatched(from, 1);
+    void taken.then(() => this.#countBatched(from, -1));
+  }
+
+  #mayBatch(peer: NodeId): boolean {
+    if (this.#parts.hosted.role.batchesFrames !== true) return false;
+    const ofPeer = this.#batchedOfPeer.get(peer) ?? 0;
+    return ofPeer < limits.batchedFramesOfPeerMax && this.#batched < limits.batchedFramesMax;
+  }
+
+  #countBatched(peer: NodeId, change: 1 | -1): void {
+    const ofPeer = (this.#batchedOfPeer.get(peer) ?? 0) + change;
+    if (ofPeer === 0) this.#batchedOfPeer.delete(peer);
+    else this.#batchedOfPeer.set(peer, ofPeer);
+    this.#batched += change;
   }
 
   /** Opens a sealed message whose turn has come. */

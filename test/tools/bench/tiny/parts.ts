@@ -13,7 +13,7 @@ const patterns = {
   programs: /programs$|^postgres$/u,
   inference: /^(layer|language)-/u,
   'live-trainings': /^(fifty-processes|live-fail-over|secure-sum|carried-training)$/u,
-  connections: /^tunnel-|^(shaping|hostile-load|http-abuse|sphinx)$/u,
+  connections: /^tunnel-|^(shaping|hostile-load|http-abuse|sphinx|mix)$/u,
   'long-runs': /^long-|^explorer$/u,
   others: /./u,
 };
