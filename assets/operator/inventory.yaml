@@ -409,7 +409,7 @@ entries:
     holds: The current epoch, and a tag of each packet without its sender or receiver
     personal: no
     purpose: A mix drops packets that are replayed.
-    retention: Until the key of their epoch is erased.
+    retention: Until their key is erased.
     deletion: The node removes them.
   - kind: vault
     names: [mixnet/key/*]

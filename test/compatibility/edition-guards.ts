@@ -64,6 +64,7 @@ export const guards: Readonly<Record<string, Pins | NamedTest>> = {
   },
   tableDefaults: pinnedBy('sixth-edition'),
   sitesCompare: pinnedBy('sixth-edition'),
+  mixesRenewKeys: { file: 'protocols/mixnet/load.test.ts', title: 'edition 5 keeps its keys, and is warned' },
   stalledProjectsEnd: { file: 'scenario/projects.test.ts', title: 'ends at a certain stall' },
   projectHuntsVary: { file: 'actors/flower/baseline.test.ts', title: 'edition 5 keeps its hunt' },
   riskedViolationsCrash: { file: 'testing/dropped-violations.test.ts', title: 'is a crash from edition 6 on' },

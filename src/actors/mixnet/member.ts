@@ -11,7 +11,7 @@ import { toHex } from '../../kernel/encoding/bytes.ts';
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { VaultCall } from '../../kernel/vault.ts';
-import { keyName, turnKeys, verifyKeys } from '../../protocols/mixnet/key-acts.ts';
+import { isReplaced, keyName, turnKeys, verifyKeys } from '../../protocols/mixnet/key-acts.ts';
 import { revisionOf, type Announcement, type Pieces } from '../../protocols/mixnet/messages.ts';
 import type { MixnetOptions } from '../../protocols/mixnet/options.ts';
 import {
@@ -94,15 +94,26 @@ export const drawId = (dice: Dice): string => toHex(drawBytes(dice, 'id', 8));
 
 // Keys
 
+/** With `renewKeys`, an incarnation has room for so many keys of one epoch below the serials of the next one. */
+const serialsPerIncarnation = 1_024;
+
+/**
+ * The serial of an incarnation's first key in an epoch. It is above the serials of earlier incarnations, so the
+ * directory takes a new key from a node that has lost its vault.
+ */
+export const firstSerialOf = ({ incarnation, options }: Member): number =>
+  options.renewKeys === true ? incarnation * serialsPerIncarnation : incarnation;
+
 export function turn(step: MixnetStep<Member>): void {
-  const { self: node, incarnation: serial, epoch, overlapEndsAt, retired } = step.state;
+  const { self: node, epoch, overlapEndsAt, retired } = step.state;
+  const serial = firstSerialOf(step.state);
   step.set({ isBehind: true });
   ask(step, { for: 'keys' }, turnKeys.call({ node, serial, epoch, keepsPrevious: step.mono < overlapEndsAt, retired }));
 }
 
 function announce(step: MixnetStep<Member>): void {
   const { directory, epoch, own, published } = step.state;
-  const keys = own.filter((key) => key.epoch >= epoch).slice(0, 3);
+  const keys = own.filter((key) => key.epoch >= epoch && !isReplaced(key, own)).slice(0, 3);
   step.send(directory, { kind: 'MixKeysAnnounced', epoch, revision: revisionOf(Object.values(published)), keys });
 }
 

@@ -12,11 +12,20 @@ import type { Value } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { Step } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { keyName, sphinxKeyRecovery, turnKeys, verifyKeys } from '../../protocols/mixnet/key-acts.ts';
+import { keyName, replaceKeys, sphinxKeyRecovery, turnKeys, verifyKeys } from '../../protocols/mixnet/key-acts.ts';
+import { renewalThreshold } from '../../protocols/mixnet/load.ts';
 import { unwrapPacket, wrapLetter, type Opened, type Outgoing } from '../../protocols/mixnet/packet-acts.ts';
 import { mixnetProtocol } from '../../protocols/mixnet/protocol.ts';
 import { longestDelay } from '../../protocols/mixnet/routes.ts';
-import { appendTag, emptyLog, keepKeys, restoreLog, takePages, type TagLog } from '../../protocols/mixnet/tag-log.ts';
+import {
+  appendTag,
+  countTags,
+  emptyLog,
+  keepKeys,
+  restoreLog,
+  takePages,
+  type TagLog,
+} from '../../protocols/mixnet/tag-log.ts';
 import {
   countRefusal,
   gapMs,
@@ -28,15 +37,15 @@ import {
   settleProbe,
   takeAnswer,
   turn,
-  type Member,
   type Ticket,
 } from './member.ts';
+import { maintainKeys, observeRenewals, renewIfDue, type Renewing } from './renewal.ts';
 import type { EventOf, MixnetEvent, MixnetStep } from './step.ts';
 
 /** `name` is that under which the packet arrived. */
 type Held = { readonly name: string; readonly onward: Outgoing; readonly leavesAt: Micros };
 
-export interface Mix extends Member {
+export interface Mix extends Renewing {
   readonly layer: number;
   tags: TagLog;
   /** Packets whose tags wait for the next write. */
@@ -65,12 +74,15 @@ function restore(step: MixnetStep<Mix>, { records, damaged }: EventOf<'restored'
 function answered(step: MixnetStep<Mix>, { ticket, results: [result] }: EventOf<'vaultDone'>): void {
   const asked = ticket as Ticket;
   if (asked.for === 'opening') return admit(step, result as Opened);
+  const before = step.state.own;
   takeAnswer(step, asked, result as Value);
   if (asked.for !== 'keys') return;
+  observeRenewals(step, before);
   // The vault has answered, so the erasure of these keys is durable.
   const { log, removed } = keepKeys(step.state.tags, step.state.own.map(keyName));
   step.set({ tags: log });
   for (const record of removed) step.save(record, null, 'removal');
+  renewIfDue(step);
 }
 
 function refusalOf(
@@ -97,6 +109,8 @@ function admit(step: MixnetStep<Mix>, opened: Opened): void {
   if (typeof tags === 'string') return step.reject(tags);
   step.set({ tags, unsaved: [...state.unsaved, { name, onward, leavesAt: step.mono + delay }] });
   if (state.pagesDue === 0) write(step);
+  // If the disk refuses the new key, `maintainKeys` tries again, and not every further packet.
+  if (countTags(tags, key) === renewalThreshold(state.options)) renewIfDue(step);
 }
 
 function write(step: MixnetStep<Mix>): void {
@@ -165,7 +179,10 @@ function chartOf(steps: typeof mixSteps): RoleDefinition['machine'] {
         hearDirectory,
         countRefusal,
         loop,
-        keepUp,
+        keepUp(step) {
+          keepUp(step);
+          maintainKeys(step);
+        },
       }),
     })
     .createMachine({
@@ -213,9 +230,11 @@ export const mixWith = (steps: typeof mixSteps): RoleDefinition =>
     knows: ['mix', 'mix-client', 'mix-directory'],
     tasks: [],
     recovery: sphinxKeyRecovery,
-    acts: [turnKeys, verifyKeys, unwrapPacket, wrapLetter],
+    acts: [turnKeys, replaceKeys, verifyKeys, unwrapPacket, wrapLetter],
     ticks: true,
     confidential: true,
+    logged: ['mix-key-renewed'],
+    batchesFrames: true,
   });
 
 export const mix = mixWith(mixSteps);

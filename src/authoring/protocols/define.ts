@@ -381,6 +381,7 @@ export interface SectionDefinition {
     counts: PrepareInput['counts'],
     beside?: PrepareInput['beside'],
     siteRules?: PrepareInput['siteRules'],
+    simulatedBitsPerSecond?: number,
   ) => readonly string[];
 }
 

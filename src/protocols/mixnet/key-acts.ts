@@ -1,4 +1,4 @@
-/** The acts that make, erase and verify the Sphinx keys of mixes and clients. A key serves one epoch. */
+/** The acts that make, erase and verify the Sphinx keys of mixes and clients. A key serves one epoch at most. */
 import { defineAct, type ActContext } from '../../crypto/acts.ts';
 import { keyBytes } from '../../crypto/primitives.ts';
 import { statementBytes } from '../../crypto/statements.ts';
@@ -21,16 +21,34 @@ export const sphinxKeyRecovery: RecoveryRule = {
 };
 
 /**
- * No two keys of one node ever have the same name: `serial` is the incarnation that made the key, and in it epochs only
- * rise.
+ * No two keys of one node ever have the same name: each incarnation has serials of its own, and in it epochs and
+ * serials only rise.
  */
 export const keyName = ({ epoch, serial }: Pick<Announcement, 'epoch' | 'serial'>): string => `${epoch}.${serial}`;
+
+/** Whether one of these keys of the same node takes the place of `key` in its epoch. */
+export const isReplaced = (key: Announcement, others: readonly Announcement[]): boolean =>
+  others.some(({ epoch, serial }) => epoch === key.epoch && serial > key.serial);
 
 export const secretOf = (vault: ActContext, name: string): Uint8Array | undefined =>
   (vault.get(prefix + name) as Entry | undefined)?.secret;
 
 const signedBytes = ({ node, epoch, serial, publicKey }: Omit<Announcement, 'signature'>): Uint8Array =>
   statementBytes({ domain: 'mixnet/key', slot: epoch, value: [node, serial, publicKey] });
+
+function makeKey(vault: ActContext, name: Pick<Announcement, 'node' | 'epoch' | 'serial'>): Announcement {
+  const secret = vault.random(keyBytes);
+  const key = { ...name, publicKey: vault.primitives.publicKey(secret) };
+  const announcement = { ...key, signature: vault.signatures.sign(signedBytes(key)) };
+  vault.put(prefix + keyName(key), { secret, announcement }, 'disk');
+  return announcement;
+}
+
+/** Puts the keys first that a packet of this epoch is likeliest to use. */
+const sortByUse = (keys: readonly Announcement[], epoch: number): Announcement[] =>
+  keys.toSorted(
+    (a, b) => Number(b.epoch === epoch) - Number(a.epoch === epoch) || a.epoch - b.epoch || b.serial - a.serial,
+  );
 
 type Turn = {
   readonly node: NodeId;
@@ -59,14 +77,30 @@ export const turnKeys = defineAct(
       else vault.forget(handle);
     }
     for (const one of wanted) {
-      if (kept.some((key) => key.epoch === one)) continue;
-      const secret = vault.random(keyBytes);
-      const key = { node, epoch: one, serial, publicKey: vault.primitives.publicKey(secret) };
-      const announcement = { ...key, signature: vault.signatures.sign(signedBytes(key)) };
-      vault.put(prefix + keyName(key), { secret, announcement }, 'disk');
-      kept.push(announcement);
+      if (!kept.some((key) => key.epoch === one)) kept.push(makeKey(vault, { node, epoch: one, serial }));
     }
-    return kept.sort((a, b) => Number(b.epoch === epoch) - Number(a.epoch === epoch) || a.epoch - b.epoch);
+    return sortByUse(kept, epoch);
+  },
+);
+
+type Replacement = {
+  readonly node: NodeId;
+  readonly epoch: number;
+  /** That of a further key for this epoch; null if none is wanted. */
+  readonly serial: number | null;
+  /** Names of keys to erase. */
+  readonly erased: readonly string[];
+};
+
+/** Adds and erases keys within an epoch. Returns all keys, as `turnKeys` does. */
+export const replaceKeys = defineAct(
+  'mixnet/replace-keys',
+  ({ node, epoch, serial, erased }: Replacement, vault): Announcement[] => {
+    for (const name of erased) vault.forget(prefix + name);
+    const isWanted = serial !== null && secretOf(vault, keyName({ epoch, serial })) === undefined;
+    if (isWanted) makeKey(vault, { node, epoch, serial });
+    const keys = vault.list(prefix).map((handle) => (vault.get(handle) as Entry).announcement);
+    return sortByUse(keys, epoch);
   },
 );
 

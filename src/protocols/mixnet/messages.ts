@@ -21,7 +21,7 @@ const pieceBytes = limits.inlineValueBytesMax;
 const bytesUpTo = (length: number) => Schema.Uint8Array.check(Schema.isMaxLength(length));
 const Epoch = between(0, epochMax);
 
-/** A node's public key for one epoch, signed with its key of the roster. A higher `serial` replaces a retired key. */
+/** A node's public key for one epoch, signed with its key of the roster. A higher `serial` replaces an earlier key. */
 export type Announcement = typeof AnnouncementSchema.Type;
 const AnnouncementSchema = Schema.Struct({
   node: NodeIdSchema,

@@ -12,6 +12,7 @@ export const mixnetRecordFields = {
     mixLoopEvery: Schema.NullOr(Schema.Finite),
   },
   'mix-key-erased': { key: Schema.String, isRetired: Schema.Boolean },
+  'mix-key-renewed': { key: Schema.String, packets: CountSchema },
   'mix-tags-restored': { keys: CountSchema },
   'mix-packet-sent': { packet: Schema.String, to: NodeIdSchema, carries: Schema.String, attempt: CountSchema },
   'mix-forwarded': forwarding,

@@ -17,6 +17,8 @@ import {
   withDefault,
 } from '../../authoring/protocols/schemas/quantities.ts';
 import { notWith } from '../../authoring/protocols/sections/idle-keys.ts';
+import { isEnabled } from './editions.ts';
+import { adviseOnLoad } from './load.ts';
 import { membersMax } from './messages.ts';
 import { tagsPerKeyMax } from './tag-log.ts';
 
@@ -53,7 +55,11 @@ const Options = Schema.Struct({
     'How many loops and messages through a mix are lost in a row before it is avoided.',
   ),
   epoch: key(Period, '10m', 'How long senders use one key of a node.'),
-  overlap: key(DurationUs, '30s', 'How long a node still accepts the key of the previous epoch.'),
+  overlap: key(
+    DurationUs,
+    '30s',
+    'How long a node still accepts the key of the previous epoch, or one that it has replaced.',
+  ),
   lifetime: key(
     between(1, 16),
     2,
@@ -61,6 +67,12 @@ const Options = Schema.Struct({
   ),
   announceEvery: key(Period, '1s', 'How often a node announces its keys and checks its time-outs.'),
   tagsMax: key(between(1, tagsPerKeyMax), tagsPerKeyMax, 'How many packets one key accepts.'),
+  renewKeys: Schema.optionalKey(
+    described(
+      Schema.Boolean,
+      'Whether a mix replaces a key that has accepted half of tagsMax. From edition 6 on: true.',
+    ),
+  ),
   queueMax: key(
     between(1, 16_384),
     1_024,
@@ -103,6 +115,12 @@ export const mixnetSection: SectionDefinition = {
   key: 'mixnet',
   about: 'Layers, delays, cover traffic and key epochs of a mixnet.',
   schema: Options,
+  withDefaults: (section, { draws }) =>
+    isEnabled('mixesRenewKeys', draws) ? { renewKeys: true, ...section } : section,
+  advise(section, { mix: mixes = 0, 'mix-client': clients = 0 }, beside, _siteRules, bitsPerSecond) {
+    const workload = clients === 0 ? undefined : (beside?.['mix-client'] as Workload | undefined);
+    return adviseOnLoad({ options: section as MixnetOptions, workload, mixes, clients, bitsPerSecond });
+  },
   prepare(section, { counts }) {
     check(section as MixnetOptions, counts);
     return section;

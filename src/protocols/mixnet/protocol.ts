@@ -21,6 +21,7 @@ export const mixnetProtocol = defineProtocol({
     'mix-epoch-began':
       'the directory began an `epoch`, and says the public options `layers`, `delay` and `mixLoopEvery`',
     'mix-key-erased': 'a node erased a `key`; `isRetired` says whether because its replay tags were damaged',
+    'mix-key-renewed': 'a mix made a successor for a `key` that had accepted so many `packets`',
     'mix-tags-restored': 'a mix started, with the replay tags of so many `keys` from its disk',
     'mix-packet-sent':
       'a node sent a `packet` of its own `to` a mix; `carries` says what, and `attempt` counts those of a message',

@@ -15,7 +15,7 @@ export const tagBytes = 8;
 const tagDigits = 2 * tagBytes;
 /** A page fits into a record. */
 const tagsPerPage = 120;
-/** The pages of four keys fit on a disk: three live ones, and one that is being removed. */
+/** The number of a page has three digits. */
 export const tagsPerKeyMax: number = 1_000 * tagsPerPage;
 
 /** An immutable set of tags in hexadecimal. It is a trie over three digits, so that an insertion copies little. */
@@ -57,6 +57,12 @@ function pageOf(record: string): { readonly key: string; readonly page: number }
   return match === null ? undefined : { key: match[1]!, page: Number(match[2]) };
 }
 
+/** How many packets a key has accepted. */
+export function countTags(log: TagLog, key: string): number {
+  const { page, tail } = log.keys[key] ?? noTags;
+  return page * tagsPerPage + tail.length / tagDigits;
+}
+
 /**
  * The log with one more tag, or why the packet is refused. A full key accepts nothing, since it could not refuse a
  * second copy.
@@ -64,8 +70,8 @@ function pageOf(record: string): { readonly key: string; readonly page: number }
 export function appendTag(log: TagLog, key: string, tag: string, tagsMax: number): TagLog | 'replayed' | 'tagsFull' {
   const { seen, page, tail } = log.keys[key] ?? noTags;
   if (hasTag(seen, tag)) return 'replayed';
+  if (countTags(log, key) >= tagsMax) return 'tagsFull';
   const inTail = tail.length / tagDigits;
-  if (page * tagsPerPage + inTail >= tagsMax) return 'tagsFull';
   const last = inTail === tagsPerPage ? { page: page + 1, tail: tag } : { page, tail: tail + tag };
   return {
     keys: { ...log.keys, [key]: { seen: withTag(seen, tag), ...last } },

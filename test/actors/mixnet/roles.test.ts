@@ -4,6 +4,7 @@ import { mixDirectory } from '../../../src/actors/mixnet/directory.ts';
 import { mix } from '../../../src/actors/mixnet/mix.ts';
 import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import type { Message } from '../../../src/kernel/contract.ts';
+import { keyName } from '../../../src/protocols/mixnet/key-acts.ts';
 import type { Announcement } from '../../../src/protocols/mixnet/messages.ts';
 import { actorHarness, type ActorHarness } from '../../../src/testing/actor-harness.ts';
 
@@ -92,6 +93,84 @@ describe('a mix', () => {
     expect(relay.hear('mix-client-00', { kind: 'MixKeysPublished', epoch: 9, keys: [] }).rejected).toEqual([
       'notTheDirectory',
     ]);
+  });
+});
+
+describe('a mix that renews its keys', () => {
+  const handlesOf = (node: ActorHarness): string[] => node.secrets.map(({ handle }) => handle.split('/')[2]!);
+
+  /** Its keys accept four packets, and it has just replaced the first one. Only `spread` tells anybody of that. */
+  function renewed() {
+    const all = network({ renewKeys: true, tagsMax: 4, overlap: '10s' });
+    const { relay, alice, write, give, carry } = all;
+    const first = write();
+    carry(first);
+    const fillHalf = (): Announcement => {
+      const [key] = announced(give(write()));
+      expect(kindsOf(relay)).toContain('mix-key-renewed');
+      relay.saved();
+      return key!;
+    };
+    const spread = (key: Announcement): void => [relay, alice].forEach((node) => publish(node, 1, [key]));
+    return { ...all, first, successor: fillHalf(), fillHalf, spread };
+  }
+
+  it('announces a successor for a key that is half full, and serves both keys', () => {
+    const { relay, write, carry, successor, spread } = renewed();
+    expect(announced(relay.pass(1_000)).map(keyName)).toEqual(['1.1', '2.0']);
+    const underWay = write();
+    spread(successor);
+    expect([carry(write()), carry(underWay)]).toMatchObject([{ kind: 'MixPacket' }, { kind: 'MixPacket' }]);
+    expect(Object.keys(relay.stored).sort()).toEqual(['mix-tags/1/1.0/0', 'mix-tags/1/1.1/0']);
+  });
+
+  it('keeps the replaced key for an overlap once its successor is listed, and erases it before its tags', () => {
+    const { relay, first, give, successor, spread } = renewed();
+    expect(handlesOf(relay.pass(60_000))).toContain('1.0');
+    spread(successor);
+    relay.pass(10_500);
+    expect(give(first).rejected).toEqual(['replayed']);
+    expect(relay.failVaultWrites().pass(2_000).waiting.saves).toEqual([]);
+    expect(give(first).rejected).toEqual(['replayed']);
+    expect(relay.failVaultWrites(null).pass(1_000).observed).toEqual([
+      { kind: 'mix-key-erased', data: { key: '1.0', isRetired: false } },
+    ]);
+    expect([handlesOf(relay), relay.saved().stored]).toEqual([['1.1', '2.0'], {}]);
+    expect(give(first).rejected).toEqual(['badMac']);
+  });
+
+  it('refuses replays under both keys after a restart, and goes on counting', () => {
+    const { relay, first, write, give, carry, successor, spread, fillHalf } = renewed();
+    const underWay = write();
+    spread(successor);
+    const second = write();
+    carry(second);
+    publish(relay.restart(), 1, [successor]);
+    expect([give(first).rejected, give(second).rejected]).toEqual([['replayed'], ['replayed']]);
+    expect(carry(underWay)).toBeDefined();
+    expect(keyName(fillHalf())).toBe('1.1024');
+  });
+
+  it('tries again when the disk has refused the new key', () => {
+    const { relay, write, carry, successor, spread } = renewed();
+    spread(successor);
+    relay.failVaultWrites();
+    for (const packet of [write(), write(), write()]) expect(carry(packet)).toBeDefined();
+    expect(handlesOf(relay)).toEqual(['1.0', '1.1', '2.0']);
+    expect(relay.failVaultWrites(null).pass(1_000).observed).toEqual([
+      { kind: 'mix-key-renewed', data: { key: '1.1', packets: 3 } },
+    ]);
+  });
+
+  it('keeps three replaced keys at most, and none beyond the overlap of their epoch', () => {
+    const { relay, write, carry, successor, spread, fillHalf } = renewed();
+    for (let key = successor; key.serial < 5; key = fillHalf()) {
+      spread(key);
+      while (relay.waiting.saves.length > 0) relay.saved();
+      carry(write());
+    }
+    expect(handlesOf(relay)).toEqual(['1.2', '1.3', '1.4', '1.5', '2.0']);
+    expect(handlesOf(publish(relay, 2).pass(11_000))).toEqual(['2.0', '3.0']);
   });
 });
 

@@ -24,5 +24,12 @@ export async function mixnetRun(path: string, seed: number, overrides: readonly 
     onObservation: (observation) => void observations.push(observation),
   });
   const of = (kind: string): Observation[] => observations.filter((observation) => observation.kind === kind);
-  return { verdict, measures, observations, of, broken: verdict.findings.map(({ property }) => property) };
+  return {
+    verdict,
+    warnings: loaded.notes,
+    measures,
+    observations,
+    of,
+    broken: verdict.findings.map(({ property }) => property),
+  };
 }
