@@ -6,8 +6,9 @@
  * specification or its tables are reported before drawing.
  */
 import { readFile } from 'node:fs/promises';
+import { deserialize, serialize } from 'node:v8';
 import { crc32 } from 'node:zlib';
-import type { LoggerInterface, Spec } from 'vega';
+import type { LoggerInterface, Runtime, Spec } from 'vega';
 import type { TopLevelSpec } from 'vega-lite';
 import type { Table } from '../kernel/text/table.ts';
 import { fileStampOf, remembered } from '../platform/code-cache/store.ts';
@@ -99,7 +100,7 @@ const cachedChartsMax = 1_024;
  * the time axis, differ from run to run. They are compiled as 0, and then set in the signals that vega-lite makes of them.
  */
 export function compileChart(specification: ChartSpecification, width?: number): Spec {
-  const numbers = readNumericParameters(specification);
+  const numbers = readNumbers(specification['params']);
   const zeros = Object.fromEntries([...numbers.keys()].map((name) => [name, 0]));
   const general = { ...withParameters(specification, zeros), ...(width !== undefined && { width }) };
 
@@ -114,8 +115,9 @@ export function compileChart(specification: ChartSpecification, width?: number):
   return compiled;
 }
 
-function readNumericParameters(specification: ChartSpecification): Map<string, number> {
-  const parameters = (specification['params'] ?? []) as readonly { readonly name: string; readonly value?: unknown }[];
+/** The numeric values among the parameters of vega-lite or the signals of vega, by name. */
+function readNumbers(list: unknown): Map<string, number> {
+  const parameters = (list ?? []) as readonly { readonly name: string; readonly value?: unknown }[];
   return new Map(parameters.flatMap(({ name, value }) => (typeof value === 'number' ? [[name, value]] : [])));
 }
 
@@ -148,13 +150,36 @@ export async function drawSvg(
  * begin with `name`, so that one page can have several drawings.
  */
 export async function drawCompiled(compiled: Spec, tables: ChartTables, name: string): Promise<string> {
-  const view = new vega.View(vega.parse(compiled), { renderer: 'none', logLevel: vega.Error });
+  const view = new vega.View(parseDataflow(compiled), { renderer: 'none', logLevel: vega.Error });
   try {
     for (const [table, content] of Object.entries(tables)) view.data(table, recordsOf(content));
     return withNamesOf(name, await view.toSVG());
   } finally {
     view.finalize();
   }
+}
+
+/** An operator of vega's dataflow, which may hold the first value of a signal. */
+type Operator = { readonly signal?: string; value?: unknown };
+
+/**
+ * Does what `vega.parse` does, through the code cache. As in `compileChart`, the numbers of signals differ from run to
+ * run, so they are parsed as 0 and set afterwards.
+ */
+function parseDataflow(compiled: Spec): Runtime {
+  const numbers = readNumbers(compiled.signals);
+  const signals = compiled.signals?.map((signal) => (numbers.has(signal.name) ? { ...signal, value: 0 } : signal));
+  const general = { ...compiled, ...(signals && { signals }) };
+
+  const text = JSON.stringify(general);
+  const stamp = `${fileStampOf(bundlePath('vega'))} ${text}`;
+  const parse = (): Uint8Array => serialize(vega.parse(general));
+  const dataflow = deserialize(remembered(`dataflow ${crc32(text) % cachedChartsMax}`, stamp, parse)) as Runtime;
+
+  for (const operator of dataflow.operators as readonly Operator[]) {
+    if (operator.signal !== undefined && numbers.has(operator.signal)) operator.value = numbers.get(operator.signal);
+  }
+  return dataflow;
 }
 
 /** vega numbers its clip paths over the life of the process; here the numbers begin again in each drawing. */
