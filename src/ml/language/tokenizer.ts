@@ -79,7 +79,7 @@ export function tokenizerOf(files: TokenizerFiles, vocabulary: number, within: D
     (typeof templates === 'string' ? templates : templates?.find(({ name }) => name === 'default')?.template);
   const definition = parseJsonObject('tokenizer.json', files.tokenizer);
   const { inner, idsOf } = refusingAs('tokenizer.json cannot be used', () =>
-    within(() => partsOf(definition, specialTokens)),
+    partsOf(definition, specialTokens, within),
   );
   const added = inner.get_added_tokens_decoder();
   const hasText = (token: number): boolean =>
@@ -123,15 +123,24 @@ function mendedDecoder(_key: string, step: JsonObject | null): unknown {
   return { type: 'Replace', pattern: { String: step['replacement'] }, content: ' ' };
 }
 
-function partsOf(definition: JsonObject, specialTokens: JsonObject): { inner: Inner; idsOf: TextEncoding } {
+function partsOf(
+  definition: JsonObject,
+  specialTokens: JsonObject,
+  within: Deadline,
+): { inner: Inner; idsOf: TextEncoding } {
   const decoder = JSON.stringify(definition['decoder'] ?? null, mendedDecoder);
   // Decoding runs for every token, without a deadline. The decoders of real models replace fixed texts only.
   if (decoder.includes('"Regex":')) throw new Error('its decoder has a regular expression');
   const steps = { normalizer: null, pre_tokenizer: null, post_processor: null, decoder: JSON.parse(decoder) };
+  // Building the tables has no deadline, because it runs none of the file's regular expressions. A vocabulary as large
+  // as that of Llama 3 would miss the deadline on a busy machine.
   const inner: Inner = new LibraryTokenizer({ ...definition, ...steps }, specialTokens);
-  const idsOf = textEncodingOf(definition, inner.model);
+  const idsOf = within(() => textEncodingOf(definition, inner.model));
   // The library drops what a vocabulary lacks, such as the mark for a space after an editor has re-encoded the file.
-  const text = inner.decode(idsOf('a b', false), { clean_up_tokenization_spaces: false });
+  const text = inner.decode(
+    within(() => idsOf('a b', false)),
+    { clean_up_tokenization_spaces: false },
+  );
   if (text.trim() !== 'a b') {
     throw new Error('it does not give back the text "a b" that it encoded, so it is probably damaged');
   }

@@ -135,3 +135,14 @@ it('refuses too long a text, tokens that the model lacks, a decoder with a regul
   expect(() => tokenizerOf({ ...pieces, tokenizer }, 512)).toThrow('its decoder has a regular expression');
   expect(() => tokenizerOf({ ...tiny, tokenizer: tiny.tokenizer.normalize('NFD') }, 512)).toThrow('probably damaged');
 });
+
+it('builds its tables outside of the deadline, and encodes only within it', () => {
+  const missDeadline = (): never => {
+    throw new Error('too late');
+  };
+  const withoutVocabulary = JSON.stringify({ ...JSON.parse(tiny.tokenizer), model: { type: 'BPE' } });
+  expect(() => tokenizerOf({ ...tiny, tokenizer: withoutVocabulary }, 512, missDeadline)).toThrow(
+    /cannot be used: (?!too late)/u,
+  );
+  expect(() => tokenizerOf(tiny, 512, missDeadline)).toThrow('cannot be used: too late');
+});
