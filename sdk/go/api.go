@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input e537d751d4dd0a02d223212102b8b0739fced3d8290a160add09cafa1fde06d5.
+// Written by `npm run freeze` from the input e2464ce9a70bd23a96dfe39db166da4a466b4e510098b7c7507c266237c607af.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -14084,6 +14084,9 @@ type InferenceModelResponse struct {
 				Blocks            int64                                              `json:"blocks"`
 				ContextTokens     int64                                              `json:"contextTokens"`
 				Family            InferenceModel200JSONResponseBodyResultShapeFamily `json:"family"`
+				HasSquaredRelu    *bool                                              `json:"hasSquaredRelu,omitempty"`
+				HasSubNorms       *bool                                              `json:"hasSubNorms,omitempty"`
+				HasTernaryBlocks  *bool                                              `json:"hasTernaryBlocks,omitempty"`
 				HeadWidth         int64                                              `json:"headWidth"`
 				Heads             int64                                              `json:"heads"`
 				HiddenWidth       int64                                              `json:"hiddenWidth"`
@@ -14120,6 +14123,9 @@ func (r InferenceModelResponse) GetJSON200() *struct {
 			Blocks            int64                                              `json:"blocks"`
 			ContextTokens     int64                                              `json:"contextTokens"`
 			Family            InferenceModel200JSONResponseBodyResultShapeFamily `json:"family"`
+			HasSquaredRelu    *bool                                              `json:"hasSquaredRelu,omitempty"`
+			HasSubNorms       *bool                                              `json:"hasSubNorms,omitempty"`
+			HasTernaryBlocks  *bool                                              `json:"hasTernaryBlocks,omitempty"`
 			HeadWidth         int64                                              `json:"headWidth"`
 			Heads             int64                                              `json:"heads"`
 			HiddenWidth       int64                                              `json:"hiddenWidth"`
@@ -18580,6 +18586,9 @@ func ParseInferenceModelResponse(rsp *http.Response) (*InferenceModelResponse, e
 					Blocks            int64                                              `json:"blocks"`
 					ContextTokens     int64                                              `json:"contextTokens"`
 					Family            InferenceModel200JSONResponseBodyResultShapeFamily `json:"family"`
+					HasSquaredRelu    *bool                                              `json:"hasSquaredRelu,omitempty"`
+					HasSubNorms       *bool                                              `json:"hasSubNorms,omitempty"`
+					HasTernaryBlocks  *bool                                              `json:"hasTernaryBlocks,omitempty"`
 					HeadWidth         int64                                              `json:"headWidth"`
 					Heads             int64                                              `json:"heads"`
 					HiddenWidth       int64                                              `json:"hiddenWidth"`

@@ -54,6 +54,13 @@ const common = { ...sizes, contextTokens: 64, normEpsilon: 1e-5, isHeadTied: tru
 const shapes: readonly TransformerShape[] = [
   { ...common, family: 'gpt2', rotaryFrequencies: [] },
   { ...common, family: 'llama', rotaryFrequencies: Array.from({ length: 20 }, (_, at) => 1 / (at + 1)) },
+  {
+    ...common,
+    family: 'llama',
+    rotaryFrequencies: Array.from({ length: 20 }, () => 1),
+    hasSubNorms: true,
+    hasSquaredRelu: true,
+  },
 ];
 
 /** Logits in every family and precision, from kernels that are compiled anew by `compiler`. */

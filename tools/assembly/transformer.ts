@@ -536,6 +536,14 @@ export function swiglu(x: usize, gate: usize, count: usize): void {
   }
 }
 
+/** The gate of BitNet b1.58 2B4T (Ma et al. 2025): x becomes x · max(gate, 0)². `count` is a multiple of 4. */
+export function squaredReglu(x: usize, gate: usize, count: usize): void {
+  for (const end = x + (count << 2); x < end; x += 16, gate += 16) {
+    const rectified = f32x4.pmax(v128.load(gate), f32x4.splat(0));
+    v128.store(x, f32x4.mul(v128.load(x), f32x4.mul(rectified, rectified)));
+  }
+}
+
 /** x += y. The bits of a NaN differ between machines, so every NaN becomes the same one. */
 export function add(x: usize, y: usize, count: usize): void {
   const nan = i32x4.splat(0x7fc0_0000 | (<i32>count >> 31));

@@ -8,11 +8,23 @@ import { quotedName } from '../models/safetensors-reader.ts';
 import { shapeProblem, type MatrixName, type TransformerShape } from '../transformer/shape.ts';
 import { decodeJson, maybe, parseJsonObject, type JsonObject } from './json-files.ts';
 import { refuse } from './refused.ts';
+import { rowsPerByte } from './ternary-weights.ts';
+
+/**
+ * How a BitNet checkpoint stores the matrices of its blocks.
+ *
+ * - `bitlinear`: −1, 0 and 1, packed into bytes. Their products are divided by `weight_scale`.
+ * - `autobitlinear`: the same, packed or as floats. Their products and the bias are multiplied by `weight_scale`.
+ * - `master`: the floats that training kept, which are rounded as they are loaded.
+ */
+export type TernaryForm = 'bitlinear' | 'autobitlinear' | 'master';
 
 export interface ModelConfig {
   readonly shape: TransformerShape;
   /** The matrices of a block that have a bias. */
   readonly biased: readonly MatrixName[];
+  /** Present if the shape has ternary blocks. */
+  readonly ternaryForm?: TernaryForm;
 }
 
 const file = 'config.json';
@@ -42,6 +54,7 @@ const Rope = Schema.Struct({
   original_max_position_embeddings: maybe(Count),
 });
 const Llama = Schema.Struct({
+  hidden_act: maybe(Schema.String),
   num_hidden_layers: Count,
   hidden_size: Count,
   intermediate_size: Count,
@@ -64,6 +77,8 @@ const Llama = Schema.Struct({
   no_rope_layer_interval: maybe(Count),
 });
 type Llama = typeof Llama.Type;
+const Quantized = Schema.Struct({ quantization_config: maybe(Schema.Record(Schema.String, Schema.Unknown)) });
+const Unconverted = Schema.Struct({ modules_to_not_convert: maybe(Schema.Array(Schema.String)) });
 
 const architectures: ReadonlyMap<string, string> = new Map([
   ['gpt2', 'GPT2LMHeadModel'],
@@ -72,6 +87,7 @@ const architectures: ReadonlyMap<string, string> = new Map([
   ['qwen2', 'Qwen2ForCausalLM'],
   ['qwen3', 'Qwen3ForCausalLM'],
   ['smollm3', 'SmolLM3ForCausalLM'],
+  ['bitnet', 'BitNetForCausalLM'],
 ]);
 
 /** Throws `LanguageModelRefused`. */
@@ -86,16 +102,57 @@ export function readConfig(text: string): ModelConfig {
   // The first conversions of Llama spell it "LLaMA".
   const other = named?.find((name) => name.toLowerCase() !== wanted.toLowerCase());
   if (other !== undefined) refuse(`${file}: the architecture ${quotedName(other)} is not supported; ${wanted} is`);
-  if ((json['quantization_config'] ?? null) !== null) {
-    refuse(`${file} has a quantization_config: use the model's unquantised weights`);
-  }
-  if ((json['auto_map'] ?? null) !== null) {
+  const ternaryForm = ternaryFormOf(type, json);
+  if (needsOwnCode(type, json)) {
     refuse(`${file} has an auto_map: the model needs code of its own, which Orrery does not run`);
   }
-  const config = type === 'gpt2' ? gpt2Config(json) : llamaConfig(type, json);
+  const config = type === 'gpt2' ? gpt2Config(json) : llamaConfig(type, json, ternaryForm);
   // No precision needs less memory than this one.
   const problem = shapeProblem(config.shape, 'ternary');
   return problem === null ? config : refuse(`${file}: the model is not supported, because ${problem}`);
+}
+
+/** Microsoft's checkpoints name these classes in `auto_map`, but lack the files: `transformers` has the classes. */
+const bitnetClasses: ReadonlySet<unknown> = new Set([
+  'configuration_bitnet.BitNetConfig',
+  'modeling_bitnet.BitNetForCausalLM',
+]);
+
+function needsOwnCode(type: string, json: JsonObject): boolean {
+  const classes = json['auto_map'] ?? null;
+  if (classes === null) return false;
+  return type !== 'bitnet' || !Object.values(classes).every((name) => bitnetClasses.has(name));
+}
+
+/** Reads `quantization_config` as BitNetQuantConfig does. Undefined for a checkpoint that is not quantised. */
+function ternaryFormOf(type: string, json: JsonObject): TernaryForm | undefined {
+  const keys = decodeJson(file, Quantized, json).quantization_config ?? null;
+  if (keys === null) return undefined;
+  const method = keys['quant_method'];
+  if (method !== 'bitnet') {
+    const named = typeof method === 'string' ? `the quant_method ${quotedName(method)}` : 'no quant_method';
+    refuse(
+      `${file} has a quantization_config with ${named}, and only bitnet is supported: use the model's unquantised weights`,
+    );
+  }
+  if (type === 'gpt2') refuse(`${file}: the quant_method bitnet is not supported for gpt2`);
+  requireValues(keys, {
+    linear_class: ['bitlinear', 'autobitlinear'],
+    quantization_mode: ['offline', 'online'],
+    use_rms_norm: [false],
+    // Drafts of the format had these two keys. `transformers` ignores them, and then misreads `weight_scale`.
+    online_quantization: [false],
+    offline_quantization: [false],
+  });
+  const unconverted = decodeJson(file, Unconverted, keys).modules_to_not_convert ?? ['lm_head'];
+  if (unconverted.length !== 1 || unconverted[0] !== 'lm_head') {
+    refuse(
+      `${file}: modules_to_not_convert must be null or ["lm_head"], because Orrery supports only ternary blocks with a head of floats`,
+    );
+  }
+  // BitLinear has no online mode, and ignores the key.
+  if (keys['linear_class'] !== 'autobitlinear') return 'bitlinear';
+  return keys['quantization_mode'] === 'online' ? 'master' : 'autobitlinear';
 }
 
 /** Each key must be absent or have one of its values. */
@@ -142,11 +199,21 @@ const defaults: Readonly<Record<string, Partial<Llama>>> = {
   qwen2: { num_key_value_heads: 32, max_position_embeddings: 32_768, sliding_window: 4_096 },
   qwen3: { num_key_value_heads: 32, max_position_embeddings: 32_768, sliding_window: 4_096, head_dim: 128 },
   smollm3: { num_key_value_heads: 4, max_position_embeddings: 32_768, rope_theta: 2e6, tie_word_embeddings: true },
+  bitnet: { num_key_value_heads: 5, rope_theta: 5e5, rms_norm_eps: 1e-5, hidden_act: 'relu2' },
 };
 
-function llamaConfig(type: string, json: JsonObject): ModelConfig {
-  requireValues(json, { hidden_act: ['silu', 'swish'], partial_rotary_factor: [1], rope_interleaved: [false] });
+function llamaConfig(type: string, json: JsonObject, ternaryForm: TernaryForm | undefined): ModelConfig {
+  requireValues(json, {
+    hidden_act: ['silu', 'swish', 'relu2'],
+    partial_rotary_factor: [1],
+    rope_interleaved: [false],
+  });
   const keys = { ...defaults[type], ...decodeJson(file, Llama, json) };
+  if (ternaryForm !== undefined && ternaryForm !== 'master' && keys.intermediate_size % rowsPerByte !== 0) {
+    refuse(
+      `${file}: intermediate_size is ${keys.intermediate_size}, and packed weights need a multiple of ${rowsPerByte}`,
+    );
+  }
   const headWidth = keys.head_dim ?? keys.hidden_size / keys.num_attention_heads;
   // Attention in a sliding window equals full attention as long as the text fits into the window.
   const slides = hasSlidingWindow(type, keys);
@@ -166,12 +233,15 @@ function llamaConfig(type: string, json: JsonObject): ModelConfig {
     isHeadTied: keys.tie_word_embeddings ?? false,
     ...(type === 'qwen3' && { normalisesHeads: true }),
     ...(type === 'smollm3' && { unrotatedLayers: unrotatedLayersOf(keys) }),
+    ...(type === 'bitnet' && { hasSubNorms: true }),
+    ...(keys.hidden_act === 'relu2' && { hasSquaredRelu: true }),
+    ...(ternaryForm !== undefined && { hasTernaryBlocks: true }),
   };
-  return { shape, biased: biasedMatrices(type, keys) };
+  return { shape, biased: biasedMatrices(type, keys), ...(ternaryForm !== undefined && { ternaryForm }) };
 }
 
 function hasSlidingWindow(type: string, keys: Llama): boolean {
-  if (type === 'llama') return false;
+  if (type === 'llama' || type === 'bitnet') return false;
   if (type === 'smollm3' && keys.layer_types?.includes('sliding_attention') === true) return true;
   return type === 'mistral' || keys.use_sliding_window === true;
 }
@@ -180,7 +250,8 @@ function biasedMatrices(type: string, keys: Llama): MatrixName[] {
   if (type === 'mistral') return [];
   if (type === 'qwen2') return ['query', 'key', 'value'];
   const inAttention: MatrixName[] = keys.attention_bias === true ? ['query', 'key', 'value', 'output'] : [];
-  return keys.mlp_bias === true && type !== 'qwen3' ? [...inAttention, 'gate', 'up', 'down'] : inAttention;
+  const readsMlpBias = type !== 'qwen3' && type !== 'bitnet';
+  return keys.mlp_bias === true && readsMlpBias ? [...inAttention, 'gate', 'up', 'down'] : inAttention;
 }
 
 /** `shapeProblem` refuses a model long before it has this many blocks. */

@@ -49,6 +49,7 @@ type Kernels = {
   ): void;
   gelu(x: number, count: number): void;
   swiglu(x: number, gate: number, count: number): void;
+  squaredReglu(x: number, gate: number, count: number): void;
   add(x: number, y: number, count: number): void;
   rotate(x: number, heads: number, headWidth: number, turns: number): void;
   remember(keys: number, values: number, heads: number, headWidth: number, page: number, slot: number): void;
@@ -160,19 +161,11 @@ export class LayerMemory {
     return address;
   }
 
-  /** Tokens lie in lines of the padded width. */
+  /** Tokens lie in lines of the padded width of the norm. */
   normalise(name: NormName, x: number, tokens: number, y: number): void {
-    const { width, normEpsilon, family } = this.#shape;
-    this.kernels.normalise(
-      x,
-      width,
-      4 * padded(width),
-      tokens,
-      this.#placed(name).address,
-      normEpsilon,
-      family === 'gpt2',
-      y,
-    );
+    const { normEpsilon, family } = this.#shape;
+    const { part, address } = this.#placed(name);
+    this.kernels.normalise(x, part.rows, 4 * padded(part.rows), tokens, address, normEpsilon, family === 'gpt2', y);
   }
 
   /** Normalises the heads of one token in place. They lie side by side without padding, so each takes a call. */

@@ -195,23 +195,26 @@ export class Block {
     const at = this.#at;
     const count = tokens.length;
     const { kernels, floats } = memory;
-    const { width, hiddenWidth, family } = this.#shape;
+    const { width, hiddenWidth, family, hasSubNorms, hasSquaredRelu } = this.#shape;
     const line = padded(width);
     const hiddenCount = count * padded(hiddenWidth);
 
     this.#loadNormalised(tokens);
     memory.multiply(at.narrow, count, ['query', at.queries], ['key', at.keys], ['value', at.values]);
     for (const [index, { cache }] of tokens.entries()) this.#attend(index, cache);
+    if (hasSubNorms === true) memory.normalise('attentionSubNorm', at.attended, count, at.attended);
     this.#addToStream('output', at.attended, count);
 
     memory.normalise('feedForwardNorm', at.stream, count, at.narrow);
     if (family === 'llama') {
       memory.multiply(at.narrow, count, ['up', at.hidden], ['gate', at.gate]);
-      kernels.swiglu(at.hidden, at.gate, hiddenCount);
+      if (hasSquaredRelu === true) kernels.squaredReglu(at.hidden, at.gate, hiddenCount);
+      else kernels.swiglu(at.hidden, at.gate, hiddenCount);
     } else {
       memory.multiply(at.narrow, count, ['up', at.hidden]);
       kernels.gelu(at.hidden, hiddenCount);
     }
+    if (hasSubNorms === true) memory.normalise('feedForwardSubNorm', at.hidden, count, at.hidden);
     this.#addToStream('down', at.hidden, count);
 
     for (const [index, { activations }] of tokens.entries()) {

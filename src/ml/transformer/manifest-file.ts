@@ -23,6 +23,14 @@ export interface ModelParts {
 
 const format = 'orrery-model-manifest';
 
+/** The first version that has all keys of a shape. An earlier reader would overlook some, and compute other numbers. */
+function versionFor(shape: TransformerShape): number {
+  const hasAny = (...keys: readonly (keyof TransformerShape)[]): boolean =>
+    keys.some((key) => shape[key] !== undefined);
+  if (hasAny('hasSubNorms', 'hasSquaredRelu', 'hasTernaryBlocks')) return 3;
+  return hasAny('normalisesHeads', 'unrotatedLayers') ? 2 : 1;
+}
+
 /** The manifest file of a model. Unless the weights are attached, only one layer is in memory at a time. */
 export function modelFile(parts: ModelParts, sha256: Sha256, attachesWeights = true): Uint8Array {
   const { shape, precision, endTokens, tokenizer, piecesOf } = parts;
@@ -34,9 +42,7 @@ export function modelFile(parts: ModelParts, sha256: Sha256, attachesWeights = t
       return piece;
     }),
   );
-  // A reader of version 1 would overlook these keys, and compute other numbers.
-  const version = shape.normalisesHeads === undefined && shape.unrotatedLayers === undefined ? 1 : 2;
-  const file = encode({ format, version, shape, precision, layers, endTokens, tokenizer });
+  const file = encode({ format, version: versionFor(shape), shape, precision, layers, endTokens, tokenizer });
   attachBlobs(file, [...blobs.values()]);
   return file;
 }
@@ -49,7 +55,7 @@ const Tokenizer = Schema.Struct({
 });
 const Content = Schema.Struct({
   format: Schema.Literal(format),
-  version: Schema.Literals([1, 2]),
+  version: Schema.Literals([1, 2, 3]),
   shape: Schema.Struct({
     family: Schema.Literals(['gpt2', 'llama']),
     blocks: Int,
@@ -65,6 +71,9 @@ const Content = Schema.Struct({
     isHeadTied: Schema.Boolean,
     normalisesHeads: Schema.optionalKey(Schema.Boolean),
     unrotatedLayers: Schema.optionalKey(Schema.Array(Int)),
+    hasSubNorms: Schema.optionalKey(Schema.Boolean),
+    hasSquaredRelu: Schema.optionalKey(Schema.Boolean),
+    hasTernaryBlocks: Schema.optionalKey(Schema.Boolean),
   }),
   precision: Schema.Literals(precisions),
   layers: Schema.Array(
@@ -74,7 +83,7 @@ const Content = Schema.Struct({
   tokenizer: Tokenizer,
 });
 
-const Later = Schema.Struct({ format: Schema.Literal(format), version: Int.check(Schema.isGreaterThan(2)) });
+const Later = Schema.Struct({ format: Schema.Literal(format), version: Int.check(Schema.isGreaterThan(3)) });
 
 /** The content of the tokenizer's blob. */
 export const TokenizerBlob = Schema.Struct({ files: Tokenizer, vocabulary: Int });
@@ -90,7 +99,7 @@ const parsed = new WeakMap<Uint8Array, Parsed>();
 function parse(file: Uint8Array): Parsed {
   const content: unknown = decode(file);
   if (Schema.is(Later)(content)) {
-    throw new ModelRefused(`it has format ${content.version}, and this version of Orrery reads formats 1 and 2`);
+    throw new ModelRefused(`it has format ${content.version}, and this version of Orrery reads formats 1 to 3`);
   }
   if (!Schema.is(Content)(content)) throw new ModelRefused('it is damaged, or no manifest of a model');
   const { shape, precision, layers, endTokens, tokenizer } = content;

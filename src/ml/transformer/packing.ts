@@ -23,12 +23,19 @@ import {
 
 export type TensorName = `${MatrixName | NormName}.${'weight' | 'bias'}`;
 
+/** A row-major matrix whose weights are `scale` times −1, 0 or 1. */
+export interface TernaryMatrix {
+  /** 0, 1 and 2 stand for −1, 0 and 1. They begin at an address that is a multiple of 4. */
+  readonly digits: Uint8Array;
+  readonly scale: number;
+}
+
 /**
  * A tensor of the layer that is being packed. A matrix is row-major with a row for each output, as in PyTorch's
  * `Linear`; queries and keys rotate their halves against each other, as in `transformers`. A bias that the model lacks
- * is undefined.
+ * is undefined. Only the blocks of a shape with `hasTernaryBlocks` take a `TernaryMatrix`.
  */
-export type TensorSource = (name: TensorName) => Float32Array | undefined;
+export type TensorSource = (name: TensorName) => Float32Array | TernaryMatrix | undefined;
 
 const panelRows = 8;
 /** An int8 panel is a row of groups: the levels of 64 columns, then a scale for each row. */
@@ -48,7 +55,7 @@ export function packLayer(
     const bytes = new Uint8Array(section.reduce((sum, part) => sum + partBytes(part), 0));
     let at = 0;
     for (const part of section) {
-      packPart(part, (name, length) => checked(tensorOf(name), length, `${name} of layer ${layer}`), bytes.buffer, at);
+      packPart(part, layer, tensorOf, bytes.buffer, at);
       at += partBytes(part);
     }
     if (bytes.length <= pieceBytesMax) return [bytes];
@@ -57,9 +64,10 @@ export function packLayer(
   });
 }
 
-function checked(values: Float32Array | undefined, length: number, called: string): Float32Array {
+function checked(values: ReturnType<TensorSource>, length: number, called: string): Float32Array {
   if (values === undefined && called.includes('.bias')) return new Float32Array(0);
   if (values === undefined) throw new ModelRefused(`the tensor ${called} is missing`);
+  assert(!('digits' in values), 'only a ternary part is given as digits');
   if (values.length !== length) {
     throw new ModelRefused(`the tensor ${called} has ${values.length} values, and should have ${length}`);
   }
@@ -72,16 +80,17 @@ function checked(values: Float32Array | undefined, length: number, called: strin
   return values;
 }
 
-function packPart(
-  part: Part,
-  tensorOf: (name: TensorName, length: number) => Float32Array,
-  into: ArrayBuffer,
-  at: number,
-): void {
-  const weights = tensorOf(`${part.name}.weight`, part.rows * (part.columns ?? 1));
-  if (part.columns === null) new Float32Array(into, at).set(weights);
-  else ({ float32: packFloats, int8: packInt8, ternary: packTernary })[part.precision](part, weights, into, at);
-  new Float32Array(into, at + partBytes(part) - 4 * padded(part.rows)).set(tensorOf(`${part.name}.bias`, part.rows));
+function packPart(part: Part, layer: number, tensorOf: TensorSource, into: ArrayBuffer, at: number): void {
+  const given = tensorOf(`${part.name}.weight`);
+  const floats = (): Float32Array =>
+    checked(given, part.rows * (part.columns ?? 1), `${part.name}.weight of layer ${layer}`);
+  if (part.columns === null) new Float32Array(into, at).set(floats());
+  else if (part.precision === 'float32') packFloats(part, floats(), into, at);
+  else if (part.precision === 'int8') packInt8(part, floats(), into, at);
+  else if (given !== undefined && 'digits' in given) packTernary(part, given, into, at);
+  else packTernary(part, roundToTernary(floats()), into, at);
+  const bias = checked(tensorOf(`${part.name}.bias`), part.rows, `${part.name}.bias of layer ${layer}`);
+  new Float32Array(into, at + partBytes(part) - 4 * padded(part.rows)).set(bias);
 }
 
 function packFloats({ rows, columns }: MatrixPart, weights: Float32Array, into: ArrayBuffer, at: number): void {
@@ -146,25 +155,65 @@ function ternaryScale(weights: Float32Array): number {
   return least === most ? most : Math.fround(total / weights.length);
 }
 
-/**
- * A 16-bit word holds one column of 8 rows, as digits in base 4: the weight plus 1, but in the highest digit the signed
- * weight.
- */
-function packTernary(part: MatrixPart, weights: Float32Array, into: ArrayBuffer, at: number): void {
-  const { rows, columns } = part;
-  const words = new Int16Array(into, at, (padded(rows) * padded(columns)) / 8).fill(0b01_01_01_01_01_01_01);
+function roundToTernary(weights: Float32Array): TernaryMatrix {
   const scale = ternaryScale(weights);
   const half = scale / 2;
+  const digits = new Uint8Array(weights.length);
+  for (let at = 0; at < weights.length; at += 1) {
+    digits[at] = 1 + Number(weights[at]! > half) - Number(weights[at]! < -half);
+  }
+  return { digits, scale };
+}
+
+/** The digits of a matrix whose sides are padded with weights of 0. */
+function padDigits({ rows, columns }: MatrixPart, digits: Uint8Array): Uint8Array {
+  assert(digits.length === rows * columns, 'a ternary matrix has a digit for each weight');
+  if (rows === padded(rows) && columns === padded(columns)) return digits;
+  const all = new Uint8Array(padded(rows) * padded(columns)).fill(1);
   for (let row = 0; row < rows; row += 1) {
-    const first = Math.floor(row / ternaryPanelRows) * 4 * padded(columns) + 2 * (row % 4);
-    const digit = 1 << (2 * ((row % ternaryPanelRows) >> 2));
-    for (let column = 0; column < columns; column += 1) {
-      const weight = weights[row * columns + column]!;
-      words[first + (column >> 1) * 8 + (column & 1)]! += digit * (Number(weight > half) - Number(weight < -half));
+    all.set(digits.subarray(row * columns, (row + 1) * columns), row * padded(columns));
+  }
+  return all;
+}
+
+/**
+ * A 16-bit word holds one column of 8 rows, as digits in base 4: the weight plus 1, but in the highest digit the signed
+ * weight. These rows are every fourth one of a panel, so a panel has four lanes of words. The lanes take turns, with
+ * the words of two columns each.
+ *
+ * A model has billions of digits, so each operation handles a quad: the digits of four columns, one in each byte.
+ */
+function packTernary(part: MatrixPart, matrix: TernaryMatrix, into: ArrayBuffer, at: number): void {
+  const digits = padDigits(part, matrix.digits);
+  const quads = new Int32Array(digits.buffer, digits.byteOffset, digits.length / 4);
+  const quadsPerRow = padded(part.columns) / 4;
+  const wordPairs = new Int32Array(into, at);
+  const rowStep = 4 * quadsPerRow;
+  const joinFourRows = (first: number): number =>
+    quads[first]! |
+    (quads[first + rowStep]! << 2) |
+    (quads[first + 2 * rowStep]! << 4) |
+    (quads[first + 3 * rowStep]! << 6);
+  for (let panel = 0; panel < padded(part.rows) / ternaryPanelRows; panel += 1) {
+    for (let lane = 0; lane < 4; lane += 1) {
+      const from = (panel * ternaryPanelRows + lane) * quadsPerRow;
+      const to = panel * 8 * quadsPerRow + lane;
+      for (let quad = 0; quad < quadsPerRow; quad += 1) {
+        const lowBytes = joinFourRows(from + quad);
+        const highBytes = signHighestDigits(joinFourRows(from + quad + 4 * rowStep));
+        wordPairs[to + 8 * quad] = spreadTwoBytes(lowBytes) | (spreadTwoBytes(highBytes) << 8);
+        wordPairs[to + 8 * quad + 4] = spreadTwoBytes(lowBytes >> 16) | (spreadTwoBytes(highBytes >> 16) << 8);
+      }
     }
   }
-  new Float32Array(into, at + weightBytes(part) - 4, 1)[0] = scale;
+  new Float32Array(into, at + weightBytes(part) - 4, 1)[0] = matrix.scale;
 }
+
+/** Subtracts 1 modulo 4 from the highest digit of each byte: its low bit flips, and borrows from its high bit if it was 0. */
+const signHighestDigits = (bytes: number): number => bytes ^ 0x4040_4040 ^ ((~bytes & 0x4040_4040) << 1);
+
+/** Moves the two lowest bytes into the low bytes of two 16-bit words. */
+const spreadTwoBytes = (bytes: number): number => (bytes & 0xff) | ((bytes & 0xff00) << 8);
 
 /** Adds one row of a packed table to `sum`. The table begins with the first of `pieces`. */
 export function addRow(part: MatrixPart, pieces: readonly DataView[], row: number, sum: Float32Array): void {

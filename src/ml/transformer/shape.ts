@@ -33,6 +33,12 @@ export type TransformerShape = {
   readonly normalisesHeads?: boolean;
   /** The layers whose blocks rotate nothing, as in SmolLM3. */
   readonly unrotatedLayers?: readonly number[];
+  /** Whether the inputs of the matrices `output` and `down` pass an RMSNorm, as in BitNet (Wang et al. 2023). */
+  readonly hasSubNorms?: boolean;
+  /** Whether the gate of the feed-forward network is a squared ReLU (So et al. 2021) instead of SiLU. */
+  readonly hasSquaredRelu?: boolean;
+  /** Whether the blocks were trained with ternary weights and 8-bit inputs. They are then ternary in any precision. */
+  readonly hasTernaryBlocks?: boolean;
 };
 
 /** The largest blob of weights. */
@@ -62,7 +68,14 @@ export type MatrixName =
   | 'gate'
   | 'up'
   | 'down';
-export type NormName = 'attentionNorm' | 'feedForwardNorm' | 'finalNorm' | 'queryNorm' | 'keyNorm';
+export type NormName =
+  | 'attentionNorm'
+  | 'feedForwardNorm'
+  | 'finalNorm'
+  | 'queryNorm'
+  | 'keyNorm'
+  | 'attentionSubNorm'
+  | 'feedForwardSubNorm';
 
 /** A matrix has a row for each output, and a bias. A norm has a weight and a bias. */
 export type Part =
@@ -77,7 +90,8 @@ export type MatrixPart = Extract<Part, { readonly columns: number }>;
  */
 export function sectionsOf(shape: TransformerShape, precision: Precision, layer: number): readonly (readonly Part[])[] {
   const { width, hiddenWidth, headWidth, family } = shape;
-  const matrix = (name: MatrixName, rows: number, columns: number, kept = precision): Part => ({
+  const blockPrecision = shape.hasTernaryBlocks === true ? 'ternary' : precision;
+  const matrix = (name: MatrixName, rows: number, columns: number, kept = blockPrecision): Part => ({
     name,
     rows,
     columns,
@@ -99,10 +113,12 @@ export function sectionsOf(shape: TransformerShape, precision: Precision, layer:
       matrix('key', keyWidth, width),
       matrix('value', keyWidth, width),
       ...(shape.normalisesHeads === true ? [norm('queryNorm', headWidth), norm('keyNorm', headWidth)] : []),
+      ...(shape.hasSubNorms === true ? [norm('attentionSubNorm', queryWidth)] : []),
       matrix('output', width, queryWidth),
       norm('feedForwardNorm'),
       ...(family === 'llama' ? [matrix('gate', hiddenWidth, width)] : []),
       matrix('up', hiddenWidth, width),
+      ...(shape.hasSubNorms === true ? [norm('feedForwardSubNorm', hiddenWidth)] : []),
       matrix('down', width, hiddenWidth),
     ],
   ];

@@ -22,7 +22,10 @@ const Name = Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(1_000
 
 export const modelWords = {
   model: described(withDefault(Name, 'tiny'), 'The language model: `tiny`, a folder, or a name on the model hub.'),
-  precision: described(withDefault(Schema.Literals(precisions), 'float32'), 'How the weights are rounded.'),
+  precision: described(
+    withDefault(Schema.Literals(precisions), 'float32'),
+    'How the weights are rounded. The blocks of a BitNet checkpoint are ternary in every precision.',
+  ),
   weightsOn: described(
     Schema.optionalKey(Schema.Array(CountSchema).check(Schema.isMinLength(1))),
     'The indices of the servers that start with all weights; by default the first server. The others fetch theirs from peers.',

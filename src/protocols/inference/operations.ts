@@ -23,6 +23,9 @@ const shape = Schema.Struct({
   isHeadTied: Schema.Boolean,
   normalisesHeads: Schema.optionalKey(Schema.Boolean),
   unrotatedLayers: Schema.optionalKey(Schema.Array(CountSchema)),
+  hasSubNorms: Schema.optionalKey(Schema.Boolean),
+  hasSquaredRelu: Schema.optionalKey(Schema.Boolean),
+  hasTernaryBlocks: Schema.optionalKey(Schema.Boolean),
 });
 
 /** Reading needs the owner's token too (`changes`), because the tokens are private. */

@@ -53,6 +53,7 @@ const shapes = fc
     fc.integer({ min: 8, max: 140 }),
   )
   .map((sides) => shapeOf(...sides));
+const bitnetKeys = { hasSubNorms: true, hasSquaredRelu: true, hasTernaryBlocks: true };
 const anyPrecision = fc.constantFrom(...precisions);
 const seeds = fc.nat(1_000_000);
 const bytesOf = (floats: Float32Array) => Buffer.from(floats.buffer, floats.byteOffset, floats.byteLength);
@@ -168,7 +169,9 @@ describe('a block', () => {
         seeds,
         fc.array(cut, { minLength: 6 }),
         bounds,
-        (shape, precision, seed, steps, bound) => {
+        fc.constantFrom({}, bitnetKeys),
+        (plain, precision, seed, steps, bound, keys) => {
+          const shape = plain.family === 'llama' ? { ...plain, ...keys } : plain;
           const { width } = shape;
           const block = new Block(shape, precision, randomLayer(shape, precision, 1, seed));
           const text = randomFloats(70 * width, seed + 99);

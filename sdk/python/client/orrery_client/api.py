@@ -882,6 +882,9 @@ class InferenceReadResult(TypedDict):
 class _InferenceModelResultShape(TypedDict, total=False):
     normalisesHeads: bool
     unrotatedLayers: List[int]
+    hasSubNorms: bool
+    hasSquaredRelu: bool
+    hasTernaryBlocks: bool
 
 
 class InferenceModelResultShape(_InferenceModelResultShape):

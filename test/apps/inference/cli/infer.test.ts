@@ -80,6 +80,12 @@ it('warns of ternary rounding', async () => {
   );
 });
 
+it('does not warn of ternary rounding for a BitNet checkpoint', async () => {
+  const model = modelFolder('bitnet/autobitlinear');
+  const { exitCode, stderr } = await infer([model, 'The', '--precision', 'ternary', '--max-tokens', '1']);
+  expect([exitCode, stderr]).toEqual([0, expect.not.stringContaining('Ternary rounding')]);
+});
+
 it('stops when the reader closes the output, and with 130 when the user interrupts', async () => {
   const closed = await infer(['tiny', 'The'], { bytes: async ([_first]) => {} });
   expect([closed.exitCode, closed.stderr]).toEqual([0, expect.stringContaining('generated: 1 token; interrupted')]);

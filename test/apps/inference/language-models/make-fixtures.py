@@ -7,6 +7,7 @@ import shutil
 import sys
 from pathlib import Path
 
+import bitnet_models  # First, because it sets a variable that PyTorch reads.
 import torch
 from safetensors.torch import save_file
 from tokenizers import Tokenizer, decoders, models, pre_tokenizers, processors, trainers
@@ -108,3 +109,4 @@ random_models()
 write_json("sentence-pieces.reference.json", sentence_pieces())
 for source in [TINY, Path(sys.argv[1]) / "distilgpt2", Path(sys.argv[1]) / "SmolLM2-135M-Instruct"]:
     write_json(f"{source.name.lower()}.reference.json", reference(source))
+bitnet_models.write_models(OUT / "bitnet", bitnet_models.NARROW, texts=1, length=24)

@@ -1,6 +1,6 @@
 /** Folders of models that a test may spoil. */
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { fixtures } from '../../../support/inference/reference-logits.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
@@ -9,11 +9,11 @@ export const tinyFolder = join(import.meta.dirname, '../../../../models/tiny');
 /** Null removes a file, and an object replaces keys of a JSON file. */
 export type Changes = Readonly<Record<string, null | string | Uint8Array | Readonly<Record<string, unknown>>>>;
 
-/** A copy of `tiny`, or of one of the random models with the tokenizer of `tiny`. */
+/** A copy of `tiny`, or of a random model with the tokenizer of `tiny`. A relative name is a fixture. */
 export function modelFolder(name: string, changes: Changes = {}): string {
   const folder = temporaryFolder();
   cpSync(join(tinyFolder, 'tokenizer.json'), join(folder, 'tokenizer.json'));
-  cpSync(name === 'tiny' ? tinyFolder : join(fixtures, name), folder, { recursive: true });
+  cpSync(name === 'tiny' ? tinyFolder : resolve(fixtures, name), folder, { recursive: true });
   for (const [file, change] of Object.entries(changes)) {
     const path = join(folder, file);
     if (change === null) rmSync(path);

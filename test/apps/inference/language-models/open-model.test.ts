@@ -125,7 +125,7 @@ const zeros = new Float32Array(table.values.length);
 
 it.each<[string, string, Changes]>([
   [
-    'the architecture "mamba" is not supported; these are: gpt2, llama, mistral, qwen2, qwen3, smollm3',
+    'the architecture "mamba" is not supported; these are: gpt2, llama, mistral, qwen2, qwen3, smollm3, bitnet',
     'tiny',
     config({ model_type: 'mamba' }),
   ],

@@ -85,7 +85,7 @@ const changed = (fields: ValueMap): Uint8Array => encode({ ...(decode(manifest) 
 
 it.each([
   ['it is damaged', manifest.subarray(0, 999)],
-  ['it has format 3, and this version of Orrery reads formats 1 and 2', changed({ version: 3 })],
+  ['it has format 4, and this version of Orrery reads formats 1 to 3', changed({ version: 4 })],
   ['its weights do not fit its shape', changed({ precision: 'int8' })],
 ])('refuses a manifest because %s', async (words, file) => {
   expect(await load(project(file), fetcher)).toContain(`own.manifest: ${words}`);

@@ -43,7 +43,9 @@ export async function loadModel(
     const sizes = `the model needs ${megabytes(bytes)} in ${precision}, and this machine has ${megabytes(memoryBytes)}`;
     throw new CommandRefused(`${sizes}: ${advice}`);
   }
-  if (precision === 'ternary') terminal.words('Ternary rounding ruins a model that was not trained for it.');
+  if (precision === 'ternary' && shape.hasTernaryBlocks !== true) {
+    terminal.words('Ternary rounding ruins a model that was not trained for it.');
+  }
   enableWideVectors();
   return new Transformer(shape, precision, await weights(precision));
 }
