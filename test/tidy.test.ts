@@ -122,6 +122,7 @@ test('dependencies are pinned, explained and locked without a registry', () => {
     'test/node26/package.json',
     'tools/api-reference/package.json',
     'tools/bundled/package.json',
+    'tools/site/package.json',
     'test/programs/packages/package.json',
     'test/programs/orms/package.json',
     'test/programs/stores/package.json',
@@ -133,6 +134,7 @@ test('dependencies are pinned, explained and locked without a registry', () => {
     ...checkExplanations(new Set(names), reasons, readText(reasons)),
     ...[
       'package-lock.json',
+      'tools/site/package-lock.json',
       'test/programs/packages/package-lock.json',
       'test/programs/orms/package-lock.json',
       'test/programs/stores/package-lock.json',

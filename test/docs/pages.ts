@@ -26,9 +26,12 @@ export function commandsOf(block: string): string[][] {
   return lines.map((line) => line.match(/"[^"]*"|\S+/gu)!.map((word) => word.replaceAll('"', '')));
 }
 
+/** A link or picture in Markdown, or a picture in HTML, with its path and its anchor. */
+const localLink = /(?:\]\(|<(?:img|source) [^>]*?\bsrc(?:set)?=")(?!https?:)([^)\s#"]*)(?:#([^)\s"]+))?/gu;
+
 /** The links of a page that stay in the project, with paths from the root. */
 export function linksOf(page: string, text: string): { path: string; anchor: string | undefined }[] {
-  return Array.from(proseOf(text).matchAll(/\]\((?!https?:)([^)\s#]*)(?:#([^)\s]+))?/gu), ([, path, anchor]) => ({
+  return Array.from(proseOf(text).matchAll(localLink), ([, path, anchor]) => ({
     path: path === '' ? page : join(dirname(page), path!),
     anchor,
   }));
@@ -48,8 +51,8 @@ function anchorsOf(text: string): Set<string> {
 }
 
 /** The links that lead to no file below `root`, or to no heading. */
-export function brokenLinks(root: string): string[] {
-  const pages = [...readPages(root)];
+export function brokenLinks(root: string, texts: ReadonlyMap<string, string> = readPages(root)): string[] {
+  const pages = [...texts];
   const anchors = new Map(pages.map(([path, text]) => [path, anchorsOf(text)]));
   return pages.flatMap(([page, text]) =>
     linksOf(page, text).flatMap(({ path, anchor }) => {

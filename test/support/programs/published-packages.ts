@@ -6,12 +6,12 @@ import { repositoryRoot } from '../../tidy/sources.ts';
 
 export const packagesFolder = join(repositoryRoot, 'test', 'programs', 'packages');
 
-/** The packages of a lock file, with their digests. */
+/** The packages of a lock file, with their digests. Those for particular platforms are not all installed. */
 function contentsOf(lockFile: string): string {
   const { packages } = JSON.parse(readFileSync(lockFile, 'utf8')) as {
-    packages: Record<string, { integrity?: string }>;
+    packages: Record<string, { integrity?: string; os?: string[] }>;
   };
-  const lines = Object.entries(packages).map(([path, { integrity }]) => path && `${path} ${integrity}`);
+  const lines = Object.entries(packages).map(([path, { integrity, os }]) => path && !os && `${path} ${integrity}`);
   return lines.filter(Boolean).sort().join('\n');
 }
 
