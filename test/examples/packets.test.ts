@@ -3,13 +3,16 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { exportOfOrrery } from '../../src/scenario/roles/moved-modules.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
+
+// The scripts import former paths. The package has a file for each, but a checkout generates some while it loads them.
+const hooks = new URL('../../src/scenario/roles/moved-modules.ts', import.meta.url);
+const preload = `data:text/javascript,${encodeURIComponent(`(await import(${JSON.stringify(hooks)})).findMovedModules()`)}`;
 
 it.each(['systems/mixnet/sphinx', 'systems/tunnels/htx'])('docs/%s.md', (page) => {
   const [, script, said] = /```js\n(.*?); \/\/ ([^\n]*)\n```/su.exec(
     readFileSync(join(repositoryRoot, 'docs', `${page}.md`), 'utf8'),
   )!;
-  const input = script!.replaceAll(/(?<=')orrery\/.*?(?=')/gu, (name) => exportOfOrrery(name)!);
-  expect(execFileSync(process.execPath, ['--input-type=module'], { input, encoding: 'utf8' }).trim()).toBe(said);
+  const flags = ['--import', preload, '--input-type=module'];
+  expect(execFileSync(process.execPath, flags, { input: script, encoding: 'utf8' }).trim()).toBe(said);
 });
