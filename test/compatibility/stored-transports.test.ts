@@ -33,6 +33,11 @@ it('reads both ends of a tunnel', async () => {
   });
 });
 
+it('reads a client that sends on two routes at once', async () => {
+  expect(await loadEnd(stored('redundant-client'), 'client')).toMatchObject({ redundant: true });
+  expect(await loadEnd(stored('client'), 'client')).not.toHaveProperty('redundant');
+});
+
 it('a mix refuses the tags that it stored', () => {
   const { log, unsafe } = restoreLog({ 'mix-tags/1/7.0/0': fromHex('0123456789abcdeffedcba9876543210') }, []);
   const answers = ['0123456789abcdef', 'fedcba9876543210', '0123456789abcdee'].map((tag) =>

@@ -14,8 +14,8 @@ import { repositoryRoot } from '../tidy/sources.ts';
 import { idleCase } from './idle-case.ts';
 import { idleCases } from './idle-key-cases.ts';
 
-/** These observations only repeat a node's options. */
-const echoes = new Set(['phone-started', 'tunnel-client-started']);
+/** These observations only repeat a node's options, or say that one has no effect. */
+const echoes = new Set(['phone-started', 'tunnel-client-started', 'tunnel-redundancy']);
 
 function resultsOf({ verdict, observations, measures, execution }: ScenarioRun): unknown {
   const seen = observations.filter(({ kind }) => !echoes.has(kind)).map((one) => JSON.stringify(one));

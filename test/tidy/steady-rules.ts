@@ -63,6 +63,7 @@ const rules: readonly Rule[] = [
       'programs/packages/for-real',
       'programs/postgres/run-probes',
       'support/traffic/',
+      'support/tunnels/silent-relay',
       'support/live/flooding-program',
       'support/live/hostile-peer',
       'support/live/real-time-world',

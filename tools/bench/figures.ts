@@ -116,6 +116,7 @@ export const figures: readonly FigureSource[] = [
     take: async () => (await import('./hostile-load.ts')).hostileLoadFigures(),
   },
   { name: 'tunnel-fail-over', byNameOnly: true, take: async () => (await import('./tunnel.ts')).failOverFigures() },
+  { name: 'tunnel-gap', byNameOnly: true, take: async () => (await import('./tunnel.ts')).gapFigures() },
   {
     name: 'tunnel-throughput',
     byNameOnly: true,

@@ -1,6 +1,6 @@
 /**
- * Two processes of `orrery tunnel` on loopback: how soon a session leaves a route that has gone silent, and how fast
- * each carrier is.
+ * Two processes of `orrery tunnel` on loopback: how soon a session leaves a route that has gone silent, what gap a TCP
+ * client sees meanwhile, and how fast each carrier is.
  */
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -55,6 +55,8 @@ class Numbered {
   readonly #seen = new Set<number>();
   readonly #from: Socket;
   #highest = 0;
+  #lastArrivalMs = performance.now();
+  #longestGapMs = 0;
   #awaited: { readonly number: number; readonly arrived: (atMs: number) => void } | undefined;
 
   constructor(from: Socket, to: Socket) {
@@ -70,6 +72,13 @@ class Numbered {
     return this.sent - this.#seen.size;
   }
 
+  /** The longest time between two arrivals since the last call. */
+  takeLongestGapMs(): number {
+    const longestMs = this.#longestGapMs;
+    this.#longestGapMs = 0;
+    return longestMs;
+  }
+
   send(): void {
     const message = Buffer.alloc(messageBytes);
     message.writeUInt32BE((this.sent += 1));
@@ -83,6 +92,9 @@ class Numbered {
   }
 
   #take(number: number): void {
+    const nowMs = performance.now();
+    this.#longestGapMs = Math.max(this.#longestGapMs, nowMs - this.#lastArrivalMs);
+    this.#lastArrivalMs = nowMs;
     if (this.#seen.has(number)) this.doubled += 1;
     else if (number < this.#highest) this.reordered += 1;
     this.#seen.add(number);
@@ -91,14 +103,23 @@ class Numbered {
   }
 }
 
-export interface FailOvers {
-  /** For each failure, the time until the first message sent after its start has arrived, in the slower direction. */
-  readonly delaysMs: readonly number[];
-  readonly moves: number;
+interface MessageCounts {
   readonly messages: number;
   readonly lost: number;
   readonly doubled: number;
   readonly reordered: number;
+}
+
+function countMessages(directions: readonly Numbered[]): MessageCounts {
+  const sum = (count: 'sent' | 'lost' | 'doubled' | 'reordered'): number =>
+    directions.reduce((total, direction) => total + direction[count], 0);
+  return { messages: sum('sent'), lost: sum('lost'), doubled: sum('doubled'), reordered: sum('reordered') };
+}
+
+export interface FailOvers extends MessageCounts {
+  /** For each failure, the time until the first message sent after its start has arrived, in the slower direction. */
+  readonly delaysMs: readonly number[];
+  readonly moves: number;
 }
 
 /**
@@ -126,17 +147,8 @@ export function failOvers(failures: number, carriers: readonly CarrierName[]): P
       }
       clearInterval(traffic);
       await deliverBoth();
-      const sum = (count: 'sent' | 'lost' | 'doubled' | 'reordered'): number =>
-        directions[0]![count] + directions[1]![count];
       const moves = (await client.until(() => true)).moves - before.moves;
-      return {
-        delaysMs,
-        moves,
-        messages: sum('sent'),
-        lost: sum('lost'),
-        doubled: sum('doubled'),
-        reordered: sum('reordered'),
-      };
+      return { delaysMs, moves, ...countMessages(directions) };
     },
   );
 }
@@ -162,6 +174,87 @@ export async function failOverFigures(): Promise<readonly Figure[]> {
       spread: spreadOf([count]),
     })),
   ];
+}
+
+const gapRoundTripMs = 200;
+const gapMessageEveryMs = 10;
+
+/** The longest time between two arrivals, at each end of the TCP connection. */
+type Gap = Readonly<Record<'client' | 'target', number>>;
+
+export interface Gaps extends MessageCounts {
+  /** For each silence, from its start until a message has arrived that was sent after the session's move. */
+  readonly gapsMs: readonly Gap[];
+  /** For the half second before each silence. */
+  readonly quietGapsMs: readonly Gap[];
+  /** What the routes have carried during those half seconds, for each message. */
+  readonly bytesOfMessage: number;
+}
+
+/** Silences the active route of a far tunnel again and again, while both ends of a TCP connection write steadily. */
+export function measureGaps(silences: number, isRedundant: boolean): Promise<Gaps> {
+  const plan: Omit<TunnelPlan, 'targetPort'> = {
+    carriers: ['websocket', 'h2'],
+    roundTripMs: gapRoundTripMs,
+    flags: isRedundant ? ['--redundant'] : [],
+    client: (words) => void (words['retryAfter'] = '20ms'),
+  };
+  return throughTunnel(plan, async ({ tunnel, client, near, far }) => {
+    const up = new Numbered(near, far);
+    const down = new Numbered(far, near);
+    const directions = [up, down];
+    const deliverBoth = (): Promise<unknown> => Promise.all(directions.map((one) => one.deliver()));
+    const takeGapMs = (): Gap => ({ client: down.takeLongestGapMs(), target: up.takeLongestGapMs() });
+    const bytesOf = ({ routes }: ClientView): number => routes.reduce((sum, { bytes }) => sum + bytes, 0);
+    const traffic = setInterval(() => directions.forEach((one) => one.send()), gapMessageEveryMs).unref();
+    const gapsMs: Gap[] = [];
+    const quietGapsMs: Gap[] = [];
+    const quiet = { bytes: 0, messages: 0 };
+    while (gapsMs.length < silences) {
+      await client.until(hasWarmRoute);
+      await deliverBoth();
+      const before = await client.until(hasWarmRoute);
+      const sentBefore = countMessages(directions).messages;
+      takeGapMs();
+      await sleep(500);
+      const after = await client.until(hasWarmRoute);
+      quietGapsMs.push(takeGapMs());
+      quiet.bytes += bytesOf(after) - bytesOf(before);
+      quiet.messages += countMessages(directions).messages - sentBefore;
+
+      const relay = tunnel.relays.get(after.active!)!;
+      relay.silence();
+      await client.until(({ active }) => active !== null && active !== after.active);
+      await deliverBoth();
+      gapsMs.push(takeGapMs());
+      relay.restore();
+    }
+    clearInterval(traffic);
+    await deliverBoth();
+    return { gapsMs, quietGapsMs, bytesOfMessage: quiet.bytes / quiet.messages, ...countMessages(directions) };
+  });
+}
+
+export async function gapFigures(): Promise<readonly Figure[]> {
+  const figures: Figure[] = [];
+  for (const isRedundant of [false, true]) {
+    const { gapsMs, quietGapsMs, bytesOfMessage, lost, doubled, reordered } = await measureGaps(
+      bySize(20, 1),
+      isRedundant,
+    );
+    const add = (what: string, unit: string, values: readonly number[]): void => {
+      const mode = isRedundant ? 'redundant' : 'one route at a time';
+      figures.push({ name: 'tunnel-gap', what: `${mode}: ${what}`, unit, digits: 0, spread: spreadOf(values) });
+    };
+    for (const end of ['client', 'target'] as const) {
+      const atEnd = (gap: Gap): number => gap[end];
+      add(`longest gap at the ${end} in each of ${gapsMs.length} silences`, 'ms', gapsMs.map(atEnd));
+      add(`longest gap at the ${end} without a silence`, 'ms', quietGapsMs.map(atEnd));
+    }
+    add(`bytes on the routes for a message of ${messageBytes}`, 'bytes', [bytesOfMessage]);
+    add('messages lost, doubled or reordered', 'in all', [lost + doubled + reordered]);
+  }
+  return figures;
 }
 
 /** One download without end over a single route, counted for a second at a time after one second to warm up. */

@@ -3,6 +3,8 @@
  *
  * A probe crosses a route in both directions, so it finds a silence in either, even while only the server has data. A
  * link whose probe is overdue is avoided but stays open, so a false alarm costs no more than a few repeated pieces.
+ *
+ * A redundant session also sends on the warm link. When one of its two links fails, the other needs no move to go on.
  */
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -16,7 +18,13 @@ import {
   signTicket,
   ticketForLink,
 } from '../../protocols/tunnels/tunnel/acts.ts';
-import { linksWanted, rank, type Candidate, type Situation } from '../../protocols/tunnels/tunnel/choice.ts';
+import {
+  allowsCopy,
+  linksWanted,
+  rank,
+  type Candidate,
+  type Situation,
+} from '../../protocols/tunnels/tunnel/choice.ts';
 import type { ClientStatus, RouteStatus } from '../../protocols/tunnels/tunnel/operations.ts';
 import {
   declaredOf,
@@ -36,9 +44,15 @@ import {
   type Quality,
 } from '../../protocols/tunnels/tunnel/quality.ts';
 import type { Parcel, TunnelRecord } from '../../protocols/tunnels/tunnel/records.ts';
+import {
+  isMarkedAsRedundant,
+  markAsRedundant,
+  whyNeverRedundant,
+  type RedundancyState,
+} from '../../protocols/tunnels/tunnel/redundancy.ts';
 import { operateCargo } from './cargo.ts';
 import { flowName, operateFlow, refusalOf, type InputOf, type OperationEvent } from './operations.ts';
-import { newSession, type Session } from './session.ts';
+import { linksInUse, newSession, type Session } from './session.ts';
 import { endAtStart, linkNumber, TunnelStep, type EndNode, type EndState, type Link } from './step.ts';
 
 /** A round trip during which the link carried more is one under load. */
@@ -257,6 +271,13 @@ export class Manager extends TunnelStep<ClientLink, ClientState> {
       this.endSession(this.state.current!, 'serverLostIt');
       return true;
     }
+    if (
+      record.type === 'welcome' &&
+      isMarkedAsRedundant(this.#current.state.name) &&
+      isMarkedAsRedundant(record.epoch)
+    ) {
+      this.#current.state.isRedundant = true;
+    }
     const { route, quality, failures, bytes } = this.state.routes[link.route]!;
     const isQuiet = link.phase !== 'silent' && bytes - link.bytesThen <= quietBytesMax;
     const countsUpToUs =
@@ -296,7 +317,11 @@ export class Manager extends TunnelStep<ClientLink, ClientState> {
     );
     const ready = ranked.filter(({ link }) => link?.phase === 'ready');
     const wanted = linksWanted(this.#situation);
+    const formerLinks = linksInUse(this.#current.state);
     if (ready.length > 0) this.#prefer(ready[0]!.link!);
+    if (this.#current.state.isRedundant === true) this.#chooseCopyLink(ranked, formerLinks);
+    if (this.#current.state.link !== null) this.#announceLinks(formerLinks);
+    if (this.options.redundant === true) this.#observeRedundancy(ranked);
     for (const { link } of ready.slice(wanted)) {
       if (link!.id !== this.#current.state.link) this.close(link!.id, 'surplus');
     }
@@ -337,7 +362,9 @@ export class Manager extends TunnelStep<ClientLink, ClientState> {
 
   #beginSession(): void {
     const key = (this.state.serial += 1);
-    this.state.sessions = { [key]: newSession(key, this.freshName()) };
+    const asksForCopies = this.options.redundant === true && this.#whyNeverRedundant() === undefined;
+    const name = asksForCopies ? markAsRedundant(this.freshName()) : this.freshName();
+    this.state.sessions = { [key]: newSession(key, name) };
     Object.assign(this.state, { current: key, epoch: null, route: null });
     this.workload?.begin(this.#current);
     this.#isUnsettled = true;
@@ -374,7 +401,8 @@ export class Manager extends TunnelStep<ClientLink, ClientState> {
     const from = this.state.route === null ? undefined : this.state.routes[this.state.route];
     const failure = active === undefined ? 'closed' : 'silence';
     const why = from === undefined ? 'first' : active?.phase === 'ready' ? 'better' : failure;
-    const silentUs = why === failure ? this.now - this.state.provenAt : 0;
+    const wasCopying = link.id === session.copyLink && session.redundancy?.state === 'on';
+    const silentUs = why === failure && !wasCopying ? this.now - this.state.provenAt : 0;
     const to = this.state.routes[link.route]!.route.name;
     this.node.observe('tunnel-moved', { from: from?.route.name ?? null, to, why, silentUs, battery: this.#battery });
     if (why === failure) this.node.observe('tunnel-failed-over', { ms: silentUs / 1_000 });
@@ -384,8 +412,65 @@ export class Manager extends TunnelStep<ClientLink, ClientState> {
     this.state.route = link.route;
     this.state.provenAt = this.state.routes[link.route]!.provenAt;
     session.link = link.id;
-    this.tell(link.id, { type: 'ack', next: session.expected });
-    this.tell(link.id, { type: 'use', turn: (session.turn += 1) });
+  }
+
+  /** The routes on which the policy allows copies, best first. Without an active route, the best one counts as that. */
+  #routesForCopies(ranked: readonly Ranked[]): Ranked[] {
+    const active = ranked.find(({ link }) => link?.id === this.#current.state.link) ?? ranked[0];
+    return ranked.filter((other) => other !== active && allowsCopy(active!, other, this.#situation));
+  }
+
+  /** A link that has fallen silent keeps the copies until another is ready, because the alarm may be false. */
+  #chooseCopyLink(ranked: readonly Ranked[], formerLinks: readonly number[]): void {
+    const { state: session } = this.#current;
+    if (session.link === null) return;
+
+    const routes = linksWanted(this.#situation) > 1 ? this.#routesForCopies(ranked) : [];
+    const links = routes.flatMap(({ link }) => link ?? []);
+    const chosen = links.find(({ phase }) => phase === 'ready') ?? links.find(({ id }) => formerLinks.includes(id));
+    session.copyLink = chosen?.id ?? null;
+  }
+
+  /** Tells the server on which links to send, if they are not the former ones. */
+  #announceLinks(formerLinks: readonly number[]): void {
+    const { state: session } = this.#current;
+    const links = linksInUse(session);
+    if (links.length === formerLinks.length && links.every((id) => formerLinks.includes(id))) return;
+
+    session.turn += 1;
+    for (const id of links) {
+      this.tell(id, { type: 'ack', next: session.expected });
+      this.tell(id, { type: 'use', turn: session.turn });
+    }
+  }
+
+  #whyNeverRedundant(): RedundancyState | undefined {
+    const routes = this.state.routes.map(({ route }) => route);
+    return whyNeverRedundant(routes, this.#situation);
+  }
+
+  /** Why the session cannot have a second route, however many answer. */
+  #obstacleToRedundancy(ranked: readonly Ranked[]): RedundancyState | undefined {
+    if (!isMarkedAsRedundant(this.#current.state.name)) return this.#whyNeverRedundant();
+    if (this.state.epoch !== null && this.#current.state.isRedundant !== true) return 'oldServer';
+    if (linksWanted(this.#situation) < 2) return 'lowBattery';
+    return this.#routesForCopies(ranked).length === 0 ? 'policy' : undefined;
+  }
+
+  #observeRedundancy(ranked: readonly Ranked[]): void {
+    const former = this.#current.state.redundancy;
+    const obstacle = this.#obstacleToRedundancy(ranked);
+    // While the first link opens, there is nothing to tell yet.
+    if (former === undefined && obstacle === undefined && this.state.epoch === null) return;
+
+    const inUse = linksInUse(this.#current.state);
+    const answering = this.links.filter(({ id, phase }) => inUse.includes(id) && phase === 'ready');
+    const state = obstacle ?? (answering.length === 2 ? 'on' : 'noSecondRoute');
+    const routes = state === 'on' ? answering.map(({ route }) => this.state.routes[route]!.route.name) : [];
+    if (state === former?.state && routes.every((name) => former.routes.includes(name))) return;
+
+    this.#current.state.redundancy = { state, routes };
+    this.node.observe('tunnel-redundancy', { state, routes });
   }
 
   /** A route that has failed is tried beside the wanted ones, so that it never takes the place of one that may work. */
@@ -443,7 +528,8 @@ export class Manager extends TunnelStep<ClientLink, ClientState> {
   /** Frequent probes hasten the move to another route, but those of a few clients fill a narrow line. */
   #probePeriodUs(link: ClientLink): Micros {
     const { routes } = this.state;
-    const usualUs = this.#timeOf(link.route, link.id === this.#current.state.link ? 'probeEvery' : 'probeSpareEvery');
+    const isInUse = linksInUse(this.#current.state).includes(link.id);
+    const usualUs = this.#timeOf(link.route, isInUse ? 'probeEvery' : 'probeSpareEvery');
     const isSlow = (routes[link.route]!.quality.rttUs ?? 0) > fastRoundTripUsMax;
     return isSlow || routes.length === 1 ? Math.max(usualUs, this.options.probeSlowEvery ?? 0) : usualUs;
   }
@@ -462,7 +548,8 @@ export class Manager extends TunnelStep<ClientLink, ClientState> {
   #status(): ClientStatus {
     const routes = this.state.routes.map(({ route, quality, failures, idleFrom, bytes }, index): RouteStatus => {
       const { link, standing } = this.#candidate(index);
-      const ready = standing === 'active' ? 'active' : 'warm';
+      const spare = link !== undefined && link.id === this.#current.state.copyLink ? 'copying' : 'warm';
+      const ready = standing === 'active' ? 'active' : spare;
       const withLink = { dialled: 'opening', opened: 'opening', silent: 'silent', ready } as const;
       const state = link === undefined ? (this.now < idleFrom ? 'waiting' : 'idle') : withLink[link.phase];
       return { name: route.name, state, rttUs: quality.rttUs, failures, bytes };
@@ -470,6 +557,7 @@ export class Manager extends TunnelStep<ClientLink, ClientState> {
     return {
       policy: this.#situation.policy,
       active: routes.find(({ state }) => state === 'active')?.name ?? null,
+      ...(this.options.redundant === true && { redundancy: this.#current.state.redundancy?.state ?? 'noSecondRoute' }),
       routes,
       moves: this.state.moves,
       flows: this.#current.flowCount,

@@ -1,6 +1,6 @@
 /**
  * The role `tunnel-server`. It admits links by their tickets, and keeps one session for each client key, so no client
- * can name another's. It sends on the link that the client tells it to use.
+ * can name another's. It sends on the link that the client tells it to use, or on two if the session is redundant.
  *
  * In a network with invitations, the host also verifies the tickets of invited and of removed clients. They reach only
  * the server's own machine, where the registrar is.
@@ -25,10 +25,11 @@ import { clientsMax, hasPlace } from '../../protocols/tunnels/tunnel/carrying.ts
 import type { ServerStatus } from '../../protocols/tunnels/tunnel/operations.ts';
 import { longestOpeningUs } from '../../protocols/tunnels/tunnel/options.ts';
 import type { Parcel, TunnelRecord } from '../../protocols/tunnels/tunnel/records.ts';
+import { isMarkedAsRedundant, markAsRedundant } from '../../protocols/tunnels/tunnel/redundancy.ts';
 import { dropParcel, operateCargo, tunnelCarrier } from './cargo.ts';
 import { flowName, hostedOperations, operateFlow, refusalOf, type InputOf, type OperationEvent } from './operations.ts';
 import { tunnelProtocol } from './protocol.ts';
-import { newSession } from './session.ts';
+import { newSession, type SessionState } from './session.ts';
 import { endAtStart, hasWorkload, TunnelStep, type EndNode, type EndState, type Link, type Ticket } from './step.ts';
 
 /**
@@ -182,12 +183,20 @@ class ServerStep extends TunnelStep<ServerLink, ServerState> {
       if (record.type === 'hello') this.#greet(link, record.session);
       return record.type === 'hello';
     }
-    if (record.type === 'use' && record.turn > session.state.turn) {
-      session.state.turn = record.turn;
-      session.state.link = link.id;
-      this.tell(link.id, { type: 'ack', next: session.state.expected });
-    }
+    if (record.type === 'use') this.#use(session.state, link.id, record.turn);
     return record.type === 'use';
+  }
+
+  /** The first link of a new turn replaces all former ones. The second link of that turn carries the copies. */
+  #use(session: SessionState, link: number, turn: number): void {
+    if (turn > session.turn) {
+      session.turn = turn;
+      session.link = link;
+      if (session.isRedundant === true) session.copyLink = null;
+    } else if (session.isRedundant === true && turn === session.turn && link !== session.link) {
+      session.copyLink = link;
+    } else return;
+    this.tell(link, { type: 'ack', next: session.expected });
   }
 
   protected linkClosed({ client, session }: ServerLink): void {
@@ -237,10 +246,13 @@ class ServerStep extends TunnelStep<ServerLink, ServerState> {
       const sessionsMax = Math.max(this.options.sessionsMax, this.#invited);
       if (this.#guests.length >= sessionsMax) return this.expel(link.id, 'tooManySessions');
       const session = (this.state.serial += 1);
-      this.state.sessions = { ...this.state.sessions, [session]: newSession(session, name) };
+      const isRedundant = isMarkedAsRedundant(name);
+      const begun = { ...newSession(session, name), ...(isRedundant && { isRedundant }) };
+      const epoch = isRedundant ? markAsRedundant(this.freshName()) : this.freshName();
+      this.state.sessions = { ...this.state.sessions, [session]: begun };
       this.state.guests = {
         ...this.state.guests,
-        [client]: { session, epoch: this.freshName(), founder: link.id, leftAt: this.now },
+        [client]: { session, epoch, founder: link.id, leftAt: this.now },
       };
     }
     const { session, epoch } = this.state.guests[client]!;

@@ -12,6 +12,7 @@ import {
   type Outbox,
 } from '../../protocols/tunnels/tunnel/delivery.ts';
 import type { DataPiece, Parcel, Piece } from '../../protocols/tunnels/tunnel/records.ts';
+import type { RedundancyState } from '../../protocols/tunnels/tunnel/redundancy.ts';
 import { unload } from './cargo.ts';
 import type { TunnelStep } from './step.ts';
 
@@ -37,6 +38,12 @@ export type SessionState = {
   readonly name: string;
   /** The link on which it sends. */
   link: number | null;
+  /** Whether the ends have agreed to send on two links at once. */
+  isRedundant?: true;
+  /** The second link on which a redundant session sends. */
+  copyLink?: number | null;
+  /** At a client with the option `redundant`, what it has last observed as `tunnel-redundancy`. */
+  redundancy?: { readonly state: RedundancyState; readonly routes: readonly string[] };
   /** The client's count of moves. */
   turn: number;
   outbox: Outbox;
@@ -63,6 +70,10 @@ export const newSession = (key: number, name: string): SessionState => ({
   lastWriter: 0,
   unaccepted: [],
 });
+
+/** The links on which a session sends. */
+export const linksInUse = ({ link, copyLink = null }: SessionState): number[] =>
+  [link, copyLink].filter((id) => id !== null);
 
 const newFlow: Flow = {
   credit: flowWindow,

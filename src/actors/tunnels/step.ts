@@ -20,14 +20,16 @@ import {
   flightsPerWindow,
   flowWindow,
   outboxWeightMax,
+  piecesThatFit,
   unreceiptedMax,
+  weightOfPiece,
 } from '../../protocols/tunnels/tunnel/delivery.ts';
 import type { routeMessages } from '../../protocols/tunnels/tunnel/messages.ts';
 import type { tunnelObservations } from '../../protocols/tunnels/tunnel/observations.ts';
 import { isRealRoute, type TunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
 import type { Parcel, TunnelRecord } from '../../protocols/tunnels/tunnel/records.ts';
 import { changeCargo, newCargo, settleCargo, type CargoState, type PieceTicket } from './cargo.ts';
-import { Session, type SessionState } from './session.ts';
+import { linksInUse, Session, type SessionState } from './session.ts';
 import { Workload, type WorkloadState } from './workload.ts';
 
 export type Link = {
@@ -42,6 +44,11 @@ export type Link = {
   readonly sent: number;
   /** As in `Exchange`. */
   readonly peerWindowBytes?: number;
+  /** Of a redundant session: the weight of the pieces that this end has sent on the link, and how much has arrived. */
+  readonly weightSent?: number;
+  readonly weightArrived?: number;
+  /** Of a redundant session: the weight of the pieces that this end has received on the link, copies included. */
+  readonly weightReceived?: number;
 };
 
 export type EndState<L extends Link> = {
@@ -248,6 +255,7 @@ export abstract class TunnelStep<L extends Link = Link, State extends EndState<L
     this.node.vault({ what: 'erase', about: id }, dropLink.call({ link: id }));
     const session = this.session(link.session);
     if (session?.state.link === id) session.state.link = null;
+    if (session?.state.copyLink === id) session.state.copyLink = null;
     this.linkClosed(link, reason);
   }
 
@@ -328,11 +336,24 @@ export abstract class TunnelStep<L extends Link = Link, State extends EndState<L
     const key = this.state.links[id]?.session ?? link.session;
     const session = flows.size === 0 ? undefined : this.session(key);
     session?.answerReads(flows);
-    if (this.cargo === undefined) {
+    if (session?.state.isRedundant === true) this.#acknowledgeOnLink(id, session, records);
+    else if (this.cargo === undefined) {
       if (session !== undefined) this.tell(id, { type: 'ack', next: session.state.expected });
     } else this.#receipt(id, key, unreceiptedMax(this.options, link.peerWindowBytes));
     if (failure === 'closedByPeer') this.close(id, failure);
     else if (failure !== null && id in this.state.links) this.expel(id, failure);
+  }
+
+  /** Each link of a redundant session acknowledges at once, because the other may be silent in that direction. */
+  #acknowledgeOnLink(id: number, { state }: Session, records: readonly TunnelRecord[]): void {
+    const link = this.state.links[id];
+    if (link === undefined) return;
+
+    const pieces = records.filter((record) => 'seq' in record);
+    const weightReceived = pieces.reduce((sum, piece) => sum + weightOfPiece(piece), link.weightReceived ?? 0);
+    this.putLink({ ...link, weightReceived });
+    if (state.unreceipted !== undefined) state.unreceipted = 0;
+    this.tell(id, { type: 'ack', next: state.expected, arrived: weightReceived });
   }
 
   /** Acknowledges on a link what a carrier's session has received, if that weighs at least so much. */
@@ -347,9 +368,24 @@ export abstract class TunnelStep<L extends Link = Link, State extends EndState<L
   #take(link: L, record: TunnelRecord): string | undefined {
     const session = this.session(link.session);
     if (session !== undefined && 'seq' in record) return session.take(record, this.side === 'server');
-    if (session !== undefined && record.type === 'ack') return session.acknowledge(record.next);
+    if (session !== undefined && record.type === 'ack') {
+      if ((record.arrived ?? 0) > (link.weightSent ?? 0)) return 'badAcknowledgement';
+      if (record.arrived !== undefined) this.putLink({ ...link, weightArrived: record.arrived });
+      return session.acknowledge(record.next);
+    }
     this.forget([record]);
     return this.control(link, record) ? undefined : 'unexpectedRecord';
+  }
+
+  #sendDuePieces({ outbox, isRedundant }: SessionState, link: L, flightMax: number | undefined): void {
+    const { weightSent = 0, weightArrived = 0 } = link;
+    const due = duePieces(outbox, link.sent, flightMax);
+    const pieces = isRedundant === true ? piecesThatFit(due, weightSent - weightArrived, flightMax) : due;
+    if (pieces.length === 0) return;
+
+    for (const piece of pieces) this.tell(link.id, piece);
+    const weight = pieces.reduce((sum, piece) => sum + weightOfPiece(piece), weightSent);
+    this.putLink({ ...link, sent: pieces.at(-1)!.seq + 1, ...(isRedundant && { weightSent: weight }) });
   }
 
   /** Ends the step, and returns the new state. */
@@ -363,10 +399,10 @@ export abstract class TunnelStep<L extends Link = Link, State extends EndState<L
     if (isCarrier) settleCargo(this);
     const flightMax = isCarrier ? carriedFlightMax(this.options) : undefined;
     for (const { state } of this.#sessions.values()) {
-      const link = state.link === null ? undefined : this.state.links[state.link];
-      const due = link === undefined ? [] : duePieces(state.outbox, link.sent, flightMax);
-      for (const piece of due) this.tell(link!.id, piece);
-      if (due.length > 0) this.putLink({ ...link!, sent: due.at(-1)!.seq + 1 });
+      for (const id of linksInUse(state)) {
+        const link = this.state.links[id];
+        if (link !== undefined) this.#sendDuePieces(state, link, flightMax);
+      }
     }
     const written = [...this.#records].filter(([link]) => link in this.state.links);
     for (const [link] of isCarrier ? written : []) {

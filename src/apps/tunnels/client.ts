@@ -1,6 +1,7 @@
 /** The client of a tunnel: it listens on a loopback port, and gives each connection a flow. */
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
+import { resolve } from 'node:path';
 import { tunnelClient } from '../../actors/tunnels/client.ts';
 import { policyText } from '../../protocols/tunnels/htx/ticket-text.ts';
 import { ticketPadding } from '../../protocols/tunnels/htx/tickets.ts';
@@ -9,9 +10,10 @@ import { batteryLevel } from './battery.ts';
 import { endpointOf, endpointText, type ClientConfiguration } from './configuration.ts';
 import { Dialer } from './dialer.ts';
 import { Connections } from './forward.ts';
-import { readChain, readKey } from './key-files.ts';
+import { readKey } from './key-files.ts';
 import { describeRoute, startEnd, type Log, type RouteDescription, type RunningEnd } from './live-end.ts';
 import { refuseListening } from './refused.ts';
+import { followTrust, readTrust } from './renewal.ts';
 
 export type ClientView = Omit<ClientStatus, 'routes'> & {
   readonly end: 'client';
@@ -34,9 +36,9 @@ export async function connectTunnel(configuration: ClientConfiguration, log: Log
     routes,
   } = configuration;
   const secret = readKey(folder, configuration.keyFile);
-  const trust = certificateFile && (await readChain(folder, certificateFile)).pem;
+  const pinned = certificateFile === undefined ? undefined : await readTrust(resolve(folder, certificateFile));
   const whenRefused = 'Compare server.ticketKey, the profile and the clock with those of the server.';
-  const dialer = new Dialer({ ...configuration, whenRefused }, trust, log);
+  const dialer = new Dialer({ ...configuration, whenRefused }, pinned?.initial, log);
   const end = await startEnd({
     role: tunnelClient,
     configuration,
@@ -49,7 +51,9 @@ export async function connectTunnel(configuration: ClientConfiguration, log: Log
   const listener = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => connections.open(socket));
   const tellBattery = async (): Promise<null> => operate('tunnel-battery', { level: await batteryLevel() });
   const batteryTimer = setInterval(() => void tellBattery().catch(() => {}), batteryEveryMs);
+  const trust = pinned && followTrust(pinned, dialer, log).start();
   const close = async (): Promise<void> => {
+    trust?.stop();
     clearInterval(batteryTimer);
     listener.close();
     await connections.close(async () => (await operate<ClientStatus>('tunnel-status')).unacknowledgedBytes);

@@ -255,7 +255,10 @@ function checkClient(
   }
 }
 
-function checkServer({ target, clients }: ServerConfiguration, report: ReportProblem): void {
+function checkServer({ target, clients, redundant }: ServerConfiguration, report: ReportProblem): void {
+  if (redundant !== undefined) {
+    report(['redundant'], "each client decides this, and the server follows: move the key to the client's file");
+  }
   if ((endpointOf(target)?.port ?? 0) === 0) report(['target'], endpointWords);
   reportDuplicates(
     'clients',

@@ -4,6 +4,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { observing } from '../../kernel/properties.ts';
 import type { CarrierName } from '../../protocols/tunnels/tunnel/addresses.ts';
 import type { TunnelData } from '../../protocols/tunnels/tunnel/observations.ts';
+import { describeObstacle } from '../../protocols/tunnels/tunnel/redundancy.ts';
 import { CarrierFailure, parseAddress, ticketPlaces, type DialOptions, type TicketPlace } from './carriers/carrier.ts';
 import { dial } from './carriers/dial.ts';
 import type { ClientConfiguration } from './configuration.ts';
@@ -33,19 +34,39 @@ const closeWords = {
   ready: 'Its link has ended',
 };
 
+/** A shorter loss of the second route is not logged. Under load, false alarms would use up the log's lines. */
+const lastingLossMs = 3_000;
+
 /** Dials routes, and remembers why each failed. A route that keeps failing in one way is logged once. */
 export class Dialer {
   readonly problems = new Map<string, { readonly reason: string; readonly message: string }>();
   /** How far the present link of each route has come. */
   readonly #stages = new Map<string, 'failed' | 'admitted' | 'ready'>();
   readonly #configuration: DialSettings;
-  readonly #trust: string | undefined;
+  /** impit cannot change what it trusts, so a route that looks like a browser keeps this. */
+  readonly #firstTrust: string | undefined;
+  #trust: string | undefined;
   readonly #log: Log;
+  /** What the log has last said of a redundant session, and the timer of a line that waits. */
+  #redundancyLine: string | undefined;
+  #redundancyTimer: NodeJS.Timeout | undefined;
 
   constructor(configuration: DialSettings, trust: string | undefined, log: Log) {
     this.#configuration = configuration;
+    this.#firstTrust = trust;
     this.#trust = trust;
     this.#log = log;
+  }
+
+  /** Later dials trust these certificates, in PEM. Open links go on. */
+  changeTrust(trust: string): void {
+    this.#trust = trust;
+    for (const { name, looksLike } of this.#configuration.routes) {
+      if (looksLike === 'node') continue;
+      this.#log(
+        `Route ${name} looks like ${looksLike}, so it trusts the former certificates until the client restarts.`,
+      );
+    }
   }
 
   readonly dial: Dial = async (address, ticket, signal) => {
@@ -55,7 +76,8 @@ export class Dialer {
     try {
       const shaper = shaperOf(shaping, carrier, 'client', ticket);
       const { proxy } = this.#configuration;
-      const pipe = await dial(address, { ticket, ticketPlace, trust: this.#trust, looksLike, shaper, proxy, signal });
+      const trust = looksLike === 'node' ? this.#trust : this.#firstTrust;
+      const pipe = await dial(address, { ticket, ticketPlace, trust, looksLike, shaper, proxy, signal });
       this.#stages.set(name, 'admitted');
       return pipe;
     } catch (error) {
@@ -87,9 +109,22 @@ export class Dialer {
       this.#log(
         (from ?? to) === to ? `The session uses ${to}.` : `The session has moved from ${from} to ${to} (${why}).`,
       );
+    } else if (isKind(seen, 'tunnel-redundancy')) {
+      this.#noteRedundancy(seen.data);
     } else if (isKind(seen, 'tunnel-session-ended')) {
       this.#log(`The session has ended (${seen.data.reason}); its connections are reset.`);
     }
+  }
+
+  #noteRedundancy({ state, routes }: TunnelData['tunnel-redundancy']): void {
+    const line = state === 'on' ? `The session sends on ${routes.join(' and ')} at once.` : describeObstacle(state);
+    const logChange = (): void => {
+      if (line !== this.#redundancyLine) this.#log(line);
+      this.#redundancyLine = line;
+    };
+    clearTimeout(this.#redundancyTimer);
+    if (state === 'noSecondRoute') this.#redundancyTimer = setTimeout(logChange, lastingLossMs).unref();
+    else logChange();
   }
 
   #note(route: string, reason: string, message: string): void {

@@ -27,8 +27,10 @@ export async function readChain(folder: string, name: string): Promise<{ pem: st
   const file = resolve(folder, name);
   const read = await readText(file, 'certificate');
   if (read.kind === 'refused') throw new TunnelRefused(...read.problems);
+  // Earlier releases wrote no final line break, so a certificate that was appended begins in the same line.
+  const pem = read.text.replaceAll('----------BEGIN', '-----\n-----BEGIN');
   try {
-    return { pem: read.text, first: new X509Certificate(read.text) };
+    return { pem, first: new X509Certificate(pem) };
   } catch {
     throw fileRefused(file, 'holds no certificate: expected PEM, which begins with -----BEGIN CERTIFICATE-----');
   }
@@ -38,7 +40,7 @@ export async function readCertificate({
   folder,
   certificateFile,
   certificateKeyFile,
-}: ServerConfiguration): Promise<Certificate> {
+}: Pick<ServerConfiguration, 'folder' | 'certificateFile' | 'certificateKeyFile'>): Promise<Certificate> {
   const { pem, first } = await readChain(folder, certificateFile);
   const file = resolve(folder, certificateKeyFile);
   const key = secretText(file);

@@ -1,4 +1,5 @@
 /** The server of a tunnel: it listens on its routes, and connects each flow of a listed client to its one target. */
+import { X509Certificate } from 'node:crypto';
 import { connect } from 'node:net';
 import { resolve } from 'node:path';
 import { tunnelServer } from '../../actors/tunnels/server.ts';
@@ -12,6 +13,7 @@ import { Connections, Declined } from './forward.ts';
 import { readCertificate, readKey } from './key-files.ts';
 import { describeRoute, startEnd, type LiveEnd, type Log, type RouteDescription, type RunningEnd } from './live-end.ts';
 import { refuseListening } from './refused.ts';
+import { followCertificate, type FileFollower } from './renewal.ts';
 
 type Counts = Record<string, number>;
 
@@ -19,12 +21,14 @@ type Counts = Record<string, number>;
 export type ServerView = ServerStatus & {
   readonly end: 'server';
   readonly target: string;
+  /** The one that new connections get. `problem` is why the present files are refused, if they are. */
+  readonly certificate: { readonly expires: string; readonly sha256: string; readonly problem: string | null };
   /** `refused` is what the route's carrier has refused. */
   readonly routes: readonly (RouteDescription & { readonly refused: Readonly<Counts> })[];
   readonly refused: Readonly<Counts>;
 };
 
-type OpenRoute = ServerView['routes'][number] & Pick<Listener, 'close'>;
+type OpenRoute = ServerView['routes'][number] & Pick<Listener, 'renew' | 'close'>;
 
 const targetTimeoutMs = 10_000;
 
@@ -38,7 +42,7 @@ async function openRoute(
   const route = configuration.routes[place]!;
   const { carrier } = parseAddress(route.address);
   const refused: Counts = {};
-  const { address, close } = await listen(route.address, {
+  const { address, renew, close } = await listen(route.address, {
     certificate,
     decoyFolder: decoyFolder && resolve(folder, decoyFolder),
     admit: (ticket, remoteAddress) => end.transport.admit(remoteAddress, ticket),
@@ -56,7 +60,12 @@ async function openRoute(
       configuration.placeOf(error instanceof DecoyFailure ? ['decoyFolder'] : ['routes', place, 'address']),
     )(error),
   );
-  return { ...describeRoute({ ...route, address }), refused, close };
+  return { ...describeRoute({ ...route, address }), refused, renew, close };
+}
+
+function describeCertificate({ present, problem }: FileFollower<Certificate>): ServerView['certificate'] {
+  const { validTo, fingerprint256 } = new X509Certificate(present.cert);
+  return { expires: new Date(validTo).toISOString(), sha256: fingerprint256, problem };
 }
 
 /** Ends when the node stops. A target that stays down is logged once. */
@@ -97,8 +106,15 @@ export async function serveTunnel(configuration: ServerConfiguration, log: Log):
   const end = await startEnd({ role: tunnelServer, configuration, routes: [] });
   const connections = new Connections(end.operate, (reason) => end.transport.turnAway(reason));
   const routes: OpenRoute[] = [];
+  const file = resolve(folder, configuration.certificateFile);
+  const renewal = followCertificate(
+    { file, initial: certificate, read: () => readCertificate(configuration) },
+    routes,
+    log,
+  );
   const told = (): Promise<ServerStatus> => end.operate<ServerStatus>('tunnel-status');
   const close = async (): Promise<void> => {
+    renewal.stop();
     await connections.close(async () =>
       (await told()).sessions.reduce((sum, session) => sum + session.unacknowledgedBytes, 0),
     );
@@ -114,6 +130,7 @@ export async function serveTunnel(configuration: ServerConfiguration, log: Log):
     await close();
     throw error;
   }
+  renewal.start();
   const failure = acceptFlows(target, end, connections, log).catch((error: unknown) => {
     if (error instanceof Declined && error.message === 'nodeStopped') return end.failure;
     throw error;
@@ -124,13 +141,14 @@ export async function serveTunnel(configuration: ServerConfiguration, log: Log):
     return {
       end: 'server',
       target: endpointText(target),
+      certificate: describeCertificate(renewal),
       links,
       refused: end.refused(),
       sessions: sessions.map((session) => ({
         ...session,
         client: clients.find(({ key }) => key === session.client)!.name,
       })),
-      routes: routes.map(({ close: _close, ...route }) => route),
+      routes: routes.map(({ renew: _renew, close: _close, ...route }) => route),
     };
   };
   return { status, failure, close };

@@ -9,7 +9,7 @@ export const cases: SystemCases = {
   appliedKeys: {
     tunnels: `routes policy policyOf privacyFloor lowBattery profile keyUpdate ticketRate probeEvery
       probeSpareEvery silenceFloor giveUpAfter retryAfter dwell forgetAfter buffer flowsMax sessionsMax owner
-      workload battery probeSlowEvery dialNextAfter`,
+      workload battery probeSlowEvery dialNextAfter redundant`,
   },
   storingScenarios: { 'scenarios/battery-runs-out.yaml': [] },
   rolesWithoutStorage: ['gateway', 'tunnel-server'],
@@ -49,6 +49,12 @@ export const cases: SystemCases = {
       {
         tunnels: { privacyFloor: 3, lowBattery: '100%', 'policyOf.tunnel-client-07': 'offline-first' },
       },
+    ),
+    idleCase(
+      'a tunnel with one route',
+      { ...tunnel, gateway: 1 },
+      { tunnels: { workload: { messages: 3 } } },
+      { tunnels: { redundant: true } },
     ),
     idleCase(
       'a tunnel without a battery',

@@ -10,13 +10,20 @@ import { endOf, runInWorld } from '../../support/simulations/run-in-world.ts';
 
 const pathOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
-test.each(policies)('%s keeps its promises under chaos', async (policy) => {
+/** With these routes, every policy may send copies. */
+const equalRoutes = ['a', 'b', 'c'].map((name) => ({ name, privacy: 2 }));
+const settings = policies.flatMap((policy) => [
+  { 'tunnels.policy': policy },
+  { 'tunnels.policy': policy, 'tunnels.redundant': true, 'tunnels.routes': equalRoutes, 'tunnels.lowBattery': '30%' },
+]);
+
+test.each(settings)('a tunnel with %j keeps its promises under chaos', async (setting) => {
   const drawn = [fc.integer({ min: 1, max: 1_000_000 }), fc.constantFrom('1.1', '1.2', 'eight-types')] as const;
   await fc.assert(
     fc.asyncProperty(...drawn, async (seed, profile) => {
       const { findings } = await runScenario(pathOf('../../../scenarios/tunnels-chaos.yaml'), {
         seed,
-        set: { 'tunnels.policy': policy, 'tunnels.profile': profile },
+        set: { ...setting, 'tunnels.profile': profile },
       });
       expect(findings).toEqual([]);
     }),

@@ -65,6 +65,8 @@ it.each([
   ],
   [`${client}ticketPlaces: { body: 1 }`, /^a.yaml:8:\d+: .*no place for the ticket of a WebSocket/u],
   [`${client}policy: privacy-first`, /^a.yaml:8:\d+: .*would open no route/u],
+  [`${client}redundant: 2`, /^a.yaml:8:\d+: redundant: /u],
+  [`${server}redundant: true`, /^a.yaml:11:\d+: redundant: .*move the key to the client's file/u],
   [server.replace(':22', ':99999'), /^a.yaml:3:\d+: target: expected HOST:PORT/u],
   [`${server}  - { name: bob, key: ${key} }`, /^a.yaml:11:\d+: .*an earlier entry has this key/u],
   [server.replace(key, 'abcd'), /^a.yaml:10:\d+: .*64 hexadecimal digits/u],

@@ -118,6 +118,28 @@ test("a worker that does not trust the real route's certificate says so, and tak
   expect(live).toEqual(simulated);
 });
 
+test('running machines take a new certificate, and a redundant tunnel carries the training', async () => {
+  const routes = [
+    { name: 'web', address: `h2://127.0.0.1:${await freePort()}/feed` },
+    { name: 'chat', address: `websocket://127.0.0.1:${await freePort()}/chat` },
+  ];
+  const scenario = tunnelledTraining(routes);
+  const network = await deployed({ ...scenario, tunnels: { ...scenario.tunnels, redundant: true } });
+  const [host, worker] = [server, first].map(network.start);
+  await worker!.says(({ message }) => message === 'tunnel-redundancy');
+
+  const { cert, key } = await makeCertificate(['127.0.0.1']);
+  const keyFile = join(network.machines.get(server)!, server, 'data', 'tunnel-server-00', 'tunnel-key.pem');
+  writeFileSync(keyFile, key, { mode: 0o600 });
+  for (const machine of network.machines.values()) writeFileSync(join(machine, 'tunnel.crt'), cert);
+  await host!.says(({ message }) => message.startsWith('New connections get the new certificate'));
+  await worker!.says(({ message }) => message.startsWith('New links trust'));
+  // This worker trusts only the new certificate.
+  network.start(second);
+  const { live, simulated } = await network.models(host!);
+  expect(live).toEqual(simulated);
+});
+
 test('a machine without the certificate is told what to do', async () => {
   const network = await deployed(tunnelledTraining([{ name: 'web', address: `h2://127.0.0.1:${await freePort()}/` }]));
   rmSync(join(network.machines.get(first)!, 'tunnel.crt'));

@@ -48,6 +48,10 @@ export interface EndProcess<View> {
 export interface TunnelPlan {
   readonly carriers: readonly CarrierName[];
   readonly targetPort: number;
+  /** What the relays add on routes over TCP. */
+  readonly roundTripMs?: number;
+  /** Of `orrery tunnel connect`. */
+  readonly flags?: readonly string[];
   /** Changes the files of both ends. */
   readonly both?: (words: FileWords) => void;
   readonly client?: (words: FileWords) => void;
@@ -80,20 +84,25 @@ export class LiveTunnel {
     const server = await this.run<ServerView>('serve', 'server');
     for (const { name, address } of server.first.routes) {
       const { carrier, port } = parseAddress(address);
-      this.relays.set(name, await (carrier === 'dns' || carrier === 'h3' ? udpRelay : tcpRelay)(port));
+      const isOverUdp = carrier === 'dns' || carrier === 'h3';
+      this.relays.set(name, await (isOverUdp ? udpRelay(port) : tcpRelay(port, (plan.roundTripMs ?? 0) / 2)));
     }
     editConfiguration(join(this.folder, 'client'), (words) => {
       for (const route of words.routes) route.address = withPort(route.address, this.relays.get(route.name)!.port);
       both?.(words);
       plan.client?.(words);
     });
-    const client = await this.run<ClientView>('connect', 'client');
+    const client = await this.run<ClientView>('connect', 'client', plan.flags);
     return { server, client, port: endpointOf(client.first.listen)!.port };
   }
 
-  async run<View extends ClientView | ServerView>(verb: 'serve' | 'connect', name: string): Promise<EndProcess<View>> {
+  async run<View extends ClientView | ServerView>(
+    verb: 'serve' | 'connect',
+    name: string,
+    flags: readonly string[] = [],
+  ): Promise<EndProcess<View>> {
     const folder = join(this.folder, name);
-    const child = spawn(process.execPath, [launcher, 'tunnel', verb, folder, '--json'], {
+    const child = spawn(process.execPath, [launcher, 'tunnel', verb, folder, '--json', ...flags], {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     this.#children.push(child);
@@ -132,5 +141,6 @@ export class LiveTunnel {
   }
 }
 
+/** The second route of a redundant session counts as warm. */
 export const hasWarmRoute = ({ routes }: ClientView): boolean =>
-  routes.some(({ state }) => state === 'active') && routes.some(({ state }) => state === 'warm');
+  routes.some(({ state }) => state === 'active') && routes.some(({ state }) => state === 'warm' || state === 'copying');

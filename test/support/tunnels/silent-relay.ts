@@ -14,19 +14,24 @@ export interface SilentRelay {
 
 const host = '127.0.0.1';
 
-export async function tcpRelay(targetPort: number): Promise<SilentRelay> {
+/** Bytes take `delayMs` in each direction. A silence also swallows those that are under way. */
+export async function tcpRelay(targetPort: number, delayMs = 0): Promise<SilentRelay> {
   const sockets = new Set<Socket>();
   let isSilent = false;
+  // Timers of one duration fire in the order in which they were set.
+  const delay = (deliver: () => unknown): void => void (delayMs === 0 ? deliver() : setTimeout(deliver, delayMs));
   const pass = (from: Socket, to: Socket): void => {
     sockets.add(from);
     from
       .on('error', () => {})
-      .on('data', (bytes) => {
-        if (!isSilent && !to.write(bytes)) from.pause();
-      });
+      .on('data', (bytes) =>
+        delay(() => {
+          if (!isSilent && !to.write(bytes)) from.pause();
+        }),
+      );
     to.on('drain', () => from.resume());
     from
-      .on('end', () => isSilent || to.end())
+      .on('end', () => delay(() => isSilent || to.end()))
       .on('close', (hadError) => {
         sockets.delete(from);
         if (hadError && !isSilent) to.destroy();

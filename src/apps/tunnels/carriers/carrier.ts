@@ -84,6 +84,8 @@ export type Admission = (pipe: Duplex) => void;
 export interface Listener {
   /** The address with the port that was bound. */
   readonly address: string;
+  /** New connections get this certificate, and open ones go on. The carrier `dns` has none. */
+  renew(certificate: Certificate): void;
   /** Destroys all pipes and connections. */
   close(): Promise<void>;
 }

@@ -1,5 +1,5 @@
 /** Makes a server's own certificate, which clients pin with `trust`. */
-import { createPublicKey } from 'node:crypto';
+import { createPublicKey, randomBytes } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { Certificate } from './carrier.ts';
 
@@ -15,7 +15,12 @@ export async function makeCertificate(hosts: readonly string[], days = 825, key?
     privateKey: key,
     publicKey: String(createPublicKey(key).export({ type: 'spki', format: 'pem' })),
   };
-  const made = await generate([{ name: 'commonName', value: hosts[0] ?? 'localhost' }], {
+  // Of two trusted certificates with one subject, OpenSSL tries only the first. A client trusts two during a renewal.
+  const subject = [
+    { name: 'commonName', value: hosts[0] ?? 'localhost' },
+    { shortName: 'OU', value: randomBytes(8).toString('hex') },
+  ];
+  const made = await generate(subject, {
     ...(keyPair && { keyPair }),
     keyType: 'ec',
     algorithm: 'sha256',
@@ -30,5 +35,5 @@ export async function makeCertificate(hosts: readonly string[], days = 825, key?
       },
     ],
   });
-  return { cert: made.cert, key: made.private };
+  return { cert: `${made.cert}\n`, key: made.private };
 }

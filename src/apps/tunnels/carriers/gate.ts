@@ -3,7 +3,14 @@ import { mostCrowded } from '../../../kernel/network/crowding.ts';
 import { TokenBuckets } from '../../../kernel/network/token-bucket.ts';
 import { isLoopback } from '../../../live/node/control/loopback.ts';
 import { sourcePrefix } from '../../../protocols/tunnels/htx/admission.ts';
-import { CarrierFailure, ticketBytesMax, type Limited, type ListenOptions, type Refusal } from './carrier.ts';
+import {
+  CarrierFailure,
+  ticketBytesMax,
+  type Certificate,
+  type Limited,
+  type ListenOptions,
+  type Refusal,
+} from './carrier.ts';
 import { Pipe, type Wire } from './pipe.ts';
 
 /** The /24 or /56 of an address; nothing for loopback, which all processes of a machine and its reverse proxy share. */
@@ -48,6 +55,8 @@ class Places {
 /** A bound socket of any carrier. */
 export interface Bound {
   readonly port: number;
+  /** Of the carriers that use TLS. */
+  renew?(certificate: Certificate): void;
   close(): Promise<void>;
 }
 

@@ -103,6 +103,10 @@ function isTrusted(shown: Uint8Array | undefined, trusted: readonly Uint8Array[]
   }
 }
 
+/** The library takes each text for one certificate. */
+const splitPem = (pem: string): string[] =>
+  pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/gu) ?? [pem];
+
 export async function http3Client(address: CarrierAddress, { trust, signal, limits }: Dialing): Promise<HttpClient> {
   const { quic, common, config, bind } = await loadQuic(limits);
   const { family } = await lookup(address.host);
@@ -119,7 +123,7 @@ export async function http3Client(address: CarrierAddress, { trust, signal, limi
       config: {
         ...config,
         verifyPeer: true,
-        ...(trust === undefined ? { ca: [...rootCertificates] } : { ca: trust, verifyCallback }),
+        ...(trust === undefined ? { ca: [...rootCertificates] } : { ca: splitPem(trust), verifyCallback }),
       },
       crypto: { ops: { randomBytes: async (data) => void randomFillSync(new Uint8Array(data)) } },
     },
@@ -232,6 +236,7 @@ export async function listenOverQuic(
   await server.start();
   return {
     port: socket.port,
+    renew: (renewed) => server.updateConfig(renewed),
     close: () => server.stop({ errorCode: errorCodes.none }).finally(() => socket.stop({ force: true })),
   };
 }

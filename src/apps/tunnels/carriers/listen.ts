@@ -39,6 +39,7 @@ export async function listen(address: string, options: ListenOptions): Promise<L
   let closing: Promise<void> | undefined;
   return {
     address: formatAddress({ ...parsed, port: bound.port }),
+    renew: (certificate) => bound.renew?.(certificate),
     close: () => {
       gate.close();
       return (closing ??= bound.close());

@@ -74,6 +74,8 @@ export async function listenOverTls(
   server.on('error', () => gate.refuse('too-many-connections'));
   return {
     port: (server.address() as AddressInfo).port,
+    // The new context has new keys for session tickets, so no client resumes a session of the former certificate.
+    renew: (renewed) => server.setSecureContext({ ...tls, ...renewed }),
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());

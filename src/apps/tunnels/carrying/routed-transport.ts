@@ -10,6 +10,8 @@ import type { CarrierTransport } from '../transport.ts';
 export class RoutedTransport implements Transport {
   /** Of a server. */
   readonly listeners: Listener[] = [];
+  /** Follows the certificate, if a route uses TLS. */
+  renewal: { stop(): void } | undefined;
   /** Only if one of the `gateways` is there. */
   libp2p: Transport | undefined;
   readonly #real: CarrierTransport;
@@ -87,6 +89,7 @@ export class RoutedTransport implements Transport {
   }
 
   async #end(how: 'close' | 'abort'): Promise<void> {
+    this.renewal?.stop();
     const ended = [this.#real[how](), this.libp2p?.[how]()];
     this.#begun.resolve();
     await Promise.all(ended);

@@ -1,7 +1,7 @@
 /** Opens the real routes of an end that carries other nodes in a deployment. */
 import { existsSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { rosterMembersMax } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
@@ -21,6 +21,7 @@ import { Dialer, type DialSettings } from '../dialer.ts';
 import { shaperOf } from '../disguise/shaping.ts';
 import { isKeyOf, readChain } from '../key-files.ts';
 import { TunnelRefused } from '../refused.ts';
+import { followCertificate, followTrust, readTrust } from '../renewal.ts';
 import { CarrierTransport, queueBytesFor, type Dial } from '../transport.ts';
 import {
   certificateFile,
@@ -54,16 +55,26 @@ async function start(request: TransportRequest): Promise<Transport> {
   const routes = realRoutesOf(network.scenario);
   if (options.proxy !== undefined) (isServer ? checkProxiedServer : checkProxiedClient)(request, routes);
   const chain = await chainOf(request, routes);
+  const dialer = isServer ? undefined : await makeDialer(request, routes, chain?.pem);
   const real = new CarrierTransport({
     protocol: specification.role.protocols[0]!.name,
     events: options.events,
     queueBytesMax: queueBytesFor(optionsOf(request).buffer),
-    dial: isServer ? undefined : await dialOf(request, routes, chain?.pem),
+    dial: dialer && dialOf(dialer, routes),
   });
   const gateways = directGatewaysOf(request);
   const transport = new RoutedTransport(real, new Set(gateways));
   try {
-    if (isServer) await listenOn(routes, chain && certificateOf(request, chain), request, transport);
+    const log = options.log ?? (() => {});
+    const file = resolve(network.sharedFolder ?? '.', certificateFile);
+    if (dialer === undefined) {
+      const initial = chain && certificateOf(request, chain);
+      const read = async (): Promise<Certificate> => certificateOf(request, (await chainOf(request, routes))!);
+      await listenOn(routes, initial, request, transport);
+      transport.renewal = initial && followCertificate({ file, initial, read }, transport.listeners, log).start();
+    } else if (chain !== undefined) {
+      transport.renewal = followTrust({ ...(await readTrust(file)), initial: chain.pem }, dialer, log).start();
+    }
     if (gateways.length > 0) transport.libp2p = await startLibp2p(options);
   } catch (error) {
     await transport.abort();
@@ -141,15 +152,18 @@ async function proxyOf(request: TransportRequest): Promise<DialSettings['proxy']
   });
 }
 
-async function dialOf(
+async function makeDialer(
   request: TransportRequest,
   routes: readonly RealRoute[],
   trust: string | undefined,
-): Promise<Dial> {
+): Promise<Dialer> {
   const proxy = await proxyOf(request);
   const whenRefused = "Compare the roster, the scenario and the clock with those of the server's machine.";
   const settings = { routes, profile: optionsOf(request).profile, ticketPlaces: usualTicketPlaces, whenRefused, proxy };
-  const dialer = new Dialer(settings, trust, request.options.log ?? (() => {}));
+  return new Dialer(settings, trust, request.options.log ?? (() => {}));
+}
+
+function dialOf(dialer: Dialer, routes: readonly RealRoute[]): Dial {
   return async (address, ticket, signal) => {
     const route = routes.find((one) => one.address === address);
     const pipe = route && (await dialer.dial(address, ticket, signal));

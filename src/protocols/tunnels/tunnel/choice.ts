@@ -79,3 +79,15 @@ export function rank<One extends Candidate>(candidates: readonly One[], situatio
     .sort((a, b) => a.first - b.first || a.delay - b.delay)
     .map(({ one }) => one);
 }
+
+/**
+ * Whether a redundant session on `active` may send its copies on `second`. A copy costs and reveals as much as the
+ * original, so `second` must be no worse by the first criterion. Only adaptive has no single criterion to keep.
+ */
+export function allowsCopy(active: Candidate, second: Candidate, situation: Situation): boolean {
+  if (situation.policy === 'adaptive') return true;
+
+  const criterion = firstCriterion[situation.policy];
+  const routes = [active.route, second.route];
+  return criterion(second, routes, situation) <= criterion(active, routes, situation);
+}

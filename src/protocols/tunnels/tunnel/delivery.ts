@@ -71,3 +71,20 @@ export function duePieces({ pieces }: Outbox, sent: number, weightMax = flightMa
   }
   return due;
 }
+
+/**
+ * The first of the due pieces that fit on a link of a redundant session, on which `underWay` has yet to arrive.
+ *
+ * The faster link empties the outbox, so the outbox does not bound what waits on the slower one. A link that is full
+ * therefore pauses, and later skips the pieces that the other link has delivered meanwhile.
+ */
+export function piecesThatFit(due: readonly Piece[], underWay: number, weightMax = flightMax): Piece[] {
+  const fitting: Piece[] = [];
+  let flight = underWay;
+  for (const piece of due) {
+    if (flight > 0 && flight + weightOfPiece(piece) > weightMax) break;
+    flight += weightOfPiece(piece);
+    fitting.push(piece);
+  }
+  return fitting;
+}

@@ -87,6 +87,7 @@ const choiceKinds = [
   'tunnel-link-silent',
   'tunnel-link-closed',
   'tunnel-moved',
+  'tunnel-redundancy',
   'tunnel-account',
 ] as const;
 
@@ -139,6 +140,15 @@ function judgeChoice(
       return missed === undefined
         ? satisfied
         : broken(observation, `moved to ${to}, although ${client.policy} prefers ${missed.name}`);
+    }
+    case 'tunnel-redundancy': {
+      const pair = client.routes.filter(({ name }) => data.routes.includes(name));
+      const active = pair.find(({ name }) => name === client.active);
+      // The accounts show whether a client with a low battery keeps a second link, so the battery counts as full here.
+      const worse = active && pair.find((route) => comesBefore(client, 1, active, route));
+      return worse === undefined
+        ? irrelevant
+        : broken(observation, `sends copies on ${worse.name}, although ${client.policy} prefers ${client.active}`);
     }
     case 'tunnel-account': {
       const debt = debtOf(client, data.battery);
@@ -238,6 +248,7 @@ export const tunnelPhrases: readonly Property[] = [
   outlives,
   sometimesObserved('a session left a silent route', 'tunnel-moved', ({ why }) => why === 'silence'),
   sometimesObserved('a session moved to a better route', 'tunnel-moved', ({ why }) => why === 'better'),
+  sometimesObserved('a session used two routes at once', 'tunnel-redundancy', ({ state }) => state === 'on'),
   crosses('a session left the internet', true),
   crosses('a session returned to the internet', false),
   refused('a forged ticket was refused', 'forgedTicket'),

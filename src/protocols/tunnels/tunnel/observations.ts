@@ -2,6 +2,7 @@
 import * as Schema from 'effect/Schema';
 import { CountSchema as Count, type DataByKind, type Measure } from '../../../authoring/protocols/define.ts';
 import { DeclaredRoute, policies } from './options.ts';
+import { redundancyStates } from './redundancy.ts';
 
 const { Finite, String: Text } = Schema;
 /** `writer` is `client` or `server`. */
@@ -23,8 +24,13 @@ export const tunnelObservations = {
   'tunnel-link-closed': { route: Text, reason: Text },
   /** `why` is `first`, `better`, `silence` or `closed`. */
   'tunnel-moved': { from: Schema.NullOr(Text), to: Text, why: Text, silentUs: Count, battery: Finite },
-  /** A move after a failure. The time counts from the last probe that the former route answered. */
+  /**
+   * A move after a failure. The time counts from the last probe that the former route answered. It is 0 if the new
+   * route was carrying the copies of a redundant session.
+   */
   'tunnel-failed-over': { ms: Finite },
+  /** With `redundant`, at each change: the two routes in use, or no routes and the reason. */
+  'tunnel-redundancy': { state: Schema.Literals(redundancyStates), routes: Schema.Array(Text) },
   'tunnel-session-ended': { session: Text, reason: Text },
   /** Workload: a client's account, once a second. `bytes` are in the order of its routes. */
   'tunnel-account': { battery: Finite, joules: Finite, cost: Finite, bytes: Schema.Array(Count) },
@@ -54,7 +60,8 @@ export const tunnelMeasures: readonly Measure[] = [
     unit: 'ms',
     bounds: { min: 0 },
     summary: 'largest',
-    about: 'The milliseconds from the last answered probe of a route that failed to the move of its session.',
+    about:
+      'The milliseconds from the last answered probe of a route that failed to the move of its session; 0 if the new route was carrying copies already.',
   },
   {
     name: 'tunnel-cost',

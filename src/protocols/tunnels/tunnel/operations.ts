@@ -8,6 +8,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { between, DigestSchema, listOf, numberBetween, PrivateRefSchema } from '../../../authoring/protocols/define.ts';
+import type { RedundancyState } from './redundancy.ts';
 
 /** The most bytes of one `tunnel-write`. */
 export const writeBytesMax = 16_384;
@@ -55,8 +56,11 @@ export type FlowRead = { readonly contents: readonly Uint8Array[]; readonly ende
 
 export type RouteStatus = {
   readonly name: string;
-  /** `silent`: a probe is overdue. `waiting`: it failed, and is tried again later. */
-  readonly state: 'idle' | 'opening' | 'active' | 'warm' | 'silent' | 'waiting';
+  /**
+   * `copying`: it is the second route of a redundant session. `silent`: a probe is overdue. `waiting`: it failed, and is
+   * tried again later.
+   */
+  readonly state: 'idle' | 'opening' | 'active' | 'copying' | 'warm' | 'silent' | 'waiting';
   readonly rttUs: number | null;
   readonly failures: number;
   /** Sent and received. */
@@ -66,6 +70,8 @@ export type RouteStatus = {
 export type ClientStatus = {
   readonly policy: string;
   readonly active: string | null;
+  /** Only with the option `redundant`. */
+  readonly redundancy?: RedundancyState;
   readonly routes: readonly RouteStatus[];
   readonly moves: number;
   readonly flows: number;

@@ -19,6 +19,7 @@ import {
   onlyOfNodes,
   onlyWith,
   type IdleKeys,
+  type Idleness,
   type SectionSettings,
 } from '../../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -26,6 +27,7 @@ import { admissionLimits } from '../htx/admission.ts';
 import { profileNames } from '../htx/profiles.ts';
 import { findDialProblems, looks, readAddress, shapings, socketKindOf, type RouteProblem } from './addresses.ts';
 import { writeBytesMax } from './operations.ts';
+import { redundancyObstacles, whyNeverRedundant } from './redundancy.ts';
 
 export const policies = [
   'offline-first',
@@ -118,6 +120,10 @@ export const tunnelOptions = {
     Schema.Record(Schema.String, Schema.Literals(policies)),
     {},
     'Another policy for some clients, by node.',
+  ),
+  redundant: described(
+    Schema.optionalKey(Schema.Boolean),
+    'Whether both ends send everything on two routes at once, so that the loss of one leaves no gap. It doubles the bytes; false by default.',
   ),
   privacyFloor: option(between(0, 3), 2, 'privacy-first never opens a route with less privacy.'),
   lowBattery: option(Share, '30%', 'Below this charge, battery-aware and adaptive save energy and keep no warm route.'),
@@ -285,9 +291,22 @@ function onlyUnder(wanted: readonly string[], key: string): IdleKeys {
 
 const isCarrier = ({ carriers = [] }: SectionSettings): boolean => carriers.includes('tunnels');
 
+/** Why no client can send on two routes at once. */
+function whyRedundancyIsIdle({ at, nodes }: SectionSettings): Idleness | undefined {
+  const { redundant, routes: written, policy, policyOf, privacyFloor, lowBattery } = at('') as TunnelOptions;
+  if (redundant !== true) return undefined;
+
+  const routes = written.length > 0 ? written : (nodes['gateway'] ?? []).map(() => defaultRoute);
+  const reasons = [policy, ...Object.values(policyOf)].map((one) =>
+    whyNeverRedundant(routes, { policy: one, privacyFloor, lowBattery }),
+  );
+  return reasons.includes(undefined) ? undefined : redundancyObstacles[reasons[0]!];
+}
+
 export const idleTunnelKeys: readonly IdleKeys[] = [
   idleIf(['owner', 'workload', 'flowsMax'], isCarrier, 'the tunnels carry other nodes', 'remove it'),
   onlyOfNodes('tunnel-client', 'policyOf'),
+  { keys: ['redundant'], why: whyRedundancyIsIdle },
   onlyUnder(['privacy-first'], 'privacyFloor'),
   onlyUnder(['battery-aware', 'adaptive'], 'lowBattery'),
   idleIf(

@@ -20,10 +20,12 @@ const schemas = [
   // The first record of each side. A server that has lost the session answers with another epoch.
   record('hello', { session: Token }),
   record('welcome', { epoch: Token }),
-  // The client tells the server to send on this link. The highest turn counts.
+  // The client tells the server to send on this link. The highest turn counts. A redundant session gives
+  // the same turn to two links.
   record('use', { turn: CountSchema }),
-  // All pieces before `next` have arrived.
-  record('ack', { next: CountSchema }),
+  // All pieces before `next` have arrived. Only a redundant session has `arrived`: the weight of all pieces that this
+  // link has delivered, copies included.
+  record('ack', { next: CountSchema, arrived: Schema.optionalKey(CountSchema) }),
   // Pieces, which are numbered, acknowledged and repeated.
   record('open', piece),
   // Data with `to` is carried for that end, and belongs to no flow.

@@ -25,6 +25,10 @@ export interface JsonFlags {
   readonly json?: boolean;
 }
 
+export interface ConnectFlags extends JsonFlags {
+  readonly redundant?: boolean;
+}
+
 const listenFlag = [
   '--listen <host:port>',
   'the loopback port at which the client accepts connections',
@@ -92,10 +96,11 @@ function addRunning(tunnel: Command, terminal: Surroundings['terminal'], end: (e
     ['status', 'show the routes, sessions and refusals of a running client or server', 'client'],
   ] as const;
   for (const [verb, about, usual] of listed) {
-    tunnel
-      .command(verb)
-      .description(about)
-      .argument('[path]', pathWords, `tunnel/${usual}`)
+    const command = tunnel.command(verb).description(about).argument('[path]', pathWords, `tunnel/${usual}`);
+    if (verb === 'connect') {
+      command.option('--redundant', 'send on two routes at once, so that losing one leaves no gap; doubles the bytes');
+    }
+    command
       .option('--json', 'print the status as one line of JSON')
       .addHelpText(
         'after',
@@ -104,7 +109,7 @@ function addRunning(tunnel: Command, terminal: Surroundings['terminal'], end: (e
           ['one in another folder', `orrery tunnel ${verb} work/${usual}`],
         ),
       )
-      .action(async (path: string, flags: JsonFlags) => {
+      .action(async (path: string, flags: ConnectFlags) => {
         const run = verb === 'status' ? (await import('./status.ts')).status : (await import('./run.ts'))[verb];
         end(await run(path, flags, terminal));
       });

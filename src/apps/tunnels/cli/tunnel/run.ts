@@ -12,15 +12,19 @@ import { connectTunnel } from '../../client.ts';
 import { loadEnd, stateFolderOf, type TunnelConfiguration } from '../../configuration.ts';
 import type { Log, RunningEnd } from '../../live-end.ts';
 import { serveTunnel } from '../../server.ts';
-import type { JsonFlags } from './commands.ts';
+import type { ConnectFlags, JsonFlags } from './commands.ts';
 import { reporting, warnOfCarriers } from './reporting.ts';
 import { serveStatus, type View } from './status.ts';
 
 export const serve = (path: string, flags: JsonFlags, terminal: Terminal): Promise<number> =>
   reporting(flags, terminal, async () => run(await loadEnd(path, 'server'), serveTunnel, flags, terminal));
 
-export const connect = (path: string, flags: JsonFlags, terminal: Terminal): Promise<number> =>
-  reporting(flags, terminal, async () => run(await loadEnd(path, 'client'), connectTunnel, flags, terminal));
+export const connect = (path: string, flags: ConnectFlags, terminal: Terminal): Promise<number> =>
+  reporting(flags, terminal, async () => {
+    const written = await loadEnd(path, 'client');
+    const configuration = flags.redundant === true ? { ...written, redundant: true } : written;
+    await run(configuration, connectTunnel, flags, terminal);
+  });
 
 /** A network that keeps failing must not fill the disk that holds the log. */
 function boundedLog(terminal: Terminal): Log {

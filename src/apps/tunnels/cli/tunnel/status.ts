@@ -12,6 +12,7 @@ import { bearerOf, callerByToken, type Caller, type GatingOptions } from '../../
 import { serveReplies, type Reply } from '../../../../platform/http/serving.ts';
 import { shellWord } from '../../../../platform/user-shell.ts';
 import { version } from '../../../../platform/version.ts';
+import { describeObstacle } from '../../../../protocols/tunnels/tunnel/redundancy.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
 import { resultLines } from '../../../peers/cli/result-lines.ts';
 import { readControl, removeControl, writeControl } from '../../../peers/folder.ts';
@@ -73,6 +74,9 @@ function linesOf(view: View): string[] {
     `${route.name}: ${route.label}`,
     ...('problem' in route && route.problem !== null ? [`${route.name}: ${route.problem}`] : []),
   ]);
+  if (view.end === 'client' && view.redundancy !== undefined && view.redundancy !== 'on') {
+    notes.push(describeObstacle(view.redundancy));
+  }
   const routes =
     view.end === 'server'
       ? view.routes.map(({ label: _label, ...route }) => route)

@@ -1,18 +1,20 @@
 /** The real command, as two processes with real carriers between them. */
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { readFileSync, readdirSync, statSync } from 'node:fs';
+import { readFileSync, readdirSync, statSync, appendFileSync, copyFileSync, writeFileSync } from 'node:fs';
 import { createServer, get, type IncomingMessage, type RequestListener } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { connect, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { dial } from '../../../../../src/apps/tunnels/carriers/dial.ts';
 import type { ClientView } from '../../../../../src/apps/tunnels/client.ts';
 import { endpointOf } from '../../../../../src/apps/tunnels/configuration.ts';
 import type { ServerView } from '../../../../../src/apps/tunnels/server.ts';
 import { version } from '../../../../../src/platform/version.ts';
-import { failOvers } from '../../../../../tools/bench/tunnel.ts';
+import { failOvers, measureGaps } from '../../../../../tools/bench/tunnel.ts';
 import { orreryHere } from '../../../../support/orrery-here.ts';
+import { patiently } from '../../../../support/patience.ts';
 import { randomBytes } from '../../../../support/random.ts';
 import { temporaryFolder } from '../../../../support/temporary-folder.ts';
 import {
@@ -142,4 +144,79 @@ it('loses, doubles and reorders nothing in ten silences', async () => {
   const outcome = await failOvers(10, ['websocket', 'h2']);
   expect(outcome).toMatchObject({ lost: 0, doubled: 0, reordered: 0 });
   expect(outcome.moves).toBeGreaterThanOrEqual(10);
+});
+
+it('with --redundant, delivers each message once and in order while far routes fall silent in turn', async () => {
+  const outcome = await measureGaps(3, true);
+  expect(outcome).toMatchObject({ lost: 0, doubled: 0, reordered: 0 });
+  expect(outcome.messages).toBeGreaterThan(0);
+});
+
+it('with redundant, a download crosses both routes although neither is probed, and outlives the active one', async () => {
+  const [head, tail] = [randomBytes(20_000).toString('hex'), randomBytes(500_000).toString('hex')];
+  const silenced = Promise.withResolvers<void>();
+  const targetPort = await site((_, response) =>
+    response.write(head, () => void silenced.promise.then(() => response.end(tail))),
+  );
+  // No probe is overdue within this test, so only the copies can complete the download.
+  const calm = { redundant: true, silenceFloor: '1h', dwell: '1h', policy: 'cost-aware' };
+  const tunnel = newTunnel();
+  const { client, port } = await tunnel.start({
+    carriers: ['websocket', 'h2'],
+    targetPort,
+    client: (words) => void Object.assign(words, calm),
+  });
+  const { active } = await client.until(({ redundancy }) => redundancy === 'on');
+  const download = text(await ask(port));
+  tunnel.relays.get(active!)!.silence();
+  silenced.resolve();
+  expect((await download) === head + tail).toBe(true);
+  expect(client.output()).toMatch(/The session sends on \w+ and \w+ at once/u);
+  expect(client.output()).not.toContain('(silence)');
+});
+
+it('with --redundant and one route, says so in its log and its status', async () => {
+  const tunnel = newTunnel();
+  const { client } = await tunnel.start({ carriers: ['h2'], targetPort: 1, flags: ['--redundant'] });
+  const words = 'The session is not redundant, because the client has only one route: add a second route.';
+  await vi.waitUntil(() => client.output().includes(words), patiently);
+  expect((await orreryHere(['tunnel', 'status', 'client'], { folder: tunnel.folder })).stdout).toContain(words);
+});
+
+it('renews its certificate as the manual says, while a connection stays open', async () => {
+  const targetPort = await site((_, response) => response.end('from the target'));
+  const tunnel = newTunnel();
+  const { folder } = tunnel;
+  const { server, client, port } = await tunnel.start({
+    carriers: ['websocket', 'h2'],
+    targetPort,
+    client: (words) => void (words['retryAfter'] = '20ms'),
+  });
+  const open = connect({ host: '127.0.0.1', port });
+  await client.until((view) => hasWarmRoute(view) && view.flows === 1);
+
+  await orreryHere(['tunnel', 'init', 'next'], { folder });
+  const [cert, key] = ['pem', 'key'].map((ending) =>
+    readFileSync(join(folder, `next/server/certificate.${ending}`), 'utf8'),
+  );
+  appendFileSync(join(folder, 'client/certificate.pem'), cert!);
+  await vi.waitUntil(() => client.output().includes('New links trust'), patiently);
+
+  writeFileSync(join(folder, 'server/certificate.pem'), cert!);
+  const halfway = await server.until(({ certificate }) => certificate.problem !== null);
+  expect(halfway.certificate).toEqual({
+    ...server.first.certificate,
+    problem: expect.stringContaining('certificate.key: does not hold the private key'),
+  });
+  copyFileSync(join(folder, 'next/server/certificate.key'), join(folder, 'server/certificate.key'));
+  const renewed = await server.until(({ certificate }) => certificate.problem === null);
+  expect(renewed.certificate.sha256).toBe(new X509Certificate(cert!).fingerprint256);
+
+  // All links break, so the connection can go on only over one that has accepted the new certificate.
+  for (const relay of tunnel.relays.values()) relay.restore();
+  open.write('GET / HTTP/1.0\r\n\r\n');
+  expect(await text(open)).toContain('from the target');
+  await server.stop('SIGTERM');
+  expect(server.output()).toMatch(/is refused, and the former one stays[^]*New connections get the new certificate/u);
+  expect(server.output() + JSON.stringify([halfway, renewed])).not.toContain(key!.split('\n')[1]);
 });
