@@ -209,7 +209,10 @@ function packTernary(part: MatrixPart, matrix: TernaryMatrix, into: ArrayBuffer,
   new Float32Array(into, at + weightBytes(part) - 4, 1)[0] = matrix.scale;
 }
 
-/** Subtracts 1 modulo 4 from the highest digit of each byte: its low bit flips, and borrows from its high bit if it was 0. */
+/**
+ * Subtracts 1 modulo 4 from the highest digit of each byte. Its low bit flips, and a low bit of 0 borrows from the high
+ * bit.
+ */
 const signHighestDigits = (bytes: number): number => bytes ^ 0x4040_4040 ^ ((~bytes & 0x4040_4040) << 1);
 
 /** Moves the two lowest bytes into the low bytes of two 16-bit words. */
