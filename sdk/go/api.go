@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input e2464ce9a70bd23a96dfe39db166da4a466b4e510098b7c7507c266237c607af.
+// Written by `npm run freeze` from the input 560c858f6c613aec293641af7ded75a8eab3d5b3e515a142b36467a5698a6adb.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -1991,6 +1991,21 @@ func (e MarketModel200JSONResponseBodyResultResultFormat) Valid() bool {
 	}
 }
 
+// Defines values for MarketPost200JSONResponseBodyResultTuning.
+const (
+	MarketPost200JSONResponseBodyResultTuningMatched MarketPost200JSONResponseBodyResultTuning = "matched"
+)
+
+// Valid indicates whether the value is a known member of the MarketPost200JSONResponseBodyResultTuning enum.
+func (e MarketPost200JSONResponseBodyResultTuning) Valid() bool {
+	switch e {
+	case MarketPost200JSONResponseBodyResultTuningMatched:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for RosterList200JSONResponseBodyResultNodesStanding.
 const (
 	RosterList200JSONResponseBodyResultNodesStandingExpired RosterList200JSONResponseBodyResultNodesStanding = "expired"
@@ -3925,6 +3940,9 @@ type MarketPost200JSONResponseBodyResultSpent1 = Bytes
 type MarketPost200JSONResponseBody_Result_Spent struct {
 	union json.RawMessage
 }
+
+// MarketPost200JSONResponseBodyResultTuning defines model for MarketPost200JSONResponseBody.Result.Tuning.
+type MarketPost200JSONResponseBodyResultTuning string
 
 // MarketStandingJSONBody defines body for MarketStanding for application/json ContentType.
 type MarketStandingJSONBody = map[string]any
@@ -15633,6 +15651,7 @@ type MarketPostResponse struct {
 			Spent  *MarketPost200JSONResponseBody_Result_Spent `json:"spent"`
 			Status string                                      `json:"status"`
 			Steps  *int64                                      `json:"steps"`
+			Tuning *MarketPost200JSONResponseBodyResultTuning  `json:"tuning,omitempty"`
 		} `json:"result"`
 	}
 }
@@ -15672,6 +15691,7 @@ func (r MarketPostResponse) GetJSON200() *struct {
 		Spent  *MarketPost200JSONResponseBody_Result_Spent `json:"spent"`
 		Status string                                      `json:"status"`
 		Steps  *int64                                      `json:"steps"`
+		Tuning *MarketPost200JSONResponseBodyResultTuning  `json:"tuning,omitempty"`
 	} `json:"result"`
 } {
 	return r.JSON200
@@ -19467,6 +19487,7 @@ func ParseMarketPostResponse(rsp *http.Response) (*MarketPostResponse, error) {
 				Spent  *MarketPost200JSONResponseBody_Result_Spent `json:"spent"`
 				Status string                                      `json:"status"`
 				Steps  *int64                                      `json:"steps"`
+				Tuning *MarketPost200JSONResponseBodyResultTuning  `json:"tuning,omitempty"`
 			} `json:"result"`
 		}
 		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {

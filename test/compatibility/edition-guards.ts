@@ -62,6 +62,7 @@ export const guards: Readonly<Record<string, Pins | NamedTest>> = {
     file: 'protocols/learning/private-training/private-sites.test.ts',
     title: 'edition 5 keeps its results, and is told what edition 6 offers',
   },
+  providersMatchOne: { file: 'apps/market/cli/market.test.ts', title: 'matches its providers from edition 6 on' },
   tableDefaults: pinnedBy('sixth-edition'),
   sitesCompare: pinnedBy('sixth-edition'),
   mixesRenewKeys: { file: 'protocols/mixnet/load.test.ts', title: 'edition 5 keeps its keys, and is warned' },

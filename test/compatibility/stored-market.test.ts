@@ -34,6 +34,8 @@ test.each([
   ['blocks-of-rules-2.cbor', ['paid', 'paid', 'refuted']],
   // An absent sponsor holds up another under rules 2, until the council adopts rules 3.
   ['blocks-of-rules-3.cbor', ['paid', 'paid']],
+  // A witness of three parts, under a limit that doubles the deposit.
+  ['blocks-of-rules-5.cbor', ['refuted']],
 ])('the stored %s of a market lead to the states that their headers name', (file, expected) => {
   expect(replayed(file, 'lease-ended', 'outcome')).toEqual(expected);
 });

@@ -22,7 +22,8 @@ import { BallotSchema, CertificateSchema, EpochSchema, ChainSignatureSchema, Vie
 export const batchBlocksMax = 200;
 /** A stored block or handover, and a snapshot with the framing of its entries. */
 export const storedBytesMax = 2 * limits.frameBytesMax;
-export const snapshotBytesMax = stateBytesMax + 2 * 1024 * 1024;
+/** Calls that a module may not refuse can exceed the limit of the state: the market's witnesses by up to 3 MiB. */
+export const snapshotBytesMax = stateBytesMax + 5 * 1024 * 1024;
 
 /** The status periods for which a validator sends new heads to a node that follows it. */
 export const followTicks = 10;

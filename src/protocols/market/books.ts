@@ -19,7 +19,7 @@ import {
 } from './entries.ts';
 import type { Charge, Earning } from './events.ts';
 import type { MarketParameters } from './parameters.ts';
-import type { Terms } from './work-proof/terms.ts';
+import type { refereeStep } from './work-proof/referee.ts';
 
 export type Handler<Type extends keyof Calls> = (books: Books, from: string, call: CallOf<Type>) => Refusal;
 
@@ -34,7 +34,7 @@ export interface MarketRules {
   readonly endEscrow: (books: Books, job: MarketJob) => void;
   readonly ticketTarget: (admission: Admission, parameters: MarketParameters, height: number) => bigint;
   readonly meetsTarget: (digest: Digest, target: bigint) => boolean;
-  readonly refereeStep: (terms: Terms, step: number, before: Digest, witness: Uint8Array) => Digest | undefined;
+  readonly refereeStep: typeof refereeStep;
   readonly drawAuditors: (seed: Digest, candidates: readonly Candidate[], count: number) => string[];
 }
 

@@ -15,4 +15,10 @@ export const { behaviours, isEnabled } = defineBehaviours({
       'Owners have `result: full` and `counts: persons`: a product publishes its number of persons, and ' +
       '[a leased model is scored](../systems/market/data-leases.md#scoring-the-model).',
   },
+  providersMatchOne: {
+    since: 6,
+    about:
+      'Requesters have `tuning: matched`: a job on several providers ' +
+      '[learns as it does on one](../systems/market/jobs.md#defaults), at a higher price.',
+  },
 });

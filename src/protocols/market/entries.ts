@@ -113,6 +113,8 @@ export type Dispute = {
   readonly defenders: readonly string[];
   /** How many of them have lost. */
   readonly lost: number;
+  /** From rules 5 on: the height by which the upload that began last must end. */
+  readonly uploadDeadline?: number;
   /** Whether the witness is complete and waits for the referee. */
   readonly isUploaded: boolean;
 };

@@ -44,6 +44,7 @@ export const marketEventFields = {
     typeof Count
   >,
   'market-rules-chosen': { rules: Schema.Literal(2), plantRateBps: Count, fineBps: Count },
+  'witness-limit-chosen': { witnessBytesMax: Count },
   'consent-registered': {
     consent: Digest,
     owner: Account,
@@ -182,6 +183,7 @@ export type MarketEvents = {
 export const marketEventWords: Readonly<Record<keyof MarketEvents, string>> = {
   'market-opened': 'the first block of a chain with a market: its parameters',
   'market-rules-chosen': 'the first block of a market with rules 2 or later: the parameters that rules 2 add',
+  'witness-limit-chosen': 'the first block of a market with rules 5 or later: the most bytes of a witness',
   'consent-registered': 'the owner of some data registered a consent for the jobs of one sponsor',
   'consent-cancelled': 'the owner of some data revoked a consent, so no further lease begins under it',
   'member-joined': 'an account joined the market as a worker or an auditor',

@@ -27,7 +27,7 @@ export const declaration = {
   keyKind: 'market',
   governed: {
     // Parties read rules 1 or 2 from the genesis, and rules 3 ask nothing new of them. Rules 1 lack the field.
-    // Rules 4 change what parties do, so no proposal adopts or leaves them.
+    // Rules 4 and 5 change what parties do, so no proposal adopts or leaves them.
     marketRules: { key: 'market', field: 'rules', min: 3, max: 3, about: "The version of the market's rules." },
   },
   eventFields: { ...marketEventFields, ...dataEventFields },

@@ -8,10 +8,12 @@ import { shirkingRefusal } from './economy/shirking.ts';
 import {
   checkingParameterRules,
   hasRules2,
+  hasRules5,
   marketParameterNames,
   marketParameterRules,
   rules2Defaults,
   samplesMax,
+  witnessParameterRule,
   type MarketParameters,
 } from './parameters.ts';
 
@@ -27,8 +29,8 @@ const withLaterDefault = (name: string, about: string): string =>
 
 const FilledSchema = Schema.Struct({
   rules: described(
-    Schema.optionalKey(Schema.Literals([1, 2, 3, 4])),
-    'The version of the rules; 1 if absent. Write 4 for a new chain. 2 adds planted errors and sealed findings, 3 a fair queue, and 4 stake and disputes for owners of data.',
+    Schema.optionalKey(Schema.Literals([1, 2, 3, 4, 5])),
+    'The version of the rules; 1 if absent. Write 5 for a new chain. 2 adds planted errors and sealed findings, 3 a fair queue, 4 stake and disputes for owners of data, and 5 larger models.',
   ),
   ...Object.fromEntries(
     Object.entries(marketParameterRules).map(([name, { usual, min, max, about }]) => [
@@ -42,6 +44,10 @@ const FilledSchema = Schema.Struct({
       described(Schema.optionalKey(between(min, max)), `${about} By default ${usual}.`),
     ]),
   ),
+  witnessBytesMax: described(
+    Schema.optionalKey(between(witnessParameterRule.min, witnessParameterRule.max)),
+    `${witnessParameterRule.about} By default ${witnessParameterRule.usual}.`,
+  ),
   allowProfitableCheating: described(
     withDefault(Schema.Boolean, false),
     'Lets a study use parameters under which cheating pays. Such a network cannot be deployed.',
@@ -52,7 +58,9 @@ type Written = typeof FilledSchema.Encoded;
 
 /** Rules 1 are never named in a decoded section, so that writing them changes no genesis. */
 function withDefaultsOfRules({ rules, ...written }: Written): Written {
-  return rules === undefined || rules === 1 ? written : { rules, ...rules2Defaults, ...written };
+  if (rules === undefined || rules === 1) return written;
+  const ofRules5 = rules >= 5 && { witnessBytesMax: witnessParameterRule.usual };
+  return { rules, ...rules2Defaults, ...ofRules5, ...written };
 }
 
 export const MarketSchema = Schema.toEncoded(FilledSchema).pipe(
@@ -65,17 +73,23 @@ export const MarketSchema = Schema.toEncoded(FilledSchema).pipe(
 export function marketParametersOf(options: MarketOptions): MarketParameters {
   const common = Object.fromEntries(marketParameterNames.map((name) => [name, options[name]])) as MarketParameters;
   if (!hasRules2(options)) return common;
-  return { ...common, rules: options.rules, plantRateBps: options.plantRateBps, fineBps: options.fineBps };
+  const { rules, plantRateBps, fineBps } = options;
+  const ofRules5 = hasRules5(options) && { witnessBytesMax: options.witnessBytesMax };
+  return { ...common, rules, plantRateBps, fineBps, ...ofRules5 };
 }
 
 function checkRules(options: MarketOptions): void {
   const { rules, samples, segments } = options;
   const idle = Object.keys(checkingParameterRules).find((name) => name in options);
   if (rules === undefined && idle !== undefined) {
-    throw new SectionRefused('belongs to rules 2 and later: write `rules: 4` beside it, or remove it', [
+    throw new SectionRefused('belongs to rules 2 and later: write `rules: 5` beside it, or remove it', [
       'market',
       idle,
     ]);
+  }
+  if (options.witnessBytesMax !== undefined && (rules ?? 1) < 5) {
+    const message = 'belongs to rules 5 and later: write `rules: 5` beside it, or remove it';
+    throw new SectionRefused(message, ['market', 'witnessBytesMax']);
   }
   if (rules !== undefined && samples < segments) {
     const remedy = `set both to ${Math.min(segments, samplesMax)}`;

@@ -50,7 +50,7 @@ export const marketParameterRules = {
   depositMin: tokens(
     200,
     0,
-    "The least deposit of a dispute. Half of it should cover the defender's transaction fees.",
+    "The least deposit of a dispute. Half of it should cover the defender's transaction fees. For a job it grows in proportion to a witnessBytesMax above 262144.",
   ),
   workerStakeMin: tokens(1_000, 1, 'The least stake of a worker.'),
   auditorStakeMin: tokens(10_000, 1, 'The least stake of an auditor.'),
@@ -136,10 +136,28 @@ export const rules2Defaults = {
   fineBps: checkingParameterRules.fineBps.usual,
 } as const;
 
-export type CheckingParameters = { readonly rules: 2 | 3 | 4; readonly plantRateBps: number; readonly fineBps: number };
+/** The bytes of a witness: the least and the most that a genesis may allow, and the limit before rules 5. */
+export const witnessBounds = { least: 16 * 1024, most: 1024 * 1024, beforeRules5: 256 * 1024 } as const;
 
-/** A market of rules 1 has none of the checking parameters, so stored chains keep their state roots. */
-export type MarketParameters = { readonly [Name in MarketParameterName]: number } & Partial<CheckingParameters>;
+/** The parameter that rules 5 add. */
+export const witnessParameterRule = count(
+  witnessBounds.most,
+  witnessBounds.least,
+  witnessBounds.most,
+  "From rules 5 on: the most bytes of a dispute's witness, which holds a job's contract, its model and one batch. " +
+    "The time for a witness's upload and the least deposit of a dispute grow with it.",
+);
+
+export type CheckingParameters = {
+  readonly rules: 2 | 3 | 4 | 5;
+  readonly plantRateBps: number;
+  readonly fineBps: number;
+};
+
+/** A market has no parameter of later rules than its own, so stored chains keep their state roots. */
+export type MarketParameters = { readonly [Name in MarketParameterName]: number } & Partial<CheckingParameters> & {
+    readonly witnessBytesMax?: number;
+  };
 
 /** Whether a market has all that rules 2 add. Later rules include them. */
 export const hasRules2 = (parameters: MarketParameters): parameters is MarketParameters & CheckingParameters =>
@@ -150,6 +168,11 @@ export const hasRules3 = (parameters: MarketParameters): boolean => (parameters.
 
 /** Whether a market has all that rules 4 add. Only a genesis chooses them, so a party may ask its genesis. */
 export const hasRules4 = (parameters: Pick<MarketParameters, 'rules'>): boolean => (parameters.rules ?? 1) >= 4;
+
+/** Whether a market has all that rules 5 add. Only a genesis chooses them, and only they have the parameter. */
+export const hasRules5 = (
+  parameters: MarketParameters,
+): parameters is MarketParameters & { readonly witnessBytesMax: number } => parameters.witnessBytesMax !== undefined;
 
 /** What to tell a user who asks an earlier chain for `feature`, such as "the stake of an owner". */
 export const needsRules4 = (feature: string): string =>

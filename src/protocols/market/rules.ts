@@ -86,10 +86,11 @@ export function booksOf(draft: Draft, caller: string | null): Books | undefined 
   if (parameters === undefined) return undefined;
   // Before all other events of the market, whose properties need it.
   if (draft.height === 1 && !draft.events.some(({ kind }) => kind === 'market-opened')) {
-    const { rules, plantRateBps = 0, fineBps = 0, ...common } = parameters;
+    const { rules, plantRateBps = 0, fineBps = 0, witnessBytesMax, ...common } = parameters;
     draft.emit('market-opened', common);
     // The event's frozen schema names the version that added its parameters.
     if (rules !== undefined) draft.emit('market-rules-chosen', { rules: 2, plantRateBps, fineBps });
+    if (witnessBytesMax !== undefined) draft.emit('witness-limit-chosen', { witnessBytesMax });
   }
   return new Books(draft, parameters, draft.marketRules ?? soundRules, caller);
 }

@@ -151,6 +151,23 @@ test('a requester that is restored from an older backup finds its job by the rep
   ]);
 });
 
+test.each([
+  ['scaled', 0.4],
+  ['fixed', 0.2],
+])(
+  'a lost post on two providers that had the defaults of %s pays once, although they are matched now',
+  async (_, rate) => {
+    const requesters = { tuning: 'matched', tables: { fruit: { dataset: 'csv:data/fruit.csv', label: 'kind' } } };
+    const faults = [{ id: 'backup', at: '1500ms', for: '3s', restore: { nodes: { requester: 'all' }, down: '100ms' } }];
+    // The first post states what the earlier tuning chose. No provider takes the reward, so its first round stays open.
+    const job = { layers: [4], steps: 9, providers: 2, reward: 9, queue: true };
+    const operate = [post({ ...job, rate, rounds: 2 }, { at: '2s' }), post(job, { at: '5s', expect: 'answered' })];
+    const limits = { virtualTime: '9s' };
+    const { escrows, calls } = await story(operate, { requesters, faults, limits });
+    expect([escrows, calls[1]!.result]).toMatchObject([2, { sharding: { rounds: 2 } }]);
+  },
+);
+
 const [state, result, ...batches] = [1, 2_025, 3, 5].map((value) => encodeTensors([scalar(value)]));
 const bytes = packContract({ code: assembled('pop\nmul\n'), state: state!, batches: [...batches, batches[0]!] });
 const upload = stateDigest(bytes);

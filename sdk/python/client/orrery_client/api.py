@@ -1406,6 +1406,7 @@ class MarketPostResultQuote(TypedDict):
 
 class _MarketPostResult(TypedDict, total=False):
     sharding: MarketPostResultSharding
+    tuning: Literal["matched"]
 
 
 class MarketPostResult(_MarketPostResult):

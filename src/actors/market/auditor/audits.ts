@@ -17,14 +17,22 @@ import {
 import type { Lease } from '../../../protocols/market/entries.ts';
 import { drawCheckSeed } from '../../../protocols/market/exchange/acts.ts';
 import { bundleBatchesMax } from '../../../protocols/market/exchange/messages.ts';
-import { checkFitTask, checkTask, type Checked } from '../../../protocols/market/exchange/tasks.ts';
+import { checkTask, type Checked } from '../../../protocols/market/exchange/tasks.ts';
 import { repetitionBlocks } from '../../../protocols/market/jobs/duties.ts';
 import { hasRules2 } from '../../../protocols/market/parameters.ts';
+import { pickWitnessLimit } from '../../../protocols/market/work-proof/referee.ts';
 import { segmentOf } from '../../../protocols/market/work-proof/terms.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { ChainStep } from '../../chain/client/step.ts';
 import { ensureLeaseRepeated } from '../party/disputing.ts';
-import { bundleLabel, fetchBundle, fetchOpening, fetchState, hasAskedInVain } from '../party/exchange.ts';
+import {
+  ensureFitChecked,
+  bundleLabel,
+  fetchBundle,
+  fetchOpening,
+  fetchState,
+  hasAskedInVain,
+} from '../party/exchange.ts';
 import {
   decideOnce,
   ensureComputed,
@@ -61,7 +69,13 @@ function ensureOpeningChecked(at: At, bundle: BlobRef | undefined, place: number
   const span = segmentOf(lease!, parameters.segments, challenge!.segments[place]!);
   if (seed === undefined) return undefined;
   const input = { bundle, stepGas: terms.stepGas, span, opening, ...ends[place]!, seed, share: workload.checkCost };
-  const result = ensureComputed(at, `checked ${place}`, checkTask, input, 'check');
+  const result = ensureComputed(
+    at,
+    `checked ${place}`,
+    checkTask,
+    { ...input, ...pickWitnessLimit(parameters) },
+    'check',
+  );
   if (result !== undefined && result.state !== null) putState(at, result.state);
   return result;
 }
@@ -70,8 +84,7 @@ function ensureOpeningChecked(at: At, bundle: BlobRef | undefined, place: number
 function judgeByRepetition(at: At, bundle: BlobRef | undefined): Verdict | undefined {
   const { challenge, ends, result } = at.job.lease!;
   const state = fetchStartState(at);
-  const fit =
-    bundle && state && ensureComputed(at, 'fit', checkFitTask, { bundle, state, stepGas: at.job.terms.stepGas });
+  const fit = bundle && state && ensureFitChecked(at, bundle, state);
   // The gas of such a lease does not bound the time that a repetition takes.
   if (fit === 'stepGasTooLow') return 'unavailable';
   const checkpoints = fit && ensureLeaseRepeated(at, bundle!, state!);

@@ -9,15 +9,13 @@ import { firstDifference, publishedCheckpoints } from '../../../protocols/market
 import { trialResponseOf, unseals } from '../../../protocols/market/economy/strategies.ts';
 import type { Seat } from '../../../protocols/market/entries.ts';
 import { bundleBatchesMax } from '../../../protocols/market/exchange/messages.ts';
-import { checkFitTask } from '../../../protocols/market/exchange/tasks.ts';
 import { sealFinding, signWithSecret } from '../../../protocols/market/exchange/trial-acts.ts';
 import { sitsInTrial } from '../../../protocols/market/jobs/duties.ts';
 import { rootOfCheckpoints } from '../../../protocols/market/work-proof/commitments.ts';
 import { ensureLeaseRepeated } from '../party/disputing.ts';
-import { bundleLabel, hasAskedInVain } from '../party/exchange.ts';
+import { ensureFitChecked, bundleLabel, hasAskedInVain } from '../party/exchange.ts';
 import {
   decideOnce,
-  ensureComputed,
   ensureSaved,
   ensureVaultResult,
   heldStateOf,
@@ -50,8 +48,7 @@ function putCheckpoints(at: At, states: readonly BlobRef[]): Digest[] {
 function recomputeCheckpoints(at: At): TrialFinding | undefined {
   const bundle = fetchLeaseBundle(at);
   const state = fetchStartState(at);
-  const fit =
-    bundle && state && ensureComputed(at, 'fit', checkFitTask, { bundle, state, stepGas: at.job.terms.stepGas });
+  const fit = bundle && state && ensureFitChecked(at, bundle, state);
   if (fit === undefined) return undefined;
   if (fit !== 'fits') return 'unavailable';
   const states = ensureLeaseRepeated(at, bundle!, state!);

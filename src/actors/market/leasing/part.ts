@@ -19,6 +19,7 @@ import { dataLeasesProtocol } from '../../../protocols/market/data-leases/protoc
 import { hasDataLeases } from '../../../protocols/market/data-leases/rules.ts';
 import { requesterOptionsOf } from '../../../protocols/market/exchange/options.ts';
 import { homeProtocol } from '../../../protocols/market/home/protocol.ts';
+import { isScaled } from '../../../protocols/market/result/tuning.ts';
 import { definePart, type Happened, type Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { ChainStep } from '../../chain/client/step.ts';
@@ -133,7 +134,7 @@ const part = definePart<LeasingState>({
   name: 'leasing',
   initial({ config }) {
     if (!hasDataLeases(genesisPlanOf(config).market)) return null;
-    return requesterOptionsOf(config).tuning === 'scaled'
+    return isScaled(requesterOptionsOf(config).tuning)
       ? { ...firstLeasingState, scalesEpochs: true }
       : firstLeasingState;
   },

@@ -5,9 +5,9 @@ import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { memberKey } from '../../../protocols/market/entries.ts';
 import { bundleBytesMax, type Given, type Wanted } from '../../../protocols/market/exchange/messages.ts';
 import { mayHave } from '../../../protocols/market/exchange/rules.ts';
-import { checkBundleTask } from '../../../protocols/market/exchange/tasks.ts';
+import { checkBundleTask, checkFitTask, type Fit } from '../../../protocols/market/exchange/tasks.ts';
 import { openingBytesMax } from '../../../protocols/market/work-proof/audits.ts';
-import { witnessBytesMax } from '../../../protocols/market/work-proof/referee.ts';
+import { pickWitnessLimit, witnessLimitOf, type WitnessLimit } from '../../../protocols/market/work-proof/referee.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { ChainStep } from '../../chain/client/step.ts';
@@ -82,12 +82,18 @@ export const fetchState = (at: JobScope, state: Digest, sources: readonly NodeId
 export const fetchOpening = (at: JobScope, place: number): BlobRef | undefined =>
   fetchBlob(at, { kind: 'OpeningWanted', job: at.job.id, lease: at.job.lease!.number, place }, [at.job.lease!.node]);
 
-function requestFor(given: Given): [Wanted, BlobRef, bytesMax: number] {
+/** Checks whether the party could defend each step of the job before the referee. Undefined until that task has ended. */
+export function ensureFitChecked(at: JobScope, bundle: BlobRef, state: BlobRef): Fit | undefined {
+  const input = { bundle, state, stepGas: at.job.terms.stepGas, ...pickWitnessLimit(at.own.state.parameters) };
+  return ensureComputed(at, 'fit', checkFitTask, input);
+}
+
+function requestFor(given: Given, limit: WitnessLimit): [Wanted, BlobRef, bytesMax: number] {
   const { job } = given;
   if (given.kind === 'BundleGiven') return [{ kind: 'BundleWanted', job }, given.bundle, bundleBytesMax];
   // The name of a blob is its digest, so the host has verified the bytes.
   if (given.kind === 'StateGiven') {
-    return [{ kind: 'StateWanted', job, state: given.state.blob }, given.state, witnessBytesMax];
+    return [{ kind: 'StateWanted', job, state: given.state.blob }, given.state, witnessLimitOf(limit)];
   }
   return [{ kind: 'OpeningWanted', job, lease: given.lease, place: given.place }, given.opening, openingBytesMax];
 }
@@ -95,7 +101,7 @@ function requestFor(given: Given): [Wanted, BlobRef, bytesMax: number] {
 /** Takes a blob that the party asked for. Only a node's first answer counts, so it cannot keep the party checking. */
 export function takeGiven(step: ChainStep, own: Own<PartyState>, from: NodeId, given: Given): void {
   const folder = own.state.folders[given.job];
-  const [wanted, blob, bytesMax] = requestFor(given);
+  const [wanted, blob, bytesMax] = requestFor(given, own.state.parameters);
   const label = labelOf(wanted);
   if (folder?.asking[label]?.nodes.includes(from) !== true) return step.reject('notAsked', { from });
   if (blob.bytes > bytesMax) return step.reject('tooLarge', { from });

@@ -7,12 +7,11 @@ import { acceptsOffer } from '../../../protocols/market/economy/strategies.ts';
 import { costOf } from '../../../protocols/market/economy/workload.ts';
 import { consentKey, type ConsentEntry, type MarketJob } from '../../../protocols/market/entries.ts';
 import { bundleBatchesMax } from '../../../protocols/market/exchange/messages.ts';
-import { checkFitTask } from '../../../protocols/market/exchange/tasks.ts';
 import { timeOfUse } from '../../../protocols/market/jobs/consent-times.ts';
 import { faultOfConsent } from '../../../protocols/personal-data/consent.ts';
 import { read } from '../../chain/client/reader.ts';
-import { bundleLabel, fetchBundle, fetchState } from '../party/exchange.ts';
-import { decideOnce, ensureComputed, ensureSaved, itemOf, stateLabel } from '../party/folders.ts';
+import { ensureFitChecked, bundleLabel, fetchBundle, fetchState } from '../party/exchange.ts';
+import { decideOnce, ensureSaved, itemOf, stateLabel } from '../party/folders.ts';
 import type { JobScopeOf } from '../party/role.ts';
 import { jobTransaction, type PendingTransaction } from '../party/state.ts';
 import { isSponsorAbsent, noteMissedOffer } from './absent-sponsors.ts';
@@ -63,7 +62,7 @@ function evaluateOffer(at: JobScopeOf<ProviderState>): OfferVerdict {
 
   const bundle = fetchBundle(at, [job.node]);
   const state = fetchState(at, job.artifact, [job.holder, job.node]);
-  const fit = bundle && state && ensureComputed(at, 'fit', checkFitTask, { bundle, state, stepGas: job.terms.stepGas });
+  const fit = bundle && state && ensureFitChecked(at, bundle, state);
   if (fit === undefined) return { kind: 'pending' };
   if (fit !== 'fits') return decline(fit);
   return { kind: ensureSaved(at, bundleLabel, stateLabel(job.artifact)) ? 'accept' : 'pending' };

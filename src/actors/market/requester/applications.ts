@@ -13,6 +13,7 @@ import { memberKey, pricesKey, rosterKey, sponsorKey } from '../../../protocols/
 import { lifeBlocksMax } from '../../../protocols/market/jobs/jobs.ts';
 import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import { judgeBid, rewardAtPrice, type MarketView } from '../../../protocols/market/posting/judging.ts';
+import { stepLimitsOf, type WorkDigests } from '../../../protocols/market/posting/planning.ts';
 import { isRefusal, parseRefusal, type Refusal } from '../../../protocols/market/posting/refusals.ts';
 import type { Sharding } from '../../../protocols/market/posting/shards.ts';
 import { prepareTask, type Prepared } from '../../../protocols/market/posting/tasks.ts';
@@ -21,7 +22,7 @@ import { read } from '../../chain/client/reader.ts';
 import type { ChainStep } from '../../chain/client/step.ts';
 import { dropItems, putItem, saveItems } from '../party/folders.ts';
 import { isRevokingAll, createManifest } from './consents.ts';
-import { findLostJob, forgetUndrafted, isPosting, savePost } from './new-posts.ts';
+import { findLostJob, forgetUndrafted, isPosting, listLostJobs, savePost } from './new-posts.ts';
 import { openSummary, postIn, postLabel, type PostApplication } from './posts.ts';
 import {
   planLabel,
@@ -213,10 +214,20 @@ export function answerCurrent(step: ChainStep, own: Own<RequesterState>, id: Dig
   const plan = shardedPlanIn(folder);
   const { name, number, order } = present(plan ?? postIn(folder), 'the saved post');
   const summary = plan === undefined ? openSummary(id, number, folder) : shardedSummary(own.state, id);
-  const result = { ...summary, isNew: order !== null, quote: order?.quote ?? null };
+  const { tuning } = own.state.options;
+  const result = {
+    ...summary,
+    isNew: order !== null,
+    quote: order?.quote ?? null,
+    ...(tuning === 'matched' && { tuning }),
+  };
   step.observe('post-accepted', { job: id, name });
   for (const call of removeCurrent(own)) step.answer(call, result);
 }
+
+/** The contracts and data of the jobs whose posts the requester has lost. */
+const listLostWork = (state: RequesterState): WorkDigests[] =>
+  listLostJobs(state, Object.keys(state.folders).sort()).map(({ terms: { contract, data } }) => ({ contract, data }));
 
 /** Prepares, judges or gives up the current application, unless it waits for a task or the disk. */
 export function advanceApplications(step: ChainStep, own: Own<RequesterState>): void {
@@ -232,10 +243,19 @@ export function advanceApplications(step: ChainStep, own: Own<RequesterState>): 
 
   const hasDeviceJustFailed = own.state.failedIn === step.context.ticks;
   if (hasDeviceJustFailed) return;
+
+  // Under `matched` the job depends on the lost posts, which only proofs of the requester's ledger jobs show.
+  const { sponsor, options, parameters } = own.state;
+  const awaitsProofs = !step.follower.expired && (sponsor === null || isPosting(own.state));
+  if (options.tuning === 'matched' && awaitsProofs) return;
+
+  const limits = stepLimitsOf(parameters);
   updateCurrent(own, { prepared: 'underWay' });
   step.compute(prepareTask.name, postLabel, {
     pieces,
     input,
-    ...(own.state.options.tuning === 'scaled' && { scalesRate: true }),
+    ...(options.tuning === 'scaled' && { scalesRate: true }),
+    ...(options.tuning === 'matched' && { lostJobs: listLostWork(own.state) }),
+    ...(limits && { limits }),
   });
 }

@@ -26,6 +26,13 @@ export function isPosting(state: RequesterState): boolean {
 /** Where a post stands on the ledger. */
 type Placement = Pick<Post, 'number' | 'consent' | 'order'>;
 
+/** Those of these jobs that the ledger has, and whose posts the requester has lost. */
+export const listLostJobs = (state: RequesterState, ids: readonly Digest[]): MarketJob[] =>
+  ids
+    .flatMap((id) => (isOwnersJob(state, id) && !isFiledPiece(state, id) ? state.folders[id]! : []))
+    .filter((folder) => postIn(folder) === undefined && stopIn(folder) === undefined)
+    .flatMap(({ job }) => job ?? []);
+
 /** The job of these terms whose post the requester has lost, as after the restoration of a backup. */
 export function findLostJob(state: RequesterState, prepared: Prepared): Placement | undefined {
   const isSame = (job: MarketJob): boolean =>
@@ -36,11 +43,7 @@ export function findLostJob(state: RequesterState, prepared: Prepared): Placemen
 
   // A lost piece keeps its folder after its end.
   const ids = 'piece' in prepared ? Object.keys(state.folders).sort() : state.sponsor!.jobs;
-  const lost = ids
-    .flatMap((id) => (isOwnersJob(state, id) && !isFiledPiece(state, id) ? state.folders[id]! : []))
-    .filter((folder) => postIn(folder) === undefined && stopIn(folder) === undefined)
-    .flatMap(({ job }) => job ?? [])
-    .find(isSame);
+  const lost = listLostJobs(state, ids).find(isSame);
   return lost && { number: jobNumberIn(state, lost.id)!, consent: lost.consent, order: null };
 }
 

@@ -8,6 +8,7 @@ import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { approves, sponsorResponseOf } from '../../../protocols/market/economy/strategies.ts';
 import { witnessKey, type MarketJob } from '../../../protocols/market/entries.ts';
 import { accuracyTask, appendTask } from '../../../protocols/market/exchange/tasks.ts';
+import { hasRules5 } from '../../../protocols/market/parameters.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { ChainStep } from '../../chain/client/step.ts';
@@ -30,6 +31,9 @@ import { numberLabel, type RequesterState } from './state.ts';
 
 type At = JobScopeOf<RequesterState>;
 
+/** Each join leaves a blob with all bytes so far, so the many parts of a result under rules 5 are joined in groups. */
+const partsPerJoin = 32;
+
 export const partLabel = (part: number): string => `part ${part}`;
 
 /** The part of a delivery that the requester reads next. */
@@ -46,9 +50,11 @@ export function nextPartIn(at: At): number | undefined {
 function readDelivery(at: At): void {
   const next = nextPartIn(at);
   if (next !== undefined) return read(at.step, witnessKey(at.job.id, next));
+  const stride = hasRules5(at.own.state.parameters) ? partsPerJoin : 1;
+  const chunksOf = (part: number): readonly Uint8Array[] => itemOf<readonly Uint8Array[]>(at, partLabel(part)) ?? [];
   let head: BlobRef | null = null;
-  for (let part = 0; itemOf(at, partLabel(part)) !== undefined; part += 1) {
-    const chunks = itemOf<readonly Uint8Array[]>(at, partLabel(part))!;
+  for (let part = 0; itemOf(at, partLabel(part)) !== undefined; part += stride) {
+    const chunks = Array.from({ length: stride }, (_, offset) => chunksOf(part + offset)).flat();
     const joined: BlobRef | undefined = ensureComputed(at, `joined ${part}`, appendTask, { head, chunks });
     if (joined === undefined) return;
     head = joined;

@@ -5,6 +5,7 @@ import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { Prices, Sponsor } from '../../../protocols/market/entries.ts';
 import type { RequesterOptions } from '../../../protocols/market/exchange/options.ts';
 import { makeJobTask, type MadeJob } from '../../../protocols/market/exchange/tasks.ts';
+import { pickWitnessLimit } from '../../../protocols/market/work-proof/referee.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { ChainStep } from '../../chain/client/step.ts';
 import { bundleLabel } from '../party/exchange.ts';
@@ -53,9 +54,13 @@ export function ensureScenarioJob(
     workload: { kind, steps, stepGas },
     index,
     requesters,
+    parameters,
   } = own.state;
   const recipe = { kind, steps, stepGas, batch, hidden, rate, train, seed: seed + number * requesters + index };
-  const job = ensureComputedIn(step, own, { job: id, label: 'made', era: 0 }, makeJobTask, recipe);
+  const job = ensureComputedIn(step, own, { job: id, label: 'made', era: 0 }, makeJobTask, {
+    ...recipe,
+    ...pickWitnessLimit(parameters),
+  });
   if (job === undefined) return undefined;
   putItem(own, id, bundleLabel, 0, job.bundle);
   putItem(own, id, stateLabel(job.state.blob), 0, job.state);

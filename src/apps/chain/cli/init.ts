@@ -163,9 +163,10 @@ function steadinessOf({ scenario: { sections } }: LoadedScenario): { isAdded: bo
 }
 
 const earlierRulesNotes: Readonly<Record<number, string>> = {
-  1: 'This market has rules 1, under which checking does not pay. `ledger.market.rules: 4` founds one where it does.',
-  2: 'This market has rules 2, under which one requester can hold up all others. With `ledger.market.rules: 4` they take turns.',
-  3: 'This market has rules 3, under which an owner of data is paid for a round that it withholds. With `ledger.market.rules: 4` it loses stake.',
+  1: 'This market has rules 1, under which checking does not pay. `ledger.market.rules: 5` founds one where it does.',
+  2: 'This market has rules 2, under which one requester can hold up all others. With `ledger.market.rules: 5` they take turns.',
+  3: 'This market has rules 3, under which an owner of data is paid for a round that it withholds. With `ledger.market.rules: 5` it loses stake.',
+  4: 'This market has rules 4, under which a model has at most about 120,000 weights. With `ledger.market.rules: 5` it may have 500,000.',
 };
 
 const heading = '# Written by orrery chain init. `ledger` is the genesis: any change of it makes another chain.\n';

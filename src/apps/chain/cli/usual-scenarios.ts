@@ -36,9 +36,9 @@ export const usualMarket = {
     unbondingBlocks: 10_000_000,
     balance: 10_000_000,
     balances: { founder: 1_000_000_000 },
-    market: { rules: 4, ...deadlines },
+    market: { rules: 5, ...deadlines },
   },
   market: { jobs: 0, workerStake: 1_000_000 },
-  requesters: { result: 'full', tuning: 'scaled' },
+  requesters: { result: 'full', tuning: 'matched' },
   expect: [{ sometimes: 'member-joined' }],
 } satisfies ValueMap;

@@ -6,6 +6,7 @@
  * segment defends it after the worker. So a worker cannot get honest auditors slashed by losing on purpose, nor shield
  * its friends by falling silent.
  */
+import { sha256Pure } from '../../../crypto/digest.ts';
 import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 import { checkedScale, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import { least, minus, shareOf } from '../../chain/ledger/amounts.ts';
@@ -19,9 +20,11 @@ import { defenderOf, firstHalfOf, disputeTurnOf, type Turn } from '../jobs/dutie
 import { fundedMax } from '../jobs/jobs.ts';
 import { advanceReview, hasOpenSeat, leasedIn, reviewDeadline, withFinding, withLease } from '../jobs/leases.ts';
 import { dropLease, withoutWitness, type Leased } from '../jobs/settlement.ts';
-import { depositFor } from '../pricing/prices.ts';
-import { witnessBytesMax } from '../work-proof/referee.ts';
+import { hasRules5 } from '../parameters.ts';
+import { leaseDepositFor } from '../pricing/prices.ts';
+import { witnessLimitOf } from '../work-proof/referee.ts';
 import { segmentOf, stateDigest } from '../work-proof/terms.ts';
+import { uploadBlocksOf } from './uploads.ts';
 
 export const judgementsPerBlock = 2;
 /** Witnesses of several parts that the state holds at one time. */
@@ -59,7 +62,7 @@ function withRightUsed(books: Books, job: Leased, from: string, isDelivery: bool
 
 /** A dissenter is fined unless it wins, so no deposit may keep it out. It keeps half of its balance for its moves. */
 function depositOf({ draft, parameters }: Books, { lease }: Leased, from: string): Unsigned {
-  const due = depositFor(lease.pay, parameters);
+  const due = leaseDepositFor(lease.pay, parameters);
   const isDissenter = lease.seats.some(({ account, dissents }) => account === from && dissents === true);
   return isDissenter ? least(due, shareOf(draft.need(accountKey(from)).balance, 1, 2)) : due;
 }
@@ -153,6 +156,12 @@ export const chooseInDispute: Handler<'choose'> = (books, from, call) => {
   return undefined;
 };
 
+/** From rules 5 on, the first part sets a deadline for all parts, so that a slow defender cannot hold a job for long. */
+function withUploadDeadline({ parameters, height }: Books, job: Disputed): Dispute {
+  if (job.parts > 0 || !hasRules5(parameters)) return job.dispute;
+  return { ...job.dispute, uploadDeadline: height + uploadBlocksOf(parameters) };
+}
+
 /** The referee runs at the end of a block, so that admitting a transaction never costs a step's gas. */
 export const witness: Handler<'witness'> = (books, from, call) => {
   const { part, chunks, isLast } = call;
@@ -160,7 +169,7 @@ export const witness: Handler<'witness'> = (books, from, call) => {
   const job = onTurn(books, from, call, 'witness');
   if (typeof job === 'string') return job;
   if (part !== job.parts || (!isLast && bytes !== partBytes)) return 'wrongPart';
-  if (part * partBytes + bytes > witnessBytesMax) return 'witnessTooLarge';
+  if (part * partBytes + bytes > witnessLimitOf(books.parameters)) return 'witnessTooLarge';
   if (part === 0 && !isLast) {
     // The defender gets a new turn. A refusal would cost it its stake, and an end without a verdict would let a cheater
     // go.
@@ -169,12 +178,10 @@ export const witness: Handler<'witness'> = (books, from, call) => {
   }
   books.draft.set(witnessKey(job.id, part), chunks);
   if (isLast) books.append(refereeKey, job.id);
-  const wait = isLast ? fundedMax / judgementsPerBlock : books.parameters.moveBlocks;
-  books.moveJob(
-    { ...job, parts: part + 1, dispute: { ...job.dispute, isUploaded: isLast } },
-    'disputed',
-    books.height + wait,
-  );
+  const uploading = { ...withUploadDeadline(books, job), isUploaded: isLast };
+  const nextPartBy = Math.min(books.height + books.parameters.moveBlocks, uploading.uploadDeadline ?? Infinity);
+  const deadline = isLast ? books.height + fundedMax / judgementsPerBlock : nextPartBy;
+  books.moveJob({ ...job, parts: part + 1, dispute: uploading }, 'disputed', deadline);
   return undefined;
 };
 
@@ -196,7 +203,10 @@ function resolve(books: Books, job: Disputed, winner: string, by: Decider, spent
     spent,
   });
   draft.emit('dispute-resolved', { job: id, lease: lease.number, challenger, subject, winner, by });
-  return { ...books.moveJob({ ...job, dispute: null }, 'resolved', reviewDeadline(books, job)), lease };
+  // The parts that are left are those of a delivered result, which the sponsor reads one after the other.
+  const readingBlocks = hasRules5(books.parameters) ? job.parts : 0;
+  const deadline = reviewDeadline(books, job) + readingBlocks;
+  return { ...books.moveJob({ ...job, dispute: null }, 'resolved', deadline), lease };
 }
 
 /** A delivery refunds only the least fees of its parts, or a worker would gain by withholding its result. */
@@ -248,7 +258,7 @@ function judge(books: Books, job: Disputed): void {
   const found =
     subject === 'delivery'
       ? stateDigest(bytes)
-      : (books.rules.refereeStep(terms, range.first, range.before, bytes) ?? null);
+      : (books.rules.refereeStep(terms, range.first, range.before, bytes, sha256Pure, books.parameters) ?? null);
   if (subject !== 'delivery') {
     const defender = defenderOf(job.dispute);
     books.draft.emit('step-refereed', {

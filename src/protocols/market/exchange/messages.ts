@@ -10,9 +10,8 @@ import {
   DigestSchema,
   type MessageIn,
 } from '../../../authoring/protocols/define.ts';
-import { samplesMax } from '../parameters.ts';
+import { samplesMax, witnessBounds } from '../parameters.ts';
 import { openingBytesMax } from '../work-proof/audits.ts';
-import { witnessBytesMax } from '../work-proof/referee.ts';
 
 /** The contract and all batches of a job. */
 export const bundleBytesMax = 64 * 1024 * 1024;
@@ -35,7 +34,7 @@ export type StateWanted = typeof stateWanted.Type;
 const stateWanted = defineMessage('StateWanted', { job, state: DigestSchema }, [], inline);
 
 export type StateGiven = typeof stateGiven.Type;
-const stateGiven = defineMessage('StateGiven', { job, state: BlobRefSchema }, [], upTo(witnessBytesMax));
+const stateGiven = defineMessage('StateGiven', { job, state: BlobRefSchema }, [], upTo(witnessBounds.most));
 
 /** `place` is that of a segment among the sampled ones. */
 export type OpeningWanted = typeof openingWanted.Type;

@@ -18,7 +18,7 @@ import { ledgerOptionsOf } from '../../chain/ledger/options.ts';
 import { simplexOptionsOf, simplexSection } from '../../chain/simplex/options.ts';
 import { dataWords } from '../../data-sets/words.ts';
 import { defined } from '../../learning/round-commit/carried.ts';
-import { dataFiles, loadTrainAndTest, notesOnData } from '../../learning/training/data.ts';
+import { dataFiles, loadTrainAndTest, notesOnData, type LoadedParts } from '../../learning/training/data.ts';
 import { idleReadingKeys } from '../../learning/training/idle-keys.ts';
 import { Name } from '../../personal-data/documents.ts';
 import { checkTrade, roleOfSide, tradeAdvice } from '../economy/trade.ts';
@@ -28,6 +28,7 @@ import { jobsPerSponsorMax } from '../jobs/jobs.ts';
 import { packTable } from '../posting/material.ts';
 import { networkLimits } from '../work-proof/contracts.ts';
 import { jobDefaults, JobRefused } from '../work-proof/kinds.ts';
+import { pickWitnessLimit, type WitnessLimit } from '../work-proof/referee.ts';
 import { bundleBatchesMax, bundleBytesMax } from './messages.ts';
 import { jobFrom } from './tasks.ts';
 
@@ -52,8 +53,8 @@ const Words = Schema.Struct({
     "With full, `market.model` gives a job's result, and a run fails if no node served its orders. The default from edition 5 on.",
   ),
   tuning: described(
-    Schema.optionalKey(Schema.Literals(['scaled', 'fixed'])),
-    "With scaled, a post's default rate grows with its providers, and a linear lease's epochs with its ε. The default from edition 5 on.",
+    Schema.optionalKey(Schema.Literals(['matched', 'scaled', 'fixed'])),
+    "With scaled, a post's default rate grows with its providers, and a linear lease's epochs with its ε. With matched, a job on several providers also takes the steps and rounds that it needs to learn as on one, which raises its price. The default is scaled in edition 5, and matched from edition 6 on.",
   ),
   seed: option(between(0, 0xffff_ffff), 1, "Seed of the data, and of each job's rows and first weights."),
   batch: option(between(1, networkLimits.batch), jobDefaults.batch, 'Samples of one step.'),
@@ -119,10 +120,10 @@ function refuse(message: string): never {
 }
 
 /** Makes one job, since all have the same size, and refuses what a provider would. Returns the gas of a step. */
-function checkJob(words: Words, workload: Workload, train: Dataset | undefined): number {
+function checkJob(words: Words, workload: Workload, train: Dataset | undefined, limit: WitnessLimit): number {
   let work;
   try {
-    ({ work } = jobFrom({ ...workload, ...words }, train));
+    ({ work } = jobFrom({ ...workload, ...words, ...pickWitnessLimit(limit) }, train));
   } catch (error) {
     throw error instanceof JobRefused ? new SectionRefused(error.message, []) : error;
   }
@@ -155,7 +156,7 @@ function checkMarketOf(
     workload,
     ledger,
     parameters,
-    stepGas: checkJob(words, workload, train),
+    stepGas: checkJob(words, workload, train, parameters),
     heads: (side) => ({ count: counts[roleOfSide[side]] ?? 0, key: `nodes.${roleOfSide[side]}` }),
     workerStake: (balance) => providerStakeOf(workload, parameters, balance),
   });
@@ -164,6 +165,16 @@ function checkMarketOf(
 /** The data from which the jobs draw their rows. Throws `SectionRefused`. */
 export const requesterDataOf = (section: ValueMap, input: Pick<PrepareInput, 'files' | 'gunzip'>) =>
   loadTrainAndTest(wordsOf(section), input);
+
+/** The data of one of `tables`, or undefined if none has this name. Throws `SectionRefused`. */
+export function loadTable(
+  section: ValueMap,
+  name: string,
+  input: Pick<PrepareInput, 'files' | 'gunzip'>,
+): LoadedParts | undefined {
+  const table = tablesOf(section).find((one) => one.name === name);
+  return table && loadTrainAndTest(table.words, input);
+}
 
 const needsData = (workload: Workload): boolean => workload.kind !== 'surrogate' && jobCountOf(workload) > 0;
 
@@ -212,8 +223,10 @@ export const requestersSection: SectionDefinition = {
   about:
     'The data, the models and the consents of the jobs that requesters post. The jobs themselves are under `market`.',
   schema: Words as unknown as SectionDefinition['schema'],
-  withDefaults: (section, { draws }) =>
-    isEnabled('requestersStateResults', draws) ? { result: 'full', tuning: 'scaled', ...section } : section,
+  withDefaults(section, { draws }) {
+    if (!isEnabled('requestersStateResults', draws)) return section;
+    return { result: 'full', tuning: isEnabled('providersMatchOne', draws) ? 'matched' : 'scaled', ...section };
+  },
   files: (section) => [
     ...new Set([...allWordsOf(section).map(dataFiles), wordsOf(section).leaseTestData ?? []].flat()),
   ],

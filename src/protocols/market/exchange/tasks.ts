@@ -13,7 +13,7 @@ import { claimedCheckpoints, falseSegmentOf } from '../economy/strategies.ts';
 import { checkSegment, openSegment, stateIn, type Finding } from '../work-proof/audits.ts';
 import { solveTicket, ticketDigest, ticketGas } from '../work-proof/difficulty.ts';
 import { accuracyOf, makeJob, type Job, type JobKind } from '../work-proof/kinds.ts';
-import { fitsWitness, witnessOf } from '../work-proof/referee.ts';
+import { fitsWitness, pickWitnessLimit, witnessLimitOf, witnessOf, type WitnessLimit } from '../work-proof/referee.ts';
 import { termsOf, type Span, type Terms, type Work } from '../work-proof/terms.ts';
 import { leastStepGas, stepGasFloor } from '../work-proof/training.ts';
 import { bundleBatchesMax } from './messages.ts';
@@ -93,7 +93,7 @@ const stepsGas = (steps: number, { stepGas, state }: OfWork & Partial<OfState>):
   steps * Math.max(stepGas, leastStepGas(state?.bytes ?? 0));
 
 /** `train` is null for a surrogate. */
-export type JobRecipe = {
+export type JobRecipe = WitnessLimit & {
   readonly kind: JobKind;
   readonly seed: number;
   readonly steps: number;
@@ -105,16 +105,14 @@ export type JobRecipe = {
 };
 
 /** A job holds only the rows that its steps use, drawn by its seed. Throws `JobRefused`. */
-export function jobFrom(
-  { kind, seed, steps, stepGas, batch, hidden, rate }: Omit<JobRecipe, 'train'>,
-  train: Dataset | undefined,
-): Job {
+export function jobFrom(recipe: Omit<JobRecipe, 'train'>, train: Dataset | undefined): Job {
+  const { kind, seed, steps, stepGas, batch, hidden, rate } = recipe;
   if (train === undefined) return makeJob(kind, { seed, stepGas });
   const rows = permutation(train.labels.length, streamOf(childKey(seedKey(seed, 0), 'rows'))).subarray(
     0,
     steps * batch,
   );
-  return makeJob(kind, { seed, batch, hidden, rate, data: selectSamples(train, rows) });
+  return makeJob(kind, { seed, batch, hidden, rate, data: selectSamples(train, rows), ...pickWitnessLimit(recipe) });
 }
 
 export type MadeJob = OfBundle & OfState & { readonly terms: Terms };
@@ -142,16 +140,16 @@ export const checkBundleTask = defineTask(
 
 export type Fit = 'fits' | 'stepGasTooLow' | 'witnessTooLarge';
 
-function fitOf(work: Work, state: Uint8Array): Fit {
+function fitOf(work: Work, state: Uint8Array, limit: WitnessLimit): Fit {
   if (work.stepGas < stepGasFloor(work, state)) return 'stepGasTooLow';
-  return fitsWitness(work, state) ? 'fits' : 'witnessTooLarge';
+  return fitsWitness(work, state, limit) ? 'fits' : 'witnessTooLarge';
 }
 
 export const checkFitTask = defineTask(
   'check-fit',
   bundleGas,
-  (input: OfBundle & OfState & { readonly stepGas: number }, context): Fit =>
-    fitOf(workOf(input, context), context.read(input.state)),
+  (input: OfBundle & OfState & WitnessLimit & { readonly stepGas: number }, context): Fit =>
+    fitOf(workOf(input, context), context.read(input.state), input),
 );
 
 export type Trained = { readonly checkpoints: readonly BlobRef[]; readonly falseSegment: number | null };
@@ -180,13 +178,14 @@ export const openTask = defineTask(
 );
 
 /** `share` is what a check costs beside training the steps. */
-type Check = OfWork & {
-  readonly opening: BlobRef;
-  readonly before: Digest;
-  readonly after: Digest;
-  readonly seed: BlobRef;
-  readonly share: number;
-};
+type Check = OfWork &
+  WitnessLimit & {
+    readonly opening: BlobRef;
+    readonly before: Digest;
+    readonly after: Digest;
+    readonly seed: BlobRef;
+    readonly share: number;
+  };
 
 /** `state` is the one before the segment, which the auditor needs in a dispute. */
 export type Checked = { readonly finding: Finding; readonly state: BlobRef | null };
@@ -197,10 +196,10 @@ function findingOf(input: Check, context: TaskContext): Finding {
   const work = workOf(input, context);
   const opening = read(input.opening);
   const state = stateIn(opening);
-  if (state === undefined || fitOf(work, state) !== 'fits') return 'unreadable';
+  if (state === undefined || fitOf(work, state, input) !== 'fits') return 'unreadable';
   // The opening is large, and its name is its digest.
   const digestOf: Sha256 = (bytes) => (bytes === opening ? fromHex(input.opening.blob) : sha256(bytes));
-  return checkSegment(work, opening, input.span, input.before, input.after, read(input.seed), digestOf);
+  return checkSegment(work, opening, input.span, input.before, input.after, read(input.seed), digestOf, input);
 }
 
 export const checkTask = defineTask(
@@ -211,7 +210,7 @@ export const checkTask = defineTask(
     const bytes = context.read(opening);
     const state = stateIn(bytes);
     const finding = sharedFinding(
-      [bundle.blob, stepGas, span.first, span.steps, opening.blob, before, after].join(' '),
+      [bundle.blob, stepGas, span.first, span.steps, opening.blob, before, after, witnessLimitOf(input)].join(' '),
       () => findingOf(input, context),
       () => equalBytes(bytes, openSegment(workOf(input, context), state!, span)),
     );

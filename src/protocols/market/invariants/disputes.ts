@@ -1,5 +1,6 @@
 /** Properties of disputes: who may open one, its deposit, and its verdict. */
 import { toBigInt as big, type Unsigned } from '../../../kernel/numbers/integers.ts';
+import { witnessBounds } from '../parameters.ts';
 import { alwaysOfHistory, forgetJob, leaseWords, short, take, type ById } from './history.ts';
 
 /**
@@ -56,7 +57,8 @@ export const depositsFollowPay = alwaysOfHistory(
       if (priced === undefined || parameters === null) return undefined;
       const { pay, bonded } = priced;
       const share = (big(pay) * BigInt(parameters.depositBps)) / 10_000n;
-      const least = BigInt(parameters.depositMin);
+      const witnessBytes = Math.max(witnessBounds.beforeRules5, parameters.witnessBytesMax ?? 0);
+      const least = (BigInt(parameters.depositMin) * BigInt(witnessBytes)) / BigInt(witnessBounds.beforeRules5);
       const due = share > least ? share : least;
       const given = big(dispute.deposit);
       if (given < due && bonded.includes(dispute.challenger)) return true;

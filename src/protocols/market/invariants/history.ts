@@ -70,7 +70,7 @@ export function alwaysOfHistory<Memory extends ValueMap>(
       [history.memory, history.isWhole] = [fresh(), false];
     }
     if (isKind(observation, 'market-opened')) history.parameters ??= observation.data;
-    if (isKind(observation, 'market-rules-chosen')) {
+    if (isKind(observation, 'market-rules-chosen') || isKind(observation, 'witness-limit-chosen')) {
       history.parameters &&= { ...history.parameters, ...observation.data };
     }
     if (height < history.height || (height === history.height && index <= history.index)) return undefined;
@@ -84,7 +84,14 @@ export function alwaysOfHistory<Memory extends ValueMap>(
   return {
     name,
     kind: 'always',
-    watches: [...Object.keys(ofKinds), 'market-opened', 'market-rules-chosen', 'block-finalized', 'world-restored'],
+    watches: [
+      ...Object.keys(ofKinds),
+      'market-opened',
+      'market-rules-chosen',
+      'witness-limit-chosen',
+      'block-finalized',
+      'world-restored',
+    ],
     start: () => ({ height: 0, index: -1, isWhole: true, parameters: null, ended: 0, reporting: {}, memory: fresh() }),
     observe(history, observation): PropertyOutcome {
       const judgement = judgementOf(history, observation);

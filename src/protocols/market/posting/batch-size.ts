@@ -1,4 +1,4 @@
-/** Chooses the batch and the width of the weights, so that a step fits a witness, the machine and the usual gas. */
+/** Chooses the batch and the width of the weights, so that a step fits a witness, the machine and a market's gas. */
 import { assert } from '../../../kernel/assert.ts';
 import { sizeOf } from '../../../ml/models/layers.ts';
 import { gasMax, marketParameterRules } from '../parameters.ts';
@@ -7,20 +7,23 @@ import type { Trap } from '../vm/limits.ts';
 import { execute } from '../vm/machine.ts';
 import { scalar, type Tensor } from '../vm/tensors.ts';
 import { JobRefused } from '../work-proof/kinds.ts';
-import { witnessBytesMax } from '../work-proof/referee.ts';
+import { describeWitnessLimit, witnessLimitOf } from '../work-proof/referee.ts';
 import { contractSource, type LayerTraining } from './layer-contract.ts';
 import { hasWindow, isSpatial, parametersOf, weightCountOf } from './layers.ts';
 
 type Sizes = Pick<LayerTraining, 'weightType' | 'batch'>;
-type Model = Omit<LayerTraining, keyof Sizes | 'rate' | 'steps'>;
+type Model = Omit<LayerTraining, keyof Sizes | 'rate' | 'steps'> & { readonly limits?: StepLimits | undefined };
+
+/** What a market of rules 5 or later allows a step. Jobs for earlier markets are made for the defaults of those. */
+export type StepLimits = { readonly witnessBytesMax: number; readonly stepGasMax: number };
 
 const usualBatch = { least: 32, most: 256, perEpoch: 200 } as const;
 /** A batch that was not stated shrinks down to this. */
 const batchMin = { dense: 8, spatial: 4 } as const;
 /** What a witness needs beside weights and rows: the code, the headers of the tensors and the proof of the batch. */
 const reservedBytes = { base: 4_096, layer: 512, window: 1_536, pixelInputs: 1_024 } as const;
-/** The rest is for the instructions that a job on several providers puts before its contract. */
-const usualStepGasMax = marketParameterRules.stepGasMax.usual - 4_096;
+/** The gas for the instructions that a job on several providers puts before its contract. */
+const reservedGas = 4_096;
 const sizeTraps: ReadonlySet<Trap> = new Set([
   'badInput',
   'badDimension',
@@ -35,12 +38,12 @@ const labelWidthOf = ({ predicts, outputs }: Model): number => (predicts === 'cl
 
 /** Weights have 32 bits where a referee can take that, and 16 otherwise. After that the batch shrinks to `least`. */
 function fitToWitness(model: Model, wanted: number, least: number): Sizes {
-  const { layers, pixelInputs } = model;
+  const { layers, pixelInputs, limits = {} } = model;
   const sample = layers[0]!.input;
   const weights = weightCountOf(layers);
   const rowBytes = (pixelInputs === undefined ? 2 : 1) * sizeOf(sample) + 4 * labelWidthOf(model);
   const roomBytes =
-    witnessBytesMax -
+    witnessLimitOf(limits) -
     reservedBytes.base -
     reservedBytes.layer * layers.length -
     reservedBytes.window * layers.filter(hasWindow).length -
@@ -53,7 +56,8 @@ function fitToWitness(model: Model, wanted: number, least: number): Sizes {
   const smallerSamples = sample.length === 3 ? `more pooling, ${smallerImages}` : 'fewer columns';
   throw new JobRefused(
     `${weights} weights and a batch of ${least} rows have ${2 * weights + least * rowBytes} bytes, and the witness ` +
-      `of a step has room for ${roomBytes}: choose narrower layers, ${smallerSamples} or a smaller batch`,
+      `of a step has room for ${roomBytes}: choose narrower layers, ${smallerSamples} or a smaller batch. ` +
+      describeWitnessLimit(limits),
   );
 }
 
@@ -77,26 +81,30 @@ function measureGas(model: Model, batch: number): number {
   return Infinity;
 }
 
-/** The largest batch up to `most` whose step is within the usual gas of a market, or 0. */
+/** The largest batch up to `most` whose step is within the market's gas, or 0. */
 function largestBatch(model: Model, most: number): number {
+  const stepGasMax = (model.limits?.stepGasMax ?? marketParameterRules.stepGasMax.usual) - reservedGas;
   let fitting = 0;
   let tooLarge = most + 1;
   for (let batch = most; batch > fitting; batch = (fitting + tooLarge) >> 1) {
-    if (measureGas(model, batch) <= usualStepGasMax) fitting = batch;
+    if (measureGas(model, batch) <= stepGasMax) fitting = batch;
     else tooLarge = batch;
   }
   return fitting;
 }
 
-/** A step of `least` rows may exceed the usual gas, because the requester then judges it by its market's own limit. */
+/** A step of `least` rows may exceed that gas, because the requester then judges it by its market's own limit. */
 function fitToMachine(model: Model, wanted: number, least: number): number {
   const largest = largestBatch(model, wanted);
   if (largest >= least) return largest;
   if (measureGas(model, least) < Infinity) return least;
 
   const smallerBatch = largest === 0 ? '' : `a batch of ${largest}, `;
+  const smallerModel = isSpatial(model.layers)
+    ? `fewer filters or ${smallerImages}`
+    : 'narrower layers or fewer columns';
   throw new JobRefused(
-    `a step on ${least} samples is too large for the virtual machine: choose ${smallerBatch}fewer filters or ${smallerImages}`,
+    `a step on ${least} samples is too large for the virtual machine: choose ${smallerBatch}${smallerModel}`,
   );
 }
 
@@ -107,5 +115,7 @@ export function sizesOf(model: Model, rows: number, stated: number | undefined):
   const wanted = Math.min(rows, stated ?? (spatial ? usualBatch.least : byRows));
   const least = Math.min(wanted, stated ?? (spatial ? batchMin.spatial : batchMin.dense));
   const sizes = fitToWitness(model, wanted, least);
-  return spatial ? fitToWitness(model, fitToMachine(model, sizes.batch, least), least) : sizes;
+  // Before rules 5, the batch of dense layers never followed the gas, and a repeated post must make the same job.
+  const followsGas = spatial || model.limits !== undefined;
+  return followsGas ? fitToWitness(model, fitToMachine(model, sizes.batch, least), least) : sizes;
 }

@@ -1,10 +1,11 @@
 /** Decides whether the market can do a job and its sponsor can pay for it, before any token is spent. */
 import { checkedScale, toBigInt, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import { isLess } from '../../chain/ledger/amounts.ts';
+import { uploadBlocksOf } from '../audits/uploads.ts';
 import { tokensOf } from '../economy/profits.ts';
 import type { Member } from '../entries.ts';
 import { jobsPerSponsorMax, lifeBlocksMax } from '../jobs/jobs.ts';
-import type { MarketParameters } from '../parameters.ts';
+import { hasRules5, type MarketParameters } from '../parameters.ts';
 import { estimateOf, type EstimateRefusal } from '../pricing/estimates.ts';
 import { stakeFor, unitsOf } from '../pricing/prices.ts';
 import { isRefusal, type Refusal } from './refusals.ts';
@@ -42,7 +43,7 @@ const transactionsOfJob = 5;
 const refuse = (code: string, message: string): Refusal => ({ code, message });
 
 /** The steps of each ledger job that the work is posted as. */
-const stepsOfPieces = ({ steps, sharding }: Size): number[] =>
+export const stepsOfPieces = ({ steps, sharding }: Size): number[] =>
   sharding === undefined ? [steps] : placesOf(sharding).map((place) => stepsOfPiece(sharding, place));
 
 /** The units that a reward has to pay for. Pieces share it by their steps, and the ledger rounds up the units of each. */
@@ -127,6 +128,9 @@ export function judgeBid(bid: Bid, view: MarketView, parameters: MarketParameter
   }
   if (isRefusal(covered) && !bid.mayQueue) return covered;
 
-  const workBlocks = Math.min(lifeBlocksMax, leases * (parameters.leaseBlocks + parameters.reviewBlocks));
+  // The job outlasts a dispute in which the defender uploads as slowly as it may.
+  const disputeBlocks = hasRules5(parameters) ? uploadBlocksOf(parameters) : 0;
+  const leaseBlocks = leases * (parameters.leaseBlocks + parameters.reviewBlocks);
+  const workBlocks = Math.min(lifeBlocksMax, leaseBlocks + disputeBlocks);
   return { escrow: estimate.escrow, burned, workBlocks };
 }

@@ -4,13 +4,14 @@ import { featuresPerSample, normalisedPixels, type Dataset } from '../../../ml/d
 import type { Shape } from '../../../ml/models/layers.ts';
 import { fittedTo } from '../../../ml/models/models.ts';
 import { drawBetween, permutation, streamOf, type Stream } from '../../../ml/streams.ts';
+import { bundleBatchesMax, bundleBytesMax } from '../exchange/messages.ts';
 import { assembled } from '../vm/assembler.ts';
 import { dimensionMax } from '../vm/limits.ts';
 import { encodeTensors } from '../vm/tensor-bytes.ts';
 import type { Tensor } from '../vm/tensors.ts';
 import { JobRefused } from '../work-proof/kinds.ts';
 import type { Bundle } from '../work-proof/terms.ts';
-import { sizesOf } from './batch-size.ts';
+import { sizesOf, type StepLimits } from './batch-size.ts';
 import { valueBits } from './fixed-point.ts';
 import { contractSource, weightBits, type LayerTraining } from './layer-contract.ts';
 import {
@@ -24,6 +25,15 @@ import {
   withFlattening,
 } from './layers.ts';
 
+/** How a job on several providers differs from the same job on one, so that it learns as much. */
+export type Matching = {
+  readonly shards: number;
+  readonly rounds: number;
+  /** Multiplies the default steps. */
+  readonly stepFactor: number;
+  readonly halvesBatch: boolean;
+};
+
 /** What is left out follows from the table. */
 export type LayerSettings = {
   readonly layers?: readonly (string | number)[];
@@ -31,11 +41,15 @@ export type LayerSettings = {
   readonly rate?: number;
   readonly steps?: number;
   readonly seed?: number;
+  readonly matching?: Matching;
+  readonly limits?: StepLimits | undefined;
 };
 
 export type LayerJob = Bundle & {
   readonly state: Uint8Array;
   readonly steps: number;
+  /** The rows of the largest batch, at most. */
+  readonly batch: number;
   readonly layers: readonly string[];
   /** The shape of a sample, if it matters to the layers. */
   readonly shape?: Shape;
@@ -48,6 +62,8 @@ const usualRate = 0.2;
 const usualSteps = { least: 500, most: 20_000, epochs: 60, spatialEpochs: 8 } as const;
 const inputBitsBounds = { least: 4, most: 12 } as const;
 const targetMax = 511;
+/** Further shuffles of the rows fill a bundle up to this size, which leaves room for the contract and the encoding. */
+const shuffledBytesMax = bundleBytesMax - 1024 * 1024;
 
 const within = (value: number, { least, most }: { readonly least: number; readonly most: number }): number =>
   Math.max(least, Math.min(most, value));
@@ -130,7 +146,21 @@ export function fitLayers(data: Dataset, { layers = [defaultHiddenWidth] }: Laye
   return { words: spatial ? withFlattening(given, givenLayers) : given, shape, spatial };
 }
 
-/** Every row is in exactly one batch. Their sizes differ by one at most, and none exceeds the first. Throws `JobRefused`. */
+/**
+ * How many shuffles of the rows a job's batches hold, given the batches of one. Shards that repeat a small part of the
+ * rows fit those, and their mean learns little. With a shuffle for each shard, or for each pass of a round, they do not.
+ */
+function countShuffles(batches: readonly Uint8Array[], steps: number, { shards, rounds }: Matching): number {
+  const bytes = batches.reduce((sum, { length }) => sum + length, 0);
+  const passesPerRound = steps / batches.length / rounds;
+  const fitting = Math.min(shuffledBytesMax / bytes, bundleBatchesMax / batches.length);
+  return Math.max(1, Math.floor(Math.min(shards, passesPerRound, fitting)));
+}
+
+/**
+ * The batches hold one shuffle of the rows, or with `matching` several. Their sizes differ by one at most, and none
+ * exceeds the first. Throws `JobRefused`.
+ */
 export function layerJob(data: Dataset, settings: LayerSettings): LayerJob {
   if ('vocabulary' in data) throw new JobRefused('the layers of a job take numbers, and these features are tokens');
   if (data.targets !== undefined && peakOf(data.targets) > targetMax) {
@@ -142,20 +172,30 @@ export function layerJob(data: Dataset, settings: LayerSettings): LayerJob {
   const { features, ...scale } = inputsOf(data, spatial);
   const predicts = data.targets === undefined ? 'classes' : 'numbers';
   const model = { layers: layersOf(words, shape, outputs), outputs, predicts, ...scale } as const;
-  const sizes = sizesOf(model, data.labels.length, settings.batch);
+  const { rate = usualRate, seed = 1, matching, limits } = settings;
+  const sizes = sizesOf({ ...model, limits }, data.labels.length, settings.batch);
   const epochs = spatial ? usualSteps.spatialEpochs : usualSteps.epochs;
   const rows = data.labels.length;
-  const count = Math.ceil(rows / sizes.batch);
-  const { rate = usualRate, seed = 1 } = settings;
-  const steps = settings.steps ?? Math.max(count, within(epochs * count, usualSteps));
-  const training: LayerTraining = { ...model, ...sizes, rate, steps };
+  const stepsPerPass = Math.ceil(rows / sizes.batch);
+  const stepsOfOneProvider = Math.max(stepsPerPass, within(epochs * stepsPerPass, usualSteps));
+  const steps = settings.steps ?? Math.ceil((matching?.stepFactor ?? 1) * stepsOfOneProvider);
+  const batch = matching?.halvesBatch === true ? Math.ceil(sizes.batch / 2) : sizes.batch;
+  const training: LayerTraining = { ...model, ...sizes, batch, rate, steps };
 
   const stream = streamOf(childKey(seedKey(seed, 0), 'dense job'));
   const state = encodeTensors(firstState(training, stream));
-  const order = permutation(rows, stream);
+  const count = Math.ceil(rows / batch);
   const startOf = (index: number): number => Math.ceil((index * rows) / count);
-  const batches = Array.from({ length: count }, (_, index) =>
-    batchOf(data, features, order.subarray(startOf(index), startOf(index + 1)), training.inputBits),
-  );
-  return { code: assembled(contractSource(training)), batches, state, steps, layers: words, ...(spatial && { shape }) };
+  const shuffleIntoBatches = (): Uint8Array[] => {
+    const order = permutation(rows, stream);
+    return Array.from({ length: count }, (_, index) =>
+      batchOf(data, features, order.subarray(startOf(index), startOf(index + 1)), training.inputBits),
+    );
+  };
+  const first = shuffleIntoBatches();
+  const shuffles = matching === undefined ? 1 : countShuffles(first, steps, matching);
+  const batches = [first, ...Array.from({ length: shuffles - 1 }, shuffleIntoBatches)].flat();
+
+  const code = assembled(contractSource(training));
+  return { code, batches, state, steps, batch, layers: words, ...(spatial && { shape }) };
 }

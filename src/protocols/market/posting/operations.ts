@@ -113,7 +113,13 @@ export const requesterOperations = {
     about: 'Posts a job on an `upload`, or on a `table` of `requesters.tables`. A repetition returns the same job.',
     changes: true,
     input: PostSchema,
-    result: struct({ ...JobSummarySchema.fields, isNew: Schema.Boolean, quote: orNull(QuoteSchema) }),
+    result: struct({
+      ...JobSummarySchema.fields,
+      isNew: Schema.Boolean,
+      quote: orNull(QuoteSchema),
+      /** Only a requester with this tuning states it, for a post that it has just taken. */
+      tuning: optional(Schema.Literal('matched')),
+    }),
   },
   'market.jobs': {
     about: 'The open and the ended jobs of the requester, oldest first.',

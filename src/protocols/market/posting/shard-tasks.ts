@@ -22,7 +22,11 @@ function tryPiece(job: Tried, sharding: Sharding): void {
 }
 
 /** Divides a job that has been tried. Undefined for one provider. Throws `JobRefused`. */
-export function divideJob(job: Tried, { providers: shards = 1, rounds }: PostInput): Sharding | undefined {
+export function divideJob(
+  job: Tried,
+  { providers: shards = 1, rounds }: PostInput,
+  defaultRounds: number = usualRounds,
+): Sharding | undefined {
   if (shards === 1 && rounds !== undefined) {
     throw new JobRefused('rounds apply to several providers: ask for more than one, or leave the rounds out');
   }
@@ -38,7 +42,7 @@ export function divideJob(job: Tried, { providers: shards = 1, rounds }: PostInp
     throw new JobRefused(`each round passes over all batches: take fewer rounds, or ${rounds * batches} steps`);
   }
 
-  const sharding = { shards, rounds: rounds ?? Math.min(usualRounds, passes), steps, batches };
+  const sharding = { shards, rounds: rounds ?? Math.min(defaultRounds, passes), steps, batches };
   tryPiece(job, sharding);
   return sharding;
 }

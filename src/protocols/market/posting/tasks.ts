@@ -6,22 +6,20 @@ import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 import { TaskRefused, type TaskContext } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { privateHandle, type PrivateRef } from '../../../kernel/vault.ts';
-import { DatasetRefused, decodeDataset, featuresPerSample, type Dataset } from '../../../ml/data/dataset.ts';
+import { DatasetRefused, decodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
 import { defineTask, type MadeJob } from '../exchange/tasks.ts';
 import { makeJobResult, scoreJobFile, type JobFacts } from '../result/job-result.ts';
-import { scaleRate } from '../result/tuning.ts';
 import { decodeTensors } from '../vm/tensor-bytes.ts';
 import { JobRefused } from '../work-proof/kinds.ts';
 import { stateDigest, termsOf } from '../work-proof/terms.ts';
-import { fitLayers, layerJob } from './layer-job.ts';
+import type { StepLimits } from './batch-size.ts';
 import { accuracyOn } from './layer-model.ts';
 import { spelledOut } from './layers.ts';
 import { materialIn, type ContractMaterial, type TableMaterial } from './material.ts';
 import { fileOfState } from './model-file.ts';
 import { FormSchema, type Form, type PostInput } from './operations.ts';
-import { divideJob } from './shard-tasks.ts';
-import { prologueGas, type Sharding } from './shards.ts';
-import { triedStepGas, type Tried } from './trial.ts';
+import { isAmong, makeForm, planContractJob, planTableJob, type PlannedJob, type WorkDigests } from './planning.ts';
+import type { Sharding } from './shards.ts';
 
 /** `dense` is null for a contract of the owner's. */
 export type Prepared = MadeJob & {
@@ -31,58 +29,56 @@ export type Prepared = MadeJob & {
   readonly dense: { readonly layers: readonly string[]; readonly form: BlobRef; readonly test: BlobRef } | null;
 };
 
-type Preparation = { readonly pieces: readonly BlobRef[]; readonly input: PostInput; readonly scalesRate?: true };
+/** Traces hold this input, so each key that a later tuning or later rules have added is optional. */
+type Preparation = {
+  readonly pieces: readonly BlobRef[];
+  readonly input: PostInput;
+  /** Set under the tuning `scaled`. */
+  readonly scalesRate?: true;
+  /** Set under the tuning `matched`: the requester's open jobs of the ledger whose posts it has lost. */
+  readonly lostJobs?: readonly WorkDigests[];
+  readonly limits?: StepLimits;
+};
 
-/** The trial of an owner's contract takes each batch once, and at least so many steps. */
-const triedStepsMin = 64;
-
-function written(
-  job: Tried,
-  contractGas: number,
-  input: PostInput,
-  { write, sha256 }: TaskContext,
-): Omit<Prepared, 'dense'> {
-  const { code, batches, state, steps } = job;
-  const sharding = divideJob(job, input);
-  const stepGas = contractGas + (sharding === undefined ? 0 : prologueGas);
-  const terms = termsOf({ code, batches, stepGas }, sha256);
+function writeJob(job: PlannedJob, { write, sha256 }: TaskContext): Omit<Prepared, 'dense'> {
+  const { code, batches, state, steps, sharding } = job;
   return {
     bundle: write(encode([code, ...batches])),
     state: write(state.slice()),
-    terms,
+    terms: termsOf(job, sha256),
     steps,
     ...(sharding && { sharding }),
   };
 }
 
-/** The form of the job that `input` asks for, on samples like `data`. */
-export function makeForm(data: Dataset, input: PostInput, encoding: string | null): Form {
-  const { words: layers, shape, spatial } = fitLayers(data, input);
-  return { layers, inputs: featuresPerSample(data), outputs: data.classes, encoding, ...(spatial && { shape }) };
+/** A lost post may have been made before an upgrade. It then keeps its earlier tuning, or it would be paid twice. */
+function planWithTuning(data: Dataset, preparation: Preparation, { sha256 }: TaskContext): PlannedJob {
+  const { input, scalesRate, lostJobs, limits } = preparation;
+  if (lostJobs === undefined) return planTableJob(data, input, scalesRate ? 'scaled' : 'fixed', limits);
+
+  for (const earlier of lostJobs.length === 0 ? [] : (['scaled', 'fixed'] as const)) {
+    try {
+      const job = planTableJob(data, input, earlier, limits);
+      if (isAmong(job, lostJobs, sha256)) return job;
+    } catch (error) {
+      // A post that this tuning refuses has not been paid under it.
+      if (!(error instanceof JobRefused)) throw error;
+    }
+  }
+  return planTableJob(data, input, 'matched', limits);
 }
 
-function fromTable(
-  { train, test, encoding }: TableMaterial,
-  { input, scalesRate }: Preparation,
-  context: TaskContext,
-): Prepared {
+function fromTable({ train, test, encoding }: TableMaterial, preparation: Preparation, context: TaskContext): Prepared {
   const data = decodeDataset(train.slice(), 'the training rows');
   const heldOut = test.slice();
   decodeDataset(heldOut, 'the test rows');
-  const form = makeForm(data, input, encoding);
-  const { layers, shape } = form;
-  const scaled = scalesRate && shape === undefined && { rate: scaleRate(layers, input.providers ?? 1) };
-  const job = layerJob(data, { ...scaled, ...input });
-  const made = written(job, triedStepGas(job, 1, input.stepGas), input, context);
-  return { ...made, dense: { layers, form: context.write(encode(form)), test: context.write(heldOut) } };
+  const form = makeForm(data, preparation.input, encoding);
+  const made = writeJob(planWithTuning(data, preparation, context), context);
+  return { ...made, dense: { layers: form.layers, form: context.write(encode(form)), test: context.write(heldOut) } };
 }
 
-function fromContract(contract: ContractMaterial, input: PostInput, context: TaskContext): Prepared {
-  const idle = (['layers', 'batch', 'rate', 'seed'] as const).find((field) => input[field] !== undefined);
-  if (idle !== undefined) throw new JobRefused(`${idle} applies to a table, and this is a contract: leave it out`);
-  const job = { ...contract, steps: input.steps ?? contract.batches.length };
-  const stepGas = triedStepGas(job, Math.max(triedStepsMin, job.batches.length), input.stepGas);
-  return { ...written(job, stepGas, input, context), dense: null };
+function fromContract(contract: ContractMaterial, { input, limits }: Preparation, context: TaskContext): Prepared {
+  return { ...writeJob(planContractJob(contract, input, limits), context), dense: null };
 }
 
 /** Even a small contract may have a long trial, which must not run on the node's own thread. */
@@ -98,7 +94,9 @@ export const prepareTask = defineTask('prepare-post', preparationGas, (preparati
   try {
     const material = materialIn(bytes);
     if (material === undefined) throw new JobRefused('the upload is neither a table nor a contract');
-    return 'code' in material ? fromContract(material, input, context) : fromTable(material, preparation, context);
+    return 'code' in material
+      ? fromContract(material, preparation, context)
+      : fromTable(material, preparation, context);
   } catch (error) {
     if (error instanceof JobRefused || error instanceof DatasetRefused) {
       throw new TaskRefused(`badJob: ${error.message}`);

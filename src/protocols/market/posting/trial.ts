@@ -3,11 +3,11 @@ import { bundleBatchesMax, bundleBytesMax } from '../exchange/messages.ts';
 import { gasMax } from '../parameters.ts';
 import { trapMeanings } from '../vm/limits.ts';
 import { JobRefused } from '../work-proof/kinds.ts';
-import { fitsWitness, witnessBytesMax } from '../work-proof/referee.ts';
+import { describeWitnessLimit, fitsWitness, witnessLimitOf, type WitnessLimit } from '../work-proof/referee.ts';
 import type { Bundle } from '../work-proof/terms.ts';
 import { stepGasFloor, takeStep } from '../work-proof/training.ts';
 
-export type Tried = Bundle & { readonly state: Uint8Array; readonly steps: number };
+export type Tried = Bundle & WitnessLimit & { readonly state: Uint8Array; readonly steps: number };
 
 /** About two seconds. */
 const trialGasMax = 2_000_000_000;
@@ -21,7 +21,8 @@ const meanings: Readonly<Record<string, string>> = {
   otherSize: 'the stack must end as the next state, with the types and shapes of the first',
 };
 
-function checkSizes({ code, batches, state, steps }: Tried): void {
+function checkSizes(job: Tried): void {
+  const { code, batches, state, steps } = job;
   // The encoding adds at most five bytes to a part.
   const bytes = batches.reduce((sum, batch) => sum + batch.length + 5, code.length + 10);
   if (bytes > bundleBytesMax) {
@@ -39,9 +40,10 @@ function checkSizes({ code, batches, state, steps }: Tried): void {
       `${steps} steps would leave out some of the ${batches.length} batches: take at least as many steps`,
     );
   }
-  if (!fitsWitness({ code, batches, stepGas: 0 }, state)) {
+  if (!fitsWitness({ code, batches, stepGas: 0 }, state, job)) {
     throw new JobRefused(
-      `contract, state and one batch exceed the ${witnessBytesMax} bytes of a witness: make them smaller`,
+      `contract, state and one batch exceed the ${witnessLimitOf(job)} bytes of a witness: make them smaller. ` +
+        describeWitnessLimit(job),
     );
   }
 }

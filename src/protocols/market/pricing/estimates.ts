@@ -4,7 +4,7 @@ import { isLess, minus } from '../../chain/ledger/amounts.ts';
 import { fineFor } from '../audits/fines.ts';
 import { hasRules2, type MarketParameters } from '../parameters.ts';
 import { nextBaseFee } from './base-fee.ts';
-import { auditPayFor, depositFor, escrowOf, payOf, stakeFor, stepsFor, unitsOf } from './prices.ts';
+import { auditPayFor, escrowOf, leaseDepositFor, payOf, stakeFor, stepsFor, unitsOf } from './prices.ts';
 
 export type JobPlan = {
   readonly steps: number;
@@ -16,6 +16,8 @@ export type JobPlan = {
   readonly waitBlocks: number;
   /** The gas per block of the worker. */
   readonly speed: number;
+  /** For a job on several providers: the steps of each ledger job that it is posted as. */
+  readonly pieces?: readonly number[];
 };
 
 /** `baseFee` is for one unit, `burned` for the job, and `total` adds the escrow. */
@@ -63,13 +65,14 @@ function afterFullBlocks(baseFee: Unsigned, blocks: number, { unitsTarget }: Mar
 }
 
 export function estimateOf(plan: JobPlan, parameters: MarketParameters): Estimate | EstimateRefusal {
-  const { steps, stepGas, reward, waitBlocks, speed } = plan;
+  const { steps, stepGas, reward, waitBlocks, speed, pieces = [steps] } = plan;
   if (stepGas > parameters.stepGasMax) return 'stepTooLarge';
   const gas = steps * stepGas;
-  const units = unitsOf(steps, stepGas, parameters);
-  if (units > 2 * parameters.unitsTarget) return 'jobTooLarge';
+  if (unitsOf(steps, stepGas, parameters) > 2 * parameters.unitsTarget) return 'jobTooLarge';
   if (isLess(reward, steps)) return 'rewardTooLow';
-  const leaseSteps = Math.min(steps, stepsFor(speed, stepGas, parameters));
+  const units = pieces.reduce((sum, piece) => sum + unitsOf(piece, stepGas, parameters), 0);
+  const leaseStepsMax = stepsFor(speed, stepGas, parameters);
+  const leaseSteps = Math.min(pieces[0]!, leaseStepsMax);
   const pay = payOf(plan, { first: 0, steps: leaseSteps });
   const escrow = escrowOf(reward, parameters);
   const stake = stakeFor(pay, parameters);
@@ -92,10 +95,10 @@ export function estimateOf(plan: JobPlan, parameters: MarketParameters): Estimat
       pay,
       stake,
       auditPay: auditPayFor(pay, parameters),
-      deposit: depositFor(pay, parameters),
+      deposit: leaseDepositFor(pay, parameters),
       ...(hasRules2(parameters) && { fine }),
     },
-    leases: Math.ceil(steps / leaseSteps),
+    leases: pieces.reduce((sum, piece) => sum + Math.ceil(piece / leaseStepsMax), 0),
     blocks: Math.ceil(gas / speed),
   };
 }

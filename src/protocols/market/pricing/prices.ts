@@ -2,7 +2,8 @@
 import { checkedAdd, checkedScale, fromBigInt, toBigInt, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import { isLess, minus, shareOf, wholeBps } from '../../chain/ledger/amounts.ts';
 import type { MarketJob } from '../entries.ts';
-import type { MarketParameters } from '../parameters.ts';
+import { witnessBounds, type MarketParameters } from '../parameters.ts';
+import { witnessLimitOf } from '../work-proof/referee.ts';
 import type { Span } from '../work-proof/terms.ts';
 
 /** Steps and gas are bounded so that their product is a safe integer. */
@@ -34,6 +35,16 @@ export const auditPayFor = (pay: Unsigned, { auditPayBps }: MarketParameters): U
 export function depositFor(pay: Unsigned, { depositBps, depositMin }: MarketParameters): Unsigned {
   const deposit = shareOf(pay, depositBps);
   return isLess(deposit, depositMin) ? depositMin : deposit;
+}
+
+/**
+ * The deposit of a dispute about a job's lease. The least deposit pays for the defender's upload, and `depositMin` is
+ * that of a witness of 256 KiB, so it grows in proportion to a larger limit.
+ */
+export function leaseDepositFor(pay: Unsigned, parameters: MarketParameters): Unsigned {
+  const deposit = depositFor(pay, parameters);
+  const forUpload = shareOf(parameters.depositMin, witnessLimitOf(parameters), witnessBounds.beforeRules5);
+  return isLess(deposit, forUpload) ? forUpload : deposit;
 }
 
 /** The steps that a worker of this speed does in half the time of a lease; at least one. */

@@ -9,9 +9,10 @@ import type { RequesterOptions } from '../exchange/options.ts';
 import { materialIn, type TableMaterial } from '../posting/material.ts';
 import { fileOfState, marketMarks } from '../posting/model-file.ts';
 import { identifyPost, type Form, type PostInput } from '../posting/operations.ts';
-import { builtInForm, makeForm } from '../posting/tasks.ts';
+import { makeForm } from '../posting/planning.ts';
+import { builtInForm } from '../posting/tasks.ts';
 import { makeJobResult, scoreJobFile, type LeaseShare } from './job-result.ts';
-import { adviseRate } from './tuning.ts';
+import { adviseProviders, adviseRate, isScaled } from './tuning.ts';
 
 type Concluded = { job: string; name?: string | null; status: string; done: number | null; state: string | null };
 
@@ -96,17 +97,25 @@ export class ObservedJobs {
     if (rows === undefined || file === undefined) return undefined;
 
     const pieces = [...(this.#pieces.get(job) ?? [job])].flatMap((id) => this.#jobs.get(id) ?? []);
-    const { providers = 1, rate } = post ?? {};
-    const isSlow = providers > 1 && rate === undefined && options.tuning !== 'scaled' && rows.form.shape === undefined;
+    const advice = post && adviseOnPost(post, rows.form, options);
     const facts = {
       status,
       done: done!,
       hasMoved: pieces[0]?.first !== this.model,
       leases: pieces.flatMap(({ leases }) => [...leases.values()]),
-      ...(isSlow && { advice: adviseRate(rows.form.layers, providers) }),
+      ...(advice && { advice }),
     };
     return { file, result: makeJobResult(facts, scoreJobFile(file, rows.test)) };
   }
+}
+
+/** What a job is told if it may have learnt less than on one provider; otherwise empty. */
+function adviseOnPost(post: PostInput, { layers, shape }: Form, { tuning }: RequesterOptions): string {
+  const { providers = 1, rate } = post;
+  const hasFixedRate = providers > 1 && rate === undefined && !isScaled(tuning) && shape === undefined;
+  const ofRate = hasFixedRate ? adviseRate(layers, providers) : undefined;
+  const ofProviders = adviseProviders(post, layers, tuning === 'matched');
+  return [ofRate, ofProviders].filter((advice) => advice !== undefined).join(' ');
 }
 
 type Rows = { readonly form: Form; readonly test: Dataset };

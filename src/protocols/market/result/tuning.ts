@@ -1,9 +1,23 @@
-/** The defaults of jobs and data leases under `requesters.tuning: scaled`. None of them changes a price. */
+/**
+ * The defaults of jobs and data leases under `requesters.tuning`. Those of `scaled` change no price. `matched` has them
+ * too, and gives a job on several providers more steps, which cost more.
+ */
+
 import { trainingDefaults, type LeaseTraining } from '../home/terms.ts';
+import type { LayerSettings } from '../posting/layer-job.ts';
+import type { Form, PostInput } from '../posting/operations.ts';
+
+/** A value of `requesters.tuning`. */
+export type Tuning = 'matched' | 'scaled' | 'fixed';
+
+/** Whether a tuning has the defaults of `scaled`. */
+export const isScaled = (tuning: Tuning | undefined): boolean => tuning === 'scaled' || tuning === 'matched';
 
 /** A job's first learning rate for one provider, and the most for several. */
 const rates = { linear: { usual: 0.5, most: 2 }, deep: { usual: 0.2, most: 0.8 } } as const;
 const localEpochsMax = 20;
+/** The default rounds under `matched`. Each round makes all providers wait for the slowest. */
+const matchedRounds = 4;
 
 const isLinear = (layers: readonly string[]): boolean => layers.filter((layer) => layer !== 'flatten').length === 1;
 
@@ -17,6 +31,63 @@ export function scaleRate(layers: readonly string[], providers: number): number 
 export const adviseRate = (layers: readonly string[], providers: number): string =>
   `Each shard takes 1/${providers} of the steps, so the fixed default rate learns less than with one provider. ` +
   `At the same price, give the rate ${scaleRate(layers, providers)}, or write requesters.tuning: scaled.`;
+
+/**
+ * How many times the steps of one provider a job on several takes in all.
+ *
+ * The mean of the shards moves as far as one shard does, which is about its rate times its steps. The default rate grows
+ * up to four times, so a shard of a linear model needs as little as a quarter of the steps. The shards of a deep model
+ * drift apart, and their mean keeps only a part of their progress, so they go twice as far. A CNN makes few passes, and is
+ * still learning at its end, so its shards go three times as far. No shard takes more steps than one provider would, and
+ * each takes that many if the rate is stated, because such a rate does not grow.
+ */
+function countStepFactor(layers: readonly string[], { providers = 1, rate }: PostInput): number {
+  if (rate !== undefined) return providers;
+  const { usual, most } = isLinear(layers) ? rates.linear : rates.deep;
+  const atScaledRate = Math.max(1, providers / (most / usual));
+  if (isLinear(layers)) return atScaledRate;
+  const isConvolutional = layers.some((layer) => layer.startsWith('conv'));
+  return Math.min(providers, (isConvolutional ? 3 : 2) * atScaledRate);
+}
+
+/** The settings of a post on a table: those that it states, and the defaults of a tuning for the rest. */
+export function tunePost(input: PostInput, { layers, shape }: Form, tuning: Tuning): PostInput & LayerSettings {
+  const { providers = 1 } = input;
+  const rate = input.rate ?? scaleRate(layers, providers);
+  if (tuning !== 'matched' || providers === 1) {
+    return isScaled(tuning) && shape === undefined ? { ...input, rate } : input;
+  }
+
+  // Half the batch makes the further steps of a deep model cheaper. It suits only the default rate and steps.
+  const statesSchedule = (input.batch ?? input.steps ?? input.rate) !== undefined;
+  const matching = {
+    shards: providers,
+    rounds: input.rounds ?? matchedRounds,
+    stepFactor: countStepFactor(layers, input),
+    halvesBatch: !isLinear(layers) && !statesSchedule,
+  };
+  return { ...input, rate, matching };
+}
+
+/** What a post of these layers is told if it may learn less than on one provider, unless a higher rate would mend that. */
+export function adviseProviders(input: PostInput, layers: readonly string[], isMatched: boolean): string | undefined {
+  const { providers = 1, steps, rounds } = input;
+  const factor = countStepFactor(layers, input);
+  if (providers === 1 || factor === 1) return undefined;
+
+  const risk = `On ${providers} providers this job may learn less than on one`;
+  if (!isMatched) {
+    const remedy = `Write requesters.tuning: matched${steps === undefined ? '' : ', and leave the steps out'}`;
+    return `${risk}. ${remedy}: the job then takes the steps that it needs, and \`orrery market estimate\` shows their price.`;
+  }
+  if (steps !== undefined) {
+    return `${risk}, because they share the stated steps. Leave the steps out, or give ${factor} times those of one provider.`;
+  }
+  if (rounds !== undefined && rounds < matchedRounds) {
+    return `${risk}, because their models are averaged so seldom. Give ${matchedRounds} rounds or more.`;
+  }
+  return undefined;
+}
 
 /**
  * The default epochs of a lease: a higher ε means less noise, which allows more steps. Empty unless the model is linear,

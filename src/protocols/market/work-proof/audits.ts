@@ -8,7 +8,7 @@ import { encode } from '../../../kernel/codec.ts';
 import type { Sha256 } from '../../../kernel/storage/blobs.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
 import { challengeOf, checkedProduct } from './freivalds.ts';
-import { fitsWitness } from './referee.ts';
+import { fitsWitness, type WitnessLimit } from './referee.ts';
 import { stateDigest, type Span, type Work } from './terms.ts';
 import { stateAfter } from './training.ts';
 
@@ -71,9 +71,12 @@ export function checkSegment(
   after: Digest,
   seed: Uint8Array,
   sha256: Sha256 = sha256Pure,
+  limit: WitnessLimit = {},
 ): Finding {
   const state = stateIn(opening);
-  if (state === undefined || !fitsWitness(work, state) || stateDigest(state, sha256) !== before) return 'unreadable';
+  if (state === undefined || !fitsWitness(work, state, limit) || stateDigest(state, sha256) !== before) {
+    return 'unreadable';
+  }
   // One vector serves all products, because only the first false one has to fail.
   const challenge = challengeOf(sha256(encode([seed, sha256(opening)])));
   let at = lengthBytes + state.length;

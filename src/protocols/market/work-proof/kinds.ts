@@ -17,14 +17,14 @@ import {
   surrogateSource,
   trainingSource,
 } from './contracts.ts';
-import { witnessBytesMax } from './referee.ts';
+import { describeWitnessLimit, witnessLimitOf, type WitnessLimit } from './referee.ts';
 import type { Work } from './terms.ts';
 import { takeStep } from './training.ts';
 
 export const jobKinds = ['surrogate', 'softmax', 'mlp'] as const;
 export type JobKind = (typeof jobKinds)[number];
 
-export type JobOptions = {
+export type JobOptions = WitnessLimit & {
   readonly seed: number;
   /** The training set, which `softmax` and `mlp` need. Samples that do not fill a batch are left out. */
   readonly data?: Dataset | undefined;
@@ -51,8 +51,8 @@ export class JobRefused extends Error {
 const codeOf = memoizeByText(64, assembled);
 /** More than any step within `networkLimits` uses. */
 const ampleGas = 2_000_000_000;
-/** The rest of a witness is for the code, the headers of the tensors and the proof of the batch. */
-const stepBytesMax = witnessBytesMax - 2560;
+/** What a witness needs for the code, the headers of the tensors and the proof of the batch. */
+const reservedBytes = 2560;
 const surrogateLanes = 4;
 const surrogateBatches = 2;
 
@@ -118,9 +118,11 @@ function network(kind: JobKind, options: JobOptions, stream: Stream): Made {
   const sizes = kind === 'mlp' ? [features, hidden, data.classes] : [features, data.classes];
   const weights = sizes.slice(1).reduce((sum, outputs, layer) => sum + (sizes[layer]! + 1) * outputs, 0);
   const stepBytes = 2 * weights + batch * (features + 1);
+  const stepBytesMax = witnessLimitOf(options) - reservedBytes;
   if (stepBytes > stepBytesMax) {
     throw new JobRefused(
-      `state and batch have ${stepBytes} bytes, and a referee takes ${stepBytesMax}: choose a smaller batch or model`,
+      `state and batch have ${stepBytes} bytes, and a referee takes ${stepBytesMax}: choose a smaller batch or model. ` +
+        describeWitnessLimit(options),
     );
   }
   const state = encodeTensors(sizes.slice(1).flatMap((outputs, layer) => firstLayer(sizes[layer]!, outputs, stream)));

@@ -52,7 +52,7 @@ it('writes every default into the files of a new market, which has the newest ru
 
   const { ledger } = parse(readFileSync(file('chain.yaml'), 'utf8')) as { ledger: object };
   expect(ledger).toEqual(sectionOf(ledger));
-  expect(ledger).toMatchObject({ minimumFee: 1, market: { rules: 4, panel: 2 } });
+  expect(ledger).toMatchObject({ minimumFee: 1, market: { rules: 5, witnessBytesMax: 1_048_576, panel: 2 } });
   expect(readJson(file('genesis.json'))).toMatchObject({ network: { ledger } });
   expect((await chain('init', file('chain.yaml'))).json['chain']).toBe(made.json['chain']);
 });
@@ -61,7 +61,7 @@ it.each(['requester', 'provider'])('founds a market with no %s of its own', asyn
   const { chain, file } = network();
   const made = await chain('init', '--market', '--validators', '1', '--set', `nodes.${role}=0`);
   expect(made.exitCode, made.words).toBe(0);
-  expect(readFileSync(file('chain.yaml'), 'utf8').includes('tuning: scaled')).toBe(role !== 'requester');
+  expect(readFileSync(file('chain.yaml'), 'utf8').includes('tuning: matched')).toBe(role !== 'requester');
 });
 
 it('keeps the accounts that a scenario gives, and derives those of other nodes', async () => {

@@ -128,3 +128,32 @@ test('under rules 2, an estimate warns of a lease for which a closed seal would 
   expect((await withReward(49, 5_000)).warnings).toEqual([]);
   expect((await withReward(50, 5_000)).warnings).toEqual([expect.stringContaining('may gain by not checking')]);
 });
+
+test("a scenario's post matches its providers from edition 6 on, and the estimate shows the price", async () => {
+  const ofEdition = async (edition: number) => {
+    const post = 'operate.0.input={ table: fruit, layers: [8], providers: 3 }';
+    return JSON.parse(await estimated('first-job', '--set', post, '--set', `edition=${edition}`, '--json'));
+  };
+  const [earlier, matched] = [await ofEdition(5), await ofEdition(6)];
+  expect(earlier).toMatchObject({ tuning: 'scaled', rounds: 2, steps: 500, batch: 32 });
+  expect(earlier.warnings).toEqual([expect.stringContaining('requesters.tuning: matched')]);
+  expect(matched).toMatchObject({ tuning: 'matched', rounds: 4, steps: 1_000, batch: 16, warnings: [] });
+  expect(matched.onOneProvider).toEqual(earlier.onOneProvider);
+  expect(matched.now.total).toBeGreaterThan(matched.onOneProvider.total);
+});
+
+test('the estimate of a table follows the witness of its market', async () => {
+  const table = `--data ${join(import.meta.dirname, '../../../../scenarios/data/fruit.csv')} --label kind`;
+  const words = `estimate ${table} --layers 700,710`;
+  const { stdout } = await market(words, '{ market: { rules: 5 } }');
+  expect(stdout).toContain('deposit of 800');
+  expect(stdout).toContain('A witness has at most 1,048,576 bytes, and its upload may take 3,380 blocks.');
+  expect(await market(words, '{ market: { rules: 4 } }')).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining('ledger.market.witnessBytesMax'),
+  });
+});
+
+test.each(['--providers 2', '--label kind', '--rate 0.1'])('the estimate refuses %s without a table', async (flag) => {
+  expect(await market(`estimate ${flag}`)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('--data') });
+});

@@ -72,9 +72,7 @@ test.skipIf(dataFolder === undefined || !hasModule('numpy'))(
 
     // The user's command lines are split at their spaces, so tabs stand between the words of a layer.
     const layers = 'conv 12 5 stride=2, relu, maxpool 2, dense 10'.replaceAll(' ', '\t');
-    await user.run(
-      `market post scans --layers ${layers} --batch 16 --providers 4 --rounds 3 --name scans --queue --timeout 400`,
-    );
+    await user.run(`market post scans --layers ${layers} --providers 4 --name scans --queue --timeout 400`);
     const model = await user.runForJson<{ accuracy: number; module: string }>('market model scans');
     expect(model).toMatchObject({ status: 'settled', sharding: { shards: 4 } });
 

@@ -9,7 +9,7 @@ import { joiningVerbs } from './joining/verbs.ts';
 import { extendVerify, leaseVerbs } from './leasing/verbs.ts';
 import type { MarketFlags } from './market-scenario.ts';
 import { offerVerbs } from './offering/verbs.ts';
-import { postingVerbs } from './posting/verbs.ts';
+import { postingVerbs, shardFlags, tableFlags } from './posting/verbs.ts';
 import { addToUi, viewingVerbs } from './viewing-verbs.ts';
 
 type End = (exitCode: number) => void;
@@ -27,8 +27,19 @@ const ofScenario = (command: Command): Command =>
 const estimateExample = ["what the scenario's own job costs", 'orrery market estimate lazy-workers'] as const;
 const deterrenceExample = ['whether cheating is a loss', 'orrery market deterrence lazy-workers'] as const;
 
+/** The flags with which `estimate` describes a post. `--batch` and `--steps` serve the built-in contracts too. */
+function postEstimateFlags(): Option[] {
+  const data = new Option('--data <file>', 'the table or folder of images that `orrery market post` would be given');
+  const ofTable = tableFlags().filter((option) => option.name() !== 'batch');
+  return [data, ...ofTable, ...shardFlags()].map((option) =>
+    option.conflicts(['kind', 'stepGas', 'features', 'classes', 'hidden']),
+  );
+}
+
 function addEstimate(market: Command, surroundings: Surroundings, end: End): void {
-  ofScenario(market.command('estimate').description('show the gas, fees, escrow and stake of a job'))
+  const estimate = ofScenario(market.command('estimate').description('show the gas, fees, escrow and stake of a job'));
+  for (const option of postEstimateFlags()) estimate.addOption(option);
+  estimate
     .addOption(
       new Option('--kind <kind>', "the built-in contract (default: the scenario's, or mlp)").choices([
         'surrogate',

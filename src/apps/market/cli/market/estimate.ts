@@ -1,15 +1,19 @@
 /** `orrery market estimate`. */
 import type { Value, ValueMap } from '../../../../kernel/codec.ts';
 import type { Unsigned } from '../../../../kernel/numbers/integers.ts';
-import { counted, groupDigits } from '../../../../kernel/text/plain-words.ts';
+import { counted, groupDigits, printable } from '../../../../kernel/text/plain-words.ts';
 import { byteClassesMax } from '../../../../ml/data/labels.ts';
 import { isLess } from '../../../../protocols/chain/ledger/amounts.ts';
 import { ledgerOptionsOf } from '../../../../protocols/chain/ledger/options.ts';
+import type { LedgerOptions } from '../../../../protocols/chain/ledger/plan.ts';
+import { uploadBlocksOf } from '../../../../protocols/market/audits/uploads.ts';
 import { stepsMax } from '../../../../protocols/market/calls.ts';
 import { tokensOf } from '../../../../protocols/market/economy/profits.ts';
 import { shirkingOf } from '../../../../protocols/market/economy/shirking.ts';
-import { rewardOf } from '../../../../protocols/market/economy/workload.ts';
-import { gasMax, type MarketParameters } from '../../../../protocols/market/parameters.ts';
+import { rewardOf, workloadOf, workloadSection } from '../../../../protocols/market/economy/workload.ts';
+import { gasMax, hasRules5, type MarketParameters } from '../../../../protocols/market/parameters.ts';
+import { rewardAtPrice, stepsOfPieces } from '../../../../protocols/market/posting/judging.ts';
+import type { PlannedJob } from '../../../../protocols/market/posting/planning.ts';
 import {
   estimateOf,
   type Estimate,
@@ -18,21 +22,21 @@ import {
 } from '../../../../protocols/market/pricing/estimates.ts';
 import { networkLimits } from '../../../../protocols/market/work-proof/contracts.ts';
 import { jobDefaults, JobRefused, makeJob, type JobKind } from '../../../../protocols/market/work-proof/kinds.ts';
+import { pickWitnessLimit, type WitnessLimit } from '../../../../protocols/market/work-proof/referee.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import { amountOf, countOf, decimal } from '../../../chain/cli/flags.ts';
 import { show, tableLines } from '../../../chain/cli/outcomes.ts';
-import { jobOfScenario, loadMarket, type MarketFlags, type ScenarioJob } from './market-scenario.ts';
+import { planEstimatedPost, type EstimatedPost } from './estimated-post.ts';
+import { jobOfScenario, loadMarket, type LoadedMarket, type MarketFlags, type ScenarioJob } from './market-scenario.ts';
+import type { PostFlags } from './posting/settings.ts';
 
-export interface EstimateFlags extends MarketFlags {
+export interface EstimateFlags extends MarketFlags, PostFlags {
+  readonly data?: string;
   readonly kind?: JobKind;
-  readonly stepGas?: string;
-  readonly steps?: string;
   readonly features?: string;
   readonly classes?: string;
   readonly hidden?: string;
-  readonly batch?: string;
-  readonly reward?: string;
   readonly baseFee?: string;
   readonly wait: string;
   readonly speed?: string;
@@ -47,7 +51,7 @@ const countOr = (text: string | undefined, flag: string, otherwise: number, leas
   text === undefined ? otherwise : countOf(text, flag, least, most);
 
 /** Gas depends on shapes alone, so one step on zeros measures it. */
-function contractOf(flags: EstimateFlags, job: ScenarioJob | undefined): Contract {
+function contractOf(flags: EstimateFlags, job: ScenarioJob | undefined, limit: WitnessLimit): Contract {
   if (flags.stepGas !== undefined) {
     return {
       words: 'A contract of your own',
@@ -67,7 +71,14 @@ function contractOf(flags: EstimateFlags, job: ScenarioJob | undefined): Contrac
   const data = { channels: 1, height: 1, width: features, classes, labels, values };
   try {
     const declared = kind === 'surrogate' ? job?.workload.stepGas : undefined;
-    const { stepGas } = makeJob(kind, { seed: 0, data, batch, hidden, stepGas: declared }).work;
+    const { stepGas } = makeJob(kind, {
+      seed: 0,
+      data,
+      batch,
+      hidden,
+      stepGas: declared,
+      ...pickWitnessLimit(limit),
+    }).work;
     if (kind === 'surrogate') return { words: 'A surrogate', figures: { kind }, stepGas };
     const layers = kind === 'mlp' ? [features, hidden, classes] : [features, classes];
     const words = `${kind === 'mlp' ? 'An' : 'A'} ${kind} of ${layers.join('-')} with batches of ${batch}`;
@@ -79,13 +90,9 @@ function contractOf(flags: EstimateFlags, job: ScenarioJob | undefined): Contrac
 
 function planOf(
   flags: EstimateFlags,
-  stepGas: number,
-  job: ScenarioJob | undefined,
-  parameters: MarketParameters,
+  { steps, stepGas, reward }: Pick<JobPlan, 'steps' | 'stepGas' | 'reward'>,
+  { baseFee, newcomerSpeed }: MarketParameters,
 ): JobPlan {
-  const { baseFee, newcomerSpeed } = parameters;
-  const steps = countOr(flags.steps, '--steps', job?.workload.steps ?? usual.steps, 1, stepsMax);
-  const reward = job === undefined ? steps : rewardOf({ ...job.workload, steps }, stepGas, parameters);
   return {
     steps,
     stepGas,
@@ -134,14 +141,21 @@ function linesOf(plan: JobPlan, { gas, units, auditBudget, now, atWorst, lease, 
   ];
 }
 
-/** `balance` is `ledger.balance`. */
-function warningsOf({ now, lease }: Estimate, balance: Unsigned, parameters: MarketParameters): string[] {
+/** Says that an amount exceeds the first balance of a node, if it does. `orrery chain init` states each node's own. */
+function describeExcess(amount: Unsigned, node: string, { balance, balances }: LedgerOptions): string | undefined {
+  const key = balances[node] === undefined ? 'ledger.balance' : `ledger.balances.${node}`;
+  const held = amountOf(String(balances[node] ?? balance), key);
+  return isLess(held, amount) ? `exceeds ${key}, which is ${tokens(held)}` : undefined;
+}
+
+function warningsOf({ now, lease }: Estimate, ledger: LedgerOptions, parameters: MarketParameters): string[] {
   const payMax = shirkingOf(parameters)?.payMax ?? Infinity;
   const tempts = `Above a pay of ${groupDigits(payMax)}, an auditor with the least stake may gain by not checking`;
-  const beyond = `exceeds ledger.balance, which is ${tokens(balance)}`;
+  const ofTotal = describeExcess(now.total, 'requester-00', ledger);
+  const ofStake = describeExcess(lease.stake, 'provider-00', ledger);
   return [
-    ...(isLess(balance, now.total) ? [`The total ${beyond}: a sponsor with that balance cannot fund the job.`] : []),
-    ...(isLess(balance, lease.stake) ? [`The stake ${beyond}: such a worker gets shorter leases, or none.`] : []),
+    ...(ofTotal === undefined ? [] : [`The total ${ofTotal}: a sponsor with that balance cannot fund the job.`]),
+    ...(ofStake === undefined ? [] : [`The stake ${ofStake}: such a worker gets shorter leases, or none.`]),
     ...(tokensOf(lease.pay) > payMax ? [`${tempts}: raise plantRateBps or auditPayBps.`] : []),
   ];
 }
@@ -155,23 +169,76 @@ const jsonOf = (figures: ValueMap): ValueMap =>
     }),
   );
 
+function priceOrRefuse(plan: JobPlan, parameters: MarketParameters): Estimate {
+  const found = estimateOf(plan, parameters);
+  if (typeof found !== 'string') return found;
+  throw new CommandRefused(`the ledger would refuse this job: ${refusalWords(found, plan, parameters)}`);
+}
+
+/** What is estimated: the plan of a job, and how it is described in words and in JSON. */
+type Subject = { readonly plan: JobPlan; readonly words: string; readonly figures: ValueMap };
+
+async function describeBuiltIn(
+  market: LoadedMarket,
+  flags: EstimateFlags,
+  surroundings: Surroundings,
+): Promise<Subject> {
+  const { parameters } = market;
+  const job = await jobOfScenario(market, surroundings);
+  const { words, figures, stepGas } = contractOf(flags, job, parameters);
+  const steps = countOr(flags.steps, '--steps', job?.workload.steps ?? usual.steps, 1, stepsMax);
+  const reward = job === undefined ? steps : rewardOf({ ...job.workload, steps }, stepGas, parameters);
+  return { plan: planOf(flags, { steps, stepGas, reward }, parameters), words: `${words}.`, figures };
+}
+
+function describePost({ loaded, parameters }: LoadedMarket, flags: EstimateFlags, post: EstimatedPost): Subject {
+  const { input, tuning, job, alone } = post;
+  const { layers, batch, sharding } = job;
+  const { sections } = loaded.scenario;
+  const price = sections[workloadSection.key] === undefined ? 0 : workloadOf(sections).price;
+  const planPost = (planned: PlannedJob): JobPlan => {
+    const { steps, stepGas } = planned;
+    const reward = input.reward ?? rewardAtPrice(planned, price, parameters);
+    return { ...planOf(flags, { steps, stepGas, reward }, parameters), pieces: stepsOfPieces(planned) };
+  };
+  const plan = planPost(job);
+  const words = `The layers ${printable(layers.join(', '))}, with batches of ${batch}, under the tuning ${tuning}.`;
+  const figures = { kind: 'layers', layers, batch, tuning };
+  if (sharding === undefined || alone === undefined) return { plan, words, figures };
+
+  const { shards: providers, rounds } = sharding;
+  const totalOnOne = priceOrRefuse(planPost(alone), parameters).now.total;
+  const comparison = `One provider would take ${counted(alone.steps, 'step')}, for a total of ${tokens(totalOnOne)}.`;
+  return {
+    plan,
+    words: `${words}\n${providers} providers share the steps, in ${counted(rounds, 'round')}. ${comparison}`,
+    figures: { ...figures, ...jsonOf({ providers, rounds, onOneProvider: { steps: alone.steps, total: totalOnOne } }) },
+  };
+}
+
+/** The limit of a witness and the time for its upload. Before rules 5 neither follows from a parameter. */
+function describeWitness(parameters: MarketParameters): { readonly lines: string[]; readonly figures: ValueMap } {
+  if (!hasRules5(parameters)) return { lines: [], figures: {} };
+  const { witnessBytesMax } = parameters;
+  const uploadBlocks = uploadBlocksOf(parameters);
+  const line = `A witness has at most ${groupDigits(witnessBytesMax)} bytes, and its upload may take ${groupDigits(uploadBlocks)} blocks.`;
+  return { lines: [line], figures: { witnessBytesMax, uploadBlocks } };
+}
+
 export async function estimate(scenario: string, flags: EstimateFlags, surroundings: Surroundings): Promise<number> {
   const market = await loadMarket(scenario, flags, surroundings);
   const { parameters, loaded } = market;
-  const job = await jobOfScenario(market, surroundings);
-  const contract = contractOf(flags, job);
-  const plan = planOf(flags, contract.stepGas, job, parameters);
-  const found = estimateOf(plan, parameters);
-  if (typeof found === 'string') {
-    throw new CommandRefused(`the ledger would refuse this job: ${refusalWords(found, plan, parameters)}`);
-  }
+  const post = await planEstimatedPost(market, flags, surroundings);
+  const { plan, words, figures } =
+    post === undefined ? await describeBuiltIn(market, flags, surroundings) : describePost(market, flags, post);
+  const found = priceOrRefuse(plan, parameters);
+
   const { steps, stepGas, reward, waitBlocks, speed } = plan;
-  const warnings = warningsOf(
-    found,
-    amountOf(String(ledgerOptionsOf(loaded.scenario.sections).balance), 'ledger.balance'),
-    parameters,
-  );
-  const json = { ...contract.figures, ...jsonOf({ steps, stepGas, reward, waitBlocks, speed, ...found }), warnings };
-  const lines = [`${contract.words}.`, ...linesOf(plan, found), ...warnings];
+  const ledger = ledgerOptionsOf(loaded.scenario.sections);
+  const warnings = [...warningsOf(found, ledger, parameters), ...(post?.advice === undefined ? [] : [post.advice])];
+  const witness = describeWitness(parameters);
+  const prices = jsonOf({ steps, stepGas, reward, waitBlocks, speed, ...found });
+  const json = { ...figures, ...prices, ...witness.figures, warnings };
+  const lines = [...words.split('\n'), ...linesOf(plan, found), ...witness.lines, ...warnings];
   return show(() => ({ json, lines }), flags.json === true, surroundings.terminal);
 }

@@ -2,7 +2,7 @@
  * Reads the market of a scenario. Parameters under which cheating pays are read too, so that a verb can say what is
  * wrong with them.
  */
-import { SectionRefused } from '../../../../authoring/protocols/define.ts';
+import { SectionRefused, type PrepareInput } from '../../../../authoring/protocols/define.ts';
 import { featuresPerSample } from '../../../../ml/data/dataset.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { ledgerOptionsOf } from '../../../../protocols/chain/ledger/options.ts';
@@ -58,31 +58,39 @@ export async function loadMarket(
   return { loaded, parameters };
 }
 
+/** Reads the data files of the scenario's requesters, and gives them to `load`. Throws `CommandRefused`. */
+export async function loadRequesterData<Data>(
+  { loaded: { scenario, registry, place } }: LoadedMarket,
+  { terminal }: Surroundings,
+  load: (input: Pick<PrepareInput, 'files' | 'gunzip'>) => Data,
+): Promise<Data> {
+  const read = await readDataFiles(scenario, registry, place, dataFoldersOf(terminal.environment));
+  if (read.kind === 'refused') throw refused(read.problems);
+  try {
+    return load({ files: read.files, gunzip: gunzipData });
+  } catch (error) {
+    throw error instanceof SectionRefused
+      ? refused([{ ...place([requestersSection.key, ...error.path]), message: error.message }])
+      : error;
+  }
+}
+
 /** Undefined if the scenario has no section `market`. Throws `CommandRefused`. */
 export async function jobOfScenario(
-  { loaded }: LoadedMarket,
-  { terminal }: Surroundings,
+  market: LoadedMarket,
+  surroundings: Surroundings,
 ): Promise<ScenarioJob | undefined> {
-  const { scenario, registry, place } = loaded;
-  const { sections } = scenario;
+  const { sections } = market.loaded.scenario;
   if (sections[workloadSection.key] === undefined) return undefined;
   const workload = workloadOf(sections);
   const requesters = sections[requestersSection.key];
   if (requesters === undefined) return { workload };
   const shape = requesterOptionsOf(sections);
   if (workload.kind === 'surrogate') return { workload, shape };
-  const read = await readDataFiles(scenario, registry, place, dataFoldersOf(terminal.environment));
-  if (read.kind === 'refused') throw refused(read.problems);
-  try {
-    const { train } = requesterDataOf(requesters, { files: read.files, gunzip: gunzipData });
-    return {
-      workload,
-      shape,
-      data: { features: featuresPerSample(train), classes: train.classes, rows: train.labels.length },
-    };
-  } catch (error) {
-    throw error instanceof SectionRefused
-      ? refused([{ ...place([requestersSection.key, ...error.path]), message: error.message }])
-      : error;
-  }
+  const { train } = await loadRequesterData(market, surroundings, (input) => requesterDataOf(requesters, input));
+  return {
+    workload,
+    shape,
+    data: { features: featuresPerSample(train), classes: train.classes, rows: train.labels.length },
+  };
 }

@@ -9,7 +9,8 @@ import { prepareNode } from '../../../../../live/service/run-node.ts';
 import { superviseMachine } from '../../../../../live/service/supervisor/machine.ts';
 import { accountKey, parametersKey } from '../../../../../protocols/chain/ledger/entries.ts';
 import { memberKey } from '../../../../../protocols/market/entries.ts';
-import { hasRules4 } from '../../../../../protocols/market/parameters.ts';
+import { hasRules4, type MarketParameters } from '../../../../../protocols/market/parameters.ts';
+import { leaseDepositFor } from '../../../../../protocols/market/pricing/prices.ts';
 import { problemText } from '../../../../../scenario/problems.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../../terminal/exit-codes.ts';
@@ -27,11 +28,13 @@ import type { JoinCall } from './verbs.ts';
 
 /** A member begins with the fees of this many transactions, and the deposits of this many disputes. */
 const reserve = { transactions: 600, disputes: 2 };
+/** Where a large witness raises the deposit, the reserve still covers one dispute and this many transactions. */
+const transactionsOfDispute = 200;
 
 interface Plan extends Contents {
   readonly file: string;
   readonly settings: Settings;
-  readonly depositMin: number;
+  readonly market: MarketParameters;
   /** An account has one membership. An owner's may move to a new node, since each product names its own. */
   readonly hasOwnersStake: boolean;
 }
@@ -59,7 +62,14 @@ async function planOf(call: JoinCall, given: string | undefined, address: string
   const settings = settingsOf(call, { role, address, before, network: genesis.network, parameters });
   const wallet = flags.wallet === undefined ? undefined : walletOf(flags.wallet, call);
   const hasOwnersStake = role === 'owner' && hasRules4(parameters);
-  return { file, role, genesis, scenarioText, wallet, settings, hasOwnersStake, depositMin: parameters.depositMin };
+  return { file, role, genesis, scenarioText, wallet, settings, hasOwnersStake, market: parameters };
+}
+
+/** The tokens that a member needs beside its stake, if a transaction costs `fee`. */
+function reserveOf(market: MarketParameters, fee: number): number {
+  const usual = reserve.transactions * fee + reserve.disputes * market.depositMin;
+  const forOneDispute = transactionsOfDispute * fee + Number(toBigInt(leaseDepositFor(0, market)));
+  return Math.max(usual, forOneDispute);
 }
 
 /** Writes the folder once the chain has answered. Returns how to watch a member, and undefined for another role. */
@@ -81,7 +91,7 @@ async function prepare(given: JoinCall, plan: Plan): Promise<Watching | undefine
   const wallet = walletFileOf(role, call);
   const words = `${node} is on the chain ${chain}.\nIts account ${account} has ${balance} tokens, and ${wallet} spends them.`;
   tell(call, 'ready', { node, chain, account, balance, wallet }, words);
-  const fees = reserve.transactions * Number(toBigInt(parameters.minimumFee)) + reserve.disputes * plan.depositMin;
+  const fees = reserveOf(plan.market, Number(toBigInt(parameters.minimumFee)));
   if (plan.hasOwnersStake && member?.role !== 'owner') checkMember(member, node, account);
   if (stake !== undefined) {
     if (member?.role === 'owner') {

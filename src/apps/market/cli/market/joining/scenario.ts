@@ -37,7 +37,7 @@ function scenarioText({ network }: OpenGenesis, file: string, strangerRole: stri
     chain: { statusEvery: `${network.statusEveryUs}us` },
     ledger: network.ledger,
     market: { jobs: 0 },
-    ...(strangerRole === 'requester' && { requesters: { result: 'full', tuning: 'scaled' } }),
+    ...(strangerRole === 'requester' && { requesters: { result: 'full', tuning: 'matched' } }),
     ...(strangerRole === 'owner' && { owner: { result: 'full' } }),
     expect: [{ sometimes: 'member-joined' }],
   };

@@ -68,7 +68,12 @@ function refuseLikelyNumbers({ encoding }: LoadedParts): void {
   );
 }
 
-async function readTable({ flags, terminal }: Call<MaterialFlags>, file: string, seed: number): Promise<Uint8Array> {
+/** Reads a table or a folder of images. Throws `CommandRefused`. */
+export async function readTable(
+  { flags, terminal }: { readonly flags: MaterialFlags; readonly terminal: Call['terminal'] },
+  file: string,
+  seed: number,
+): Promise<LoadedParts> {
   if (!existsSync(file) && findDataset(file) === undefined) {
     throw new CommandRefused(`${printable(file)} does not exist`);
   }
@@ -86,7 +91,7 @@ async function readTable({ flags, terminal }: Call<MaterialFlags>, file: string,
     if (flags.predict === undefined && !words.dataset.startsWith('images:')) refuseLikelyNumbers(parts);
     for (const note of [...notes, ...notesOnData(words, input), ...tableAdvice(words)]) terminal.words(withFlags(note));
     terminal.words(printable(tableWords(parts)));
-    return packTable(parts);
+    return parts;
   } catch (error) {
     throw error instanceof SectionRefused ? new CommandRefused(withFlags(error.message)) : error;
   }
@@ -121,7 +126,7 @@ function batchesIn(file: string): Uint8Array[] {
 export async function readMaterial(call: Call<MaterialFlags>, file: string, seed: number): Promise<Uint8Array> {
   const { state, batches } = call.flags;
   if (state === undefined && batches === undefined && !/\.(?:asm|ovm)$/iu.test(file)) {
-    return readTable(call, file, seed);
+    return packTable(await readTable(call, file, seed));
   }
   if (state === undefined || batches === undefined) {
     throw new CommandRefused('a contract needs both --state and --batches');

@@ -1,9 +1,5 @@
 /** `orrery market post`: hands a job to the requester's node, and waits until it is funded. */
 import { counted, printable } from '../../../../../kernel/text/plain-words.ts';
-import { stepsMax } from '../../../../../protocols/market/calls.ts';
-import { lifeBlocksMax } from '../../../../../protocols/market/jobs/jobs.ts';
-import { gasMax } from '../../../../../protocols/market/parameters.ts';
-import { rateBounds } from '../../../../../protocols/market/posting/layer-contract.ts';
 import {
   pieceBytesMax,
   uploadBytesMax,
@@ -11,61 +7,19 @@ import {
   type PostInput,
   type Quote,
 } from '../../../../../protocols/market/posting/operations.ts';
-import { roundsMax, shardsMax } from '../../../../../protocols/market/posting/shards.ts';
-import { networkLimits } from '../../../../../protocols/market/work-proof/contracts.ts';
+import { adviseProviders } from '../../../../../protocols/market/result/tuning.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
-import { countOf, decimal, type Call } from '../../../../chain/cli/flags.ts';
+import { decimal, type Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed, tableLines, type Shown } from '../../../../chain/cli/outcomes.ts';
 import { digestOf } from '../../vm/files.ts';
 import { modelCommandOf } from '../party.ts';
-import { readMaterial, type MaterialFlags } from './material.ts';
+import { readMaterial } from './material.ts';
 import { jobJson, Requester, standingWords, titleOf } from './requester.ts';
-
-type Counts = 'batch' | 'seed' | 'steps' | 'providers' | 'rounds' | 'stepGas' | 'reward' | 'baseFeeMax' | 'lifeBlocks';
-type PostFlags = MaterialFlags & { readonly [Flag in Counts | 'layers' | 'rate' | 'name']?: string } & {
-  readonly queue?: boolean;
-};
+import { settingsOf, type PostFlags } from './settings.ts';
 
 /** Members that were started together with the command need some blocks to join. */
 const joiningMs = 30_000;
 const lackingMembers: ReadonlySet<string> = new Set(['noProvider', 'tooFewAuditors']);
-
-function rateOf(text: string): number {
-  const { minimum, maximum } = rateBounds;
-  if (Number(text) >= minimum && Number(text) <= maximum) return Number(text);
-  throw new CommandRefused(
-    `--rate is "${printable(text)}": write a number from ${minimum} to ${maximum}, with a point`,
-  );
-}
-
-/** The brackets of a list that was copied from a scenario may stay. */
-const layersIn = (text: string): string[] =>
-  text
-    .replace(/^\s*\[(.*)\]\s*$/su, '$1')
-    .split(',')
-    .map((layer) => layer.trim())
-    .filter((layer) => layer !== '');
-
-function settingsOf(flags: PostFlags): PostInput {
-  const { name, layers, rate, queue } = flags;
-  const count = (key: Counts, flag: string, least: number, most?: number): PostInput =>
-    flags[key] === undefined ? {} : { [key]: countOf(flags[key], flag, least, most) };
-  return {
-    ...(name !== undefined && { name }),
-    ...(layers !== undefined && { layers: layersIn(layers) }),
-    ...(rate !== undefined && { rate: rateOf(rate) }),
-    ...(queue === true && { queue }),
-    ...count('batch', '--batch', 1, networkLimits.batch),
-    ...count('seed', '--seed', 0, 0xffff_ffff),
-    ...count('steps', '--steps', 1, stepsMax),
-    ...count('providers', '--providers', 1, shardsMax),
-    ...count('rounds', '--rounds', 1, roundsMax),
-    ...count('stepGas', '--step-gas', 1, gasMax),
-    ...count('reward', '--reward', 1),
-    ...count('baseFeeMax', '--base-fee-max', 0),
-    ...count('lifeBlocks', '--life-blocks', 1, lifeBlocksMax),
-  };
-}
 
 /** The node says where to go on, so an upload that was cut off resumes. */
 async function send(requester: Requester, upload: string, bytes: Uint8Array): Promise<void> {
@@ -130,7 +84,9 @@ export async function post(call: Call<PostFlags>, file: string): Promise<Shown> 
     );
   }
   const requester = new Requester(call);
-  const { isNew, quote, ...first } = await accepted(call, requester, settings, bytes);
+  const { isNew, quote, tuning, ...first } = await accepted(call, requester, settings, bytes);
+  const advice = isNew && quote?.layers ? adviseProviders(settings, quote.layers, tuning === 'matched') : undefined;
+  if (advice !== undefined) call.terminal.words(`warning: ${advice}`);
   const isDecided = ({ status }: JobSummary): boolean => !['posting', 'draft', 'ending'].includes(status);
   const job = await requester.follow(first, isDecided, 'The requester goes on. Repeating the command pays only once');
   if (!job.isOpen && job.status !== 'settled') {

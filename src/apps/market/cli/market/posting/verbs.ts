@@ -3,7 +3,8 @@ import { Option } from 'commander';
 import { repeated, type Verb } from '../../../../chain/cli/commands.ts';
 import { partyFlags } from '../party-flags.ts';
 
-const tableFlags = (): Option[] => [
+/** The flags that say how a table is read and trained. */
+export const tableFlags = (): Option[] => [
   repeated('--label <column>', 'the column to predict, or each of them for numbers'),
   new Option(
     '--layers <layers>',
@@ -34,15 +35,23 @@ const waiting = (seconds: number): Option =>
 /** For commands that ask no validator. */
 const requesterFlags = (): Option[] => partyFlags().filter((option) => !['node', 'checkpoint'].includes(option.name()));
 
+/** The flags that divide a job among providers. */
+export const shardFlags = (): Option[] => [
+  new Option('--providers <n>', 'divide the batches and steps into shards, which providers train side by side'),
+  new Option(
+    '--rounds <n>',
+    'with --providers: how often the states of the shards are averaged (default: 2; 4 for layers under the tuning matched)',
+  ),
+];
+
 const postFlags = (): Option[] => [
   ...tableFlags().map((option) => option.conflicts(['state', 'batches'])),
   ...contractFlags(),
   new Option(
     '--steps <n>',
-    'training steps (default: 60 passes over the data, or 8 for a CNN, within 500 to 20000; one for a contract)',
+    'training steps (default: 60 passes over the data, or 8 for a CNN, within 500 to 20000, and more for several providers; one for a contract)',
   ),
-  new Option('--providers <n>', 'divide the batches and steps into shards, which providers train side by side'),
-  new Option('--rounds <n>', 'with --providers: how often the states of the shards are averaged (default: 2)'),
+  ...shardFlags(),
   new Option('--reward <amount>', 'the pay for the whole job (default: by market.price, at least one token a step)'),
   new Option('--base-fee-max <amount>', 'the highest base fee at which it is funded (default: market.baseFeeMax)'),
   new Option(
