@@ -486,9 +486,9 @@ entries:
     retention: Until the owner removes them.
     deletion: Run orrery peer peers remove, or remove the peer's folder.
   - kind: record
-    names: [work/bundle/*, work/shard/*, work/point/*, work/dataset, work/training]
+    names: [work/bundle/*, work/installed/*, work/shard/*, work/point/*, work/dataset, work/training]
     roles: [peer]
-    holds: Bundles, data sets and models that peers sent each other, unencrypted
+    holds: Bundles, data sets and models that peers sent each other, and the bundles that the owner installed, unencrypted
     personal: derived
     purpose: Peers train together.
     retention: Until the owner removes or replaces them.

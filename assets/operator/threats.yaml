@@ -270,6 +270,15 @@ boundaries:
           test/protocols/peers/bundles/bundles.test.ts: ['refuses with %s (%#)']
           test/compute/trainers.long.test.ts: ['a run folder with missing or damaged answers says so, and does not start its command']
           test/scenario/projects.test.ts: ['a run is foreign once it is copied or edited, or names another folder']
+      - id: job-bundle-runs
+        category: elevation of privilege
+        threat: A peer sends code to a worker, or replaces code that the worker's owner has read.
+        control: A bundle runs only while the owner's installation names the digest of its files. No message of a peer installs one.
+        remaining: Installed code has no sandbox, and every authorised peer can train with it.
+        tests:
+          test/protocols/peers/bundles/installing.test.ts:
+            - a bundle runs only once it is installed, and the waiting training then goes on
+            - neither version of a changed bundle runs until the owner installs the new digest
       - id: job-tested-program
         category: elevation of privilege
         threat: A Node program under test, or one of its packages, reaches the files or the network of the machine.

@@ -21,12 +21,14 @@ import {
 } from '../kernel/user-code/programs.ts';
 import { warnOnce } from '../kernel/user-code/user-calls.ts';
 import { createAbort, findAbort, RunAborted, type Abort } from '../kernel/verdicts/aborts.ts';
+import { ownCommandWords, ownModule } from '../platform/own-processes.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { AnswersInFolder, AnswersInMemory, type Answers } from '../platform/subprocesses/kept-answers.ts';
 import { stopIdlePrograms, type ProgramPool } from '../platform/subprocesses/program-pool.ts';
 import type { CallOptions } from '../platform/subprocesses/program-process.ts';
 import { dropSpareReply, releaseReply } from '../platform/subprocesses/reply-memory.ts';
+import { shellWord } from '../platform/user-shell.ts';
 import type { Program } from '../scenario/subprocesses/programs.ts';
 import { startBackends } from './backends.ts';
 import { collectSoonAfter, eventLoopGarbage } from './blob-garbage.ts';
@@ -302,6 +304,13 @@ function releaseReplies(answers: readonly ProgramAnswer[], { made }: Computed, i
   }
 }
 
+/** Gives a packed program without a command that of Orrery's process for tasks. */
+function withCommand(request: ProgramRequest): ProgramRequest {
+  if (request.packed?.command !== null) return request;
+  const words = ownCommandWords(ownModule('./task-process', import.meta.url));
+  return { ...request, packed: { ...request.packed, command: words.map(shellWord).join(' ') } };
+}
+
 /** Runs a task with the answers so far: to its end, or to the request of its next call. */
 function attempt(
   task: TaskDefinition,
@@ -315,7 +324,7 @@ function attempt(
   let wanted: (() => ProgramRequest) | undefined;
   const call: ProgramCall = (request) => {
     if (left.length > 0) return left.shift()!;
-    wanted ??= request;
+    wanted ??= () => withCommand(request());
     throw waitsForProgram;
   };
   const answer = runWithProgram(call, () =>

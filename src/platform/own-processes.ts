@@ -20,6 +20,9 @@ export function forkOwn(entry: URL, parameters: readonly string[], options: Fork
   return fork(entry, parameters, { serialization: 'advanced', ...options, execArgv: [...preloads, ...flags] });
 }
 
+/** The words of a command that starts the module. */
+export const ownCommandWords = (entry: URL): string[] => [process.execPath, ...preloads, fileURLToPath(entry)];
+
 /** The flags by which the user has chosen how Node compiles WebAssembly. */
 export const wasmFlags: readonly string[] = process.execArgv.filter((flag) => /^--[\w-]*(?:wasm|liftoff)/u.test(flag));
 

@@ -21,10 +21,12 @@ function withTexts(result: Value): Value {
 
 /**
  * Only `orrery peer` puts files into a node's store, so such fields are left out, with the operations that need one.
+ * So are the operations that run code: a stored scenario must not start a command that its user was not asked about.
  */
 export function hostedOperationsOf(operations: readonly PeerOperation[]): Record<string, HostedOperation> {
   const hosted: Record<string, HostedOperation> = {};
-  for (const { name, about, input: whole, readOnly = false, privateFields = [] } of operations) {
+  for (const { name, about, input: whole, readOnly = false, privateFields = [], runsCode } of operations) {
+    if (runsCode === true) continue;
     const files = Object.values(whole.fields).filter(isFile);
     if (files.some(({ ast }) => ast.context?.isOptional !== true)) continue;
     const others = Object.entries(whole.fields).filter(([, field]) => !isFile(field));

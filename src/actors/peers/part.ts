@@ -92,6 +92,8 @@ export interface PeerOperation {
   readonly privateFields?: readonly string[];
   /** Whether it changes nothing. */
   readonly readOnly?: boolean;
+  /** Whether its input names code to run. Only the peer's own API takes it, and neither a scenario nor a control API. */
+  readonly runsCode?: boolean;
 }
 
 export interface Operation<State> extends PeerOperation {

@@ -24,7 +24,7 @@ import { loadScenario } from '../../scenario/load.ts';
 import { prepareSections, specificationsOf } from '../../scenario/prepare.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { ownRolesOf } from '../../scenario/roles/role-files.ts';
-import { programOfNodes } from '../../scenario/subprocesses/programs.ts';
+import { programOfNodes, programOfTasks } from '../../scenario/subprocesses/programs.ts';
 import { ActorCalls, type PeerIncarnation } from './actor-calls.ts';
 import type { SeedLinks } from './discovery/seed-links.ts';
 import type { Listen } from './folder.ts';
@@ -124,7 +124,8 @@ export class LonePeer implements OperatedPeer {
     const direct = await loadPeer(allowed, false);
     this.#scenarios = { direct, proxied: await loadPeer(allowed, true) };
     this.#pool = computeThreads(1, ownRolesOf(direct.scenario, file), false, ['peer']);
-    this.#trainer = new ProgramRunner(programOfNodes(direct.scenario, direct.registry, file));
+    const trainer = programOfNodes(direct.scenario, direct.registry, file);
+    this.#trainer = new ProgramRunner(trainer ?? programOfTasks(direct.registry.tasks.values()));
     this.#launched = await this.#supervisor.launch(
       (words) => new OperationRefused('broken', `the peer crashed: ${words}`),
     );

@@ -15,6 +15,7 @@ const words: ReadonlyMap<string, string> = new Map(
     nodeStopped: 'the node has stopped or is restarting',
     tooManyOperations: 'too many operations at once: wait for one to end',
     tooLarge: 'the input is too large',
+    deviceFailed: 'the computation was interrupted, as it is when an installed bundle changes: try again',
     saveFailed: diskFailed,
     diskFull: diskFailed,
     noIdentity: 'the node can neither load nor store its key: check the disk, and the file "vault" in its folder',
@@ -74,12 +75,14 @@ const kinds: ReadonlyMap<string, RefusalKind> = new Map([
   ['badInput', 'invalid'],
 ]);
 
-/** A reason that is a sentence already stays as it is, except for the cause of a failed dial. */
+const ownBundleAdvice =
+  '; a coordinator trains too, so it installs the archive that it sent with "orrery peer bundle install --tar FILE"';
+
+/** A reason that is a sentence already stays as it is, except for the cause of a failed dial and a missing model. */
 export function refusalFor(reason: string): OperationRefused {
-  const explained = reason.replaceAll(
-    /it cannot be reached(?= \((\w+)\))/gu,
-    (plain, cause: string) => words.get(cause) ?? plain,
-  );
+  const explained = reason
+    .replaceAll(/it cannot be reached(?= \((\w+)\))/gu, (plain, cause: string) => words.get(cause) ?? plain)
+    .replace(/^the peer's owner has not allowed the model (?!(?:softmax|mlp|cnn|layers) ).*/u, `$&${ownBundleAdvice}`);
   const message = reason.includes(' ') ? explained : `${words.get(reason) ?? 'the operation was declined'} (${reason})`;
   return new OperationRefused(kinds.get(reason) ?? 'declined', message, reason);
 }

@@ -53,6 +53,8 @@ export interface TaskDefinition {
   decidingPartOf?(input: Value): Value;
   /** Whether it calls the scenario's program for this input (kernel/user-code/programs). */
   asksProgram?(input: Value): boolean;
+  /** @internal Whether an input may bring a `PackedProgram`, which a live node runs even if its scenario names no program. */
+  readonly bringsPrograms?: boolean;
   /**
    * For a task whose program keeps something, and names it as `provides` in its reply: the request that makes it again.
    * It is sent when the reply to another task says that the program `lacks` that name.

@@ -14,6 +14,18 @@ import type { AbortCode } from '../verdicts/aborts.ts';
 export interface ProgramRequest {
   readonly head: ValueMap;
   readonly body: readonly Uint8Array[];
+  /** The program that gets the request in place of the scenario's. */
+  readonly packed?: PackedProgram;
+}
+
+/** A program whose files a task brings along. Each of its processes runs in a new temporary folder with these files. */
+export interface PackedProgram {
+  /** Programs with the same id have the same files and command, and so share their processes. */
+  readonly id: string;
+  /** The paths are relative, and stay within the folder. */
+  readonly files: readonly { readonly path: string; readonly bytes: Uint8Array }[];
+  /** A shell command. Null stands for Orrery's own process that computes tasks (packed-tasks.ts). */
+  readonly command: string | null;
 }
 
 /** Untrusted: only its framing has been checked. */
@@ -46,6 +58,17 @@ export function runWithProgram<T>(call: ProgramCall, run: () => T): T {
     return run();
   } finally {
     current = undefined;
+  }
+}
+
+/** Runs a part of a task whose calls go to a packed program. */
+export function runWithPackedProgram<T>(packed: PackedProgram, run: () => T): T {
+  const outer = current;
+  current = outer && ((request) => outer(() => ({ ...request(), packed })));
+  try {
+    return run();
+  } finally {
+    current = outer;
   }
 }
 

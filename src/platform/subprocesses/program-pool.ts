@@ -5,11 +5,13 @@
  * Every request says all that its answer depends on, so any process of a command serves any node and any run. Idle
  * processes are therefore shared by the runs of a hunt or study, which spares each run a start of seconds. Only a program
  * that reads sites itself has processes for each site, because it may keep what it has read. A caller with
- * `OwnProcesses` shares no variables with any other.
+ * `OwnProcesses` shares no variables with any other. A packed program has processes of its own.
  */
-import { resolve as resolvePath } from 'node:path';
-import type { ProgramAnswer, ProgramRequest } from '../../kernel/user-code/programs.ts';
-import { temporaryPlace } from '../guard.ts';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join, resolve as resolvePath } from 'node:path';
+import { present } from '../../kernel/assert.ts';
+import type { PackedProgram, ProgramAnswer, ProgramRequest } from '../../kernel/user-code/programs.ts';
+import { temporaryPlace, type TemporaryPlace } from '../guard.ts';
 import { choosePython } from './program-environment.ts';
 import { ProgramProcess, type CallOptions } from './program-process.ts';
 
@@ -22,7 +24,7 @@ export interface ProgramSites {
   readonly first: string | undefined;
 }
 
-/** By site, the processes that serve one caller alone. */
+/** By site or by the id of a packed program, the processes that serve one caller alone. */
 export type OwnProcesses = Map<string | undefined, ProgramProcess>;
 
 /** Idle processes beyond those of `processes`. Further sites start one for each call. */
@@ -38,6 +40,8 @@ export interface PoolOptions {
   readonly folder: string;
   /** See `ProgramDefinition`. */
   readonly pythonProject?: string;
+  /** See `ProgramDefinition`. */
+  readonly isPacked?: boolean;
   /** Maximum number of concurrent calls. */
   readonly processes: number;
 }
@@ -56,6 +60,39 @@ export async function stopIdlePrograms(): Promise<void> {
   for (const child of idle?.processes ?? []) retire(child);
   idle = undefined;
   await Promise.all(stopping);
+}
+
+/** What a process serves: a packed program, a site, or else every request for the pool's command. */
+type Purpose = { readonly packed: PackedProgram | undefined; readonly site: string | undefined };
+
+const keyOf = ({ packed, site }: Purpose): string | undefined => packed?.id ?? site;
+
+/** The id of the packed program that a process runs. */
+const packedIds = new WeakMap<ProgramProcess, string>();
+
+/** The files of a packed program could not be written. */
+class UnpackingFailed extends Error {}
+
+/** Each process gets the files anew, so that nothing which an earlier one has written or changed is run. */
+function startPacked({ id, files, command }: PackedProgram): ProgramProcess {
+  let folder: TemporaryPlace | undefined;
+  try {
+    folder = temporaryPlace('packed');
+    for (const { path, bytes } of files) {
+      mkdirSync(dirname(join(folder.path, path)), { recursive: true });
+      writeFileSync(join(folder.path, path), bytes, { flag: 'wx' });
+    }
+  } catch (error) {
+    folder?.remove();
+    throw new UnpackingFailed(
+      `could not be unpacked into a temporary folder (${(error as NodeJS.ErrnoException).code})`,
+    );
+  }
+  const child = new ProgramProcess(present(command, 'the command of a packed program'), folder.path);
+  packedIds.set(child, id);
+  // The guard of the folder removes it later if the program has left something that is hard to remove.
+  child.ended.then(folder.remove).catch(() => {});
+  return child;
 }
 
 export class ProgramPool {
@@ -88,16 +125,22 @@ export class ProgramPool {
     try {
       if (options.signal?.aborted === true) return { fault: 'was interrupted' };
       const made = request();
+      const { packed } = made;
+      if (packed === undefined && this.#options.isPacked === true) return { fault: 'is not installed' };
       const site = this.#siteOf(made);
+      const purpose = { packed, site };
       const child =
         own === undefined
-          ? (this.#take(site, false) ?? this.#start(site, false))
-          : await this.#takeOwn(own, site, options);
+          ? (this.#take(purpose, false) ?? this.#start(purpose, false))
+          : await this.#takeOwn(own, purpose, options);
       const head = { ...made.head, ...(site !== undefined && { site }), ...(this.#options.isLive && { live: true }) };
       this.#calling.add(child);
       const answer = await child.call({ ...made, head }, options).finally(() => this.#calling.delete(child));
       if (own === undefined || !child.isUsable) this.#keep(child);
       return answer;
+    } catch (error) {
+      if (error instanceof UnpackingFailed) return { fault: error.message };
+      throw error;
     } finally {
       const next = this.#queue.shift();
       if (next === undefined) this.#busy -= 1;
@@ -139,18 +182,20 @@ export class ProgramPool {
     return head['call'] === 'initialize' ? sites?.first : sites?.byNode.get(String(head[sites.nodeField]));
   }
 
-  async #takeOwn(own: OwnProcesses, site: string | undefined, options: CallOptions): Promise<ProgramProcess> {
-    if (own.get(site)?.isUsable === true) return own.get(site)!;
-    const used = this.#take(site, true);
+  async #takeOwn(own: OwnProcesses, purpose: Purpose, options: CallOptions): Promise<ProgramProcess> {
+    const key = keyOf(purpose);
+    if (own.get(key)?.isUsable === true) return own.get(key)!;
+    const used = this.#take(purpose, true);
     const isCleared =
       used !== undefined && 'head' in (await used.call({ head: { call: 'restart' }, body: [] }, options));
     if (used !== undefined && !isCleared) retire(used);
-    return own.set(site, isCleared ? used : this.#start(site, true)).get(site)!;
+    return own.set(key, isCleared ? used : this.#start(purpose, true)).get(key)!;
   }
 
-  #take(site: string | undefined, isOwn: boolean): ProgramProcess | undefined {
+  #take(purpose: Purpose, isOwn: boolean): ProgramProcess | undefined {
     const processes = this.#idle();
-    for (const child of processes.filter((one) => one.site === site && one.canRestart === isOwn).toReversed()) {
+    const serves = (child: ProgramProcess): boolean => (packedIds.get(child) ?? child.site) === keyOf(purpose);
+    for (const child of processes.filter((one) => serves(one) && one.canRestart === isOwn).toReversed()) {
       processes.splice(processes.indexOf(child), 1);
       if (child.isUsable) return child;
       retire(child);
@@ -158,7 +203,8 @@ export class ProgramPool {
     return undefined;
   }
 
-  #start(site: string | undefined, isOwn: boolean): ProgramProcess {
+  #start({ packed, site }: Purpose, isOwn: boolean): ProgramProcess {
+    if (packed !== undefined) return startPacked(packed);
     const { command, isHunt = false } = this.#options;
     if (!isHunt || this.python !== undefined) {
       return new ProgramProcess(command, this.folder, site, this.python, isHunt);

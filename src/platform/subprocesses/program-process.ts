@@ -135,6 +135,11 @@ export class ProgramProcess {
     return this.#fault === undefined && !this.#hasExited;
   }
 
+  /** Resolves when the process is gone. */
+  get ended(): Promise<void> {
+    return this.#ended;
+  }
+
   /** Whether it takes the call `restart`, which clears its variables. */
   get canRestart(): boolean {
     return this.#hello?.['restarts'] === true;

@@ -12,6 +12,7 @@ import { basename, dirname, relative, resolve, sep } from 'node:path';
 import { SectionRefused, type ProgramDefinition } from '../../authoring/protocols/define.ts';
 import { toHex } from '../../kernel/encoding/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
+import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import { allocateBlob, copyBytes } from '../../kernel/storage/shared-bytes.ts';
 import { printable } from '../../kernel/text/plain-words.ts';
 import { headLine, programFileName, type ProgramReply, type ProgramRequest } from '../../kernel/user-code/programs.ts';
@@ -169,6 +170,22 @@ export function programOfNodes(
   const hasNoSite = deployed.node !== undefined && deployed.site === undefined;
   const sites = hasNoSite ? undefined : programSitesOf(definition, scenario, folder, deployed);
   return { definition, digest: '', pool: new ProgramPool({ ...definition, folder, sites, isLive: true }) };
+}
+
+const packedTimeoutMs = 7_200_000;
+
+/** For a live node whose scenario names no program: one that runs only the packed programs of its tasks, if they bring any. */
+export function programOfTasks(tasks: Iterable<TaskDefinition>): Program | undefined {
+  if (![...tasks].some(({ bringsPrograms }) => bringsPrograms === true)) return undefined;
+  const definition = {
+    key: 'program',
+    command: '',
+    isPacked: true,
+    processes: 1,
+    timeoutMs: packedTimeoutMs,
+    opening: () => undefined,
+  };
+  return { definition, digest: '', pool: new ProgramPool({ ...definition, folder: '.', isLive: true }) };
 }
 
 /** Adds the first reply of the scenario's program to `files`, or says what is wrong. Throws `RunAborted`. */

@@ -1,4 +1,5 @@
 /** What the tests of all systems need to know of the system `peers`. */
+import { join } from 'node:path';
 import { idleCase } from '../../scenario/idle-case.ts';
 import type { SystemCases } from '../../support/actors/system-cases.ts';
 
@@ -7,7 +8,7 @@ export const cases: SystemCases = {
   appliedKeys: {
     chat: 'chatsMax unreadMax unsentMax retryAfter giveUpAfter linger groups members messages every close',
     peerWork: `rounds authorizing workers samples model models trainer builtInModels timeoutSeconds requestSeconds
-      waitsBySize result control`,
+      waitsBySize result control csv label ignore categories missing decimal seed hidden epochs batch rate bundle`,
     proxy: 'clients fallback',
     sessions: `handshake pattern pinned mode strangers contacts advertise limits identity outsiders dials answers
       probeEvery discovery`,
@@ -57,8 +58,23 @@ export const cases: SystemCases = {
         chat: { members: 3, messages: 1, every: '1ms', close: true },
         sessions: { pinned: false },
         proxy: { fallback: 'direct' },
-        peerWork: { authorizing: 1, workers: 1, samples: 40, model: 'mlp', timeoutSeconds: 1, control: true },
+        peerWork: {
+          authorizing: 1,
+          workers: 1,
+          samples: 40,
+          model: 'mlp',
+          timeoutSeconds: 1,
+          control: true,
+          seed: 2,
+          label: 'kind',
+        },
       },
+    ),
+    idleCase(
+      'peers with a table',
+      { peer: 2 },
+      { dataFolder: join(import.meta.dirname, '../learning/own-roles'), peerWork: { rounds: 1, csv: 'rows.csv' } },
+      { peerWork: { samples: 40, hidden: 2 } },
     ),
     idleCase(
       'the compatible handshake',

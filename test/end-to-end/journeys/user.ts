@@ -18,7 +18,10 @@ interface RunningCommand {
   readonly waitFor: (pattern: RegExp) => Promise<string>;
 }
 
-/** Command lines are split at their spaces. The end of the test stops whatever still runs. */
+/** A text is split at its spaces. */
+type CommandLine = string | readonly string[];
+
+/** The end of the test stops whatever still runs. */
 export class User {
   readonly folder: string = temporaryFolder();
 
@@ -27,8 +30,9 @@ export class User {
     this.write('package.json', '{ "type": "module" }');
   }
 
-  start(line: string): RunningCommand {
-    const child = spawn(process.execPath, ['node_modules/orrery/bin/orrery.mjs', ...line.split(' ')], {
+  start(line: CommandLine): RunningCommand {
+    const words = typeof line === 'string' ? line.split(' ') : line;
+    const child = spawn(process.execPath, ['node_modules/orrery/bin/orrery.mjs', ...words], {
       cwd: this.folder,
       env: { PATH: process.env['PATH'], HOME: this.folder, TMPDIR: tmpdir() },
     });
@@ -49,7 +53,7 @@ export class User {
   }
 
   /** Runs a command to its end, checks its exit code, and returns its standard output. */
-  async run(line: string, expectedExitCode = 0): Promise<string> {
+  async run(line: CommandLine, expectedExitCode = 0): Promise<string> {
     const { exitCode, stdout, stderr } = await this.start(line).ended;
     assert.equal(exitCode, expectedExitCode, `${line}\n${stderr}${stdout}`);
     return stdout;

@@ -18,6 +18,8 @@ import type { PacketSource } from '../../../protocols/peers/ueps/acts.ts';
 import { intents, type Intent } from '../../../protocols/peers/ueps/dispatcher.ts';
 import type { PeerName } from '../part.ts';
 import { answered, continuation, isError, saveThen } from './continuations.ts';
+import { installationFields, listInstallations } from './installation-operations.ts';
+import { uninstallBundle } from './installations.ts';
 import {
   candidateKeys,
   field,
@@ -124,6 +126,7 @@ const workOperations = [
       ...statisticsFields,
       authorized: Schema.Array(Name),
       bundles: Schema.Array(Schema.Struct({ peer: Name, name: BundleName, root: DigestSchema, bytes: CountSchema })),
+      installed: optional(Schema.Array(Schema.Struct(installationFields)), 'The installed bundles, if there are any.'),
       log: Schema.Array(Schema.String),
     },
     run(node, _input, id) {
@@ -133,7 +136,14 @@ const workOperations = [
         root,
         bytes: archive.bytes,
       }));
-      node.answer(id, { ...statisticsOf(node), authorized: authorizedNames(node), bundles, log: node.state.log });
+      const installed = listInstallations(node);
+      node.answer(id, {
+        ...statisticsOf(node),
+        authorized: authorizedNames(node),
+        bundles,
+        ...(installed.length > 0 && { installed }),
+        log: node.state.log,
+      });
     },
   }),
   operation({
@@ -289,11 +299,12 @@ const bundleOperations = [
   }),
   operation({
     name: 'bundle.remove',
-    about: 'Deletes a bundle that this node has received.',
+    about: 'Deletes a bundle that this node has received, and withdraws its installations.',
     input: bundleFields,
     result: { root: DigestSchema },
     run: (node, { peer, name }, id) =>
       withBundle(node, id, peer, name, ({ root }, path) => {
+        uninstallBundle(node, path);
         take(node, 'bundles', path);
         saveThen(node, `bundle/${path}`, null, answered({ id, result: { root } }));
       }),

@@ -14,6 +14,7 @@ export function operation<Fields extends Schema.Struct.Fields>(definition: {
   readonly name: string;
   readonly about: string;
   readonly readOnly?: boolean;
+  readonly runsCode?: boolean;
   readonly input: Fields;
   readonly result: Schema.Struct.Fields;
   readonly run: (node: WorkNode, input: Schema.Struct<Fields>['Type'], id: string) => void;

@@ -3,7 +3,7 @@
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
-import { openBundle, sealBundle } from '../../../protocols/peers/bundles/acts.ts';
+import { openBundle, sealBundle, stopBundles } from '../../../protocols/peers/bundles/acts.ts';
 import { refusalWords } from '../../../protocols/peers/bundles/limits.ts';
 import { replyMessages, requestError, requestMessages } from '../../../protocols/peers/requests/messages.ts';
 import { peerWorkProtocol } from '../../../protocols/peers/training/protocol.ts';
@@ -13,15 +13,26 @@ import { signPacket, verifyPacket } from '../../../protocols/peers/ueps/acts.ts'
 import { definePart, type Part } from '../part.ts';
 import { complete, fireTimers, resume } from './continuations.ts';
 import { controlOperations } from './control-operations.ts';
+import { installationOperations } from './installation-operations.ts';
+import { uninstall } from './installations.ts';
 import { saveRecord, valuesOf } from './records.ts';
 import { expireRequests, failRequests, receiveReply, sendWaiting } from './requests.ts';
 import { restoreTraining } from './rounds.ts';
-import { change, entriesOf, initialState, take, type Continuation, type WorkNode, type WorkState } from './state.ts';
+import {
+  change,
+  entriesOf,
+  initialState,
+  take,
+  type Continuation,
+  type Installation,
+  type WorkNode,
+  type WorkState,
+} from './state.ts';
 import { trainingOperations } from './training-operations.ts';
 import { callBackLater, expectOrders, observeAuthorized, serve } from './worker.ts';
-import { beginWorkload } from './workload.ts';
+import { beginWorkload, noteOutcome } from './workload.ts';
 
-/** A contact that the owner removes loses its authorisation, rating and bundles. */
+/** A contact that the owner removes loses its authorisation, rating and bundles, and those their installations. */
 function forgetRemoved(node: WorkNode): void {
   const isRemoved = (path: string): boolean => {
     const contact = node.contactByKey(path.split('/')[0]!);
@@ -30,6 +41,9 @@ function forgetRemoved(node: WorkNode): void {
   for (const key of node.state.authorized.filter(isRemoved)) {
     change(node, { authorized: node.state.authorized.filter((other) => other !== key) });
     saveRecord(node, `authorized/${key}`, null);
+  }
+  for (const [model, { source }] of entriesOf(node.state.installed ?? {})) {
+    if (source !== null && isRemoved(source)) uninstall(node, model);
   }
   for (const [table, prefix] of [
     ['ratings', 'rating'],
@@ -48,7 +62,10 @@ function start(node: WorkNode, stored: ValueMap, damaged: readonly string[]): vo
     change(node, { hasLaterRecords: true });
     return node.reject('laterFormat');
   }
+  const installed = entriesOf(records, 'installed/') as [string, Installation][];
   change(node, {
+    ...(installed.length > 0 && { installed: Object.fromEntries(installed) }),
+    ...(records['finished'] === true && { hasWorkloadInstalled: true }),
     authorized: entriesOf(records, 'authorized/').map(([key]) => key),
     ratings: Object.fromEntries(entriesOf(records, 'rating/')) as WorkState['ratings'],
     bundles: Object.fromEntries(entriesOf(records, 'bundle/')) as WorkState['bundles'],
@@ -68,9 +85,9 @@ function start(node: WorkNode, stored: ValueMap, damaged: readonly string[]): vo
 export const workPart: Part = definePart<WorkState>({
   name: 'work',
   protocol: peerWorkProtocol,
-  acts: [sealBundle, openBundle, signPacket, verifyPacket],
+  acts: [sealBundle, openBundle, stopBundles, signPacket, verifyPacket],
   tasks: peerTasks,
-  operations: [...trainingOperations, ...controlOperations],
+  operations: [...trainingOperations, ...controlOperations, ...installationOperations],
   on: Object.fromEntries([
     ...requestMessages.map(({ kind }) => [kind, serve]),
     ...replyMessages.map(({ kind }) => [kind, receiveReply]),
@@ -88,6 +105,7 @@ export const workPart: Part = definePart<WorkState>({
     expireRequests(node);
     fireTimers(node);
   },
+  operated: noteOutcome,
   vaultDone: (node, next: Continuation, [result]) => resume(node, next, result!),
   vaultRefused: (node, next: Continuation, reason) => resume(node, next, requestError('invalid', refusalWords(reason))),
   saved: (node, { ticket }) => complete(node, ticket, null),

@@ -34,6 +34,7 @@ import {
   type Next,
 } from './continuations.ts';
 import { sendShardPieces, obstacleOf, remoteShards, restoredDataset } from './distribution.ts';
+import { computeWithModel, whyModelCannotRun } from './installations.ts';
 import { saveRecord } from './records.ts';
 import { errorWords, reply as sendReply, request } from './requests.ts';
 import { score } from './scores.ts';
@@ -44,7 +45,6 @@ import {
   newId,
   put,
   take,
-  whyModelIsRefused,
   type Continuation,
   type CurvePoint,
   type Submitter,
@@ -71,7 +71,7 @@ const openRound: Next<null> = continuation('openRound', (node) => {
   const { attempt: current, absent, submitted, dataset } = node.state;
   const present = isRunning(node) ? remoteShards(node).filter(({ key }) => !(key in absent)) : [];
   if (current !== null || present.length + submitted.length === 0) return;
-  const refusal = whyModelIsRefused(node, node.state.training!.settings);
+  const refusal = whyModelCannotRun(node, node.state.training!.settings);
   if (refusal !== undefined) return halt(node, refusal);
   const attempt = newId(node);
   const shards = isRunning(node) ? [dataset!.shards[0]!, ...present] : [];
@@ -90,7 +90,9 @@ function ask(node: WorkNode, shard: Shard, attempt: string, next: Continuation):
     shard: shard.data.blob,
     shardBytes: shard.data.bytes,
   };
-  if (shard.key === node.key) return computeThen(node, trainShardTask, { order, weights, data: shard.data }, next);
+  if (shard.key === node.key) {
+    return computeWithModel(node, { settings }, trainShardTask, { order, weights, data: shard.data }, next);
+  }
   const { built: _, ...sent } = order;
   const source = { intent: intents.compute, payload: encode(sent), weights };
   request(node, shard.key, { kind: 'Packet', source }, contributed({ shard, attempt, next }), timeoutSeconds);
@@ -169,8 +171,9 @@ const collected = continuation('collected', (node, { attempt, shards }: Attempt,
     return place > 0 && isError(result) ? [[key, errorWords(nameOf(node, key), result)] as const] : [];
   });
   const counted = training!.tally && { tally: addRound(node, training!.tally, weighed, Object.fromEntries(failures)) };
-  computeThen(
+  computeWithModel(
     node,
+    { settings: input.settings },
     nextModelTask,
     input,
     merged({ attempt, workers, updates: updates.length, submitters, ...counted }),

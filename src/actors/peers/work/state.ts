@@ -7,9 +7,11 @@ import type { StartInput } from '../../../kernel/contract.ts';
 import { toSecondsText, type Micros } from '../../../kernel/time.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import type { OpenedBundle, BundleSource } from '../../../protocols/peers/bundles/acts.ts';
+import type { BundleCode } from '../../../protocols/peers/bundles/code.ts';
 import { lineOf, logLinesMax, type ReplyBody, type RequestBody } from '../../../protocols/peers/requests/messages.ts';
 import type { Rating } from '../../../protocols/peers/requests/rules.ts';
-import { peerWorkSection, type Workload } from '../../../protocols/peers/training/options.ts';
+import { peerWorkSection } from '../../../protocols/peers/training/options.ts';
+import type { PreparedWorkload } from '../../../protocols/peers/training/own-files.ts';
 import type { Tally } from '../../../protocols/peers/training/result.ts';
 import {
   orderedModelOf,
@@ -65,7 +67,24 @@ export type CurvePoint = {
 /** The id of the owner's operation, or a worker's key with the id of its request. */
 export type Submitter = string | { readonly key: string; readonly id: string };
 
-type ReceivedModel = Pick<HeldModel, 'round' | 'weights'> & { readonly settings: Order; readonly coordinator: string };
+/** `code` identifies the installation that built the model. */
+type ReceivedModel = Pick<HeldModel, 'round' | 'weights'> & {
+  readonly settings: Order;
+  readonly coordinator: string;
+  readonly code?: string;
+};
+
+/** A bundle that the owner has installed. `source` is its key in `bundles`, or null for the owner's own archive. */
+export type Installation = BundleCode & { readonly source: string | null };
+
+/** How far the first peer of a scenario has sent its bundle. */
+export type Deployment = {
+  readonly isSending: boolean;
+  /** The keys of the workers that have it. */
+  readonly delivered: readonly string[];
+  /** When the training may begin; null until every worker has been tried once. */
+  readonly readyAt: Micros | null;
+};
 
 export type WorkState = {
   /** The part then does nothing, so that it overwrites none. */
@@ -114,13 +133,18 @@ export type WorkState = {
   readonly keepsTally?: true;
   /** Set if the owner has installed models, or limited the built-in ones. */
   readonly allowed?: Allowed;
-  readonly workload: (Workload & { readonly peers: readonly string[] }) | null;
+  /** By the name of the model. Set once the owner has installed a bundle. */
+  readonly installed?: WorkTable<Installation>;
+  readonly workload: (PreparedWorkload & { readonly peers: readonly string[] }) | null;
+  /** Whether the workload has installed its bundle, or is doing so. It installs once, so that a withdrawal lasts. */
+  readonly hasWorkloadInstalled?: boolean;
+  readonly deployment?: Deployment;
 };
 
 export type WorkNode = PartNode<WorkState>;
 
 export function initialState({ config }: StartInput): WorkState {
-  const workload = config[peerWorkSection.key] as Workload | undefined;
+  const workload = config[peerWorkSection.key] as PreparedWorkload | undefined;
   const peers = ((config['known'] as ValueMap | undefined)?.['peer'] ?? []) as readonly string[];
   const { models, trainer, builtInModels } = workload ?? {};
   const allowed = defined({ models, trainer, builtInModels });
@@ -157,7 +181,7 @@ export function initialState({ config }: StartInput): WorkState {
   };
 }
 
-/** Why this node does not train the model of these settings; undefined if it does. */
+/** Why this node, without its bundles, does not train the model of these settings; undefined if it does. */
 export const whyModelIsRefused = ({ state }: WorkNode, settings: Settings): string | undefined =>
   whyNotAllowed(state.allowed ?? {}, orderedModelOf(settings), settings.built);
 

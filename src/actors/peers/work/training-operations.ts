@@ -28,10 +28,11 @@ import {
 } from '../../../protocols/peers/training/tasks.ts';
 import { answered, computeThen, continuation, isError, saveThen, type Fallible } from './continuations.ts';
 import { distribute, remoteShards } from './distribution.ts';
+import { allowedFor, computeWithModel, findInstallation, whyModelCannotRun } from './installations.ts';
 import { FileContent, keysOf, Name, operation, optional, Peers, type WorkOperation } from './operation.ts';
 import { secondsToWait } from './requests.ts';
 import { adopt, endAttempt, scheduleRound } from './rounds.ts';
-import { change, nameOf, newId, whyModelIsRefused, type Training, type WorkNode } from './state.ts';
+import { change, nameOf, newId, type Training, type WorkNode } from './state.ts';
 import { enqueueGradient, forwardGradient } from './submissions.ts';
 import { beginTally, nameTally } from './tally.ts';
 
@@ -153,6 +154,12 @@ function chooseModel(before: Settings, { model: name, layers, loss, hidden }: Ch
   return model === 'softmax' ? { ...plain, hidden: 0 } : { ...plain, hidden: noHidden, named: { model, layout: '' } };
 }
 
+/** Names the bundle of a model, so that no worker trains it with another. */
+function withBundleDigest(node: WorkNode, settings: Settings): Settings {
+  const installation = findInstallation(node, settings);
+  return installation ? { ...settings, named: { ...settings.named!, bundle: installation.digest } } : settings;
+}
+
 /** `timeoutSeconds` is null for the default. */
 type Request = { readonly id: string; readonly rounds: number; readonly timeoutSeconds: number | null };
 
@@ -172,7 +179,8 @@ function beginModel(node: WorkNode, request: Request, model: Built | Pick<Built,
     round: 0,
     rounds,
   };
-  computeThen(node, nextModelTask, { ...model, test, weights: null, updates: [] }, initialised({ id, first }));
+  const input = { ...model, test, weights: null, updates: [] };
+  computeWithModel(node, { settings: model.settings }, nextModelTask, input, initialised({ id, first }));
 }
 
 const modelBuilt = continuation('modelBuilt', (node, request: Request, built: Fallible<Built>) => {
@@ -224,7 +232,7 @@ const trainingStart = operation({
     const unbuilt = settings.built === undefined ? settings.named?.model : undefined;
     const shard = dataset.shards.map(({ data }) => data).reduce((a, b) => (b.bytes > a.bytes ? b : a));
     const excess = unbuilt === undefined ? excessOf(settings, shard.bytes) : undefined;
-    const obstacle = occupationOf(node) ?? findContradiction(choice) ?? whyModelIsRefused(node, settings) ?? excess;
+    const obstacle = occupationOf(node) ?? findContradiction(choice) ?? whyModelCannotRun(node, settings) ?? excess;
     if (obstacle !== undefined) return node.decline(id, obstacle);
 
     const request = { id, rounds, timeoutSeconds };
@@ -236,8 +244,13 @@ const trainingStart = operation({
     }
     change(node, { isPreparing: true });
     if (unbuilt === undefined) return beginModel(node, request, { settings });
-    const allowed = node.state.allowed ?? {};
-    computeThen(node, buildTask, { settings, allowed, model: unbuilt, shard }, modelBuilt(request));
+    const building = {
+      settings: withBundleDigest(node, settings),
+      allowed: allowedFor(node, settings),
+      model: unbuilt,
+      shard,
+    };
+    computeWithModel(node, { settings }, buildTask, building, modelBuilt(request));
   },
 });
 

@@ -18,18 +18,18 @@ import { verifyPacket } from '../../../protocols/peers/ueps/acts.ts';
 import { dispatch } from '../../../protocols/peers/ueps/dispatcher.ts';
 import type { Packet } from '../../../protocols/peers/ueps/packet.ts';
 import type { PeerName } from '../part.ts';
-import { after, computeThen, continuation, isBusy, isError, saveThen, type Fallible } from './continuations.ts';
-import { repliedOnceSaved, reply, type Caller } from './requests.ts';
+import { after, continuation, isBusy, isError, saveThen, type Fallible } from './continuations.ts';
 import {
-  change,
-  entriesOf,
-  addToLog,
-  nameOf,
-  put,
-  whyModelIsRefused,
-  type Continuation,
-  type WorkNode,
-} from './state.ts';
+  allowedFor,
+  computeWithModel,
+  findInstallation,
+  identifyCode,
+  installationsOf,
+  stopBundleCode,
+  whyModelCannotRun,
+} from './installations.ts';
+import { repliedOnceSaved, reply, type Caller } from './requests.ts';
+import { change, entriesOf, addToLog, nameOf, put, type Continuation, type WorkNode } from './state.ts';
 import { receiveUpdate } from './submissions.ts';
 
 const bundlesPerPeerMax = 32;
@@ -142,6 +142,10 @@ const opened = continuation('opened', (node, caller: Caller, bundle: Fallible<Op
       'it holds too many bundles; reuse a name, or ask its owner to run bundle.remove',
     );
   }
+  const replaced = bundles[path]?.root;
+  if (replaced !== root && installationsOf(node, path).some(([, { digest }]) => digest === replaced)) {
+    stopBundleCode(node);
+  }
   put(node, 'bundles', path, bundle);
   addToLog(node, `received the bundle ${name} from ${nameOf(node, caller.key)}`);
   node.observe('bundle-accepted', { peer: nameOf(node, caller.key), name, root });
@@ -179,8 +183,16 @@ const verified = continuation('verified', (node, { caller, weights }: Arrival, p
   if ('dropped' in routed) refuse(node, caller, routed.dropped, `the packet was dropped (${routed.dropped})`);
 });
 
-/** Adds the model of the last round, if the order continues that training. */
-function withBuiltModel({ state: { received } }: WorkNode, order: Order): Order {
+/** Identifies the installed bundle with which this node computes an order. */
+function codeOf(node: WorkNode, order: Order): string | undefined {
+  const installation = findInstallation(node, order);
+  return installation && identifyCode(installation);
+}
+
+/** Adds the model of the last round, if the order continues that training with the same code. */
+function withBuiltModel(node: WorkNode, order: Order): Order {
+  const { received } = node.state;
+  if (received?.code !== codeOf(node, order)) return order;
   const keyOf = ({ named, shard, seed, batch, inputs }: Order): string =>
     JSON.stringify([named, shard, seed, batch, inputs]);
   const built = received?.settings.built;
@@ -188,7 +200,7 @@ function withBuiltModel({ state: { received } }: WorkNode, order: Order): Order 
 }
 
 function train(node: WorkNode, { caller, weights }: Arrival, sent: Order): void {
-  const refusal = whyModelIsRefused(node, sent);
+  const refusal = whyModelCannotRun(node, sent, caller.key);
   if (refusal !== undefined) {
     addToLog(node, `refused a round of ${nameOf(node, caller.key)}: ${refusal}`);
     return reply(node, caller, requestError('unauthorized', refusal));
@@ -217,14 +229,22 @@ function train(node: WorkNode, { caller, weights }: Arrival, sent: Order): void 
     mono: node.now,
     life: node.incarnation,
   });
-  const building = !isKnown && { allowed: node.state.allowed ?? {} };
-  computeThen(node, trainShardTask, { order, weights, data, ...building }, trained({ caller, order, weights }));
+  const building = !isKnown && { allowed: allowedFor(node, order) };
+  const code = codeOf(node, order);
+  const next = trained({ caller, order, weights, ...(code !== undefined && { code }) });
+  computeWithModel(
+    node,
+    { settings: order, coordinator: caller.key },
+    trainShardTask,
+    { order, weights, data, ...building },
+    next,
+  );
 }
 
 const trained = continuation(
   'trained',
-  (node, job: { caller: Caller; order: Order; weights: BlobRef }, result: Fallible<Trained>) => {
-    const { caller, order, weights } = job;
+  (node, job: { caller: Caller; order: Order; weights: BlobRef; code?: string }, result: Fallible<Trained>) => {
+    const { caller, order, weights, ...ofCode } = job;
     const { done, trainingFor } = node.state;
     change(node, { trainingFor: trainingFor.filter((key) => key !== caller.key) });
     const outcome = isError(result) ? result.reason : `${result.samples} samples, loss ${result.loss.toFixed(4)}`;
@@ -235,7 +255,7 @@ const trained = continuation(
     const settings = { ...order, ...(result.built && { built: result.built }) };
     change(node, {
       done: { rounds: done.rounds + 1, samples: done.samples + result.samples, loss: result.loss },
-      received: { settings, round: order.round - 1, weights, coordinator: caller.key },
+      received: { settings, round: order.round - 1, weights, coordinator: caller.key, ...ofCode },
     });
     reply(node, caller, { kind: 'Gradient', update: result.update });
   },

@@ -4,12 +4,23 @@
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { choose } from '../../../kernel/draws.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
-import type { Workload } from '../../../protocols/peers/training/options.ts';
+import { defined } from '../../../protocols/learning/round-commit/carried.ts';
+import type { ReplyBody } from '../../../protocols/peers/requests/messages.ts';
+import { pickTableOptions, type PreparedWorkload } from '../../../protocols/peers/training/own-files.ts';
 import { trainingLimits } from '../../../protocols/peers/training/rules.ts';
-import { after, continuation } from './continuations.ts';
+import type { Outcome } from '../part.ts';
+import { after, continuation, gather, isError } from './continuations.ts';
 import { remoteShards } from './distribution.ts';
-import { nameOf, type WorkNode } from './state.ts';
+import { saveRecord } from './records.ts';
+import { request, secondsToWait } from './requests.ts';
+import { change, entriesOf, nameOf, type WorkNode } from './state.ts';
+
+const bundleName = 'code';
+/** The owners of workers act once a second, so within this time they have installed a bundle that has arrived. */
+const installingTime = 2 * microsPerSecond;
+const tickets = { install: 'install', train: 'train' } as const;
 
 const controls: readonly (readonly [operation: string, input: ValueMap])[] = [
   ['work.pause', { seconds: 1 }],
@@ -38,6 +49,7 @@ export function continueWorkload(node: WorkNode): void {
 const tick = continuation<null>('tick', (node) => {
   const workload = node.state.workload!;
   const isCoordinator = node.self === workload.peers[0];
+  installBundle(node, workload);
   if (isCoordinator) coordinate(node, workload);
   const { training, absent } = node.state;
   // The coordinator disturbs its workers only while all take part, so that the training can finish.
@@ -49,13 +61,83 @@ const tick = continuation<null>('tick', (node) => {
   continueWorkload(node);
 });
 
-function coordinate(node: WorkNode, { rounds, workers, samples, model, timeoutSeconds = 3 }: Workload): void {
-  const { dataset, training, isPreparing, absent } = node.state;
-  if (isPreparing || training?.phase === 'finished') return;
-  if (dataset === null) return node.operate('dataset.distribute', { workers, samples });
-  const order = { rounds, timeoutSeconds: Math.min(timeoutSeconds, trainingLimits.timeoutSecondsMax) };
+/** The owner of the first peer installs the archive itself, and that of a worker the bundle once it has arrived. */
+function installBundle(node: WorkNode, { bundle, archive }: PreparedWorkload): void {
+  if (bundle?.installedBy.includes(node.self) !== true || node.state.hasWorkloadInstalled) return;
+  const { digest, entry } = bundle;
+  if (archive === undefined && Object.values(node.state.bundles).every(({ root }) => root !== digest)) return;
+  change(node, { hasWorkloadInstalled: true });
+  node.operate('bundle.install', { digest, ...entry, ...(archive && { tar: archive }) }, tickets.install);
+}
+
+/** Sends the bundle to the workers that lack it. */
+function sendBundle(node: WorkNode, content: BlobRef): void {
+  const { deployment = { isSending: false, delivered: [], readyAt: null } } = node.state;
+  const keys = remoteShards(node)
+    .map(({ key }) => key)
+    .filter((key) => !deployment.delivered.includes(key));
+  if (deployment.isSending || keys.length === 0) return;
+  change(node, { deployment: { ...deployment, isSending: true } });
+  const question = { kind: 'Deploy', source: { name: bundleName, content, piece: null } } as const;
+  const seconds = secondsToWait(node, keys.length * content.bytes);
+  gather(node, keys, (key, next) => request(node, key, question, next, seconds), bundleSent(keys));
+}
+
+const bundleSent = continuation('bundleSent', (node, keys: readonly string[], replies: readonly ReplyBody[]) => {
+  const { delivered, readyAt } = node.state.deployment!;
+  const reached = keys.filter((_, place) => !isError(replies[place]!));
+  change(node, {
+    deployment: {
+      isSending: false,
+      delivered: [...delivered, ...reached],
+      readyAt: readyAt ?? node.now + installingTime,
+    },
+  });
+});
+
+/** Only a training with the user's own files reports why it cannot go on, because the traces of others are pinned. */
+const reportsObstacles = ({ csv, bundle }: PreparedWorkload): boolean => (csv ?? bundle) !== undefined;
+
+const ticketOfTraining = (workload: PreparedWorkload): string => (reportsObstacles(workload) ? tickets.train : '');
+
+function observeObstacle(node: WorkNode, reason: string | undefined): void {
+  if (reason !== undefined && reportsObstacles(node.state.workload!)) node.observe('peer-training-blocked', { reason });
+}
+
+/** Takes the outcome of an operation that the workload has issued. */
+export function noteOutcome(node: WorkNode, ticket: string, outcome: Outcome): void {
+  if (ticket === tickets.train && 'reason' in outcome) observeObstacle(node, outcome.reason);
+  if (ticket !== tickets.install) return;
+  if ('reason' in outcome) change(node, { hasWorkloadInstalled: false });
+  else saveRecord(node, 'finished', true);
+}
+
+function distributeData(node: WorkNode, workload: PreparedWorkload): void {
+  const { workers, samples, table, seed } = workload;
+  const source = table === undefined ? { samples } : { csv: table, ...pickTableOptions(workload) };
+  node.operate('dataset.distribute', { workers, ...source, ...defined({ seed }) }, ticketOfTraining(workload));
+}
+
+function startTraining(node: WorkNode, workload: PreparedWorkload): void {
+  const { rounds, model, hidden, epochs, batch, rate, csv } = workload;
+  // A round on a table waits as long as that of a live peer, so that both leave out the same workers.
+  const seconds = workload.timeoutSeconds ?? (csv === undefined ? 3 : undefined);
+  const timeoutSeconds = seconds && Math.min(seconds, trainingLimits.timeoutSecondsMax);
   const chosen = typeof model === 'string' ? { model } : model;
-  if (training?.phase !== 'running') return node.operate('training.start', { ...order, ...chosen });
+  const settings = defined({ timeoutSeconds, epochs, batch, rate, hidden: model === 'mlp' ? hidden : undefined });
+  node.operate('training.start', { rounds, ...settings, ...chosen }, ticketOfTraining(workload));
+}
+
+function coordinate(node: WorkNode, workload: PreparedWorkload): void {
+  const { dataset, training, isPreparing, absent, problem } = node.state;
+  if (isPreparing || training?.phase === 'finished') return;
+  if (dataset === null) return distributeData(node, workload);
+  observeObstacle(node, problem ?? entriesOf(absent)[0]?.[1]);
+  if (workload.archive !== undefined) {
+    sendBundle(node, workload.archive);
+    if (node.now < (node.state.deployment?.readyAt ?? Infinity)) return;
+  }
+  if (training?.phase !== 'running') return startTraining(node, workload);
   for (const { key } of remoteShards(node)) {
     if (key in absent && node.isConnected(nameOf(node, key))) node.operate('work.start', { peer: nameOf(node, key) });
   }

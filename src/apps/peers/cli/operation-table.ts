@@ -224,7 +224,7 @@ export const areas: readonly (readonly [area: string, about: string, verbs: read
         'alice',
         [['--no-allowed', 'withdraw the permission']],
       ],
-      ['work.status', 'status', "show this node's work, bundles and log"],
+      ['work.status', 'status', "show this node's work, bundles, installations and log"],
       [
         'work.start',
         'start [peer]',
@@ -251,7 +251,7 @@ export const areas: readonly (readonly [area: string, about: string, verbs: read
   ],
   [
     'bundle',
-    'exchange sealed archives',
+    'exchange sealed archives, and install their code',
     [
       [
         'bundle.send',
@@ -267,6 +267,18 @@ export const areas: readonly (readonly [area: string, about: string, verbs: read
         'alice notes --out notes.tar',
         [['--out <file>', 'write it as tar']],
       ],
+      [
+        'bundle.install',
+        'install [digest]',
+        'let trainings run the code of the bundle with this digest',
+        'DIGEST --trainer "python3 train.py"',
+        [
+          ['--trainer <command>', 'run this command among its files, as the model "trainer"'],
+          ['--model <path>', 'use this TypeScript file in it, as the model with the name of the file'],
+          ['--tar <file>', 'your own archive, instead of a received bundle'],
+        ],
+      ],
+      ['bundle.uninstall', 'uninstall <model>', 'withdraw an installation, by its model or its digest', 'trainer'],
       ['bundle.remove', 'remove <peer> <name>', 'remove a received bundle', 'alice notes'],
     ],
   ],

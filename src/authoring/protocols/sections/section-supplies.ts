@@ -42,6 +42,8 @@ export interface ProgramDefinition {
   /** The key of the section that holds the command. */
   readonly key: string;
   readonly command: string;
+  /** Set if tasks bring every program along (`PackedProgram`). `command` then describes those, and is never started. */
+  readonly isPacked?: boolean;
   /** The wall-clock limit of one call. */
   readonly timeoutMs: number;
   /** What the user is told once if an answer takes so long. */

@@ -6,6 +6,7 @@ import type { TaskRunner } from '../../../host/task-runner.ts';
 import type { TaskPlacement } from '../../../kernel/node/tasks.ts';
 import type { BlobStore } from '../../../kernel/storage/blobs.ts';
 import type { Accelerator } from '../../../scenario/services.ts';
+import { programOfTasks } from '../../../scenario/subprocesses/programs.ts';
 import type { NodeStatus } from '../../node/control/answers.ts';
 import type { NodeLog } from '../monitoring/node-log.ts';
 import type { LoadedNode } from '../start/load-node.ts';
@@ -20,7 +21,7 @@ export class NodeCompute {
   constructor(loaded: LoadedNode) {
     // One thread: nodes that share a machine share its processors.
     this.#pool = computeThreads(1, loaded.ownRoles, true, Object.keys(loaded.network.scenario.nodes));
-    this.#program = new ProgramRunner(loaded.program);
+    this.#program = new ProgramRunner(loaded.program ?? programOfTasks(loaded.specification.role.tasks));
     const exact = this.#program.beside(isWithoutFile(loaded) ? inlineRunnerOfOneNode : runnersOfOneNode(this.#pool));
     this.runnerFor = (blobs) => this.#accelerator?.beside(exact(blobs), blobs) ?? exact(blobs);
   }

@@ -1,13 +1,14 @@
 /**
- * Seals and opens bundles under a key of the session. A bundle's files are only stored: none is unpacked to disk or
- * executed.
+ * Seals and opens bundles under a key of the session. An opened bundle is only stored: its code runs once the owner
+ * has installed it (code.ts).
  */
 import * as Schema from 'effect/Schema';
 import { DigestSchema } from '../../../authoring/protocols/define.ts';
-import { defineAct, type ActContext } from '../../../crypto/acts.ts';
+import { defineAct, type ActContext, type ActDefinition } from '../../../crypto/acts.ts';
 import { merkleTree } from '../../../crypto/merkle.ts';
+import { primitivesPure } from '../../../crypto/primitives-pure.ts';
 import type { Primitives } from '../../../crypto/primitives.ts';
-import { encode } from '../../../kernel/codec.ts';
+import { encode, type ValueMap } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { exportedKey } from '../handshake/acts.ts';
@@ -24,11 +25,15 @@ export type OpenedBundle = { readonly name: string; readonly root: string; reado
 
 export const pieceBytes = 500 * 1024;
 
+/** Whether a bundle of this name holds a piece of a shard. */
+export const isPieceName = (name: string): boolean => /^shard-\d+$/u.test(name);
+
 const isManifest = Schema.is(Schema.Struct({ format: Schema.Literal(1), name: BundleName, root: DigestSchema }));
 const keyOf = (vault: ActContext, { session }: InSession): Uint8Array =>
   exportedKey(vault, session.link, session.id, 'bundles');
 
-function rootOf(primitives: Primitives, files: readonly BundleFile[]): string {
+/** The digest of a bundle: the Merkle root of its paths and their contents. */
+export function rootOf(files: readonly BundleFile[], primitives: Primitives = primitivesPure): string {
   return toHex(
     merkleTree(
       (bytes) => primitives.hash('SHA256', bytes),
@@ -36,6 +41,10 @@ function rootOf(primitives: Primitives, files: readonly BundleFile[]): string {
     ).root,
   );
 }
+
+/** A simulation may hash shards with a stand-in. Any other bundle has the digest by which a live owner installs it. */
+const rootIn = (vault: ActContext, name: string, files: readonly BundleFile[]): string =>
+  isPieceName(name) ? rootOf(files, vault.primitives) : rootOf(files);
 
 /** Gives the body of a `Deploy`. */
 export const sealBundle = defineAct('bundles/seal', (input: InSession & BundleSource, vault) => {
@@ -45,7 +54,7 @@ export const sealBundle = defineAct('bundles/seal', (input: InSession & BundleSo
     piece === null
       ? readTar(content)
       : [{ path: 'piece', bytes: content.subarray(piece * pieceBytes, (piece + 1) * pieceBytes) }];
-  const root = rootOf(vault.primitives, files);
+  const root = rootIn(vault, name, files);
   const archive = writeTar(files);
   if (archive.length > bundleLimits.archiveBytesMax) refuseBundle('oversizeBundle');
   const config = new TextEncoder().encode(JSON.stringify({ format: 1, name, root }));
@@ -59,9 +68,15 @@ export const openBundle = defineAct(
     const manifest = jsonOf(config);
     if (!isManifest(manifest)) return refuseBundle('damagedContainer');
     const files = readTar(archive);
-    const root = rootOf(vault.primitives, files);
+    const root = rootIn(vault, manifest.name, files);
     if (root !== manifest.root || root !== input.root) refuseBundle('wrongRoot');
     // Written again, so that another tar program cannot find anything in it that this reader skipped.
     return { name: manifest.name, root, archive: vault.blobs.write(writeTar(files)) };
   },
 );
+
+/** Makes the host end the node's tasks under way and the processes of its programs, and so all code of bundles. */
+export const stopBundles: ActDefinition<ValueMap, null> = {
+  ...defineAct('bundles/stop', () => null),
+  clearsCompute: () => true,
+};

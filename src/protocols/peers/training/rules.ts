@@ -47,8 +47,11 @@ export const Settings = Schema.Struct({
   seed: CountSchema,
 });
 
-/** A model other than those of `hidden`. `layout` is the SHA-256 of the names and shapes of its tensors. */
-const Named = Schema.Struct({ model: OrderedModel, layout: DigestSchema });
+/**
+ * A model other than those of `hidden`. `layout` is the SHA-256 of the names and shapes of its tensors. `bundle` is the
+ * digest of its code, if the coordinator has that from a bundle.
+ */
+const Named = Schema.Struct({ model: OrderedModel, layout: DigestSchema, bundle: Schema.optionalKey(DigestSchema) });
 
 /** Each node has `built` a `named` model by itself, and neither sends nor accepts that. */
 export type Settings = typeof Settings.Type & { readonly named?: typeof Named.Type; readonly built?: DataModel };

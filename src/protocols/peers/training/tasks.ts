@@ -31,6 +31,7 @@ import { asTaskRefusal } from '../../../ml/tasks/task-definition.ts';
 import { evaluateTask, firstWeightsTask, trainTask } from '../../../ml/tasks/training-tasks.ts';
 import { buildModel, trainerModel, type OrderedModel } from '../../learning/learner/installed-models.ts';
 import { trainOnOrder } from '../../learning/learner/training.ts';
+import { inspectBundle, runWithBundle, type BundleCode, type BundleEntry } from '../bundles/code.ts';
 import { readTar } from '../bundles/tar.ts';
 import { makeModelFile, makePeerResult, type TalliedModel } from './result.ts';
 import {
@@ -87,6 +88,23 @@ function defineTask<Input extends ValueMap, Result extends Value>(
     apply,
     ...(asksProgram && { asksProgram }),
   };
+}
+
+/** The input of a task that computes with a model. The owner's installation of that model is `bundle`. */
+export type WithBundle<Input> = Input & { readonly bundle?: BundleCode };
+
+/** Lets a task compute with the code of a bundle. */
+function allowBundles<Input extends ValueMap, Result extends Value>(
+  task: PeerTask<Input, Result>,
+): PeerTask<WithBundle<Input>, Result> {
+  const apply = (whole: WithBundle<Input>, context: TaskContext): Result => {
+    const { bundle, ...input } = whole;
+    const run = (): Result => task.apply(whole, context);
+    return bundle === undefined ? run() : runWithBundle(bundle, { task: task.name, input, run }, context);
+  };
+  const asksProgram = (input: WithBundle<Input>): boolean =>
+    input.bundle !== undefined || task.asksProgram?.(input) === true;
+  return { ...task, run: apply, apply, asksProgram, bringsPrograms: true };
 }
 
 export const tableOptions = ['label', 'ignore', 'categories', 'missing', 'decimal'] as const;
@@ -191,7 +209,7 @@ function addModel(before: Settings, { allowed, model, shard }: Building, { read 
   );
   if (inputsOf(built) !== before.inputs) throw new TaskRefused('the order has other inputs than the shard');
   const tensors = tensorsOf(built).map(({ name, shape }) => [name, shape]);
-  const named = { model, layout: toHex(sha256Pure(encode(tensors))) };
+  const named = { ...before.named, model, layout: toHex(sha256Pure(encode(tensors))) };
   const settings = { ...before, hidden: noHidden, named, built };
   const excess = excessOf(settings, shard.bytes);
   if (excess !== undefined) throw new TaskRefused(excess);
@@ -202,14 +220,16 @@ function addModel(before: Settings, { allowed, model, shard }: Building, { read 
 export type Built = { readonly settings: Settings; readonly start: BlobRef | null };
 
 /** Builds a coordinator's named model. */
-export const buildTask = defineTask(
-  'build',
-  ({ shard }: Building & { settings: Settings }) => shard.bytes,
-  (input, context): Built => {
-    const { settings, weights } = addModel(input.settings, input, context);
-    return { settings, start: weights ? context.write(bytesOfFloats(weights)) : null };
-  },
-  ({ model }) => model === trainerModel,
+export const buildTask = allowBundles(
+  defineTask(
+    'build',
+    ({ shard }: Building & { settings: Settings }) => shard.bytes,
+    (input, context): Built => {
+      const { settings, weights } = addModel(input.settings, input, context);
+      return { settings, start: weights ? context.write(bytesOfFloats(weights)) : null };
+    },
+    ({ model }) => model === trainerModel,
+  ),
 );
 
 export type Trained = Pick<TrainResult, 'update' | 'samples' | 'loss'> & Pick<Settings, 'built'>;
@@ -243,24 +263,26 @@ function estimateWork(input: TrainInput): number {
   return Math.ceil(1.5 * weights.bytes * samplesInBytes(order.shardBytes, order.inputs) * order.epochs);
 }
 
-export const trainShardTask = defineTask(
-  'train',
-  estimateWork,
-  (input, context) => {
-    const { data, order } = input;
-    const shard =
-      'blob' in data
-        ? data
-        : context.write(
-            concatBytes(...data.flatMap((archive) => readTar(context.read(archive))).map(({ bytes }) => bytes)),
-          );
-    if (shard.blob !== order.shard || shard.bytes !== order.shardBytes) throw new TaskRefused(missingShard);
-    const built = buildOrdered(input, shard, context);
-    const trained: Trained = trainOnOrder(localTraining(input, built), context);
-    requireFinite(trained.loss);
-    return { ...trained, ...(built && { built }) };
-  },
-  ({ order }) => order.named?.model === trainerModel,
+export const trainShardTask = allowBundles(
+  defineTask(
+    'train',
+    estimateWork,
+    (input, context) => {
+      const { data, order } = input;
+      const shard =
+        'blob' in data
+          ? data
+          : context.write(
+              concatBytes(...data.flatMap((archive) => readTar(context.read(archive))).map(({ bytes }) => bytes)),
+            );
+      if (shard.blob !== order.shard || shard.bytes !== order.shardBytes) throw new TaskRefused(missingShard);
+      const built = buildOrdered(input, shard, context);
+      const trained: Trained = trainOnOrder(localTraining(input, built), context);
+      requireFinite(trained.loss);
+      return { ...trained, ...(built && { built }) };
+    },
+    ({ order }) => order.named?.model === trainerModel,
+  ),
 );
 
 function requireFinite(loss: number): void {
@@ -281,32 +303,34 @@ export type Update = { readonly worker: string; readonly update: BlobRef; readon
 export type Evaluated = { readonly weights: BlobRef; readonly accuracy: number; readonly loss: number };
 
 /** Evaluates the mean of the updates applied to `weights`; without `weights`, the first model. */
-export const nextModelTask = defineTask(
-  'next-model',
-  ({
-    settings,
-    test,
-    updates,
-  }: {
-    settings: Settings;
-    test: BlobRef;
-    weights: BlobRef | null;
-    updates: readonly Update[];
-    start?: BlobRef | null;
-  }) => parametersOf(settings) * (3 * updates.length + 2 * Math.ceil(test.bytes / settings.inputs)),
-  ({ settings, test, updates, weights: current, start = null }, context): Evaluated => {
-    const model = builtModelOf(settings);
-    const { seed } = settings;
-    const { weights } = (
-      current === null
-        ? firstWeightsTask.run({ model, seed, start }, context)
-        : mergeTask.run({ model, weights: current, before: null, updates, rule: { name: 'mean' } }, context)
-    ) as Evaluated;
-    const { accuracy, loss } = evaluateTask.run({ model, weights, test, seed }, context) as Evaluated;
-    requireFinite(loss);
-    return { weights, accuracy, loss };
-  },
-  ({ settings }) => settings.named?.model === trainerModel,
+export const nextModelTask = allowBundles(
+  defineTask(
+    'next-model',
+    ({
+      settings,
+      test,
+      updates,
+    }: {
+      settings: Settings;
+      test: BlobRef;
+      weights: BlobRef | null;
+      updates: readonly Update[];
+      start?: BlobRef | null;
+    }) => parametersOf(settings) * (3 * updates.length + 2 * Math.ceil(test.bytes / settings.inputs)),
+    ({ settings, test, updates, weights: current, start = null }, context): Evaluated => {
+      const model = builtModelOf(settings);
+      const { seed } = settings;
+      const { weights } = (
+        current === null
+          ? firstWeightsTask.run({ model, seed, start }, context)
+          : mergeTask.run({ model, weights: current, before: null, updates, rule: { name: 'mean' } }, context)
+      ) as Evaluated;
+      const { accuracy, loss } = evaluateTask.run({ model, weights, test, seed }, context) as Evaluated;
+      requireFinite(loss);
+      return { weights, accuracy, loss };
+    },
+    ({ settings }) => settings.named?.model === trainerModel,
+  ),
 );
 
 /** The update of one step of gradient descent. A blob is a safetensors file with the model's tensors. */
@@ -345,6 +369,16 @@ export const modelFileTask = defineTask(
   },
 );
 
+/** Checks a tar archive that the owner wants to install, and gives its digest. It runs none of its code. */
+export const inspectBundleTask = defineTask(
+  'inspect-bundle',
+  ({ tar }: { tar: BlobRef; entry: BundleEntry }) => 50 * tar.bytes,
+  ({ tar, entry }, context): BundleCode => {
+    const { digest, archive } = inspectBundle(context.read(tar), entry);
+    return { digest, archive: context.write(archive), entry };
+  },
+);
+
 export const peerTasks: readonly TaskDefinition[] = [
   splitTask,
   buildTask,
@@ -353,4 +387,5 @@ export const peerTasks: readonly TaskDefinition[] = [
   nextModelTask,
   gradientTask,
   modelFileTask,
+  inspectBundleTask,
 ];

@@ -13,7 +13,11 @@ import { makeModelFile, makePeerResult, type TalliedModel } from './result.ts';
 
 type Closed = { round: number; weights: string; workers: readonly string[]; model?: TalliedModel };
 
-const { isKind } = observing<{ 'peer-round-closed': Closed; 'dataset-distributed': Pick<Closed, 'workers'> }>();
+const { isKind } = observing<{
+  'peer-round-closed': Closed;
+  'dataset-distributed': Pick<Closed, 'workers'>;
+  'peer-training-blocked': { reason: string };
+}>();
 
 class PeersWatch implements OrderedWorkWatch {
   readonly #isFull: boolean;
@@ -21,6 +25,8 @@ class PeersWatch implements OrderedWorkWatch {
   readonly #rounds = new Map<string, Map<string, number>>();
   #last: (Closed & { readonly rounds: ReadonlyMap<string, number> }) | undefined;
   #isOrdered: boolean;
+  /** Why the training could not go on, if no round has closed since. */
+  #obstacle: string | undefined;
 
   constructor({ result, rounds }: Workload) {
     this.#isFull = result === 'full';
@@ -33,6 +39,8 @@ class PeersWatch implements OrderedWorkWatch {
     if (kind === 'world-operation-ended' && data['outcome'] === 'answered') {
       if (data['name'] === 'training.start') this.#isOrdered = true;
       if (data['name'] === 'training.stop') this.#isOrdered = false;
+    } else if (isKind(observation, 'peer-training-blocked')) {
+      this.#obstacle = observation.data.reason;
     } else if (isKind(observation, 'dataset-distributed')) {
       this.#rounds.set(node, new Map(observation.data.workers.map((worker) => [worker, 0])));
     } else if (isKind(observation, 'peer-round-closed')) {
@@ -40,6 +48,7 @@ class PeersWatch implements OrderedWorkWatch {
       if (observation.data.round === 1) for (const worker of rounds.keys()) rounds.set(worker, 0);
       for (const worker of observation.data.workers) rounds.set(worker, (rounds.get(worker) ?? 0) + 1);
       this.#rounds.set(node, rounds);
+      this.#obstacle = undefined;
       this.#last = { ...observation.data, rounds };
     }
   }
@@ -49,6 +58,13 @@ class PeersWatch implements OrderedWorkWatch {
   }
 
   end(measures: DeliveredResult['measures'], readBlob: BlobReader): DeliveredResult {
+    const result = this.#deliver(measures, readBlob);
+    return this.#obstacle === undefined
+      ? result
+      : { ...result, warnings: [`The training was held up: ${this.#obstacle}.`] };
+  }
+
+  #deliver(measures: DeliveredResult['measures'], readBlob: BlobReader): DeliveredResult {
     if (this.#last === undefined) {
       return { measures, ...(this.#isFull && this.#isOrdered && { whyFruitless: 'no worker contributed to a round' }) };
     }
