@@ -1,7 +1,8 @@
 /** The shape of the manual. test/package.long.test.ts follows the same links in the installed package. */
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { newestEdition } from '../../src/kernel/editions.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { blocksOf, brokenLinks, commandsOf, linksOf, proseOf, readPages } from './pages.ts';
@@ -35,6 +36,81 @@ test('the source files that pages name exist', () => {
 test('pages for users point to no source file, which the package lacks', () => {
   const forUsers = written.filter(([path]) => !/^(?:ARCHITECTURE|docs\/project\/)/u.test(path));
   expect(forUsers.flatMap(([, text]) => proseOf(text).match(/\bsrc\/[a-z-]+\/\S+/gu) ?? [])).toEqual([]);
+});
+
+/** The manual, and the pages beside it that users read too. */
+const allPages = new Map(pages);
+for (const path of ['CHANGELOG.md', 'SECURITY.md', 'sdk/python/README.md']) {
+  allPages.set(path, readFileSync(join(repositoryRoot, path), 'utf8'));
+}
+
+const pageOfCommits = 'docs/compatibility.md';
+
+/** Pages that name commits until they are rewritten. */
+const pagesWithHistory: readonly string[] = ['docs/project/performance.md'];
+
+/**
+ * The commits that a page names. In prose, that is any word that looks like a hash. Blocks and quoted phrases of output
+ * are full of ids, so there a word counts only if it is a `known` commit, or follows "commit" or `--compare`.
+ */
+function findCommits(text: string, known: readonly string[]): string[] {
+  const prose = proseOf(text).replaceAll(/`[^`\n]*`/gu, (code) => (code.includes(' ') ? '' : code));
+  const hashLike = /(?<![\w.-])(?!ed25519)(?=\d*[a-f])(?=[a-f]*\d)(?:[\da-f]{7,12}|[\da-f]{40})\b(?!…)/gu;
+  const introduced = /(?<=\bcommits? |--compare )[\da-f]{7,40}\b/gu;
+  const words = text.match(/\b[\da-f]{7,40}\b/gu) ?? [];
+  const ofThisRepository = words.filter((word) => known.some((commit) => commit.startsWith(word.slice(0, 7))));
+  return [...new Set([...(prose.match(hashLike) ?? []), ...(text.match(introduced) ?? []), ...ofThisRepository])];
+}
+
+test('only compatibility.md names commits, because users have versions', () => {
+  // The page lists every release, so this needs no git history, which a shallow clone lacks.
+  const known = pages.get(pageOfCommits)!.match(/\b[\da-f]{7,40}\b/gu)!;
+  const checked = [...allPages].filter(([path]) => path !== pageOfCommits && !pagesWithHistory.includes(path));
+  const named = checked.flatMap(([path, text]) => findCommits(text, known).map((commit) => `${path}: ${commit}`));
+  expect(named).toEqual([]);
+});
+
+test.each([
+  ['This holds since 1f64f5b0.', ['1f64f5b0']],
+  ['This holds since `1f64f5b0`.', ['1f64f5b0']],
+  ['See commit 1234567.', ['1234567']],
+  ['```sh\ngit checkout 9957945\n```', ['9957945']],
+  ['```sh\nnpm run bench -- --compare e45463cb\n```', ['e45463cb']],
+  ['Up to 1000000 keys of ed25519 are defaced, as in `provider (1a2b3c4d)`.\n```text\njob 6c2ea60f\n```', []],
+])('the commits in %j are %j', (text, commits) => {
+  expect(findCommits(text, ['9957945'])).toEqual(commits);
+});
+
+/**
+ * The first line of each scenario that has an earlier edition and no comment that says why. A whole scenario, which has
+ * a name and nodes, has the first edition if it names none. A fragment need not name one.
+ */
+function findOldScenarios(text: string): string[] {
+  const isOld = (block: string): boolean => {
+    const stated = /^(?:edition|draws): (?<edition>\d+)(?<reason> +# \S)?/mu.exec(block)?.groups;
+    if (stated === undefined) return /^name:/mu.test(block) && /^(?:nodes|flower):/mu.test(block);
+    return Number(stated['edition']) !== newestEdition && stated['reason'] === undefined;
+  };
+  return blocksOf(text, 'yaml')
+    .filter(isOld)
+    .map((block) => block.split('\n')[0]!);
+}
+
+test('the scenarios that pages print have the newest edition', () => {
+  // The gallery prints the files that its figures came from.
+  const checked = [...allPages].filter(([path]) => !path.startsWith('docs/gallery/'));
+  expect(checked.flatMap(([path, text]) => findOldScenarios(text).map((line) => `${path}: ${line}`))).toEqual([]);
+});
+
+test.each([
+  ['name: a\nedition: 3\nnodes: {}', true],
+  ['draws: 3', true],
+  ['name: a\nnodes: {}', true],
+  [`name: a\nedition: ${newestEdition}\nnodes: {}`, false],
+  ['name: a\nedition: 3 # the seed below needs it\nnodes: {}', false],
+  ['nodes: {}', false],
+])('whether the scenario %j is too old: %s', (scenario, isOld) => {
+  expect(findOldScenarios(`\`\`\`yaml\n${scenario}\n\`\`\`\n`)).toHaveLength(isOld ? 1 : 0);
 });
 
 const firstPages = written.map(([path]) => path).filter((path) => /^docs\/systems\/.*README/u.test(path));

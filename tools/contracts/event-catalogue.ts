@@ -124,7 +124,7 @@ const head = `# Events
 
 Ignore the kinds and fields that you do not know. A version never changes: any change of a schema makes the next one.
 An event does not carry its version, so go by the release that recorded it.
-*Since* is the commit at which the version was frozen.
+In the JSON file, \`since\` is the commit at which a version was frozen.
 
 *hex32* is a digest or an account, in 64 hexadecimal digits. An *amount* is an integer, or 32 bytes in big-endian order from 2^53 on.
 `;
@@ -134,12 +134,12 @@ export function pageOf(versions: readonly EventVersion[], kinds: readonly EventK
     versions
       .filter((one) => one.name === name)
       .map(
-        ({ version, since, schema }) =>
-          `| \`${name}\` | ${version} | ${since} | ${about.startsWith('an observation of ') ? '' : about} | ${fieldWords(schema)} |\n`,
+        ({ version, schema }) =>
+          `| \`${name}\` | ${version} | ${about.startsWith('an observation of ') ? '' : about} | ${fieldWords(schema)} |\n`,
       );
   const sections = [...new Set(kinds.map(({ protocol }) => protocol))].map(
     (protocol) =>
-      `## ${protocol}\n\n| event | version | since | meaning | fields |\n|---|---|---|---|---|\n` +
+      `## ${protocol}\n\n| event | version | meaning | fields |\n|---|---|---|---|\n` +
       kinds
         .filter((kind) => kind.protocol === protocol)
         .flatMap(rowsOf)
