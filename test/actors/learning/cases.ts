@@ -90,6 +90,22 @@ export const cases: SystemCases = {
       { training: { ...quadratic, dataset: 'sites' } },
       { training: { sites: { classes: 2 } } },
     ),
+    idleCase('no selection', trainingNodes, { training: arrays }, { training: { resting: 'heartbeats' } }),
+    idleCase(
+      'a brief result at sites',
+      { ...trainingNodes, worker: 3 },
+      {
+        dataFolder: join(import.meta.dirname, '../../guide-hunts'),
+        training: {
+          dataset: 'sites',
+          label: 'outcome',
+          model: 'softmax',
+          rounds: 2,
+          sites: { folder: 'three-sites', classes: ['well', 'ill'], columns: { age: { mean: 55, deviation: 15 } } },
+        },
+      },
+      { training: { figures: 'all' } },
+    ),
     idleCase(
       'the table of a site',
       { ...trainingNodes, worker: 1 },
