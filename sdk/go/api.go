@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input 560c858f6c613aec293641af7ded75a8eab3d5b3e515a142b36467a5698a6adb.
+// Written by `npm run freeze` from the input f9630ddc206447b260c2228fdac89d7d3f155a7d9d78dd53a4aecea7ce83b018.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -1112,6 +1112,36 @@ func (e TransactionInputAction7Order2Type) Valid() bool {
 	}
 }
 
+// Defines values for TransactionInputAction7Order3Type.
+const (
+	TransactionInputAction7Order3TypePause TransactionInputAction7Order3Type = "pause"
+)
+
+// Valid indicates whether the value is a known member of the TransactionInputAction7Order3Type enum.
+func (e TransactionInputAction7Order3Type) Valid() bool {
+	switch e {
+	case TransactionInputAction7Order3TypePause:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TransactionInputAction7Order4Type.
+const (
+	TransactionInputAction7Order4TypeResume TransactionInputAction7Order4Type = "resume"
+)
+
+// Valid indicates whether the value is a known member of the TransactionInputAction7Order4Type enum.
+func (e TransactionInputAction7Order4Type) Valid() bool {
+	switch e {
+	case TransactionInputAction7Order4TypeResume:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for TransactionInputAction7Type.
 const (
 	TransactionInputAction7TypeCouncil TransactionInputAction7Type = "council"
@@ -2136,18 +2166,22 @@ type Check struct {
 
 // Checkpoint defines model for Checkpoint.
 type Checkpoint struct {
-	Chain  string       `json:"chain"`
-	Digest string       `json:"digest"`
-	Height int64        `json:"height"`
-	Set    ValidatorSet `json:"set"`
+	Chain        string       `json:"chain"`
+	Digest       string       `json:"digest"`
+	Height       int64        `json:"height"`
+	IsPaused     *bool        `json:"isPaused,omitempty"`
+	PausedBlocks *int64       `json:"pausedBlocks,omitempty"`
+	Set          ValidatorSet `json:"set"`
 }
 
 // CheckpointInput defines model for CheckpointInput.
 type CheckpointInput struct {
-	Chain  string            `json:"chain"`
-	Digest string            `json:"digest"`
-	Height int64             `json:"height"`
-	Set    ValidatorSetInput `json:"set"`
+	Chain        string            `json:"chain"`
+	Digest       string            `json:"digest"`
+	Height       int64             `json:"height"`
+	IsPaused     *bool             `json:"isPaused,omitempty"`
+	PausedBlocks *int64            `json:"pausedBlocks,omitempty"`
+	Set          ValidatorSetInput `json:"set"`
 }
 
 // ClientReceipts defines model for ClientReceipts.
@@ -2177,13 +2211,15 @@ type Head struct {
 
 // Header defines model for Header.
 type Header struct {
-	Body   string  `json:"body"`
-	Epoch  int64   `json:"epoch"`
-	Height int64   `json:"height"`
-	Next   *string `json:"next"`
-	Parent string  `json:"parent"`
-	State  string  `json:"state"`
-	View   int64   `json:"view"`
+	Body         string  `json:"body"`
+	Epoch        int64   `json:"epoch"`
+	Height       int64   `json:"height"`
+	IsPaused     *bool   `json:"isPaused,omitempty"`
+	Next         *string `json:"next"`
+	Parent       string  `json:"parent"`
+	PausedBlocks *int64  `json:"pausedBlocks,omitempty"`
+	State        string  `json:"state"`
+	View         int64   `json:"view"`
 }
 
 // Health defines model for Health.
@@ -2974,6 +3010,22 @@ type TransactionInputAction7Order2 struct {
 
 // TransactionInputAction7Order2Type defines model for TransactionInput.Action.7.Order.2.Type.
 type TransactionInputAction7Order2Type string
+
+// TransactionInputAction7Order3 defines model for TransactionInput.Action.7.Order.3.
+type TransactionInputAction7Order3 struct {
+	Type TransactionInputAction7Order3Type `json:"type"`
+}
+
+// TransactionInputAction7Order3Type defines model for TransactionInput.Action.7.Order.3.Type.
+type TransactionInputAction7Order3Type string
+
+// TransactionInputAction7Order4 defines model for TransactionInput.Action.7.Order.4.
+type TransactionInputAction7Order4 struct {
+	Type TransactionInputAction7Order4Type `json:"type"`
+}
+
+// TransactionInputAction7Order4Type defines model for TransactionInput.Action.7.Order.4.Type.
+type TransactionInputAction7Order4Type string
 
 // TransactionInput_Action_7_Order defines model for TransactionInput.Action.7.Order.
 type TransactionInput_Action_7_Order struct {
@@ -5346,6 +5398,58 @@ func (t *TransactionInput_Action_7_Order) FromTransactionInputAction7Order2(v Tr
 
 // MergeTransactionInputAction7Order2 performs a merge with any union data inside the TransactionInput_Action_7_Order, using the provided TransactionInputAction7Order2
 func (t *TransactionInput_Action_7_Order) MergeTransactionInputAction7Order2(v TransactionInputAction7Order2) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsTransactionInputAction7Order3 returns the union data inside the TransactionInput_Action_7_Order as a TransactionInputAction7Order3
+func (t TransactionInput_Action_7_Order) AsTransactionInputAction7Order3() (TransactionInputAction7Order3, error) {
+	var body TransactionInputAction7Order3
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromTransactionInputAction7Order3 overwrites any union data inside the TransactionInput_Action_7_Order as the provided TransactionInputAction7Order3
+func (t *TransactionInput_Action_7_Order) FromTransactionInputAction7Order3(v TransactionInputAction7Order3) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeTransactionInputAction7Order3 performs a merge with any union data inside the TransactionInput_Action_7_Order, using the provided TransactionInputAction7Order3
+func (t *TransactionInput_Action_7_Order) MergeTransactionInputAction7Order3(v TransactionInputAction7Order3) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsTransactionInputAction7Order4 returns the union data inside the TransactionInput_Action_7_Order as a TransactionInputAction7Order4
+func (t TransactionInput_Action_7_Order) AsTransactionInputAction7Order4() (TransactionInputAction7Order4, error) {
+	var body TransactionInputAction7Order4
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromTransactionInputAction7Order4 overwrites any union data inside the TransactionInput_Action_7_Order as the provided TransactionInputAction7Order4
+func (t *TransactionInput_Action_7_Order) FromTransactionInputAction7Order4(v TransactionInputAction7Order4) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeTransactionInputAction7Order4 performs a merge with any union data inside the TransactionInput_Action_7_Order, using the provided TransactionInputAction7Order4
+func (t *TransactionInput_Action_7_Order) MergeTransactionInputAction7Order4(v TransactionInputAction7Order4) error {
 	b, err := runtime.JSONMarshal(v)
 	if err != nil {
 		return err
@@ -13822,18 +13926,20 @@ type ChainStatusResponse struct {
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *struct {
 		Result struct {
-			Chain       string                                         `json:"chain"`
-			Digest      string                                         `json:"digest"`
-			Epoch       int64                                          `json:"epoch"`
-			Height      int64                                          `json:"height"`
-			Leader      string                                         `json:"leader"`
-			Mempool     int64                                          `json:"mempool"`
-			Node        string                                         `json:"node"`
-			OldestBlock *int64                                         `json:"oldestBlock"`
-			Signatures  ChainStatus200JSONResponseBodyResultSignatures `json:"signatures"`
-			Standing    ChainStatus200JSONResponseBodyResultStanding   `json:"standing"`
-			Validators  int64                                          `json:"validators"`
-			View        int64                                          `json:"view"`
+			Chain        string                                         `json:"chain"`
+			Digest       string                                         `json:"digest"`
+			Epoch        int64                                          `json:"epoch"`
+			Height       int64                                          `json:"height"`
+			IsPaused     *bool                                          `json:"isPaused,omitempty"`
+			Leader       string                                         `json:"leader"`
+			Mempool      int64                                          `json:"mempool"`
+			Node         string                                         `json:"node"`
+			OldestBlock  *int64                                         `json:"oldestBlock"`
+			PausedBlocks *int64                                         `json:"pausedBlocks,omitempty"`
+			Signatures   ChainStatus200JSONResponseBodyResultSignatures `json:"signatures"`
+			Standing     ChainStatus200JSONResponseBodyResultStanding   `json:"standing"`
+			Validators   int64                                          `json:"validators"`
+			View         int64                                          `json:"view"`
 		} `json:"result"`
 	}
 }
@@ -13841,18 +13947,20 @@ type ChainStatusResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r ChainStatusResponse) GetJSON200() *struct {
 	Result struct {
-		Chain       string                                         `json:"chain"`
-		Digest      string                                         `json:"digest"`
-		Epoch       int64                                          `json:"epoch"`
-		Height      int64                                          `json:"height"`
-		Leader      string                                         `json:"leader"`
-		Mempool     int64                                          `json:"mempool"`
-		Node        string                                         `json:"node"`
-		OldestBlock *int64                                         `json:"oldestBlock"`
-		Signatures  ChainStatus200JSONResponseBodyResultSignatures `json:"signatures"`
-		Standing    ChainStatus200JSONResponseBodyResultStanding   `json:"standing"`
-		Validators  int64                                          `json:"validators"`
-		View        int64                                          `json:"view"`
+		Chain        string                                         `json:"chain"`
+		Digest       string                                         `json:"digest"`
+		Epoch        int64                                          `json:"epoch"`
+		Height       int64                                          `json:"height"`
+		IsPaused     *bool                                          `json:"isPaused,omitempty"`
+		Leader       string                                         `json:"leader"`
+		Mempool      int64                                          `json:"mempool"`
+		Node         string                                         `json:"node"`
+		OldestBlock  *int64                                         `json:"oldestBlock"`
+		PausedBlocks *int64                                         `json:"pausedBlocks,omitempty"`
+		Signatures   ChainStatus200JSONResponseBodyResultSignatures `json:"signatures"`
+		Standing     ChainStatus200JSONResponseBodyResultStanding   `json:"standing"`
+		Validators   int64                                          `json:"validators"`
+		View         int64                                          `json:"view"`
 	} `json:"result"`
 } {
 	return r.JSON200
@@ -14523,7 +14631,8 @@ type MarketJobsResponse struct {
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *struct {
 		Result struct {
-			Jobs []struct {
+			IsChainPaused *bool `json:"isChainPaused,omitempty"`
+			Jobs          []struct {
 				Accuracy     *float64                                          `json:"accuracy"`
 				Done         *int64                                            `json:"done"`
 				EndedAt      *int64                                            `json:"endedAt"`
@@ -14556,7 +14665,8 @@ type MarketJobsResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r MarketJobsResponse) GetJSON200() *struct {
 	Result struct {
-		Jobs []struct {
+		IsChainPaused *bool `json:"isChainPaused,omitempty"`
+		Jobs          []struct {
 			Accuracy     *float64                                          `json:"accuracy"`
 			Done         *int64                                            `json:"done"`
 			EndedAt      *int64                                            `json:"endedAt"`
@@ -18430,18 +18540,20 @@ func ParseChainStatusResponse(rsp *http.Response) (*ChainStatusResponse, error) 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest struct {
 			Result struct {
-				Chain       string                                         `json:"chain"`
-				Digest      string                                         `json:"digest"`
-				Epoch       int64                                          `json:"epoch"`
-				Height      int64                                          `json:"height"`
-				Leader      string                                         `json:"leader"`
-				Mempool     int64                                          `json:"mempool"`
-				Node        string                                         `json:"node"`
-				OldestBlock *int64                                         `json:"oldestBlock"`
-				Signatures  ChainStatus200JSONResponseBodyResultSignatures `json:"signatures"`
-				Standing    ChainStatus200JSONResponseBodyResultStanding   `json:"standing"`
-				Validators  int64                                          `json:"validators"`
-				View        int64                                          `json:"view"`
+				Chain        string                                         `json:"chain"`
+				Digest       string                                         `json:"digest"`
+				Epoch        int64                                          `json:"epoch"`
+				Height       int64                                          `json:"height"`
+				IsPaused     *bool                                          `json:"isPaused,omitempty"`
+				Leader       string                                         `json:"leader"`
+				Mempool      int64                                          `json:"mempool"`
+				Node         string                                         `json:"node"`
+				OldestBlock  *int64                                         `json:"oldestBlock"`
+				PausedBlocks *int64                                         `json:"pausedBlocks,omitempty"`
+				Signatures   ChainStatus200JSONResponseBodyResultSignatures `json:"signatures"`
+				Standing     ChainStatus200JSONResponseBodyResultStanding   `json:"standing"`
+				Validators   int64                                          `json:"validators"`
+				View         int64                                          `json:"view"`
 			} `json:"result"`
 		}
 		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
@@ -18841,7 +18953,8 @@ func ParseMarketJobsResponse(rsp *http.Response) (*MarketJobsResponse, error) {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest struct {
 			Result struct {
-				Jobs []struct {
+				IsChainPaused *bool `json:"isChainPaused,omitempty"`
+				Jobs          []struct {
 					Accuracy     *float64                                          `json:"accuracy"`
 					Done         *int64                                            `json:"done"`
 					EndedAt      *int64                                            `json:"endedAt"`

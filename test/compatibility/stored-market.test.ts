@@ -45,6 +45,11 @@ test('stored blocks of rules 4 acquit and convict an owner, and return the rest 
   expect(replayed('blocks-of-rules-4.cbor', 'member-withdrew', 'amount')).toEqual([299]);
 });
 
+test('stored blocks with a pause end an unbonding as many blocks later as the pause lasted', () => {
+  expect(replayed('pause.cbor', 'chain-resumed', 'pausedBlocks')).toEqual([6]);
+  expect(replayed('pause.cbor', 'lock-ended', 'returned')).toEqual([100]);
+});
+
 test('stored blocks whose turns follow work pay the same proposers', () => {
   expect(replayed('turns.cbor', 'turns-shared', 'turns')).toEqual([[2_222, 3_333, 2_222, 2_222]]);
 });

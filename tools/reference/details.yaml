@@ -83,11 +83,12 @@ Simplex:
   - src/protocols/chain/simplex/rules.ts
   - src/apps/chain/models/simplex.ts
 Transactions:
-  - src/protocols/chain/ledger/transactions.ts ChangeSchema motion CouncilOrderSchema ActionSchema TransactionSchema
+  - src/protocols/chain/ledger/transactions.ts ChangeSchema motion GoverningOrderSchema CouncilOrderSchema
+    CouncilActionSchema ActionSchema TransactionSchema
 Ledger entries:
   - src/protocols/chain/ledger/entries.ts accountKey stakeKey validatorKey reputationKey contributionsKey ownerKey
     jobKey roundKey tabKey proposalKey epochEndKey releasesKey deadlinesKey chainKey parametersKey supplyKey
-    councilKey setKey turnsKey candidatesKey openProposalsKey
+    councilKey pauseKey setKey turnsKey candidatesKey openProposalsKey
 Deterrence:
   - src/protocols/market/economy/deterrence.ts
   - src/protocols/market/economy/shirking.ts

@@ -169,6 +169,9 @@ Transactions:
   nonceUsed: another transaction took this nonce
   notCouncillor tooFewApprovals wrongCouncilNonce: a council's order has a foreign signer, too few signers, or another nonce than the next
   notJailed stillJailed: the validator is not jailed, or may not return yet
+  chainPaused: the council has paused the chain, so blocks carry only its orders; send the transaction after the pause
+  pauseNotAllowed: the genesis lacks `ledger.council.mayPause`
+  alreadyPaused notPaused: the order would pause a paused chain, or resume a running one
   notQueued: the proposal does not wait in the timelock
   notRegistered: the account has registered no validator
   notSponsor: only the job's sponsor may do this
@@ -203,7 +206,7 @@ Validators and light clients:
   otherEpoch outdated tooFarAhead wrongEpoch: it belongs to an epoch or view in which the node is not
   recordsOfAnotherChain recordsOfAnotherVersion: the node's folder is of another chain or format
   tooManyFollowers: the validator serves as many light clients as it can
-  wrongBody wrongHeader wrongHeight wrongNext wrongParent wrongState wrongView: this part of a block is not what it must be
+  wrongBody wrongHeader wrongHeight wrongNext wrongParent wrongPause wrongState wrongView: this part of a block is not what it must be
   wrongSizeUpdate: the update does not have the model's size
 Market:
   alreadyMember notMember notWorker banned: the account is a member already, is none, is no worker, or is banned

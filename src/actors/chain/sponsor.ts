@@ -103,6 +103,8 @@ function order(step: ChainStep, own: Own<State>, { round, updates, weights }: Ma
 
 function advance(step: ChainStep, own: Own<State>): void {
   const { job, making, shares, contributors, named, absent, openedAt, shownAt, endedAt, restUntil } = own.state;
+  // Contributors cannot name their updates during a pause, so their time for the round begins again after it.
+  if (step.isPaused) return own.set({ openedAt: step.now });
   const isFree = mayOrder(accountOf(step, step.profile.self));
   if (making !== null) return making.isSaved && isFree ? order(step, own, making) : undefined;
   if (step.context.ticks < restUntil) return;

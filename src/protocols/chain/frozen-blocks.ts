@@ -6,10 +6,20 @@ import * as Schema from 'effect/Schema';
 import { listOf } from '../../authoring/protocols/define.ts';
 import { declarations } from '../ledger-modules/declarations.ts';
 import { BlockSchema, transactionsPerBlockMax, type Block } from './ledger/blocks.ts';
-import { ActionSchema, TransactionSchema, type Action } from './ledger/transactions.ts';
+import {
+  ActionSchema,
+  CouncilActionSchema,
+  GoverningOrderSchema,
+  TransactionSchema,
+  type Action,
+} from './ledger/transactions.ts';
 
-const frozenFormOf = (action: Schema.Top): Schema.Top =>
-  declarations.find(({ actionSchema }) => actionSchema === action)?.frozenActionSchema ?? action;
+function frozenFormOf(action: Schema.Top): Schema.Top {
+  if (action === CouncilActionSchema) {
+    return Schema.Struct({ ...CouncilActionSchema.fields, order: GoverningOrderSchema });
+  }
+  return declarations.find(({ actionSchema }) => actionSchema === action)?.frozenActionSchema ?? action;
+}
 
 /** `action` must take nothing but actions. `prefix` begins the names of the components in OpenAPI. */
 function blockSchemaWith(action: Schema.Top, prefix: string): Schema.Codec<Block> {

@@ -8,6 +8,7 @@
 import * as Schema from 'effect/Schema';
 import { CountSchema, DigestSchema } from '../../authoring/protocols/define.ts';
 import { headerDigest, HeaderSchema, setDigest } from './ledger/blocks.ts';
+import { pauseFields } from './ledger/clock.ts';
 import { isValidCertificate, type VoteScheme } from './simplex/signatures.ts';
 import { CertificateSchema, ValidatorSetSchema, type Digest, type ValidatorSet } from './simplex/votes.ts';
 
@@ -31,6 +32,7 @@ export const CheckpointSchema = Schema.Struct({
   height: CountSchema,
   digest: DigestSchema,
   set: ValidatorSetSchema,
+  ...pauseFields,
 }).annotate({ identifier: 'Checkpoint' });
 
 export const isExpired = (trustedHeight: number, height: number, unbondingBlocks: number): boolean =>

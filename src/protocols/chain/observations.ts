@@ -2,6 +2,7 @@
 import * as Schema from 'effect/Schema';
 import { AnyValueSchema, CountSchema, NodeIdSchema, type DataByKind } from '../../authoring/protocols/define.ts';
 import { AmountSchema } from './ledger/amounts.ts';
+import { pauseFields } from './ledger/clock.ts';
 import { BallotSchema } from './simplex/votes.ts';
 
 const slot = { epoch: CountSchema, view: CountSchema };
@@ -32,6 +33,7 @@ export const chainRecordFields = {
     state: Schema.String,
     transactions: CountSchema,
     proposer: NodeIdSchema,
+    ...pauseFields,
   },
   'state-synced': { ...block, from: NodeIdSchema },
   'chain-restored': block,

@@ -5,6 +5,7 @@ import type { Value } from '../../kernel/codec.ts';
 import { AnyBlockSchema, FrozenBlockSchema } from './frozen-blocks.ts';
 import { CheckpointSchema, HeadSchema } from './heads.ts';
 import { HeaderSchema } from './ledger/blocks.ts';
+import { pauseFields } from './ledger/clock.ts';
 import { PartStartSchema, statePartFields, StateProofSchema } from './ledger/state-tree.ts';
 import { TransactionSchema } from './ledger/transactions.ts';
 import { StateKeySchema } from './messages.ts';
@@ -49,6 +50,7 @@ export const chainOperations = {
       validators: CountSchema,
       oldestBlock: Schema.NullOr(CountSchema),
       mempool: CountSchema,
+      ...pauseFields,
     }),
   },
   'chain.block': {

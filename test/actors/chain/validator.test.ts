@@ -1,9 +1,12 @@
 /** A validator under bad input, and the operations of its owner. Signatures are real, and every step is taken twice. */
 import { describe, expect, test } from 'vitest';
+import { scenarioKey } from '../../../src/crypto/scenario-keys.ts';
+import { primitivesNode } from '../../../src/platform/primitives.ts';
 import { headerDigest } from '../../../src/protocols/chain/ledger/blocks.ts';
 import { accountKey } from '../../../src/protocols/chain/ledger/entries.ts';
 import { buildBlock } from '../../../src/protocols/chain/ledger/execution.ts';
 import { verifyProof } from '../../../src/protocols/chain/ledger/state-tree.ts';
+import { councilBytes } from '../../../src/protocols/chain/ledger/transactions.ts';
 import { blockProposed, certified, voteCast } from '../../../src/protocols/chain/simplex/messages.ts';
 import { nullifyBallot } from '../../../src/protocols/chain/simplex/votes.ts';
 import { accountOf, Cluster, node } from '../../support/chain/validator-cluster.ts';
@@ -60,6 +63,35 @@ describe('transactions', () => {
       [],
       ['mempoolFull'],
     ]);
+  });
+});
+
+test("in a pause, a command is refused, a node's transaction waits, and a full mempool takes the order to resume", () => {
+  const council = { members: ['ann'], threshold: 1, mayPause: true };
+  const cluster = new Cluster(4, { chain: { mempool: 1 }, ledger: { council } });
+  const submit = (transaction: object) => cluster.operate(0, 'chain.submit', { transaction }).declined;
+  function order(nonce: number, type: 'pause' | 'resume') {
+    const bytes = councilBytes(cluster.chain, nonce, { type });
+    const signature = primitivesNode.sign(scenarioKey(primitivesNode, 'ann for its account'), bytes);
+    const approvals = [{ signer: accountOf('ann'), signature }];
+    return cluster.transaction(node(0), nonce, { type: 'council', nonce, order: { type }, approvals });
+  }
+  expect(submit(order(0, 'pause'))).toBeUndefined();
+  cluster.until(() => cluster.of('chain-paused').length === 4);
+  const [paused] = cluster.of('chain-paused');
+  expect(cluster.operate(0, 'chain.status').result).toMatchObject({ isPaused: true });
+  expect(cluster.operate(0, 'chain.block', { height: paused!['height'] }).declined).toBe('laterActions');
+
+  const transaction = cluster.transaction(node(1), 0, transfer(), 1_000);
+  expect(submit(transaction)).toBe('chainPaused');
+  expect(cluster.hear(0, 'light-client-00', { kind: 'TransactionSubmitted', transaction })).toEqual([]);
+  cluster.until(() => cluster.height(0) > Number(paused!['height']) + 4);
+  expect(submit(order(1, 'resume'))).toBeUndefined();
+  cluster.until(() => cluster.of('transaction-finalized', 0).length === 3);
+  const [resumed] = cluster.of('chain-resumed');
+  expect(cluster.of('transaction-finalized', 0)[2]).toMatchObject({
+    type: 'transfer',
+    height: Number(resumed!['height']) + 1,
   });
 });
 

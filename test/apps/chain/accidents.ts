@@ -10,6 +10,8 @@ export const commands: Commands = {
   delegates: {
     'chain start': 'node',
     'chain council cancel': 'chain council schedule',
+    'chain council pause': 'chain council schedule',
+    'chain council resume': 'chain council schedule',
     'chain council members': 'chain council schedule',
   },
   writers: [

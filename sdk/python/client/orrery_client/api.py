@@ -79,7 +79,12 @@ class Training(_Training):
     accuracy: Optional[float]
 
 
-class ChainStatusResult(TypedDict):
+class _ChainStatusResult(TypedDict, total=False):
+    pausedBlocks: int
+    isPaused: bool
+
+
+class ChainStatusResult(_ChainStatusResult):
     node: str
     chain: str
     signatures: Literal["ed25519", "bls"]
@@ -94,7 +99,12 @@ class ChainStatusResult(TypedDict):
     mempool: int
 
 
-class Header(TypedDict):
+class _Header(TypedDict, total=False):
+    pausedBlocks: int
+    isPaused: bool
+
+
+class Header(_Header):
     height: int
     epoch: int
     view: int
@@ -657,7 +667,12 @@ class Head(TypedDict):
     next: Optional[ValidatorSet]
 
 
-class Checkpoint(TypedDict):
+class _Checkpoint(TypedDict, total=False):
+    pausedBlocks: int
+    isPaused: bool
+
+
+class Checkpoint(_Checkpoint):
     chain: str
     height: int
     digest: str
@@ -666,6 +681,27 @@ class Checkpoint(TypedDict):
 
 class ChainSubmitResult(TypedDict):
     id: str
+
+
+class TransactionInputActionCouncilOrderPause(TypedDict):
+    type: Literal["pause"]
+
+
+class TransactionInputActionCouncilOrderResume(TypedDict):
+    type: Literal["resume"]
+
+
+class TransactionInputActionCouncil(TypedDict):
+    type: Literal["council"]
+    nonce: int
+    order: Union[
+        TransactionActionCouncilOrderCancel,
+        TransactionActionCouncilOrderSchedule,
+        TransactionActionCouncilOrderSetMembers,
+        TransactionInputActionCouncilOrderPause,
+        TransactionInputActionCouncilOrderResume,
+    ]
+    approvals: List[TransactionActionCouncilApprovalsItem]
 
 
 class TransactionInputActionMarketCallJoin(TypedDict):
@@ -838,7 +874,7 @@ TransactionInput = TypedDict("TransactionInput", {
         TransactionActionUnjail,
         TransactionActionPropose,
         TransactionActionVote,
-        TransactionActionCouncil,
+        TransactionInputActionCouncil,
         TransactionActionPostJob,
         TransactionActionContribute,
         TransactionActionCloseRound,
@@ -1462,7 +1498,11 @@ class MarketJobsResultJobsItem(_MarketJobsResultJobsItem):
     accuracy: Optional[float]
 
 
-class MarketJobsResult(TypedDict):
+class _MarketJobsResult(TypedDict, total=False):
+    isChainPaused: bool
+
+
+class MarketJobsResult(_MarketJobsResult):
     jobs: List[MarketJobsResultJobsItem]
 
 

@@ -16,6 +16,7 @@ import { uniform } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { checkHead, openChain, type Opened } from '../../../protocols/chain/acts.ts';
+import { pausesOf } from '../../../protocols/chain/ledger/clock.ts';
 import { genesisPlanOf } from '../../../protocols/chain/ledger/genesis.ts';
 import type { GenesisPlan } from '../../../protocols/chain/ledger/plan.ts';
 import { ledgerProtocol } from '../../../protocols/chain/ledger/protocol.ts';
@@ -131,8 +132,12 @@ function opened(step: ChainStep, parts: readonly Part[], { results }: Happened<'
   }
   for (const [turn, key] of checkpointRecords.entries()) {
     const saved = records[key] as SavedCheckpoint | undefined;
-    if (saved?.chain !== chain || saved.height <= step.height) continue;
-    step.follow({ trusted: { height: saved.height, digest: saved.digest }, stored: saved.stored, turn: 1 - turn });
+    if (saved?.chain !== chain || saved.height <= step.blockHeight) continue;
+    step.follow({
+      trusted: { height: saved.height, digest: saved.digest, ...pausesOf(saved) },
+      stored: saved.stored,
+      turn: 1 - turn,
+    });
   }
   const { stored } = step.follower;
   if (stored === null) begin(step);
@@ -155,7 +160,7 @@ function vaultDone(step: ChainStep, { ticket, results: [result] }: Happened<'vau
   const { from } = step.follower.checking!;
   step.context.held = null;
   headChecked(step, result as ValidatorSet | null);
-  if (held !== null && held.header.height === step.height) takeProof(step, from, held);
+  if (held !== null && held.header.height === step.blockHeight) takeProof(step, from, held);
 }
 
 function vaultRefused(step: ChainStep, { ticket, reason }: Happened<'vaultRefused'>): void {

@@ -12,6 +12,7 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { checkHead } from '../../../protocols/chain/acts.ts';
 import { isExpired } from '../../../protocols/chain/heads.ts';
 import { sharedHeaderDigest } from '../../../protocols/chain/ledger/blocks.ts';
+import { pausesOf } from '../../../protocols/chain/ledger/clock.ts';
 import { adoptSet } from '../../../protocols/chain/light-client/trust-acts.ts';
 import { followTicks, type CheckpointGiven, type HeadGiven } from '../../../protocols/chain/messages.ts';
 import type { ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
@@ -52,7 +53,7 @@ export function beginSurvey(step: ChainStep): void {
   // Validators keep a limited number of handovers, so they may be unable to prove that the checkpoint has expired.
   wantCheckpoint(step);
   // Validators give no head before the first block. One that is followed sends it when it comes.
-  for (const node of asked) wantHead(step, node, node === asked[0] && step.height === 0);
+  for (const node of asked) wantHead(step, node, node === asked[0] && step.blockHeight === 0);
 }
 
 /** The next status period begins a survey, so that validators which all fail cost a bounded number of requests. */
@@ -132,7 +133,7 @@ export function takeHead(step: ChainStep, from: NodeId, { handovers, head }: Omi
   }
   const digest = sharedHeaderDigest(head.header);
   if (survey !== null && survey.best?.digest === digest) return countAnswer(step, from, null);
-  step.follow({ checking: { from, height, digest, set: null } });
+  step.follow({ checking: { from, height, digest, ...pausesOf(head.header), set: null } });
   step.vault('head', checkHead.call({ handovers, head }));
 }
 
@@ -161,14 +162,17 @@ export function headRefused(step: ChainStep, reason: string): void {
   if (answered.length > 0 && answered.length === asked.length) endSurvey(step);
 }
 
-function advance(step: ChainStep, { from, height, digest, set }: Claim): void {
+function advance(step: ChainStep, claim: Claim): void {
+  const { from, height, digest, set } = claim;
   step.observe('head-verified', { height, digest, epoch: (set ?? step.follower.set).epoch, from });
-  trust(step, { height, digest }, set);
+  trust(step, { height, digest, ...pausesOf(claim) }, set);
   step.isPollDue = true;
 }
 
 function trust(step: ChainStep, trusted: Trusted, set: ValidatorSet | null): void {
+  const wasPaused = step.isPaused;
   step.follow({ trusted });
+  if (step.isPaused !== wasPaused) step.observe('pause-noticed', { isPaused: step.isPaused, height: trusted.height });
   if (set === null) return saveCheckpoint(step);
   step.follow({ set });
   step.vault('set', adoptSet.call({ set }));
@@ -218,6 +222,6 @@ export function takeCheckpoint(step: ChainStep, from: NodeId, { checkpoint }: Ch
   if (!step.follower.expired) step.observe('checkpoint-expired', { trusted: step.follower.trusted.height, height });
   step.observe('checkpoint-trusted', { height, digest });
   step.follow({ expired: false });
-  trust(step, { height, digest }, set);
+  trust(step, { height, digest, ...pausesOf(checkpoint) }, set);
   beginSurvey(step);
 }

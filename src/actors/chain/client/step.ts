@@ -7,6 +7,7 @@ import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import { Step } from '../../../kernel/step.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import { clockOf, type Pauses } from '../../../protocols/chain/ledger/clock.ts';
 import type { AccountEntry } from '../../../protocols/chain/ledger/entries.ts';
 import type { GenesisPlan } from '../../../protocols/chain/ledger/plan.ts';
 import type { Order, Purse } from '../../../protocols/chain/light-client/wallet-acts.ts';
@@ -27,7 +28,7 @@ export type Profile = {
 };
 
 /** The newest final block that the client knows. */
-export type Trusted = { readonly height: number; readonly digest: Digest };
+export type Trusted = Pauses & { readonly height: number; readonly digest: Digest };
 
 /** A head that a validator showed. `set` votes after it; null if that is the trusted set. */
 export type Claim = Trusted & { readonly from: NodeId; readonly set: ValidatorSet | null };
@@ -133,8 +134,22 @@ export class ChainStep extends Step<ClientState> {
     return this.context.follower;
   }
 
+  /**
+   * The ledger's clock at the trusted block, with which deadlines compare. It also orders proofs, because only the
+   * council changes the state while the clock stands still.
+   */
   get height(): number {
+    return clockOf(this.context.follower.trusted);
+  }
+
+  /** The height of the trusted block, which also grows during a pause. */
+  get blockHeight(): number {
     return this.context.follower.trusted.height;
+  }
+
+  /** Whether the council has paused the chain. */
+  get isPaused(): boolean {
+    return this.context.follower.trusted.isPaused === true;
   }
 
   follow(changes: Partial<Follower>): void {

@@ -199,7 +199,7 @@ export function takeWalletProof(step: ChainStep, key: string, value: Value): voi
       account: account.key,
       order: order.number,
       nonce: slot.transaction.nonce,
-      height: step.height,
+      height: step.blockHeight,
     });
     step.notices.push({ type: 'ended', name, order, reason: null });
   }

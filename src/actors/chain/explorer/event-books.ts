@@ -33,6 +33,8 @@ type NewJob = Pick<JobSummary, 'job' | 'kind' | 'sponsor' | 'unit' | 'total' | '
 export class EventBooks {
   readonly jobs = new Map<string, JobSummary>();
   readonly balances = new Balances();
+  /** How far the ledger's clock is behind the height. */
+  pausedBlocks = 0;
 
   addJob(job: NewJob): void {
     const unbegun = { status: '', done: 0, dueAt: null, endedAt: null, waitsFor: null, reason: null };
@@ -55,13 +57,22 @@ export class EventBooks {
 
   endJob(id: string, { text, count }: Fields): void {
     const reason = text('reason') || null;
-    this.changeJob(id, { status: text('status'), reason, endedAt: count('height'), dueAt: null, waitsFor: null });
+    this.changeJob(id, {
+      status: text('status'),
+      reason,
+      endedAt: count('height') - this.pausedBlocks,
+      dueAt: null,
+      waitsFor: null,
+    });
   }
 }
 
 export const ledgerBookings: Bookings<EventBooks> = {
   'genesis-account'({ balances }, { text, tokens }) {
     Object.assign(balances.of(text('account')), { free: tokens('balance'), bonded: tokens('bonded') });
+  },
+  'chain-resumed'(books, { count }) {
+    books.pausedBlocks = count('pausedBlocks');
   },
   'balance-changed'({ balances }, { text, tokens }) {
     balances.of(text('account')).free = tokens('balance');

@@ -37,7 +37,7 @@ export const models = definePart<JobView & { readonly verified: number }>({
       base,
       evidence,
       contributors,
-      height: step.height,
+      height: step.blockHeight,
       isLast: round === rounds,
     });
   },

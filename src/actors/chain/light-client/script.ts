@@ -39,7 +39,7 @@ function dueSteps(step: ChainStep, { steps, turns }: State): Due[] {
     const next = Object.hasOwn(turns, account.name)
       ? steps[turns[account.name]![account.purse.taken] ?? -1]
       : undefined;
-    if (next === undefined || step.height < next.at || !mayOrder(account)) return [];
+    if (next === undefined || step.blockHeight < next.at || !mayOrder(account)) return [];
     const ids: Record<string, Digest> = {};
     for (const [label, wanted] of labelsIn(next)) {
       const id = accounts.find(({ purse }) => Object.hasOwn(purse.ended, label))?.purse.ended[label];
@@ -53,11 +53,11 @@ function dueSteps(step: ChainStep, { steps, turns }: State): Due[] {
 const needsCouncil = ({ do: { council } }: ScriptStep): boolean => council !== undefined && council.nonce === undefined;
 
 function isReady(step: ChainStep, { proposals, council }: State, { next, ids }: Due): boolean {
-  if (needsCouncil(next) && council?.height !== step.height) return false;
+  if (needsCouncil(next) && council?.height !== step.blockHeight) return false;
   if (next.when === undefined) return true;
   const { proposal, is, blocksLeft = Infinity } = next.when;
   const shown = proposals[proposalKey(ids[proposal]!)];
-  return shown?.height === step.height && shown.status === is && shown.deadline - step.height <= blocksLeft;
+  return shown?.height === step.blockHeight && shown.status === is && shown.deadline - step.height <= blocksLeft;
 }
 
 function advance(step: ChainStep, own: Own<State>): void {
@@ -103,11 +103,11 @@ export const script = definePart<State>({
     }
   },
   proved(step, own, key, value) {
-    if (key === councilKey) own.set({ council: { nonce: (value as CouncilEntry).nonce, height: step.height } });
+    if (key === councilKey) own.set({ council: { nonce: (value as CouncilEntry).nonce, height: step.blockHeight } });
     if (!key.startsWith(proposalKey('')) || value === null) return;
     const { status, poll } = value as ProposalEntry;
     own.set({
-      proposals: { ...own.state.proposals, [key]: { status, deadline: poll?.deadline ?? 0, height: step.height } },
+      proposals: { ...own.state.proposals, [key]: { status, deadline: poll?.deadline ?? 0, height: step.blockHeight } },
     });
   },
   ended(step, { state: { steps, turns } }, account, { number }, reason) {
@@ -120,7 +120,7 @@ export const script = definePart<State>({
       action: Object.keys(words)[0]!,
       reason,
       expected,
-      height: step.height,
+      height: step.blockHeight,
     });
   },
   advance,

@@ -3,6 +3,7 @@ import { trustSet } from '../../../protocols/chain/acts.ts';
 import type { Head } from '../../../protocols/chain/heads.ts';
 import { auditOf } from '../../../protocols/chain/ledger/audit.ts';
 import { blockDigest, type Ledger, type LedgerEvent } from '../../../protocols/chain/ledger/blocks.ts';
+import { pausesOf } from '../../../protocols/chain/ledger/clock.ts';
 import { evidenceRefusal, nonceOf } from '../../../protocols/chain/ledger/execution.ts';
 import { entriesOf } from '../../../protocols/chain/ledger/state-tree.ts';
 import { withoutStale } from '../../../protocols/chain/mempool.ts';
@@ -84,6 +85,7 @@ function announcementsOf(step: ValidatorStep, { block, executed: { digest, event
     state,
     transactions: block.transactions.length,
     proposer: step.leaderOf(view),
+    ...pausesOf(block.header),
   };
   return [
     { kind: 'block-finalized', data },

@@ -2,6 +2,7 @@
 import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Checkpoint } from '../../../protocols/chain/heads.ts';
+import { pausesOf } from '../../../protocols/chain/ledger/clock.ts';
 import { partAt } from '../../../protocols/chain/ledger/state-tree.ts';
 import type { Transaction } from '../../../protocols/chain/ledger/transactions.ts';
 import { sizeOf } from '../../../protocols/chain/mempool.ts';
@@ -47,6 +48,7 @@ function statusOf(step: ValidatorStep): OperationResults['chain.status'] {
     validators: step.set.members.length,
     oldestBlock: archive.blocks[0]?.height ?? null,
     mempool: sizeOf(mempool),
+    ...pausesOf(tip.header),
   };
 }
 

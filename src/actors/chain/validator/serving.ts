@@ -1,7 +1,9 @@
 /** What a validator does for other nodes: it takes transactions, and gives heads, proofs, checkpoints and history. */
 import { isStrangerId, type NodeId } from '../../../kernel/ids.ts';
 import type { Checkpoint } from '../../../protocols/chain/heads.ts';
+import { pausesOf } from '../../../protocols/chain/ledger/clock.ts';
 import { nonceOf, sharedAdmissionRefusal } from '../../../protocols/chain/ledger/execution.ts';
+import { isPausedAfter, pauseRefusal } from '../../../protocols/chain/ledger/pause.ts';
 import { prove, valueAt } from '../../../protocols/chain/ledger/state-tree.ts';
 import { transactionId, type Transaction } from '../../../protocols/chain/ledger/transactions.ts';
 import { holds, refusalOf, withTransaction } from '../../../protocols/chain/mempool.ts';
@@ -19,6 +21,8 @@ import type { Continuation, ValidatorStep } from './step.ts';
 const followersMax = 4_096;
 /** The places beyond this are kept for the nodes of the roster. */
 const followersWithStrangersMax = 1_024;
+/** Places beyond `chain.mempool`, so that the transactions which wait out a pause cannot keep out its end. */
+const councilPlacesInPause = 16;
 
 /** Who brought a transaction: a client, the validator that passes it on, or an operation of the owner. */
 export type Source =
@@ -37,6 +41,9 @@ function refuse(step: ValidatorStep, source: Source, transaction: Transaction, r
 /**
  * The signature is verified last, because it costs most. A client's repetition is passed on again, once in a status
  * period.
+ *
+ * During a pause, a command is told so at once. The transaction of a node waits in the mempool, so that it is in the
+ * first block after the pause: it may have a deadline.
  */
 export function takeTransaction(step: ValidatorStep, source: Source, transaction: Transaction): void {
   const { context } = step;
@@ -44,7 +51,9 @@ export function takeTransaction(step: ValidatorStep, source: Source, transaction
   const cost = isRepeated ? 'repetition' : transaction.action.type === 'register' ? 'registration' : 'transaction';
   if (source.by !== 'owner' && !step.affords(source.from, cost)) return;
   const refusal =
-    sharedAdmissionRefusal(context.tip, transaction) ?? (isRepeated ? undefined : poolRefusal(step, transaction));
+    (source.by === 'owner' ? pauseRefusal(context.tip, transaction) : undefined) ??
+    sharedAdmissionRefusal(context.tip, transaction) ??
+    (isRepeated ? undefined : poolRefusal(step, transaction));
   if (refusal !== undefined) return refuse(step, source, transaction, refusal);
   if (!isRepeated) {
     return step.ask(
@@ -59,18 +68,29 @@ export function takeTransaction(step: ValidatorStep, source: Source, transaction
   if (source.by === 'owner') step.answer(source.id, { id });
 }
 
-const poolRefusal = (
-  { context: { mempool, profile, tip } }: ValidatorStep,
-  transaction: Transaction,
-): string | undefined => refusalOf(mempool, transaction, profile.options.mempool, nonceOf(tip, transaction.from));
+/** Only an order at its sender's next nonce has been tried, and is known to have the council's approvals. */
+function capacityFor({ context: { profile, tip } }: ValidatorStep, { action, from, nonce }: Transaction): number {
+  const isOrderInPause = isPausedAfter(tip) && action.type === 'council' && nonce === nonceOf(tip, from);
+  return profile.options.mempool + (isOrderInPause ? councilPlacesInPause : 0);
+}
+
+function poolRefusal(step: ValidatorStep, transaction: Transaction): string | undefined {
+  const { mempool, tip } = step.context;
+  return refusalOf(mempool, transaction, capacityFor(step, transaction), nonceOf(tip, transaction.from));
+}
 
 const checkingTransaction: Continuation<{ source: Source; transaction: Transaction }> = {
   name: 'checkingTransaction',
   done(step, { source, transaction }, [isValid]) {
     const { context } = step;
     if (!isValid) return refuse(step, source, transaction, 'badSignature');
-    const { mempool, profile, tip } = context;
-    context.mempool = withTransaction(mempool, transaction, profile.options.mempool, nonceOf(tip, transaction.from));
+    const { mempool, tip } = context;
+    context.mempool = withTransaction(
+      mempool,
+      transaction,
+      capacityFor(step, transaction),
+      nonceOf(tip, transaction.from),
+    );
     if (source.by !== 'validator') step.broadcast({ kind: 'TransactionPassed', transaction });
     if (source.by === 'owner') step.answer(source.id, { id: transactionId(transaction) });
   },
@@ -129,6 +149,7 @@ export const checkpointOf = ({ context: { profile, tip } }: ValidatorStep): Chec
   height: tip.header.height,
   digest: tip.digest,
   set: tip.set,
+  ...pausesOf(tip.header),
 });
 
 export function giveCheckpoint(step: ValidatorStep, from: NodeId): void {

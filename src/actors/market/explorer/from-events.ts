@@ -154,12 +154,12 @@ const leaseBookings: Bookings<MarketBooks> = {
 };
 
 function beginTurn(
-  { jobs, turnBlocks, confirmBlocks }: MarketBooks,
+  { jobs, turnBlocks, confirmBlocks, pausedBlocks }: MarketBooks,
   { text, count }: Fields,
   status: OpenStatus,
 ): void {
   const forConfirming = status === 'delivered' ? confirmBlocks.get(text('lease')) : undefined;
-  const dueAt = count('height') + (forConfirming ?? turnBlocks.get(text('lease')) ?? 0);
+  const dueAt = count('height') - pausedBlocks + (forConfirming ?? turnBlocks.get(text('lease')) ?? 0);
   change(jobs, text('lease'), ({ done }) => ({ status, dueAt, waitsFor: dataAwaited(status, done) }));
 }
 

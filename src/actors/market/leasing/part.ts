@@ -3,6 +3,7 @@
  * their proof are on its disk. Like the rest of the role, it is a reconciler (party/role.ts), but has its own records.
  */
 import { backOff } from '../../../kernel/time.ts';
+import { clockOf } from '../../../protocols/chain/ledger/clock.ts';
 import { genesisPlanOf } from '../../../protocols/chain/ledger/genesis.ts';
 import type { Order } from '../../../protocols/chain/light-client/wallet-acts.ts';
 import type { DataCall } from '../../../protocols/market/data-leases/calls.ts';
@@ -72,7 +73,7 @@ function poll(step: ChainStep, own: Own<LeasingState>): void {
 function dueCall(step: ChainStep, held: HeldLease, endedAt: number): DataCall | undefined {
   const { kept, proved, refusal } = held;
   const { id, lease, result, request, cancelling } = kept;
-  if (hasLeaseEnded(kept) || proved === null || proved.header.height < endedAt) return undefined;
+  if (hasLeaseEnded(kept) || proved === null || clockOf(proved.header) < endedAt) return undefined;
   if (lease === null) return isOnDisk(held) && refusal === null ? request : undefined;
   if (cancelling !== null && !isDisputed(lease)) {
     // The end of a lease makes its auditors erase the files.

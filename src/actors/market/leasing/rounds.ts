@@ -1,6 +1,7 @@
 /** How a requester follows a lease: it gives the terms, and fetches and checks each round that the ledger shows. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { backOff } from '../../../kernel/time.ts';
+import { clockOf } from '../../../protocols/chain/ledger/clock.ts';
 import { checkDeliveryTask, type Checked } from '../../../protocols/market/data-leases/delivery.ts';
 import { roundOfArtifact, type DataLease, type Delivery } from '../../../protocols/market/data-leases/entries.ts';
 import type { ResultGiven, TrainingWanted } from '../../../protocols/market/home/messages.ts';
@@ -63,7 +64,7 @@ export function takeLeaseProof(own: Own<LeasingState>, held: HeldLease, proved: 
   const { kept } = held;
   const lease = proved.value as DataLease | null;
   changeHeldLease(own, kept.id, { proved, refusal: null });
-  if (lease === null) return takeAbsence(own, held, proved.header.height);
+  if (lease === null) return takeAbsence(own, held, clockOf(proved.header));
   if (hasLeaseEnded(kept) || lease.done < (kept.lease?.done ?? 0)) return;
   if (kept.lease !== null && isSameTurn(lease, kept.lease)) return;
   changeHeldLease(own, kept.id, { asks: 0, askAt: 0, ...(held.faulty && { faulty: [] }) });

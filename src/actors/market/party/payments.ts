@@ -57,7 +57,7 @@ export const payments = definePart<State>({
     const [first, ...waiting] = own.state.waiting;
     if (first === undefined || label !== paymentLabel || number !== own.state.order) return;
     own.set({ waiting, order: null });
-    if (reason === null) step.answer(first.call, { height: step.height });
+    if (reason === null) step.answer(first.call, { height: step.blockHeight });
     else step.decline(first.call, reason);
   },
 });

@@ -195,7 +195,7 @@ export const jobOperations: ServedOperations<RequesterState> = {
   'market.upload': { definition: requesterOperations['market.upload'], serve: takePiece },
   'market.post': serving(requesterOperations['market.post'], post),
   'market.jobs': serving(requesterOperations['market.jobs'], (step, { state }, call) =>
-    step.answer(call, { jobs: summariesOf(state) }),
+    step.answer(call, { jobs: summariesOf(state), ...(step.isPaused && { isChainPaused: true }) }),
   ),
   'market.cancel': serving(requesterOperations['market.cancel'], cancel),
   'market.model': serving(requesterOperations['market.model'], giveModel),

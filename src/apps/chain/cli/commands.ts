@@ -198,6 +198,8 @@ const councilVerbs = (): readonly Verb[] => [
     reading,
     of(council, 'members'),
   ],
+  ['pause <file>', 'write an order that pauses the chain', 'order.json', reading, of(council, 'pause')],
+  ['resume <file>', 'write an order that ends the pause', 'order.json', reading, of(council, 'resume')],
   [
     'sign <file>',
     'add a signature to an order, without a network',

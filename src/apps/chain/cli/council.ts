@@ -6,7 +6,7 @@ import { equalBytes, fromHex } from '../../../kernel/encoding/bytes.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { primitivesNode } from '../../../platform/primitives.ts';
-import { councilKey } from '../../../protocols/chain/ledger/entries.ts';
+import { councilKey, pauseKey } from '../../../protocols/chain/ledger/entries.ts';
 import {
   councilBytes,
   councilMax,
@@ -26,6 +26,8 @@ const bytesOf = ({ chain, nonce, order }: Files['order']): Uint8Array => council
 
 function rowsOf(order: CouncilOrder): string[][] {
   if (order.type === 'cancel') return [['order', `cancel the proposal ${order.proposal}`]];
+  if (order.type === 'pause') return [['order', 'pause the chain']];
+  if (order.type === 'resume') return [['order', 'resume the chain']];
   if (order.type === 'schedule') {
     return [
       ['order', `schedule ${changeWords(order.changes)}`],
@@ -90,12 +92,42 @@ export function members(call: Call, file: string, threshold: string, names: read
   });
 }
 
+/** Members should not sign an order that the chain would refuse, so the state is read first. */
+async function draftPauseOrResume(call: Call, file: string, type: 'pause' | 'resume'): Promise<Shown> {
+  const entry = await (await readerOf(call)).entry(pauseKey);
+  if (entry === null) {
+    const words =
+      'the council may not pause this chain: only a genesis with `ledger.council.mayPause: true` allows that';
+    throw new ChainFailed('declined', 'pauseNotAllowed', words);
+  }
+  if (type === 'pause' && entry.isPaused) {
+    throw new ChainFailed('declined', 'alreadyPaused', 'the chain is paused already');
+  }
+  if (type === 'resume' && !entry.isPaused) throw new ChainFailed('declined', 'notPaused', 'the chain is not paused');
+  return draft(call, file, { type });
+}
+
+/** Writes an order that pauses the chain. */
+export const pause = (call: Call, file: string): Promise<Shown> => draftPauseOrResume(call, file, 'pause');
+
+/** Writes an order that ends the pause. */
+export const resume = (call: Call, file: string): Promise<Shown> => draftPauseOrResume(call, file, 'resume');
+
 export async function show(call: Call, file: string | undefined): Promise<Shown> {
   if (file !== undefined) return shownOrder(file, await readOrder(file));
   const reader = await readerOf(call);
   const { entry } = await reader.need(councilKey);
-  const rows = [['threshold', entry.threshold], ['nonce', entry.nonce], ...entry.members.map((one) => ['member', one])];
-  return reader.shown({ members: entry.members, threshold: entry.threshold, nonce: entry.nonce }, tableLines(rows));
+  const mayPause = (await reader.entry(pauseKey)) !== null;
+  const rows = [
+    ['threshold', entry.threshold],
+    ['nonce', entry.nonce],
+    ['may pause', mayPause ? 'yes' : 'no'],
+    ...entry.members.map((one) => ['member', one]),
+  ];
+  return reader.shown(
+    { members: entry.members, threshold: entry.threshold, nonce: entry.nonce, mayPause },
+    tableLines(rows),
+  );
 }
 
 export async function sign(call: Call, file: string): Promise<Shown> {

@@ -71,6 +71,7 @@ const entrySchemas: Readonly<Record<string, Schema.Codec<unknown>>> = {
   ),
   supply: struct({ minted: Amount, treasury: Amount, burned: Amount }),
   council: struct({ members: Digests, threshold: Count, nonce: Count }),
+  pause: struct({ rules: Schema.Literal(1), isPaused: Schema.Boolean }),
   turns: struct({ workBps: Count, capBps: Count }),
   set: ValidatorSetSchema,
   candidates: Digests,

@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Head } from '../../../protocols/chain/heads.ts';
 import { blockDigest, type Block, type Header } from '../../../protocols/chain/ledger/blocks.ts';
+import { clockOf, pausesOf } from '../../../protocols/chain/ledger/clock.ts';
 import { parametersKey, type Key } from '../../../protocols/chain/ledger/entries.ts';
 import { verifyPart } from '../../../protocols/chain/ledger/state-tree.ts';
 import type { OperationResults } from '../../../protocols/chain/operations.ts';
@@ -13,6 +14,7 @@ import type { Call } from './flags.ts';
 import type { ModuleView } from './module-view.ts';
 import { furthestOf, validatorsOf, type Status, type Validator } from './nodes.ts';
 import { ChainFailed, type Shown } from './outcomes.ts';
+import { describePauses } from './pauses.ts';
 import { notVerified, trustOf, Verifier, type Proved } from './verifier.ts';
 
 /** More than a validator keeps. */
@@ -59,6 +61,8 @@ export class Reader {
   readonly #views: readonly ModuleView[];
   /** The lowest and the highest block from which entries were read. */
   #heights: readonly [number, number] | undefined;
+  /** The header of that highest block. */
+  #newest: Header | undefined;
 
   constructor(validator: Validator, status: Status, verifier: Verifier, views: readonly ModuleView[] = []) {
     this.validator = validator;
@@ -123,9 +127,16 @@ export class Reader {
     }
   }
 
-  #noteHeight({ height }: Header): void {
+  #noteHeight(header: Header): void {
+    const { height } = header;
     const [lowest, highest] = this.#heights ?? [height, height];
     this.#heights = [Math.min(lowest, height), Math.max(highest, height)];
+    if (height >= highest) this.#newest = header;
+  }
+
+  /** The ledger's clock at the newest block that was read. */
+  get clock(): number {
+    return clockOf(this.#newest ?? this.status);
   }
 
   /** `entry` is null if it is proved to be absent. */
@@ -190,6 +201,10 @@ export class Reader {
     if (this.#heights === undefined) return { json: { ...json, verified }, lines: [...lines, words] };
     const [lowest, height] = this.#heights;
     const when = lowest === height ? `As of block ${height}.` : `As of blocks ${lowest} to ${height}.`;
-    return { json: { ...json, height, verified }, lines: [...lines, `${when} ${words}`] };
+    const newest = this.#newest!;
+    return {
+      json: { ...json, height, ...pausesOf(newest), verified },
+      lines: [...lines, ...describePauses(newest), `${when} ${words}`],
+    };
   }
 }

@@ -1,6 +1,7 @@
 /** The verbs that show a chain: `status`, `block`, `account`, `validators`, `parameters`, `proposal` and `model`. */
 import { type Unsigned } from '../../../kernel/numbers/integers.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
+import { clockOf } from '../../../protocols/chain/ledger/clock.ts';
 import {
   accountKey,
   candidatesKey,
@@ -27,6 +28,7 @@ import { completedId, idPrefixOf, jobsIn, summaryJson, summaryOfRounds, summaryR
 import type { AccountPart } from './module-view.ts';
 import { standingOf, validatorsOf, type Standing } from './nodes.ts';
 import { ChainFailed, tableLines, type Shown } from './outcomes.ts';
+import { describePauses } from './pauses.ts';
 import { readerOf, type Reader } from './reader.ts';
 import { readState, readStateIfListed } from './state.ts';
 import { accountToRead } from './wallets.ts';
@@ -71,11 +73,13 @@ export async function status(call: Call): Promise<Shown> {
     leader,
     mempool,
   ]);
+  const [furthest] = answers.toSorted((a, b) => b.height - a.height);
   const lines =
-    answers.length === 0
+    furthest === undefined
       ? []
       : [
           ...tableLines([['node', 'standing', 'height', 'block', 'epoch', 'view', 'leader', 'mempool'], ...rows]),
+          ...describePauses(furthest),
           `Chain ${answers[0]!.chain}. Each row is the node's own word.`,
         ];
   const exitCode =
@@ -153,7 +157,7 @@ export async function account(call: Call, name: string): Promise<Shown> {
   const registered = await reader.entry(validatorKey(id));
   const earned = await reader.entry(reputationKey(id));
   const reputation =
-    earned && decayed(earned, Math.max(header.height, earned.at), (await reader.need(parametersKey)).entry).score;
+    earned && decayed(earned, Math.max(clockOf(header), earned.at), (await reader.need(parametersKey)).entry).score;
   const balance = decimal(entry?.balance ?? 0);
   const nonce = entry?.nonce ?? 0;
   const bonded = decimal(stake?.bonded ?? 0);

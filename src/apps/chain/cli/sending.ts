@@ -50,6 +50,7 @@ const advice: Readonly<Record<string, string>> = {
   stillJailed: '`orrery chain account` shows the block at which it may return',
   belowThreshold: 'a proposer needs the bonded stake that `orrery chain parameters` shows as proposalThreshold',
   noVotingStake: 'the account had no bonded stake when the proposal was made',
+  chainPaused: 'the council has paused the chain, and no deadline runs. `orrery chain status` shows when that ends',
   wrongCouncilNonce:
     'the council has acted since the order was written, perhaps by this very order. Look at `orrery chain proposal` first',
 };

@@ -15,6 +15,8 @@ const partsMax = 4_096;
 export interface State {
   /** The newest block from which a part was read. */
   readonly height: number;
+  /** The ledger's clock at that block, with which deadlines compare. */
+  readonly clock: number;
   entry<Entry extends Value>(key: Key<Entry>): Entry | null;
   /** The entries whose keys are `prefix` and an id, in the order of the ids: `under(jobKey(''))`. */
   under<Entry extends Value>(prefix: Key<Entry>): (readonly [id: string, entry: Entry])[];
@@ -31,15 +33,21 @@ export async function readState(reader: Reader): Promise<State> {
     height = Math.max(height, part.header.height);
     start = startAfter(start, part);
   }
-  return stateOf(values, height, reader);
+  return stateOf(values, height, reader, reader.clock);
 }
 
 /** `reader` checks the form of each entry that is used. */
-export function stateOf(values: ReadonlyMap<string, Value>, height: number, reader: Pick<Reader, 'checked'>): State {
+export function stateOf(
+  values: ReadonlyMap<string, Value>,
+  height: number,
+  reader: Pick<Reader, 'checked'>,
+  clock: number = height,
+): State {
   const keys = [...values.keys()].toSorted(compareText);
   const entry = <Entry extends Value>(key: Key<Entry>): Entry | null => reader.checked(key, values.get(key) ?? null);
   return {
     height,
+    clock,
     entry,
     under: <Entry extends Value>(prefix: Key<Entry>) =>
       keys

@@ -5,6 +5,7 @@ import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import { ledgerModules } from '../../ledger-modules/modules.ts';
 import { plus, sumOf } from './amounts.ts';
 import { digestOf, type Ledger, type LedgerEvent } from './blocks.ts';
+import { clockOf } from './clock.ts';
 import {
   entryAt,
   parametersKey,
@@ -86,7 +87,7 @@ export function auditOf(ledger: Ledger): LedgerEvent {
     bonded,
     accounts: accounts.length,
     locks: locks.length,
-    overdue: locks.filter(({ until }) => until !== null && until <= header.height).length,
+    overdue: locks.filter(({ until }) => until !== null && until <= clockOf(header)).length,
     parameters: digestOf('parameters', present(entryAt(state, parametersKey), 'the parameters')),
   };
   const audit = { kind: 'ledger-audited', data };

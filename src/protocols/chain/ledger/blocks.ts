@@ -7,6 +7,7 @@ import { merkleTree } from '../../../crypto/merkle.ts';
 import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { EpochSchema, EvidenceSchema, ViewSchema, type Digest, type ValidatorSet } from '../simplex/votes.ts';
+import { pauseFields } from './clock.ts';
 import type { StateTree } from './state-tree.ts';
 import { TransactionSchema } from './transactions.ts';
 
@@ -67,6 +68,7 @@ export const HeaderSchema = Schema.Struct({
   state: DigestSchema,
   /** `setDigest` of the next epoch's validators, if this block ends its epoch. The genesis names those of epoch 0. */
   next: Schema.NullOr(DigestSchema),
+  ...pauseFields,
 }).annotate({ identifier: 'Header' });
 
 export type Block = typeof BlockSchema.Type;

@@ -5,6 +5,7 @@ import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import type { ReplacedRules } from '../../ledger-modules/declarations.ts';
 import { isLess, minus, plus } from './amounts.ts';
 import type { Ledger, LedgerEvent } from './blocks.ts';
+import { clockOf } from './clock.ts';
 import { accountKey, parametersKey, supplyKey, type Key, type SupplyEntry } from './entries.ts';
 import type { Events } from './events.ts';
 import type { Parameters } from './parameters.ts';
@@ -25,6 +26,7 @@ const entryBytes = (key: string, value: Value | null): number =>
 
 export class Draft {
   readonly parent: Ledger;
+  /** The ledger's clock in this block. In a paused block it is that of the first block after the pause. */
   readonly height: number;
   /** Those of the parent: a change applies from the next block. */
   readonly parameters: Parameters;
@@ -44,7 +46,7 @@ export class Draft {
   constructor(parent: Ledger, replacedRules?: ReplacedRules) {
     this.parent = parent;
     this.marketRules = replacedRules;
-    this.height = parent.header.height + 1;
+    this.height = clockOf(parent.header) + 1;
     this.bytes = bytesOf(parent.state);
     this.parameters = this.need(parametersKey);
   }

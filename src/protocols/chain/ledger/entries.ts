@@ -1,5 +1,6 @@
 /**
- * The keys of the ledger's state and the types of their values. Accounts and keys are hexadecimal, and time is height.
+ * The keys of the ledger's state and the types of their values. Accounts and keys are hexadecimal, and every height is
+ * a reading of the ledger's clock (clock.ts).
  */
 import { makePrefixer } from '../../../authoring/protocols/remembered.ts';
 import type { Value } from '../../../kernel/codec.ts';
@@ -71,6 +72,9 @@ export type SupplyEntry = {
 export type ChainEntry = { readonly signatures: SchemeName; readonly oldestEpoch: number };
 
 export type CouncilEntry = { readonly members: readonly string[]; readonly threshold: number; readonly nonce: number };
+
+/** `rules` is the version of the rules of a pause. */
+export type PauseEntry = { readonly rules: 1; readonly isPaused: boolean };
 
 export type ProposalStatus = 'active' | 'defeated' | 'queued' | 'cancelled' | 'executed';
 
@@ -173,6 +177,8 @@ export const chainKey: Key<ChainEntry> = 'chain';
 export const parametersKey: Key<Parameters> = 'parameters';
 export const supplyKey: Key<SupplyEntry> = 'supply';
 export const councilKey: Key<CouncilEntry> = 'council';
+/** Absent where the council may not pause the chain. */
+export const pauseKey: Key<PauseEntry> = 'pause';
 /** The validators that vote on the next block. */
 export const setKey: Key<ValidatorSet> = 'set';
 /** Absent where all validators have equal turns. */
@@ -200,6 +206,7 @@ export const keyKinds: readonly string[] = [
   parametersKey,
   supplyKey,
   councilKey,
+  pauseKey,
   setKey,
   turnsKey,
   candidatesKey,

@@ -11,7 +11,7 @@ import {
 import { moduleEventFields, moduleEventWords } from '../../ledger-modules/declarations.ts';
 import { VoteKeySchema } from '../simplex/votes.ts';
 import { AmountSchema as Amount } from './amounts.ts';
-import { ActionSchema, choices, CouncilOrderSchema } from './transactions.ts';
+import { ActionSchema, choices, GoverningOrderSchema } from './transactions.ts';
 
 const { Array: List, Literals, NullOr, String: Text } = Schema;
 const Account = Digest;
@@ -20,7 +20,7 @@ export type LockPurpose = Events['lock-opened']['purpose'];
 export type Offence = Events['validator-slashed']['offence'];
 
 const ActionType = Literals(ActionSchema.members.map(({ fields }) => fields.type.literal));
-const OrderType = Literals(CouncilOrderSchema.members.map(({ fields }) => fields.type.literal));
+const OrderType = Literals(GoverningOrderSchema.members.map(({ fields }) => fields.type.literal));
 const ProposalStatus = Literals(['active', 'defeated', 'queued', 'cancelled', 'executed']);
 const Poll = Schema.Struct({
   snapshot: Count,
@@ -31,6 +31,7 @@ const Poll = Schema.Struct({
   abstain: Amount,
 });
 const who = { account: Account, node: Node };
+const approval = { nonce: Count, signers: List(Account), threshold: Count };
 const lock = { lock: Digest, purpose: Literals(['unbonding', 'escrow', 'deposit']), account: Account };
 
 /** The fields of each kind of event. A change needs a new version in the catalogue (docs/reference/events.md). */
@@ -88,13 +89,10 @@ const eventFields = {
   'proposal-extended': { proposal: Digest, before: Count, deadline: Count },
   'parameter-changed': { proposal: Digest, parameter: Text, before: Amount, value: Amount },
   /** `proposal` is the one that the order cancels or schedules. */
-  'council-acted': {
-    order: OrderType,
-    nonce: Count,
-    signers: List(Account),
-    threshold: Count,
-    proposal: NullOr(Digest),
-  },
+  'council-acted': { order: OrderType, ...approval, proposal: NullOr(Digest) },
+  'chain-paused': approval,
+  /** From here on, the ledger's clock is behind the height by `pausedBlocks`. */
+  'chain-resumed': { ...approval, pausedBlocks: Count },
   'job-posted': { job: Digest, sponsor: Account, model: Digest, rounds: Count, reward: Amount, deadline: Count },
   'contribution-recorded': { job: Digest, round: Count, account: Account, update: Digest, samples: Count },
   'job-round-closed': {
@@ -158,6 +156,9 @@ export const eventWords: Readonly<Record<keyof Events, string>> = {
   'proposal-extended': 'a late quorum moved the deadline of a vote',
   'parameter-changed': 'a proposal changed a parameter for all later blocks',
   'council-acted': 'the council cancelled a proposal, scheduled a change, or changed its members',
+  'chain-paused': 'the council paused the chain, from the next block on',
+  'chain-resumed':
+    'the council ended the pause; later deadlines fall `pausedBlocks` blocks after the heights that they name',
   'job-posted': 'a sponsor posted a training job and locked its rewards',
   'contribution-recorded': 'a contributor named its update for a round of a job',
   'job-round-closed': 'a sponsor closed a round: the new model and the evidence of its contributions',

@@ -1,14 +1,14 @@
 /**
  * Builds and executes blocks. A block punishes its evidence, judges the skipped views, and runs its transactions. Its
  * end hands out fees, ends the locks that are due, advances the market, elects validators, and advances proposals. The
- * caller verifies signatures.
+ * caller verifies signatures. A paused block (pause.ts) only runs the council's orders and hands out their fees.
  */
 import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { assert, present } from '../../../kernel/assert.ts';
 import { checkedAdd, compareUnsigned, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import type { ReplacedRules } from '../../ledger-modules/declarations.ts';
 import { ledgerModules } from '../../ledger-modules/modules.ts';
-import { EvidenceSchema, leaderOf, viewMax, type Digest, type Evidence } from '../simplex/votes.ts';
+import { EvidenceSchema, leaderOf, viewMax, type Digest, type Evidence, type ValidatorSet } from '../simplex/votes.ts';
 import { applyTransaction, envelopeRefusal } from './actions.ts';
 import { minus, plus, shareOf, sumOf } from './amounts.ts';
 import { tokensIn } from './audit.ts';
@@ -31,6 +31,7 @@ import { elect, expireEpoch } from './elections.ts';
 import { accountKey, entryAt, parametersKey, setKey, supplyKey } from './entries.ts';
 import { advanceProposals } from './governance.ts';
 import { expireJobs } from './jobs.ts';
+import { isPausedAfter, pauseRefusal, pausesAfter } from './pause.ts';
 import { judgeTurns, punishDoubleVote } from './slashing.ts';
 import { releaseUnbonded } from './stakes.ts';
 import { rootOf, stateLimits, withChanges, type StateTree } from './state-tree.ts';
@@ -59,7 +60,8 @@ const followsParent = ({ header, set }: Ledger, view: number): boolean =>
   view > (header.epoch === set.epoch ? header.view : 0);
 
 function payProposer(draft: Draft, proposer: string, fees: Unsigned): void {
-  const { feeBurnBps, feeTreasuryBps, blockReward } = draft.parameters;
+  const { feeBurnBps, feeTreasuryBps } = draft.parameters;
+  const blockReward = isPausedAfter(draft.parent) ? 0 : draft.parameters.blockReward;
   const burned = shareOf(fees, feeBurnBps);
   const treasury = shareOf(minus(fees, burned), feeTreasuryBps);
   // Minting stops where the supply would overflow, so no balance can.
@@ -89,28 +91,43 @@ function reportBalances(draft: Draft, proposer: string, fees: Unsigned): void {
 const takeWork = (draft: Draft): UsefulWork =>
   ledgerModules.flatMap((module) => module.takeWork?.(draft) ?? [])[0] ?? noWork;
 
-/** The end of a block, which cannot fail. */
-function finish(draft: Draft, view: number, body: Digest, transactions: readonly Transaction[]): Executed {
-  const { parent, height } = draft;
-  const proposer = parent.set.members[leaderOf(parent.set, view)]!.account;
-  const fees = sumOf(transactions.map(({ fee }) => fee));
-  payProposer(draft, proposer, fees);
+/** Does all that is due at this reading of the clock. Returns the next validators if the block ends its epoch. */
+function runDeadlines(draft: Draft): ValidatorSet | undefined {
   expireJobs(draft);
   for (const module of ledgerModules) module.endBlock?.(draft);
   releaseUnbonded(draft);
   expireEpoch(draft);
   const elected = draft.bytes > stateLimits.elections ? undefined : elect(draft, takeWork);
   advanceProposals(draft);
+  return elected;
+}
+
+/** The end of a block, which cannot fail. */
+function finish(draft: Draft, view: number, body: Digest, transactions: readonly Transaction[]): Executed {
+  const { parent } = draft;
+  const proposer = parent.set.members[leaderOf(parent.set, view)]!.account;
+  const fees = sumOf(transactions.map(({ fee }) => fee));
+  payProposer(draft, proposer, fees);
+  const elected = isPausedAfter(parent) ? undefined : runDeadlines(draft);
   reportBalances(draft, proposer, fees);
   const state = withChanges(parent.state, draft.writes);
   const next = elected === undefined ? null : setDigest(elected);
-  const header = { height, epoch: parent.set.epoch, view, parent: parent.digest, body, state: rootOf(state), next };
+  const header = {
+    height: parent.header.height + 1,
+    epoch: parent.set.epoch,
+    view,
+    parent: parent.digest,
+    body,
+    state: rootOf(state),
+    next,
+    ...pausesAfter(draft),
+  };
   return { header, digest: headerDigest(header), state, set: elected ?? parent.set, events: draft.events };
 }
 
 /**
  * Takes the evidence and the candidates that succeed and fit. Candidates come best first, and those of one sender by
- * nonce.
+ * nonce. What a pause keeps out is not refused, so it waits for the first block after the pause.
  */
 export function buildBlock(
   parent: Ledger,
@@ -122,16 +139,19 @@ export function buildBlock(
   assert(followsParent(parent, view) && view <= viewMax, 'a block needs a view after that of its parent');
   const draft = new Draft(parent, replacedRules);
   const evidence: Evidence[] = [];
-  for (const one of offered) {
-    if (evidence.length < evidencePerBlockMax && punish(draft, one) === undefined) evidence.push(one);
+  if (!isPausedAfter(parent)) {
+    for (const one of offered) {
+      if (evidence.length < evidencePerBlockMax && punish(draft, one) === undefined) evidence.push(one);
+    }
+    judgeTurns(draft, view);
   }
-  judgeTurns(draft, view);
   const transactions: Transaction[] = [];
   const refused: Built['refused'] = [];
   let bytes = 0;
   let attempts = 0;
   for (const candidate of candidates) {
     if (transactions.length === transactionsPerBlockMax || attempts === attemptsMax) break;
+    if (pauseRefusal(parent, candidate) !== undefined) continue;
     const size = transactionSize(candidate);
     // A used nonce is no failure either: the block that used it may never become final.
     if (
@@ -169,12 +189,14 @@ function execute(parent: Ledger, block: Block): Executed | { refusal: string } {
   if (refusal !== undefined) return { refusal };
   const { header, transactions, evidence } = block;
   const draft = new Draft(parent);
-  for (const one of evidence) refusal ??= punish(draft, one);
-  judgeTurns(draft, header.view);
-  for (const one of transactions) refusal ??= applyTransaction(draft, one);
+  for (const one of evidence) refusal ??= isPausedAfter(parent) ? 'chainPaused' : punish(draft, one);
+  if (!isPausedAfter(parent)) judgeTurns(draft, header.view);
+  for (const one of transactions) refusal ??= pauseRefusal(parent, one) ?? applyTransaction(draft, one);
   if (refusal !== undefined) return { refusal };
   const executed = finish(draft, header.view, header.body, transactions);
   if (executed.header.state !== header.state) return { refusal: 'wrongState' };
+  if (executed.header.pausedBlocks !== header.pausedBlocks) return { refusal: 'wrongPause' };
+  if (executed.header.isPaused !== header.isPaused) return { refusal: 'wrongPause' };
   return executed.header.next === header.next ? executed : { refusal: 'wrongNext' };
 }
 
@@ -210,7 +232,10 @@ export function sharedAdmissionRefusal(tip: Ledger, transaction: Transaction): s
   return refusal;
 }
 
-/** Why a mempool should not keep a transaction. The action is tried only at the account's next nonce. */
+/**
+ * Why a mempool should not keep a transaction. The action is tried only at the account's next nonce, and during a pause
+ * as in the first block after it.
+ */
 export function admissionRefusal(ledger: Ledger, transaction: Transaction): string | undefined {
   const draft = new Draft(ledger);
   const refusal = envelopeRefusal(draft, transaction);
@@ -220,7 +245,7 @@ export function admissionRefusal(ledger: Ledger, transaction: Transaction): stri
   return gap === 0 ? applyTransaction(draft, transaction) : undefined;
 }
 
-/** Why the next block could not hold this evidence. */
+/** Why the next block that is not paused could not hold this evidence. */
 export const evidenceRefusal = (ledger: Ledger, evidence: Evidence): string | undefined =>
   punish(new Draft(ledger), evidence);
 

@@ -15,6 +15,7 @@ import {
   openProposalsKey,
   ownerKey,
   parametersKey,
+  pauseKey,
   setKey,
   stakeKey,
   supplyKey,
@@ -88,6 +89,7 @@ export function genesisOf(plan: GenesisPlan, keysOf: GenesisKeys): Ledger {
     threshold: plan.council.threshold,
     nonce: 0,
   });
+  if (plan.council.mayPause === true) put(pauseKey, { rules: 1, isPaused: false });
   put(setKey, set);
   if (plan.turns !== undefined) put(turnsKey, plan.turns);
   put(

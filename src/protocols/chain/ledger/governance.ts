@@ -21,8 +21,9 @@ import {
   type ProposalEntry,
 } from './entries.ts';
 import { changeRefusal, governedFields, type ParameterChange } from './parameters.ts';
+import { pauseOrResume } from './pause.ts';
 import { activeProposals, bondedAt, stakeOf } from './stakes.ts';
-import type { ActionOf, CouncilOrder } from './transactions.ts';
+import type { ActionOf, GoverningOrderSchema } from './transactions.ts';
 
 export const openProposalsMax = 16;
 /** Places beyond those, so that spam cannot block the council. */
@@ -120,7 +121,7 @@ export function vote(draft: Draft, account: string, { proposal: id, choice }: Ac
   return undefined;
 }
 
-function obey(draft: Draft, { from, id }: Sender, order: CouncilOrder): Refusal {
+function obey(draft: Draft, { from, id }: Sender, order: typeof GoverningOrderSchema.Type): Refusal {
   if (order.type === 'cancel') {
     const proposal = draft.get(proposalKey(order.proposal));
     if (proposal?.status !== 'queued') return proposal === undefined ? 'unknownProposal' : 'notQueued';
@@ -147,6 +148,9 @@ export function actAsCouncil(draft: Draft, sender: Sender, { nonce, order, appro
   if (signers.some((signer) => !council.members.includes(signer))) return 'notCouncillor';
   if (signers.length < council.threshold) return 'tooFewApprovals';
   draft.set(councilKey, { ...council, nonce: nonce + 1 });
+  if (order.type === 'pause' || order.type === 'resume') {
+    return pauseOrResume(draft, order.type, { nonce, signers, threshold: council.threshold });
+  }
   const proposal = order.type === 'cancel' ? order.proposal : order.type === 'schedule' ? sender.id : null;
   draft.emit('council-acted', { order: order.type, nonce, signers, threshold: council.threshold, proposal });
   return obey(draft, sender, order);

@@ -19,12 +19,21 @@ import {
   type Property,
 } from '../../../kernel/properties.ts';
 import type { InBlock } from '../observations.ts';
+import { clockOfEvent, notePausedBlocks, type PausedBlocks } from '../reported-clocks.ts';
 import type { Events } from './events.ts';
 
 type Observed<Kind extends keyof Events> = InBlock<Events>[Kind];
 
 /** The first report of a fact. `place` is equal for all reports of one event. */
-type Report = { place: string; height: number; detail: Value; sequence: number; at: number; node: string };
+type Report = {
+  place: string;
+  height: number;
+  clock: number;
+  detail: Value;
+  sequence: number;
+  at: number;
+  node: string;
+};
 type Reports = { [identity: string]: Report };
 
 /** A judge returns what is wrong, if anything. */
@@ -33,11 +42,14 @@ type Judges = { [Kind in keyof Events]?: (data: Observed<Kind>, memory: Memory) 
 class Memory {
   readonly reports: Reports;
   readonly observation: Observation;
+  /** The ledger's clock in the block of the observation. */
+  readonly clock: number;
   /** The last report that was looked at, which a verdict shows. */
   recalled: Report | undefined;
 
-  constructor(reports: Reports, observation: Observation) {
+  constructor(reports: Reports, observation: Observation, clock: number) {
     this.reports = reports;
+    this.clock = clock;
     this.observation = observation;
   }
 
@@ -52,24 +64,25 @@ class Memory {
     const { data, sequence, at, node } = this.observation;
     const height = Number(data['height']);
     const place = `${height}/${data['index'] ?? ''}/${detail === null ? '' : toHex(encode(detail))}`;
-    const first = (this.reports[identity] ??= { place, height, detail, sequence, at, node });
+    const first = (this.reports[identity] ??= { place, height, clock: this.clock, detail, sequence, at, node });
     if (first.place === place) return undefined;
     this.recalled = first;
     return `${words}, at heights ${first.height} and ${height}`;
   }
 }
 
-function always(name: string, judges: Judges): Property<Reports> {
+function always(name: string, judges: Judges): Property<{ reports: Reports; paused: PausedBlocks }> {
   return {
     name,
     kind: 'always',
-    watches: Object.keys(judges),
-    start: () => ({}),
-    observe(reports, observation): PropertyOutcome {
+    watches: [...Object.keys(judges), 'block-finalized'],
+    start: () => ({ reports: {}, paused: {} }),
+    observe({ reports, paused }, observation): PropertyOutcome {
       const { kind, data, node } = observation;
+      if (kind === 'block-finalized') notePausedBlocks(paused, observation);
       const judge = handlerOf(judges, kind);
       if (judge === undefined) return irrelevant;
-      const memory = new Memory(reports, observation);
+      const memory = new Memory(reports, observation, clockOfEvent(paused, observation));
       const because = judge(data, memory);
       if (because === undefined) return satisfied;
       const { recalled: first } = memory;
@@ -193,10 +206,7 @@ const moves = new Set([
   'queued>executed',
 ]);
 
-function pollFault(
-  { proposal, height, from, to, poll }: Observed<'proposal-moved'>,
-  memory: Memory,
-): string | undefined {
+function pollFault({ proposal, from, to, poll }: Observed<'proposal-moved'>, memory: Memory): string | undefined {
   const name = `proposal ${short(proposal)}`;
   if (from !== 'active' && to !== 'active') return undefined;
   if (poll === null) return `${name} has no poll`;
@@ -205,13 +215,21 @@ function pollFault(
   if (opened !== undefined && closed !== undefined && toHex(encode(opened.detail)) !== toHex(encode(closed.detail))) {
     return `the snapshot or quorum of ${name} changed during its vote`;
   }
-  if (to === 'active') return unless(poll.snapshot < height, `the snapshot of ${name} is not in the past`);
+  if (to === 'active') return unless(poll.snapshot < memory.clock, `the snapshot of ${name} is not in the past`);
   const hasPassed = big(poll.for) + big(poll.abstain) >= big(poll.quorum) && big(poll.for) > big(poll.against);
   return (
     unless(
-      height === poll.deadline,
-      `the vote on ${name} ended at height ${height}, and its deadline was ${poll.deadline}`,
+      memory.clock === poll.deadline,
+      `the vote on ${name} ended at height ${memory.clock}, and its deadline was ${poll.deadline}`,
     ) ?? unless(hasPassed === (to === 'queued'), `${name} was ${to} against its votes`)
+  );
+}
+
+function approvalFault({ nonce, signers, threshold }: Events['chain-paused'], memory: Memory): string | undefined {
+  const { size } = new Set(signers);
+  return (
+    unless(threshold > 0 && size >= threshold, `the council acted with ${size} of ${threshold} approvals`) ??
+    memory.once(`council/${nonce}`, `the council used nonce ${nonce} twice`)
   );
 }
 
@@ -239,12 +257,13 @@ export const proposalsFollowRules = always('a proposal moves only by its votes o
     memory.once(`${proposal}/vote/${account}`, `account ${short(account)} voted twice on proposal ${short(proposal)}`),
   'proposal-extended': ({ proposal }, memory) =>
     memory.once(`${proposal}/extended`, `proposal ${short(proposal)} was extended twice`),
-  'council-acted'({ order, nonce, signers, threshold, proposal }, memory) {
-    const { size } = new Set(signers);
+  'chain-paused': approvalFault,
+  'chain-resumed': approvalFault,
+  'council-acted'(data, memory) {
+    const { order, proposal } = data;
     const identity = `${proposal}/ordered/${order === 'cancel' ? 'cancelled' : 'queued'}`;
     return (
-      unless(threshold > 0 && size >= threshold, `the council acted with ${size} of ${threshold} approvals`) ??
-      memory.once(`council/${nonce}`, `the council used nonce ${nonce} twice`) ??
+      approvalFault(data, memory) ??
       (proposal === null
         ? undefined
         : memory.once(identity, `the council repeated an order on proposal ${short(proposal)}`))
@@ -253,9 +272,9 @@ export const proposalsFollowRules = always('a proposal moves only by its votes o
 });
 
 export const timelockHolds = always('a parameter changes only through the timelock', {
-  'proposal-moved'({ proposal, height, from, to, executesAt, timelock }, memory) {
+  'proposal-moved'({ proposal, from, to, executesAt, timelock }, memory) {
     const name = `proposal ${short(proposal)}`;
-    if (to === 'queued' && (executesAt ?? 0) < height + Math.max(1, timelock)) {
+    if (to === 'queued' && (executesAt ?? 0) < memory.clock + Math.max(1, timelock)) {
       return `${name} was queued for less than ${timelock} blocks`;
     }
     if (to !== 'queued' && from !== 'queued') return undefined;
@@ -266,8 +285,8 @@ export const timelockHolds = always('a parameter changes only through the timelo
     return (
       repeated ??
       unless(
-        executed === undefined || executed.height === due,
-        `${name} was due at height ${due}, and ran at ${executed?.height}`,
+        executed === undefined || executed.clock === due,
+        `${name} was due at height ${due}, and ran at ${executed?.clock}`,
       ) ??
       unless(
         executed === undefined || memory.recall(`${proposal}/cancelled`) === undefined,

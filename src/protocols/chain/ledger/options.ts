@@ -80,6 +80,10 @@ const LedgerSchema = Schema.Struct({
         'The names of their accounts.',
       ),
       threshold: option(between(1, councilMax), usualCouncil.threshold, 'How many members must sign an order.'),
+      mayPause: described(
+        Schema.optionalKey(Schema.Boolean),
+        'Whether the council may pause the chain, and resume it. Only the genesis can allow that.',
+      ),
     }),
     usualCouncil,
     'The multisig that may cancel a queued proposal, or queue a change without a vote.',

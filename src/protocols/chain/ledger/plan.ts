@@ -16,7 +16,7 @@ export type WrittenAmount = number | string;
 /** Public keys in hexadecimal. Only a validator of the genesis needs `vote`. */
 export type NamedKeys = { readonly [name: string]: { readonly account: string; readonly vote?: string } };
 
-type Council = { readonly members: readonly string[]; readonly threshold: number };
+type Council = { readonly members: readonly string[]; readonly threshold: number; readonly mayPause?: boolean };
 
 /** `config.ledger`. */
 export type LedgerOptions = {

@@ -37,6 +37,8 @@ const phrases = [
   sometimes('a vote was extended by a late quorum', 'proposal-extended'),
   sometimes('a parameter changed', 'parameter-changed'),
   sometimes('the council acted', 'council-acted'),
+  sometimes('the council paused the chain', 'chain-paused'),
+  sometimes('the council resumed the chain', 'chain-resumed'),
   sometimes('a round was paid', 'job-round-closed'),
   sometimes('a job finished', 'job-ended', ({ status }) => status === 'finished'),
   sometimes('a job was refunded', 'job-ended', ({ status }) => status === 'expired'),

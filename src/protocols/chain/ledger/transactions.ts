@@ -35,16 +35,30 @@ const motion = {
   changes: listOf(ChangeSchema, changesMax),
 };
 
-export type CouncilOrder = typeof CouncilOrderSchema.Type;
-export const CouncilOrderSchema = Schema.Union([
+/** The orders that every chain takes. Version 1 of the node API and of the event `council-acted` know only these. */
+export const GoverningOrderSchema = Schema.Union([
   typed('cancel', { proposal: DigestSchema }),
   typed('schedule', motion),
   typed('set-members', { members: listOf(AccountSchema, councilMax), threshold: between(0, councilMax) }),
 ]);
 
+export type CouncilOrder = typeof CouncilOrderSchema.Type;
+export const CouncilOrderSchema = Schema.Union([
+  ...GoverningOrderSchema.members,
+  typed('pause', {}),
+  typed('resume', {}),
+]);
+
 /** A councillor's signature of `councilBytes`. */
 export type Approval = typeof ApprovalSchema.Type;
 const ApprovalSchema = Schema.Struct({ signer: AccountSchema, signature: ChainSignatureSchema });
+
+/** An order with its approvals. `nonce` is the council's own. */
+export const CouncilActionSchema = typed('council', {
+  nonce: CountSchema,
+  order: CouncilOrderSchema,
+  approvals: listOf(ApprovalSchema, councilMax),
+});
 
 /** A job and a proposal are named by the id of the transaction that made them. Rounds count from 1. */
 export type Action = typeof ActionSchema.Type;
@@ -56,11 +70,7 @@ export const ActionSchema = Schema.Union([
   typed('unjail', {}),
   typed('propose', motion),
   typed('vote', { proposal: DigestSchema, choice: Schema.Literals(choices) }),
-  typed('council', {
-    nonce: CountSchema,
-    order: CouncilOrderSchema,
-    approvals: listOf(ApprovalSchema, councilMax),
-  }),
+  CouncilActionSchema,
   typed('post-job', { model: DigestSchema, rounds: RoundSchema, reward: AmountSchema, deadline: CountSchema }),
   typed('contribute', {
     job: DigestSchema,

@@ -29,6 +29,7 @@ export const lightClientProtocol = defineProtocol({
     'head-verified': 'a client verified a final header and trusts it; `epoch` is that of the validators after it',
     'head-refused': 'a validator showed a client a head that its trusted validators did not finalize',
     'source-left': 'a client stopped following a validator, and why',
+    'pause-noticed': 'a client saw that the council has paused or resumed the chain; its transactions wait in a pause',
     'proof-verified': 'a client verified an entry of the state under a root; a small `value` is shown',
     'proof-refused': 'a validator gave a client a proof that is wrong or too old',
     'order-signed':

@@ -33,10 +33,12 @@ function councilAction(
   { ids, councilNonce }: Input,
   words: NonNullable<ActionWords['council']>,
 ): Action {
-  const { signers, nonce = councilNonce, cancel, schedule, replace } = words;
+  const { signers, nonce = councilNonce, cancel, schedule, replace, pause, resume } = words;
   let order: CouncilOrder;
   if (cancel !== undefined) order = { type: 'cancel', proposal: ids[cancel]! };
   else if (schedule !== undefined) order = { type: 'schedule', ...motionOf(schedule) };
+  else if (pause === true) order = { type: 'pause' };
+  else if (resume === true) order = { type: 'resume' };
   else {
     order = {
       type: 'set-members',

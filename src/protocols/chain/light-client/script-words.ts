@@ -46,6 +46,8 @@ const orderWords = {
     }),
     'Sets a new council.',
   ),
+  pause: optional(Schema.Literal(true), 'Pauses the chain. It needs `ledger.council.mayPause`.'),
+  resume: optional(Schema.Literal(true), 'Ends the pause.'),
 };
 
 const actionWords = {
@@ -168,6 +170,12 @@ function checkAction(path: Path, { do: words, refused }: ScriptStep, counts: Pre
   const { propose, council, register } = words;
   requireOne(path, words, actionWords);
   if (council !== undefined) requireOne([...path, 'council'], council, orderWords);
+  if (refused === 'chainPaused') {
+    refuse(
+      [...path.slice(0, -1), 'refused'],
+      'a pause does not refuse a step, but holds it until its end: remove this',
+    );
+  }
   const node = register === undefined ? undefined : parseNodeId(register);
   if (register !== undefined && (node?.role !== 'validator' || node.index >= (counts['validator'] ?? 0))) {
     refuse([...path, 'register'], `${register} is no validator node of this scenario: name one, or add nodes`);

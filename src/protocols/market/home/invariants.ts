@@ -1,5 +1,7 @@
 /** What an owner promises its persons. Observations name a person by their place among the sealed rows. */
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
+import type { ChainData } from '../../chain/observations.ts';
+import { clockOfEvent, notePausedBlocks, type PausedBlocks } from '../../chain/reported-clocks.ts';
 import { epsilonOf, withCharge, type Charge, type Limit } from '../../personal-data/budget.ts';
 import { withoutCharge } from '../../personal-data/charges.ts';
 import type { DataEvents } from '../data-leases/events.ts';
@@ -39,9 +41,9 @@ export const ownerRecords: Readonly<Record<keyof OwnerData, string>> = {
 
 type InBlocks = { [Kind in keyof DataEvents]: DataEvents[Kind] & { readonly height: number } };
 
-const { property } = observing<OwnerData & InBlocks>();
+const { property } = observing<OwnerData & InBlocks & Pick<ChainData, 'block-finalized'>>();
 
-/** What the ledger has agreed and what the owner has used: the digests, and by round the first height. */
+/** What the ledger has agreed and what the owner has used: the digests, and by round the first reading of the clock. */
 type Account = { digests: string | null; readonly heights: Record<string, number> };
 type Compared = { readonly agreed: Account; readonly used: Account; hasEnded: boolean };
 
@@ -55,19 +57,30 @@ function faultOf({ agreed, used, hasEnded }: Compared): string | undefined {
   return round && `round ${round} before the ledger allowed it`;
 }
 
-const onlyUnderLease: Property<Record<string, Compared>> = property({
+const onlyUnderLease: Property<{ leases: Record<string, Compared>; paused: PausedBlocks }> = property({
   name: 'an owner trains only what an accepted lease says',
   kind: 'always',
-  watches: ['data-lease-requested', 'data-lease-accepted', 'data-round-paid', 'data-lease-ended', 'lease-rows-opened'],
-  start: () => ({}),
-  observe(leases, observation) {
+  watches: [
+    'data-lease-requested',
+    'data-lease-accepted',
+    'data-round-paid',
+    'data-lease-ended',
+    'lease-rows-opened',
+    'block-finalized',
+  ],
+  start: () => ({ leases: {}, paused: {} }),
+  observe({ leases, paused }, observation) {
     const { kind, data } = observation;
+    if (kind === 'block-finalized') {
+      notePausedBlocks(paused, observation);
+      return irrelevant;
+    }
     const empty = (): Account => ({ digests: null, heights: {} });
     const lease = (leases[data.lease] ??= { agreed: empty(), used: empty(), hasEnded: false });
     const { agreed, used } = lease;
     if (kind === 'data-lease-requested') agreed.digests = data.terms + data.manifests;
-    if (kind === 'data-lease-accepted') agreed.heights[1] = data.height;
-    if (kind === 'data-round-paid') agreed.heights[data.round + 1] = data.height;
+    if (kind === 'data-lease-accepted') agreed.heights[1] = clockOfEvent(paused, observation);
+    if (kind === 'data-round-paid') agreed.heights[data.round + 1] = clockOfEvent(paused, observation);
     if (kind === 'data-lease-ended') {
       lease.hasEnded = true;
       // The report of an earlier block may have been lost with its validator.

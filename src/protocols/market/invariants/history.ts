@@ -3,7 +3,7 @@
  *
  * A validator reports the events of a block in order, but it may stop between two, skip blocks or repeat them. An event
  * counts when its place lies beyond all earlier ones. If no validator has reported some block to its end, a property
- * forgets what it knew.
+ * forgets what it knew. Every height that a property gets is a reading of the ledger's clock, as deadlines are.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -20,6 +20,7 @@ import {
 } from '../../../kernel/properties.ts';
 import type { Events } from '../../chain/ledger/events.ts';
 import type { InBlock } from '../../chain/observations.ts';
+import { clockOfEvent, notePausedBlocks, type PausedBlocks } from '../../chain/reported-clocks.ts';
 import type { MarketParameters } from '../parameters.ts';
 
 const { isKind } = observing<InBlock<Events>>();
@@ -45,7 +46,13 @@ type Judges<Memory> = { [Kind in keyof Events]?: (data: Observed<Kind>, memory: 
  * `ended` is the highest block that some validator has reported to its end, and `reporting` is the block that each has
  * begun.
  */
-type History<Memory> = Known & { index: number; ended: number; reporting: { [node: NodeId]: number }; memory: Memory };
+type History<Memory> = Known & {
+  index: number;
+  ended: number;
+  reporting: { [node: NodeId]: number };
+  paused: PausedBlocks;
+  memory: Memory;
+};
 
 /** Whether a block is missing before this one. */
 function followsGap(history: History<unknown>, node: NodeId, height: number): boolean {
@@ -66,6 +73,7 @@ export function alwaysOfHistory<Memory extends ValueMap>(
     if (kind === 'world-restored') return void delete history.reporting[node];
     const height = Number(data['height']);
     const index = kind === 'block-finalized' ? -1 : Number(data['index']);
+    if (kind === 'block-finalized') notePausedBlocks(history.paused, observation);
     if (kind === 'block-finalized' && followsGap(history, node, height)) {
       [history.memory, history.isWhole] = [fresh(), false];
     }
@@ -76,8 +84,11 @@ export function alwaysOfHistory<Memory extends ValueMap>(
     if (height < history.height || (height === history.height && index <= history.index)) return undefined;
     const isNewBlock = height > history.height;
     [history.height, history.index] = [height, index];
-    const ofBlock = isNewBlock ? atNewBlock?.(history.memory, history) : undefined;
-    const ofEvent = handlerOf(ofKinds, kind)?.(data, history.memory, history);
+    const clock = clockOfEvent(history.paused, observation);
+    const known: Known = { height: clock, isWhole: history.isWhole, parameters: history.parameters };
+    const event = clock === height ? data : { ...data, height: clock };
+    const ofBlock = isNewBlock ? atNewBlock?.(history.memory, known) : undefined;
+    const ofEvent = handlerOf(ofKinds, kind)?.(event, history.memory, known);
     return typeof ofBlock === 'string' ? ofBlock : (ofEvent ?? ofBlock);
   }
 
@@ -92,7 +103,16 @@ export function alwaysOfHistory<Memory extends ValueMap>(
       'block-finalized',
       'world-restored',
     ],
-    start: () => ({ height: 0, index: -1, isWhole: true, parameters: null, ended: 0, reporting: {}, memory: fresh() }),
+    start: () => ({
+      height: 0,
+      index: -1,
+      isWhole: true,
+      parameters: null,
+      ended: 0,
+      reporting: {},
+      paused: {},
+      memory: fresh(),
+    }),
     observe(history, observation): PropertyOutcome {
       const judgement = judgementOf(history, observation);
       if (typeof judgement !== 'string') return judgement === true ? satisfied : irrelevant;

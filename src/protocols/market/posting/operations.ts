@@ -125,7 +125,7 @@ export const requesterOperations = {
     about: 'The open and the ended jobs of the requester, oldest first.',
     changes: false,
     input: struct({}),
-    result: struct({ jobs: Schema.Array(JobSummarySchema) }),
+    result: struct({ jobs: Schema.Array(JobSummarySchema), isChainPaused: Schema.optionalKey(Schema.Boolean) }),
   },
   'market.cancel': {
     about: 'Ends a job, and refunds the rest of its escrow. A lease that runs is first finished and paid.',

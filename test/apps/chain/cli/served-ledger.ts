@@ -13,9 +13,11 @@ import type { ControlledNode } from '../../../../src/live/node/control/answers.t
 import { serveControl } from '../../../../src/live/node/control/control-server.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import type { Block, Ledger } from '../../../../src/protocols/chain/ledger/blocks.ts';
+import { pausesOf } from '../../../../src/protocols/chain/ledger/clock.ts';
 import { admissionRefusal, buildBlock } from '../../../../src/protocols/chain/ledger/execution.ts';
 import { genesisOf } from '../../../../src/protocols/chain/ledger/genesis.ts';
 import { ledgerOptionsOf } from '../../../../src/protocols/chain/ledger/options.ts';
+import { pauseRefusal } from '../../../../src/protocols/chain/ledger/pause.ts';
 import { planOf } from '../../../../src/protocols/chain/ledger/plan.ts';
 import { partAt, prove, valueAt } from '../../../../src/protocols/chain/ledger/state-tree.ts';
 import {
@@ -166,7 +168,9 @@ export class ServedLedger {
     const isSigned = signatureChecksOf(this.id, transaction).every((check) =>
       passesCheck(primitivesNode, 'ed25519', check),
     );
-    const refusal = isSigned ? admissionRefusal(this.tip, transaction) : 'badSignature';
+    const refusal = isSigned
+      ? (pauseRefusal(this.tip, transaction) ?? admissionRefusal(this.tip, transaction))
+      : 'badSignature';
     if (refusal !== undefined) return refusal;
     this.mempool.push(transaction);
     if (this.isLive) this.finalize();
@@ -194,8 +198,10 @@ export class ServedLedger {
           validators: set.members.length,
           oldestBlock: this.oldestBlock,
           mempool: this.mempool.length,
+          ...pausesOf(header),
         };
-      case 'chain.block': {
+      case 'chain.block':
+      case 'chain.anyBlock': {
         const final = this.finals[input.height - 1];
         if (input.height < this.oldestBlock) return 'pruned';
         return final === undefined ? 'notFinal' : { block: final.block, certificate: final.certificate };

@@ -49,6 +49,7 @@ function story(): TestChain {
       timelockBlocks: 2,
       downtimeMissesMax: 0,
       jailBlocks: 1,
+      council: { mayPause: true },
     },
     { validator: 5 },
   );
@@ -75,6 +76,8 @@ function story(): TestChain {
   chain.until(20);
   chain.send(v2, { type: 'unjail' });
   chain.send(v1, cheque(v0, 1, 100));
+  const orders = [chain.council({ type: 'pause' }), chain.council({ type: 'resume' }, 'abc', 3)];
+  chain.block(orders.map((action, ahead) => chain.transaction(v0, action, ahead)));
   return chain;
 }
 

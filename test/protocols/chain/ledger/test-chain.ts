@@ -165,6 +165,9 @@ export class TestChain {
     const again = executeBlock(this.ledger, copyOf(built.block));
     assert.equal('refusal' in again ? again.refusal : again.digest, built.executed.digest);
     this.ledger = built.executed;
+    // Properties learn of paused blocks from this observation, which a validator makes before the block's events.
+    const { pausedBlocks } = this.ledger.header;
+    if (pausedBlocks !== undefined) this.#observe([{ kind: 'block-finalized', data: { pausedBlocks } }]);
     this.#observe([...built.executed.events, auditOf(this.ledger)]);
     return built;
   }

@@ -67,7 +67,7 @@ export const productsOnOffer = (state: State): Product[] =>
 function reputationsIn(state: State): Map<string, number> {
   const parameters = state.entry(parametersKey)!;
   const entries = state.under(reputationKey(''));
-  return new Map(entries.map(([account, entry]) => [account, decayed(entry, state.height, parameters).score]));
+  return new Map(entries.map(([account, entry]) => [account, decayed(entry, state.clock, parameters).score]));
 }
 
 export function overviewOfState(

@@ -13,7 +13,7 @@ import { leaseOfData } from './from-state.ts';
 import { summariesOfWork, summaryOfData, summaryOfOutcome, type SummaryOfWork } from './summaries.ts';
 
 export const readSummariesOfWork = async (reader: Reader): Promise<SummaryOfWork> =>
-  summariesOfWork(reader.status.height, await readStateIfListed(reader));
+  summariesOfWork(reader.clock, await readStateIfListed(reader));
 
 export function workJson(job: MarketJob, summaryOf: SummaryOfWork): ValueMap {
   const { steps, deadline, holder, leases, failures, offer, lease, dispute, redone = 0 } = job;

@@ -69,7 +69,7 @@ export function summaryOfData(lease: DataLease): JobSummary {
 }
 
 export function marketJobsIn(state: State): JobSummary[] {
-  const summaryOf = summariesOfWork(state.height, state);
+  const summaryOf = summariesOfWork(state.clock, state);
   const deleted = state.under(outcomeKey('')).filter(([id]) => state.entry(marketJobKey(id)) === null);
   return [
     ...state.under(marketJobKey('')).map(([, job]) => summaryOf(job)),

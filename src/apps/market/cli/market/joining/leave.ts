@@ -4,6 +4,7 @@ import { isStrangerId, parseNodeId } from '../../../../../kernel/ids.ts';
 import { counted } from '../../../../../kernel/text/plain-words.ts';
 import { isLess } from '../../../../../protocols/chain/ledger/amounts.ts';
 import type { Header } from '../../../../../protocols/chain/ledger/blocks.ts';
+import { clockOf } from '../../../../../protocols/chain/ledger/clock.ts';
 import { accountKey, parametersKey } from '../../../../../protocols/chain/ledger/entries.ts';
 import { memberKey, type Member } from '../../../../../protocols/market/entries.ts';
 import { memberOperations } from '../../../../../protocols/market/exchange/party-operations.ts';
@@ -83,8 +84,8 @@ export async function leave(call: Call): Promise<Shown> {
     }
     returned = decimal(member.stake);
     const words = takesOffers(member) ? 'Leaving.' : waitingWords(member);
-    if (!isRunning) await sendWhatIsDue(call, wallet, member, header.height);
-    if (flags.wait === false && !takesOffers(member) && (header.height < member.freeAt! || member.jobs.length > 0)) {
+    if (!isRunning) await sendWhatIsDue(call, wallet, member, clockOf(header));
+    if (flags.wait === false && !takesOffers(member) && (clockOf(header) < member.freeAt! || member.jobs.length > 0)) {
       const json = { account, status: 'left', stake: returned, freeAt: member.freeAt };
       return { json, lines: [words, 'A running node withdraws it then. Otherwise repeat this command.'] };
     }

@@ -32,6 +32,13 @@ const sentences = new Map<string, (data: ValueMap) => string>([
   ['job-concluded', ({ job, status }) => `Job ${job} has ended: ${status}.`],
   ['lease-round-trained', ({ lease, round }) => `Trained round ${round} of lease ${lease}.`],
   ['lease-given-up', ({ lease, reason, details }) => `Ending lease ${lease}: ${printable(`${details || reason}`)}`],
+  [
+    'pause-noticed',
+    ({ isPaused }) =>
+      isPaused === true
+        ? 'The council has paused the chain. Transactions wait, and no deadline runs.'
+        : 'The council has resumed the chain.',
+  ],
   ['checkpoint-expired', () => 'Its checkpoint has expired. It needs one from a validator that --trust names.'],
   ['checkpoint-trusted', ({ height }) => `It has taken that validator's word for block ${height}.`],
 ]);

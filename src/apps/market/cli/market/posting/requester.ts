@@ -34,6 +34,8 @@ export class Requester {
   readonly #untilMs: number;
   /** Until then a node that does not answer is asked again. */
   #expectedUntilMs: number;
+  /** What the node said with its last list of jobs. */
+  #isChainPaused = false;
 
   constructor(call: Call) {
     const seconds = countOf(call.flags.timeout!.replace(/s$/u, ''), '--timeout', 0, 86_400);
@@ -72,7 +74,9 @@ export class Requester {
 
   /** The job that a name, an id or the beginning of an id stands for. */
   async find(text: string): Promise<JobSummary | undefined> {
-    const [job, ...others] = jobsCalled(text, (await this.ask('market.jobs', {})).jobs);
+    const { jobs, isChainPaused = false } = await this.ask('market.jobs', {});
+    this.#isChainPaused = isChainPaused;
+    const [job, ...others] = jobsCalled(text, jobs);
     if (others.length === 0) return job;
     throw new CommandRefused(`several jobs begin with ${printable(text)}: give more digits`);
   }
@@ -88,7 +92,7 @@ export class Requester {
     let job = first;
     let told = '';
     while (!passes(job)) {
-      const words = standingWords(job);
+      const words = `${standingWords(job)}${this.#isChainPaused ? ', and the council has paused the chain' : ''}`;
       if (words !== told) this.#call.terminal.words(`Waiting: ${words}.`);
       told = words;
       if (!(await this.pause())) throw new ChainFailed('pending', 'timeout', `${words}. ${meanwhile}`, jobJson(job));
