@@ -37,7 +37,9 @@ export function takeFolder(
   { latest, newest }: Pick<RunOptions, 'latest' | 'newest'>,
 ): RunFolder {
   const links = { ...(latest === undefined ? {} : { latest }), ...(newest === undefined ? {} : { newest }) };
-  const measures = [...registry.measures.values()].filter(({ ofAdversary }) => ofAdversary === undefined);
+  const measures = [...registry.measures.values()].filter(
+    ({ ofAdversary, needsFault }) => ofAdversary === undefined && needsFault === undefined,
+  );
   return new RunFolder({ path, measures, ...links });
 }
 

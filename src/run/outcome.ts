@@ -27,7 +27,7 @@ import { UserMistake, warnOnce } from '../kernel/user-code/user-calls.ts';
 import { toNearestNumber } from '../kernel/values/rich-values.ts';
 import type { JobWatch } from '../scenario/invitations/stewardship.ts';
 import { propertyOfPhrase } from '../scenario/properties/expectations.ts';
-import { findAdversary, vocabularyOf, type Registry } from '../scenario/registry.ts';
+import { findAdversary, measuresUnder, vocabularyOf, type Registry } from '../scenario/registry.ts';
 import type { Expectation, ResolvedScenario } from '../scenario/resolved.ts';
 import type { RunProgress } from './result.ts';
 
@@ -134,7 +134,7 @@ export class OutcomeWatch {
     const key = this.#protocol?.section?.key;
     this.#section = key === undefined ? {} : (prepared[key] ?? {});
     this.#definitions = vocabulary.measures;
-    for (const measure of vocabulary.measures.values()) {
+    for (const measure of measuresUnder(vocabulary, scenario.faults)) {
       this.#measures.set(measure.kind, [...(this.#measures.get(measure.kind) ?? []), measure]);
       const { scorer } = measure;
       if (scorer !== undefined && !this.#scored.some((one) => one.scorer === scorer)) {

@@ -1,11 +1,3 @@
-/**
- * Everything that roles bring with them, by name.
- *
- * Roles and their protocols contribute sections, observation kinds, phrases, invariants, measures
- * and tasks; a scenario may name only what is registered here. A registry of the roles that a
- * scenario uses is that scenario's vocabulary. Nothing is registered by import: the caller passes
- * the roles.
- */
 import type { AdversaryDefinition, AttackFile } from '../authoring/actors/adversaries/define.ts';
 import { collectAdversaries } from '../authoring/actors/adversaries/general.ts';
 import type { RoleDefinition } from '../authoring/actors/define.ts';
@@ -19,6 +11,15 @@ import type {
 } from '../authoring/protocols/define.ts';
 import type { SeedKey } from '../authoring/protocols/sections/hunt-keys.ts';
 import { callMeasures } from '../faults/calls/measures.ts';
+/**
+ * Everything that roles bring with them, by name.
+ *
+ * Roles and their protocols contribute sections, observation kinds, phrases, invariants, measures
+ * and tasks; a scenario may name only what is registered here. A registry of the roles that a
+ * scenario uses is that scenario's vocabulary. Nothing is registered by import: the caller passes
+ * the roles.
+ */
+import type { Fault } from '../faults/faults.ts';
 import { honestService } from '../faults/kinds/flood.ts';
 import { taskNameOf } from '../host/task-runner.ts';
 import type { ValueMap } from '../kernel/codec.ts';
@@ -421,6 +422,12 @@ export function amongRoles(role: RoleDefinition, present: ReadonlySet<string>): 
     ...role,
     protocols: role.protocols.filter(({ name }) => !onlyBeside.protocols.some((one) => one.name === name)),
   };
+}
+
+/** The measures of a vocabulary, without those that score a kind of fault which the scenario lacks. */
+export function measuresUnder({ measures }: Registry, faults: readonly Fault[]): Measure[] {
+  const isInjected = (kind: string): boolean => faults.some(({ effect }) => effect.kind === kind);
+  return [...measures.values()].filter(({ needsFault }) => needsFault === undefined || isInjected(needsFault));
 }
 
 /** The part of a registry that some roles bring: a scenario's vocabulary. */

@@ -255,6 +255,8 @@ export interface Measure {
   readonly scorer?: Scorer;
   /** @internal The adversary that computes it from the delivered model. No observation carries such a measure. */
   readonly ofAdversary?: string;
+  /** @internal The kind of fault whose effect it scores. A run without that fault keeps no observations for it. */
+  readonly needsFault?: string;
   /** The task that measures it, and the observation kind of its failures. A run fails if it is only ever refused. */
   readonly measuredBy?: { readonly task: string; readonly failed: string };
 }

@@ -1,9 +1,10 @@
 /**
  * Two properties for runs that restore a node from a backup: no decided record is lost, and the node recovers in time.
+ * Two measures say how much was lost, and how long the recovery took.
  * They suit any protocol whose nodes agree on a sequence of records, such as log entries or blocks.
  */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import {
   factOf,
   irrelevant,
@@ -13,9 +14,12 @@ import {
   type Fact,
   type Observation,
   type Property,
+  type Scorer,
+  type SeenObservation,
 } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { WorldData } from '../../kernel/verdicts/world-kinds.ts';
+import type { Measure } from './define.ts';
 
 const { isKind } = observing<WorldData>();
 
@@ -138,3 +142,122 @@ export const recoveryProperties = (words: SequenceDefinition): readonly Property
   nothingLost(words),
   recoversInTime(words),
 ];
+
+/** The record at a position, and when a node first decided it. */
+type Decision = { readonly identity: Value | undefined; readonly at: Micros };
+
+/** A node that has lost its disk, and has not recovered. `startedAt` is null while it is down. */
+type Outage = { readonly lostAt: Micros; startedAt: Micros | null; abstains: boolean };
+
+/**
+ * Follows the observations of a drill in their order, to measure it against a recovery point objective (RPO) and a
+ * recovery time objective (RTO).
+ *
+ * - A node has *recovered* once it takes part in decisions again, and has decided a record that is newer than its start.
+ * - The *recovery time* is the longest time from the loss of a node's disk until that node has recovered.
+ * - A record is *lost* if another one was later decided at its position.
+ * - The *recovery point* is the newest record before the first lost one. Its age at the loss of the disks is the span of
+ *   lost work, which is 0 if no record was lost.
+ *
+ * Neither figure is given unless every restored node has recovered, so a drill that ends too early meets no target.
+ */
+class Drill {
+  readonly #words: SequenceDefinition;
+  readonly #decisions = new Map<number, Decision>();
+  readonly #outages = new Map<NodeId, Outage>();
+  /** The lowest position whose record was lost since the latest loss of a disk. */
+  #firstLost = Infinity;
+  #latestLossAt: Micros | null = null;
+  #lostUs: Micros = 0;
+  #recoveryUs: Micros = 0;
+
+  constructor(words: SequenceDefinition) {
+    this.#words = words;
+  }
+
+  loseDisk({ node, at }: SeenObservation): void {
+    this.#outages.set(node, { lostAt: this.#outages.get(node)?.lostAt ?? at, startedAt: null, abstains: false });
+    this.#latestLossAt = at;
+    this.#firstLost = Infinity;
+  }
+
+  observe(observation: SeenObservation): void {
+    const { kind, node, data, at } = observation;
+    const { acknowledged, abstains } = this.#words;
+    const outage = this.#outages.get(node);
+    if (kind === acknowledged) return this.#decide(observation);
+    if (outage === undefined) return;
+    if (kind === 'world-restored') outage.startedAt ??= at;
+    if (kind === abstains.from) outage.abstains = abstains.when?.(data) ?? true;
+    if (kind === abstains.until) outage.abstains = false;
+  }
+
+  #decide({ node, data, at }: SeenObservation): void {
+    const position = Number(data[this.#words.position]);
+    const identity = data[this.#words.identity];
+    let decision = this.#decisions.get(position);
+    if (decision === undefined || decision.identity !== identity) {
+      if (decision !== undefined) this.#loseRecord(position, decision);
+      decision = { identity, at };
+      this.#decisions.set(position, decision);
+    }
+
+    const outage = this.#outages.get(node);
+    if (outage === undefined || outage.startedAt === null) return;
+    if (outage.abstains || decision.at < outage.startedAt) return;
+    this.#recoveryUs = Math.max(this.#recoveryUs, at - outage.lostAt);
+    this.#outages.delete(node);
+  }
+
+  #loseRecord(position: number, lost: Decision): void {
+    if (position >= this.#firstLost) return;
+    this.#firstLost = position;
+    const recoveryPointAt = this.#decisions.get(position - 1)?.at ?? 0;
+    // A node that has forgotten its promises can also lose a record that was decided after the loss of its disk.
+    const lostAt = Math.max(this.#latestLossAt ?? 0, lost.at);
+    // Several records may be decided in one instant, and a loss must never count as none.
+    this.#lostUs = Math.max(this.#lostUs, lostAt - recoveryPointAt, 1);
+  }
+
+  /** In seconds. */
+  figures(): Record<string, number> {
+    if (this.#latestLossAt === null || this.#outages.size > 0) return {};
+    return { rpo: this.#lostUs / 1_000_000, rto: this.#recoveryUs / 1_000_000 };
+  }
+}
+
+function makeScorer(words: SequenceDefinition, role: string): Scorer {
+  return {
+    watches: [words.acknowledged, words.abstains.from, words.abstains.until, 'world-fault-hit', 'world-restored'],
+    score(observations) {
+      const drill = new Drill(words);
+      for (const observation of observations) {
+        const { kind, data, node, honest } = observation;
+        if (honest === false) continue;
+        if (kind !== 'world-fault-hit') drill.observe(observation);
+        else if (data['what'] === 'restore' && parseNodeId(node)?.role === role) drill.loseDisk(observation);
+      }
+      return drill.figures();
+    },
+  };
+}
+
+/** The measures `NAMERpo` and `NAMERto`, of the nodes of `role`. */
+export function recoveryMeasures(name: string, role: string, words: SequenceDefinition): readonly Measure[] {
+  const scorer = makeScorer(words, role);
+  const common = { unit: 's', bounds: { min: 0 }, kind: 'world-run-ended', scorer, needsFault: 'restore' } as const;
+  return [
+    {
+      ...common,
+      name: `${name}Rpo`,
+      field: 'rpo',
+      about: `After the fault \`restore\`: the span of acknowledged work that was lost; 0 if no ${words.record} was.`,
+    },
+    {
+      ...common,
+      name: `${name}Rto`,
+      field: 'rto',
+      about: `The longest time from the loss of a disk by the fault \`restore\` until the ${words.node} took part again.`,
+    },
+  ];
+}

@@ -3,6 +3,7 @@ import { defineProtocol } from '../../authoring/protocols/define.ts';
 import { chainInvariants, chainPhrases } from './invariants.ts';
 import { chainMessages } from './messages.ts';
 import { chainSection } from './options.ts';
+import { chainRecoveryMeasures } from './recovery.ts';
 
 export const chainProtocol = defineProtocol({
   name: 'chain',
@@ -37,5 +38,5 @@ export const chainProtocol = defineProtocol({
   section: chainSection,
   invariants: chainInvariants,
   phrases: chainPhrases,
-  measures: [],
+  measures: chainRecoveryMeasures,
 });

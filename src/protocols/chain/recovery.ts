@@ -2,7 +2,12 @@
  * A validator that is restored from a backup has an old log of votes, so it starts suspended
  * (actors/chain/validator/greeting).
  */
-import { recoveryProperties } from '../../authoring/protocols/recovery-properties.ts';
+import type { Measure } from '../../authoring/protocols/define.ts';
+import {
+  recoveryMeasures,
+  recoveryProperties,
+  type SequenceDefinition,
+} from '../../authoring/protocols/recovery-properties.ts';
 import type { Property } from '../../kernel/properties.ts';
 import { withoutPrefixes, type RecoveryRule } from '../../kernel/storage/recovery.ts';
 import { handleOf } from './acts.ts';
@@ -48,11 +53,16 @@ export const validatorRecovery: RecoveryRule = {
   },
 };
 
-export const chainRecoveryPhrases: readonly Property[] = recoveryProperties({
+const blocks: SequenceDefinition = {
   record: 'block',
   node: 'validator',
   acknowledged: 'block-finalized',
   position: 'height',
   identity: 'digest',
   abstains: { from: 'signing-suspended', until: 'signing-resumed' },
-});
+};
+
+export const chainRecoveryPhrases: readonly Property[] = recoveryProperties(blocks);
+
+/** `chainRpo` and `chainRto`. */
+export const chainRecoveryMeasures: readonly Measure[] = recoveryMeasures('chain', 'validator', blocks);

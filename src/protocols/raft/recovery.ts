@@ -1,5 +1,10 @@
 /** A member that is restored from a backup has lost promises, so it starts as a `returning` one (returning.ts). */
-import { recoveryProperties } from '../../authoring/protocols/recovery-properties.ts';
+import type { Measure } from '../../authoring/protocols/define.ts';
+import {
+  recoveryMeasures,
+  recoveryProperties,
+  type SequenceDefinition,
+} from '../../authoring/protocols/recovery-properties.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Property } from '../../kernel/properties.ts';
 import { withoutPrefixes, type RecoveryRule } from '../../kernel/storage/recovery.ts';
@@ -21,7 +26,7 @@ export const raftRecovery: RecoveryRule = {
   },
 };
 
-export const raftRecoveryPhrases: readonly Property[] = recoveryProperties({
+const entries: SequenceDefinition = {
   record: 'entry',
   node: 'member',
   acknowledged: 'entry-committed',
@@ -29,4 +34,10 @@ export const raftRecoveryPhrases: readonly Property[] = recoveryProperties({
   // An entry is identified by its index and term (Log Matching).
   identity: 'term',
   abstains: { from: 'member-restored', when: (data) => data['returning'] === true, until: 'member-returned' },
-});
+};
+
+export const raftRecoveryPhrases: readonly Property[] = recoveryProperties(entries);
+
+/** `committeeRpo` and `committeeRto`, of a committee whose members have this role. */
+export const committeeRecoveryMeasures = (role: string): readonly Measure[] =>
+  recoveryMeasures('committee', role, entries);

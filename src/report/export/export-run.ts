@@ -15,7 +15,7 @@ import { openRunFolder, refuseDirectRun, type OpenRun } from '../../run/folder/o
 import type { ReadingWatch } from '../../run/folder/trace-files.ts';
 import type { VerdictFile } from '../../run/folder/verdict-file.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';
-import { createRegistry, messagesByKind, vocabularyOfStored } from '../../scenario/registry.ts';
+import { createRegistry, measuresUnder, messagesByKind, vocabularyOfStored } from '../../scenario/registry.ts';
 import { nodeMetricsReaders } from '../run-tables/node-metrics.ts';
 import { observationsIn } from '../run-tables/reading.ts';
 import { storedRunOf, type StoredRun } from '../stored-run.ts';
@@ -97,7 +97,7 @@ export async function exportRun(request: ExportRequest): Promise<Export> {
       nodes: stored.trace.header.nodes,
       endUs: Math.round(verdict.virtualSeconds * microsPerSecond),
       byzantine: new Set(stored.scenario.wrap.flatMap(({ nodes }) => nodes)),
-      measures: [...vocabulary.measures.values()],
+      measures: measuresUnder(vocabulary, stored.scenario.faults),
       keyFields: keyFieldsOf(vocabulary),
     };
     if ('numbers' in chosen) {

@@ -5,7 +5,7 @@ import { present } from '../../kernel/assert.ts';
 import { tableOf, type Table } from '../../kernel/text/table.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import type { VerdictFile } from '../../run/folder/verdict-file.ts';
-import { messagesByKind, vocabularyOfStored, type Registry } from '../../scenario/registry.ts';
+import { measuresUnder, messagesByKind, vocabularyOfStored, type Registry } from '../../scenario/registry.ts';
 import { DeviceReadings } from './device-readings.ts';
 import { FaultTimes, type FaultTime } from './fault-times.ts';
 import { FrameLedger } from './frame-ledger.ts';
@@ -89,7 +89,7 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
   const leaderships = systems.flatMap(({ leadership }) => leadership ?? []);
   const lives = new NodeLives({ nodes, byzantine, endUs, leaderships });
   const reports = systems.flatMap(({ report }) => (report === undefined ? [] : [{ ...report, reader: report.read() }]));
-  const measures = new Measures(vocabulary.measures.values(), byzantine);
+  const measures = new Measures(measuresUnder(vocabulary, scenario.faults), byzantine);
   const counts = new ObservationCounts(vocabulary.records, endUs);
   const ledger = new FrameLedger(messagesByKind(vocabulary), traffic);
   const nodeMetrics = nodeMetricsReaders(systems, byzantine);

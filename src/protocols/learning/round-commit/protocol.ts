@@ -3,6 +3,7 @@ import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import { factOf, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import { raftInvariants, raftObservations, raftPhrases } from '../../raft/invariants.ts';
 import { membershipObservations, membershipPhrases } from '../../raft/membership-properties.ts';
+import { committeeRecoveryMeasures } from '../../raft/recovery.ts';
 import { roundCommitMessages } from './messages.ts';
 import { committeeSection } from './options.ts';
 import { versionBySize } from './sizes.ts';
@@ -39,5 +40,5 @@ export const roundCommitProtocol = defineProtocol({
   section: committeeSection,
   invariants: [...raftInvariants, noResultDisputed],
   phrases: [...raftPhrases, ...membershipPhrases],
-  measures: [],
+  measures: committeeRecoveryMeasures('aggregator'),
 });
