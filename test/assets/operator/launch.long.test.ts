@@ -19,11 +19,13 @@ import { patienceMs } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { filesWith } from '../../support/values/secret-search.ts';
-import { blocksOf, commandsOf } from './manual.ts';
+import { allBut, blocksOf, commandsOf } from './manual.ts';
 import { writeSoak } from './soak-folder.ts';
 import { isListed, writtenInFolder } from './written.ts';
 
 const patiently = { timeout: patienceMs, interval: 1_000 };
+/** complaints.long.test.ts has the other commands, which need a market. */
+const runbook = commandsOf('runbook', allBut('Complaints'));
 
 /**
  * Sixteen ports in a row. Servers of the test hold them until `release`, so that no request reaches another program.
@@ -100,7 +102,7 @@ test('the steps of the manual lead a chain from no-go to go', async () => {
       expect.arrayContaining(['run.lock', 'chain', 'chain/signer']),
     );
     // The runbook's check of a healthy chain, and its steps for a stolen validator key.
-    for (const [, ...words] of commandsOf('runbook').filter(([, verb]) => verb === 'ready' || verb === 'chain')) {
+    for (const [, ...words] of runbook.filter(([, verb]) => verb === 'ready' || verb === 'chain')) {
       const here = words.map((word) => (word === 'net' ? 'chain' : word));
       // The nonce makes a repetition the same transaction.
       await untilItPasses(words[1] === 'unstake' ? [...here, '--nonce', '0'] : here, folder);
@@ -145,7 +147,7 @@ test('the commands of the runbook work on a deployed training', async () => {
 
   const [oldKey, oldRoster] = [project.read('net/keys/worker-00.pem'), project.read('net/127.0.0.1/roster.json')];
   const [printed, stored]: [string[], string[]] = [[], []];
-  for (const [program, ...words] of commandsOf('runbook').filter(([, verb]) => verb !== 'chain')) {
+  for (const [program, ...words] of runbook.filter(([, verb]) => verb !== 'chain')) {
     if (program === 'rm') {
       await Promise.all(nodes.map((node) => node.signal('SIGTERM')));
       stored.push(...(await expectListed(project.path('net'))));

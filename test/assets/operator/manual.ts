@@ -4,12 +4,32 @@ import { readFileSync } from 'node:fs';
 export const pageOf = (name: string): string =>
   readFileSync(new URL(`../../../docs/operate/${name}.md`, import.meta.url), 'utf8');
 
-export const blocksOf = (name: string, language: string): string[] =>
-  Array.from(pageOf(name).matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, 'gmsu')), ([, block]) => block!);
+/** Chooses a part of a page. */
+type Part = (page: string) => string;
+
+/** The section under a heading, with its subsections. */
+export const sectionOf =
+  (heading: string): Part =>
+  (page) => {
+    const { 1: marks, index } = new RegExp(`^(#+) ${heading}$`, 'mu').exec(page)!;
+    return page.slice(index).split(new RegExp(`\n(?=#{1,${marks!.length}} )`, 'u'))[0]!;
+  };
+
+/** The page without that section. */
+export const allBut =
+  (heading: string): Part =>
+  (page) =>
+    page.replace(sectionOf(heading)(page), '');
+
+export const blocksOf = (name: string, language: string, part: Part = (page) => page): string[] =>
+  Array.from(
+    part(pageOf(name)).matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, 'gmsu')),
+    ([, block]) => block!,
+  );
 
 /** The words of each command. */
-export const commandsOf = (name: string): string[][] =>
-  blocksOf(name, 'sh')
+export const commandsOf = (name: string, part?: Part): string[][] =>
+  blocksOf(name, 'sh', part)
     .join('')
     .replaceAll('\\\n', ' ')
     .trim()
