@@ -290,6 +290,7 @@ describe('outside software', () => {
       'apt-get download -qq prometheus',
       expect.stringMatching(/^dpkg-deb --extract /u),
       expect.stringMatching(/^micromamba create .* -c conda-forge kubernetes-server.* docker-compose$/u),
+      expect.stringMatching(/^micromamba create .* -c conda-forge actionlint shellcheck$/u),
     ]);
   });
 
