@@ -304,7 +304,7 @@ function releaseReplies(answers: readonly ProgramAnswer[], { made }: Computed, i
   }
 }
 
-/** Gives a packed program without a command that of Orrery's process for tasks. */
+/** If the request's packed program has no command, fills in the command that starts task-process.ts. */
 function withCommand(request: ProgramRequest): ProgramRequest {
   if (request.packed?.command !== null) return request;
   const words = ownCommandWords(ownModule('./task-process', import.meta.url));

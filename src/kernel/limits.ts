@@ -47,7 +47,7 @@ export const limits = {
   blobBytesOfStrangersMax: 128 * 1024 * 1024,
   /** Inputs that wait for a busy or paused node; further ones are counted and dropped. */
   mailboxInputsMax: 10_000,
-  /** Frames in the mailbox of a role that `batchesFrames` for which no link waits: of one peer, and of all peers. */
+  /** How many unhandled frames a role with `batchesFrames` takes before its links wait: from one peer, and from all. */
   batchedFramesOfPeerMax: 64,
   batchedFramesMax: 1_024,
   /** Timers that one node may have armed at one time. */

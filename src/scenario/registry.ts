@@ -1,3 +1,12 @@
+/**
+ * Everything that roles bring with them, by name.
+ *
+ * Roles and their protocols contribute sections, observation kinds, phrases, invariants, measures
+ * and tasks; a scenario may name only what is registered here. A registry of the roles that a
+ * scenario uses is that scenario's vocabulary. Nothing is registered by import: the caller passes
+ * the roles.
+ */
+
 import type { AdversaryDefinition, AttackFile } from '../authoring/actors/adversaries/define.ts';
 import { collectAdversaries } from '../authoring/actors/adversaries/general.ts';
 import type { RoleDefinition } from '../authoring/actors/define.ts';
@@ -11,14 +20,6 @@ import type {
 } from '../authoring/protocols/define.ts';
 import type { SeedKey } from '../authoring/protocols/sections/hunt-keys.ts';
 import { callMeasures } from '../faults/calls/measures.ts';
-/**
- * Everything that roles bring with them, by name.
- *
- * Roles and their protocols contribute sections, observation kinds, phrases, invariants, measures
- * and tasks; a scenario may name only what is registered here. A registry of the roles that a
- * scenario uses is that scenario's vocabulary. Nothing is registered by import: the caller passes
- * the roles.
- */
 import type { Fault } from '../faults/faults.ts';
 import { honestService } from '../faults/kinds/flood.ts';
 import { taskNameOf } from '../host/task-runner.ts';

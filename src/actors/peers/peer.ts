@@ -328,10 +328,14 @@ const operationsWith = (parts: readonly Part[]): readonly PeerOperation[] => [
   ...parts.flatMap((part) => part.operations ?? []),
 ];
 
-/** An old copy of a chat would use its keys again, and old permissions may have been withdrawn since. */
+/**
+ * An old copy of a chat would use its keys again, and old permissions and installations may have been withdrawn since.
+ * Without the record `work/finished`, the simulated owner of a scenario installs its bundle again.
+ */
 const recovery: RecoveryRule = {
-  about: 'has its key and the contacts of the backup, but no chats, and has authorized no peer to give it work',
-  omits: ['chats/', 'chat/', 'chat-farewells/', 'private/', 'work/authorized/'],
+  about:
+    'has its key and the contacts of the backup, but no chats or installed bundles, and has authorized no peer to give it work',
+  omits: ['chats/', 'chat/', 'chat-farewells/', 'private/', 'work/authorized/', 'work/installed/', 'work/finished'],
 };
 
 /** The role with other parts than the built-in ones. */

@@ -43,7 +43,7 @@ export class Dialer {
   /** How far the present link of each route has come. */
   readonly #stages = new Map<string, 'failed' | 'admitted' | 'ready'>();
   readonly #configuration: DialSettings;
-  /** impit cannot change what it trusts, so a route that looks like a browser keeps this. */
+  /** What was trusted at the start. A route that looks like a browser keeps it: its library impit cannot change it. */
   readonly #firstTrust: string | undefined;
   #trust: string | undefined;
   readonly #log: Log;

@@ -1,8 +1,9 @@
-import { quotedName } from '../models/safetensors-reader.ts';
 /**
  * The forms in which checkpoints of BitNet b1.58 (Ma et al. 2024, "The Era of 1-bit LLMs") store a ternary matrix. The
  * arithmetic is that of integrations/bitnet.py in `transformers`. All functions throw `LanguageModelRefused`.
  */
+
+import { quotedName } from '../models/safetensors-reader.ts';
 import type { TernaryMatrix } from '../transformer/packing.ts';
 import { refuse } from './refused.ts';
 

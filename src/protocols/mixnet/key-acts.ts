@@ -86,7 +86,7 @@ export const turnKeys = defineAct(
 type Replacement = {
   readonly node: NodeId;
   readonly epoch: number;
-  /** That of a further key for this epoch; null if none is wanted. */
+  /** The serial of the key to add in this epoch; null if keys are only erased. */
   readonly serial: number | null;
   /** Names of keys to erase. */
   readonly erased: readonly string[];

@@ -15,7 +15,7 @@ export const tagBytes = 8;
 const tagDigits = 2 * tagBytes;
 /** A page fits into a record. */
 const tagsPerPage = 120;
-/** The number of a page has three digits. */
+/** A record's key gives the page number three digits, so a Sphinx key has at most 1,000 pages of tags. */
 export const tagsPerKeyMax: number = 1_000 * tagsPerPage;
 
 /** An immutable set of tags in hexadecimal. It is a trie over three digits, so that an insertion copies little. */

@@ -4,7 +4,15 @@
  */
 import { printable } from '../../kernel/text/plain-words.ts';
 import { loadScenario, type Loaded, type LoadRequest } from '../load.ts';
+import type { Registry } from '../registry.ts';
+import type { ResolvedScenario } from '../resolved.ts';
 import { namedProgram } from './programs.ts';
+
+/** Gives the same text for scenarios that start the same program. A packed program's files lie in the data folder. */
+function identifyProgram(scenario: ResolvedScenario, registry: Registry): string {
+  const { key, command, isPacked = false } = namedProgram(scenario, registry) ?? {};
+  return JSON.stringify([key, command, scenario.programFolder, isPacked ? scenario.dataFolder : null]);
+}
 
 /**
  * Why the program of `loaded` is not started; undefined where it has none, or the file on this machine names the same.
@@ -17,9 +25,7 @@ export async function foreignCommand(
   if (wanted === undefined) return undefined;
   const own = await loadScenario({ file, overrides: [], systems });
   const isSame =
-    own.kind === 'loaded' &&
-    own.scenario.programFolder === scenario.programFolder &&
-    namedProgram(own.scenario, own.registry)?.command === wanted.command;
+    own.kind === 'loaded' && identifyProgram(own.scenario, own.registry) === identifyProgram(scenario, registry);
   return isSame
     ? undefined
     : printable(`the ${wanted.key} "${wanted.command}" is started only where ${file} on this machine names it`);

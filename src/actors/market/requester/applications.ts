@@ -244,7 +244,8 @@ export function advanceApplications(step: ChainStep, own: Own<RequesterState>): 
   const hasDeviceJustFailed = own.state.failedIn === step.context.ticks;
   if (hasDeviceJustFailed) return;
 
-  // Under `matched` the job depends on the lost posts, which only proofs of the requester's ledger jobs show.
+  // Under the tuning `matched`, a post that was lost with a disk must give the same job again. So the requester waits
+  // for the proofs of its jobs on the ledger, which show the lost ones.
   const { sponsor, options, parameters } = own.state;
   const awaitsProofs = !step.follower.expired && (sponsor === null || isPosting(own.state));
   if (options.tuning === 'matched' && awaitsProofs) return;

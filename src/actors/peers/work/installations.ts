@@ -21,7 +21,7 @@ import {
   type WorkNode,
 } from './state.ts';
 
-/** Whether `orrery peer start` was given a model of this name, which goes before that of a bundle. */
+/** Whether `orrery peer start` was given a model of this name, which overrides a bundle's model of that name. */
 export const isGivenAtStart = ({ state }: WorkNode, model: string): boolean =>
   findModelCode(state.allowed ?? {}, model) !== null;
 
@@ -39,7 +39,7 @@ export function findInstallation(node: WorkNode, settings: Settings): Installati
   return typeof model !== 'string' || isGivenAtStart(node, model) ? undefined : installationNamed(node, model);
 }
 
-/** Is equal for installations that run the same code. */
+/** Gives a text that is equal for installations that run the same code. */
 export const identifyCode = ({ digest, entry }: Installation): string => JSON.stringify([digest, entry]);
 
 /** The code with which a task builds the model of these settings. */
@@ -48,7 +48,7 @@ export function allowedFor(node: WorkNode, settings: Settings): Allowed {
   return installation === undefined ? (node.state.allowed ?? {}) : installedCodeOf(installation);
 }
 
-/** The texts that hold this command are short, because the result of a training keeps 200 letters of a reason. */
+/** The command that installs a bundle. Sentences with it are short, because a result keeps 200 characters of each. */
 const installCommand = (digest: string, model: string): string =>
   `orrery peer bundle install ${digest} ${model === trainerModel ? '--trainer COMMAND' : '--model FILE'}`;
 

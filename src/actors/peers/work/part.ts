@@ -30,9 +30,9 @@ import {
 } from './state.ts';
 import { trainingOperations } from './training-operations.ts';
 import { callBackLater, expectOrders, observeAuthorized, serve } from './worker.ts';
-import { beginWorkload, noteOutcome } from './workload.ts';
+import { beginWorkload, noteOutcome, workloadInstalledKey } from './workload.ts';
 
-/** A contact that the owner removes loses its authorisation, rating and bundles, and those their installations. */
+/** A contact that the owner removes loses its authorisation, rating and bundles. Their installations end too. */
 function forgetRemoved(node: WorkNode): void {
   const isRemoved = (path: string): boolean => {
     const contact = node.contactByKey(path.split('/')[0]!);
@@ -65,7 +65,7 @@ function start(node: WorkNode, stored: ValueMap, damaged: readonly string[]): vo
   const installed = entriesOf(records, 'installed/') as [string, Installation][];
   change(node, {
     ...(installed.length > 0 && { installed: Object.fromEntries(installed) }),
-    ...(records['finished'] === true && { hasWorkloadInstalled: true }),
+    ...(records[workloadInstalledKey] === true && { hasWorkloadInstalled: true }),
     authorized: entriesOf(records, 'authorized/').map(([key]) => key),
     ratings: Object.fromEntries(entriesOf(records, 'rating/')) as WorkState['ratings'],
     bundles: Object.fromEntries(entriesOf(records, 'bundle/')) as WorkState['bundles'],

@@ -17,6 +17,9 @@ import { saveRecord } from './records.ts';
 import { request, secondsToWait } from './requests.ts';
 import { change, entriesOf, nameOf, type WorkNode } from './state.ts';
 
+/** The key of the record which says that the simulated owner has installed the scenario's bundle. */
+export const workloadInstalledKey = 'finished';
+
 const bundleName = 'code';
 /** The owners of workers act once a second, so within this time they have installed a bundle that has arrived. */
 const installingTime = 2 * microsPerSecond;
@@ -95,7 +98,7 @@ const bundleSent = continuation('bundleSent', (node, keys: readonly string[], re
   });
 });
 
-/** Only a training with the user's own files reports why it cannot go on, because the traces of others are pinned. */
+/** Only a training on the user's own files reports why it is stuck, because other trainings have pinned traces. */
 const reportsObstacles = ({ csv, bundle }: PreparedWorkload): boolean => (csv ?? bundle) !== undefined;
 
 const ticketOfTraining = (workload: PreparedWorkload): string => (reportsObstacles(workload) ? tickets.train : '');
@@ -109,7 +112,7 @@ export function noteOutcome(node: WorkNode, ticket: string, outcome: Outcome): v
   if (ticket === tickets.train && 'reason' in outcome) observeObstacle(node, outcome.reason);
   if (ticket !== tickets.install) return;
   if ('reason' in outcome) change(node, { hasWorkloadInstalled: false });
-  else saveRecord(node, 'finished', true);
+  else saveRecord(node, workloadInstalledKey, true);
 }
 
 function distributeData(node: WorkNode, workload: PreparedWorkload): void {

@@ -111,13 +111,20 @@ function codeOfProgram(loaded: LoadedScenario, hasSummary: boolean, node: NodeId
   return code.map(({ key, name }) => ({ path: `${program.section}.${key}`, name }));
 }
 
-/** The whole command must match, so a training can add no argument or variable to it. */
+/**
+ * The whole command must match, so a training can add no argument or variable to it. A packed program is always
+ * refused, because its command does not identify its files.
+ */
 function refuseOtherCommand(loaded: LoadedScenario, hasSummary: boolean, installation: Installation): void {
   const { node, trainer, deployed } = installation;
   const startsProgram = needsOf(loaded, node).some(
     ({ isUsed, hasProgram, summary }) => isUsed && hasProgram && !(hasSummary && summary?.callsProgram === false),
   );
   if (!startsProgram) return;
+  const program = namedProgram(loaded.scenario, loaded.registry);
+  if (program?.isPacked === true) {
+    refuse(`${program.section}.${program.key}`, `only the owner of ${node} installs a ${program.key}: leave it out`);
+  }
   const ofDeployment = deployed === undefined ? [] : codeOfProgram(deployed, false, node).map(({ name }) => name);
   const other = codeOfProgram(loaded, hasSummary, node).find(
     ({ name }) => !trainer.includes(name) && !ofDeployment.includes(name),

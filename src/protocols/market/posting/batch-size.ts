@@ -14,7 +14,7 @@ import { hasWindow, isSpatial, parametersOf, weightCountOf } from './layers.ts';
 type Sizes = Pick<LayerTraining, 'weightType' | 'batch'>;
 type Model = Omit<LayerTraining, keyof Sizes | 'rate' | 'steps'> & { readonly limits?: StepLimits | undefined };
 
-/** What a market of rules 5 or later allows a step. Jobs for earlier markets are made for the defaults of those. */
+/** The limits of a step in a market of rules 5 or later. A job for an earlier market is made for the default limits. */
 export type StepLimits = { readonly witnessBytesMax: number; readonly stepGasMax: number };
 
 const usualBatch = { least: 32, most: 256, perEpoch: 200 } as const;

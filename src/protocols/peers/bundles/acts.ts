@@ -42,7 +42,10 @@ export function rootOf(files: readonly BundleFile[], primitives: Primitives = pr
   );
 }
 
-/** A simulation may hash shards with a stand-in. Any other bundle has the digest by which a live owner installs it. */
+/**
+ * The root of a bundle that is sealed or opened. Pieces of shards use the vault's hash, which a simulation may replace
+ * by a faster one. Every other bundle uses the real SHA-256, so that its digest is the same as on a live peer.
+ */
 const rootIn = (vault: ActContext, name: string, files: readonly BundleFile[]): string =>
   isPieceName(name) ? rootOf(files, vault.primitives) : rootOf(files);
 

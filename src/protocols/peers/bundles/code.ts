@@ -43,7 +43,7 @@ export function readEntry({
   return fault === undefined ? entry : `rename ${model}, whose name is that of the model: ${fault}`;
 }
 
-/** The bundle as the tasks of training know installed code. */
+/** Describes a bundle to the training tasks in the same form as a trainer or model that the peer was started with. */
 export function installedCodeOf({ digest, entry }: BundleCode): Installed {
   return 'trainer' in entry ? entry : { models: { [modelNameOf(entry)]: `${entry.model}#${digest}` } };
 }

@@ -43,7 +43,10 @@ export function listOwnFiles({ csv, bundle }: Workload, node?: NodeId, indices?:
 export const pickTableOptions = (workload: Pick<Workload, (typeof tableOptions)[number]>): ValueMap =>
   Object.fromEntries(tableOptions.flatMap((key) => (workload[key] === undefined ? [] : [[key, workload[key]]])));
 
-/** The reader of tables names its options as those of `training`, and its file as `csv`. Peers fill no gaps. */
+/**
+ * Rewords a message of the table reader for `peerWork`. The reader says `training.KEY` for its options and `csv` for
+ * its file, and it advises `missing: fill`, which peers do not offer.
+ */
 const inScenarioWords = (text: string, csv: string): string =>
   text
     .replace(', training.missing: fill fills the gaps', '')

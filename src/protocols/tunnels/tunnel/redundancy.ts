@@ -3,7 +3,8 @@
  * own order, so the receiver drops a copy as it drops any repeated piece.
  *
  * An earlier release closes a link on a record or field that it does not know. So the ends agree inside two names that
- * every release accepts: the client marks the name of its session, and a server that understands marks its epoch.
+ * every release accepts: the client marks the name of its session, and a server that can send on two
+ * links marks the `epoch` of its answer `welcome`.
  */
 import { allowsCopy, rank, type Situation } from './choice.ts';
 import type { Route } from './options.ts';

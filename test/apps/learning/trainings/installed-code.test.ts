@@ -1,9 +1,10 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { assert, expect, test } from 'vitest';
 import { systems } from '../../../../src/actors/systems.ts';
 import { admitScenario, type Installation } from '../../../../src/apps/learning/trainings/installed-code.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
+import { loadScenario } from '../../../../src/scenario/load.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 const nodes = { bootstrap: 1, aggregator: 1, worker: 2, client: 1 };
@@ -89,4 +90,19 @@ test('a site with a scenario of its own reads only the files of that', async () 
   const own = await admit(startingFrom('own.safetensors'));
   await admit(startingFrom('own.safetensors'), false, own);
   await expect(admit(startingFrom('other.safetensors'), false, own)).rejects.toThrow('names: other.safetensors');
+});
+
+test('a peer takes no bundle from a submitted scenario, even if it was deployed with one', async () => {
+  const withBundle = (trainer: string): ValueMap => ({
+    name: 'plants',
+    nodes: { peer: 2 },
+    sessions: { identity: 'own' },
+    peerWork: { rounds: 1, model: 'trainer', bundle: { tar: 'code.tar', trainer, installedBy: 'all' } },
+  });
+  const file = join(temporaryFolder(), 'plants.yaml');
+  const text = JSON.stringify(withBundle('python train.py'));
+  const deployed = await loadScenario({ file, text, overrides: [], systems, isUnjudged: true });
+  assert(deployed.kind === 'loaded');
+  const admitted = site([], 'peer-01').admit(withBundle('python other.py'), false, deployed);
+  await expect(admitted).rejects.toThrow('only the owner of peer-01 installs a bundle');
 });

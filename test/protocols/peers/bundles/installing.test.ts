@@ -5,6 +5,7 @@ import * as svm from '../../../../examples/own-model/linear-svm.ts';
 import { peer } from '../../../../src/actors/peers/peer.ts';
 import { decode, encode, type ValueMap } from '../../../../src/kernel/codec.ts';
 import type { BlobRef } from '../../../../src/kernel/storage/blobs.ts';
+import { restoreStorage } from '../../../../src/kernel/storage/recovery.ts';
 import { registerModule } from '../../../../src/kernel/user-code/modules.ts';
 import { runWithProgram, type ProgramRequest } from '../../../../src/kernel/user-code/programs.ts';
 import { startBackend } from '../../../../src/ml/backend.ts';
@@ -116,6 +117,14 @@ test('an installation outlasts a restart, and so does its withdrawal', () => {
   expect(network.train()).toEqual(refusedWith('has not installed the bundle'));
   network.start('bob');
   expect(network.train()).toEqual(refusedWith('has not installed the bundle'));
+});
+
+test('a backup does not bring back an installation, which its owner may have withdrawn since', () => {
+  const stored = Object.entries(installed().disks['bob']!).map(([key, record]) => [`work/${key}`, record]);
+  const backup = { records: Object.fromEntries(stored), vault: {} };
+  const { records } = restoreStorage(peer.recovery!, backup, { atUs: 0, rewinds: false });
+  expect(backup.records).toHaveProperty(['work/installed/trainer']);
+  expect(records).not.toHaveProperty(['work/installed/trainer']);
 });
 
 test('neither version of a changed bundle runs until the owner installs the new digest', () => {

@@ -54,7 +54,10 @@ function findPostCall({ loaded }: LoadedMarket): PostInput | undefined {
     .find(({ table }) => table !== undefined);
 }
 
-/** The post that the scenario makes, if the flags change a post, or if they leave the job open and it has no other. */
+/**
+ * The scenario's own post. It is estimated if a flag of posts, such as --layers, is given, or if neither the flags nor
+ * the scenario describe a built-in job.
+ */
 async function readScenarioPost(
   market: LoadedMarket,
   flags: EstimateFlags,
