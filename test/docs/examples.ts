@@ -90,4 +90,5 @@ function hasLine(output: string, line: string): boolean {
 
 /** Whether a command must end with 0. Output that is left out, or that a failed run prints too, does not show that. */
 export const mustSucceed = (shown: readonly string[]): boolean =>
-  shown.every((line) => line.trim() === '…') || shown.some((line) => /✓| rounds · /u.test(line));
+  !shown.some((line) => line.startsWith('verdict=fail')) &&
+  (shown.every((line) => line.trim() === '…') || shown.some((line) => /✓| rounds · /u.test(line)));

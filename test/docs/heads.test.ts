@@ -39,6 +39,6 @@ test.each([
 });
 
 test("a command must succeed if its page shows no output, or a training's figures", () => {
-  const outputs = [[], ['…'], ['…', '  3 rounds · loss 0.1'], ['…', 'verdict=fail']];
+  const outputs = [[], ['…'], ['…', '  3 rounds · loss 0.1'], ['  3 rounds · loss 9', 'verdict=fail']];
   expect(outputs.map(mustSucceed)).toEqual([true, true, true, false]);
 });

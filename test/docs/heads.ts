@@ -49,7 +49,6 @@ export const followedGuides: Readonly<Record<string, Preparation>> = {
   'learning/large-trainings': { filesOf: 'operate/live' },
   'learning/leakage': { suffix: '--grid small' },
   'learning/models': {},
-  'learning/own-roles': {},
   'learning/privacy': {},
   'learning/robust-learning': {},
   'learning/secure-aggregation': {},
@@ -63,8 +62,12 @@ export const followedGuides: Readonly<Record<string, Preparation>> = {
   'operate/proxies': {},
 };
 
-/** Guides that begin by making a project, with the file below test that reads and runs their commands. */
+/** Guides that make or continue a project, with the file below test that reads and runs their commands. */
 export const otherGuides: Readonly<Record<string, string>> = {
+  'start/break-a-training': 'docs/path.long.test.ts',
+  'start/write-learning-actors': 'docs/path.long.test.ts',
+  'start/attack-and-test': 'docs/path.long.test.ts',
+  'start/deploy-your-actors': 'docs/path.long.test.ts',
   'start/from-flower': 'end-to-end/journeys/flower.long.test.ts',
   'start/getting-started': 'install/getting-started.long.test.ts',
   'guides/services': 'support/programs/starters.ts',

@@ -8,7 +8,7 @@ import { installForReaders } from './reader.ts';
 const createReader = installForReaders();
 
 /** `.ci/run` runs those of npm. The others are in the tests of the guides to Flower and to services. */
-const needsProject = /^npm |^npx orrery (?:hunt \. |why$|hunt shop)/u;
+const needsProject = /^npm |npm pack|^npx orrery (?:hunt \. |why$|hunt shop)/u;
 
 test('README', async () => {
   const readme = readPages(repositoryRoot).get('README.md')!;

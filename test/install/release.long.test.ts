@@ -119,7 +119,7 @@ describe.skipIf(!hasSshKeygen)('a release (needs ssh-keygen)', () => {
   test.for(sampled(gitInstalls, 1))(
     '$manager installs the same files from a git address',
     ({ command, ...machine }) => {
-      expect(readFileSync(join(repositoryRoot, 'docs/start/getting-started.md'), 'utf8')).toContain(command);
+      expect(readFileSync(join(repositoryRoot, 'docs/start/installing.md'), 'utf8')).toContain(command);
       const folder = temporaryFolder();
       writeFiles(folder, { 'package.json': '{}' });
       const shell = shellIn(folder, machine);

@@ -1,0 +1,38 @@
+/** The pages of the path print what they show, when one reader follows them in order with the packed package. */
+import { expect, test } from 'vitest';
+import { freeRange } from '../support/ports.ts';
+import { repositoryRoot } from '../tidy/sources.ts';
+import { readCommands, readHead } from './examples.ts';
+import { readPages } from './pages.ts';
+import { installForReaders } from './reader.ts';
+
+const createReader = installForReaders();
+
+const pages = readPages(repositoryRoot);
+const path = [
+  'docs/start/break-a-training.md',
+  'docs/start/write-learning-actors.md',
+  'docs/start/attack-and-test.md',
+  'docs/start/deploy-your-actors.md',
+].map((page) => pages.get(page)!);
+
+/** A busy machine must neither end the hunt early nor make a device late, and other tests use ports too. */
+async function adaptToSharedMachine(line: string): Promise<string> {
+  if (line.includes('orrery hunt')) return `${line} --runs 200`;
+  if (line.includes('orrery deploy')) return `${line.replace('wait=5s', 'wait=20s')} --port ${await freeRange(10)}`;
+  return line;
+}
+
+test('a reader breaks a training, and writes, attacks, tests and deploys two roles', async () => {
+  const reader = createReader(...path);
+  // The first block packs and installs Orrery, which `installForReaders` has done without a registry.
+  const installation = readHead(path[0]!).commands;
+  expect(installation.at(-1)!.line).toMatch(/^npm install /u);
+  const commands = path.flatMap(readCommands).slice(installation.length);
+  expect(commands.length).toBeGreaterThan(15);
+  for (const { line, shown } of commands) await reader.follow(await adaptToSharedMachine(line), shown);
+
+  // Step 3 says that this line makes its property test fail.
+  reader.write('stale.yaml', `${reader.read('stale.yaml')}fedavg: { careless: true }\n`);
+  await reader.follow('npx orrery-node --test fedavg.test.ts', ['"a round counts only its own updates"', 'fail 1']);
+});
