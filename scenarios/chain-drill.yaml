@@ -18,5 +18,3 @@ expect:
   - always: a restored validator recovers in time
   - sometimes: signing-resumed
   - eventually: every transfer is confirmed
-  - atEnd: { chainRpo: '<= 0' }
-  - atEnd: { chainRto: '<= 10' }

@@ -16,5 +16,3 @@ expect:
   - always: a restored member recovers in time
   - sometimes: a member restored from its peers
   - eventually: training finished
-  - atEnd: { committeeRpo: '<= 0' }
-  - atEnd: { committeeRto: '<= 15' }

@@ -28,12 +28,25 @@ test("the manual's total loss meets its targets, and misses a recovery point tha
   expect(missed.printed).toMatch(/✗ atEnd: committeeRpo <= 2\n +✓ atEnd: committeeRto <= 15/u);
 });
 
+/** The targets of the manual's table, as a setting that replaces the expectations of a shipped drill. */
+const targetsOf = (system: string, rtoSeconds: number): string =>
+  `expect=[{ atEnd: { ${system}Rpo: "<= 0" } }, { atEnd: { ${system}Rto: "<= ${rtoSeconds}" } }]`;
+
+test.each([
+  ['chain', 10],
+  ['committee', 15],
+])('the shipped drill of the %s meets its targets', async (system, rtoSeconds) => {
+  const { exitCode, printed } = await drill(`${system}-drill`, targetsOf(system, rtoSeconds));
+  expect(exitCode, printed).toBe(0);
+});
+
 test('a validator that comes back late misses the recovery time, and one that never does meets no target', async () => {
-  const late = await drill('chain-drill', 'faults.0.restore.down=11s', 'limits.virtualTime=15s');
+  const slowRestore = [targetsOf('chain', 10), 'faults.0.restore.down=11s'];
+  const late = await drill('chain-drill', ...slowRestore, 'limits.virtualTime=15s');
   expect(late.exitCode).toBe(20);
   expect(late.printed).toMatch(/✓ atEnd: chainRpo <= 0\n +✗ atEnd: chainRto <= 10/u);
 
-  const never = await drill('chain-drill', 'faults.0.restore.down=11s', 'limits.virtualTime=5s');
+  const never = await drill('chain-drill', ...slowRestore, 'limits.virtualTime=5s');
   expect(never.exitCode).not.toBe(0);
   expect(never.printed).toMatch(/chainRpo was never measured.*✗ atEnd: chainRpo <= 0\n +✗ atEnd: chainRto <= 10/su);
 });
