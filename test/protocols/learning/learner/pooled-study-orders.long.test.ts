@@ -12,7 +12,7 @@ import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { writePooledData } from './pooled-study.ts';
 
 const gapMax = 0.03;
-const manual = new URL('../../../../docs/systems/market/jobs.md', import.meta.url);
+const manual = new URL('../../../../docs/reference/topics/market-jobs.md', import.meta.url);
 const unscaled = { mean: 0, deviation: 1 };
 
 const readLines = (...path: string[]): string[] =>
