@@ -1,34 +1,10 @@
 /** Every `--help` ends with two examples, and the program accepts each of them. */
 import { readFileSync } from 'node:fs';
-import type { Command } from 'commander';
 import { expect, test } from 'vitest';
-import { createProgram } from '../../src/cli/program.ts';
-import type { Surroundings } from '../../src/terminal/surroundings.ts';
 import { orrery } from './console.ts';
+import { commandsOf, newProgram, parseLine, pathOf } from './parse-line.ts';
 
-const newProgram = (): Command => createProgram({} as Surroundings, () => {});
-const commandsOf = (command: Command): Command[] => [command, ...command.commands.flatMap(commandsOf)];
-const pathOf = (command: Command): string[] =>
-  command.parent === null ? [] : [...pathOf(command.parent), command.name()];
-
-/** The verb that a line selects. Throws for a wrong verb, flag, value or number of arguments. */
-function verbOf(line: string): string[] {
-  const program = newProgram();
-  let selected: string[] = [];
-  for (const command of commandsOf(program)) {
-    command.exitOverride().configureOutput({ writeErr: () => {} });
-    const runsItself = command.commands.length === 0 || pathOf(command).join(' ') === 'node';
-    if (runsItself) command.action(() => void (selected = pathOf(command)));
-  }
-  program.parse(
-    line
-      .split(' | ')[0]!
-      .match(/"[^"]*"|\S+/gu)!
-      .slice(1),
-    { from: 'user' },
-  );
-  return selected;
-}
+const verbOf = (line: string): string[] => parseLine(line).verb;
 
 test.each(commandsOf(newProgram()).map((command) => [pathOf(command)]))(
   'the help of %j fits 80 columns, and ends with two valid examples',
