@@ -67,6 +67,8 @@ export class ProgramRunner {
   readonly #providers = new Map<unknown, () => ProgramRequest>();
   readonly #replays = new Map<unknown, Promise<ProgramAnswer>>();
   readonly #own = new Map<string, NodeProgram>();
+  /** The nodes that have called the pool's shared processes, and whose variables have not been cleared since. */
+  readonly #sharing = new Set<string>();
   #faults = 0;
   #trouble: Abort | undefined;
   #backendsStarted: Promise<void> | undefined;
@@ -79,11 +81,10 @@ export class ProgramRunner {
 
   beside(runnerFor: RunnerFor): RunnerFor {
     if (this.#program === undefined) return runnerFor;
-    const { pool } = this.#program;
     return (blobs) => {
       const others = runnerFor(blobs);
       return {
-        clear: () => (typeof pool === 'object' && pool.isLive ? pool.killAll() : undefined),
+        clear: (node) => this.#clear(node),
         begin: (task, input, caller) =>
           task.asksProgram?.(input) === true
             ? this.#begin(task, input, blobs, caller)
@@ -130,6 +131,19 @@ export class ProgramRunner {
     await stopIdlePrograms();
   }
 
+  /** See `TaskRunner.clear`. Shared processes end only with their last user, because they hold its variables too. */
+  #clear(node: string | undefined): void {
+    const { definition, pool } = this.#program!;
+    if (typeof pool === 'string') return;
+    if (pool.isLive) return pool.killAll();
+    if (node === undefined || definition.isPacked !== true) return;
+
+    this.#sharing.delete(node);
+    // A process with a call under way is not idle yet.
+    const calls = Promise.allSettled([this.#own.get(node)?.end(), ...this.#computing]);
+    void calls.then(() => (this.#sharing.size === 0 ? pool.stopIdle() : undefined));
+  }
+
   /** Undefined for a caller that uses the pool's shared processes. A live node has such a pool to itself. */
   #ownProgramOf(caller: TaskCaller): NodeProgram | undefined {
     const { definition, pool } = this.#program!;
@@ -150,6 +164,7 @@ export class ProgramRunner {
 
   #begin(task: TaskDefinition, input: Value, blobs: BlobStore, caller: TaskCaller | undefined): TaskJob {
     const origin = { own: caller && this.#ownProgramOf(caller), signal: caller?.signal };
+    if (caller !== undefined && origin.own === undefined) this.#sharing.add(caller.node);
     // The node may die, and the store drop these, before the task is computed.
     const given = new Map<string, Uint8Array>();
     forEachBlobRef(input, (ref) => given.set(ref.blob, blobs.get(ref)));

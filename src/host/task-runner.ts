@@ -31,8 +31,11 @@ export interface TaskCaller {
 /** Runs tasks: in threads, in this thread, or from a cache. */
 export interface TaskRunner {
   begin(task: TaskDefinition, input: Value, caller?: TaskCaller): TaskJob;
-  /** After an erasure at a live node: ends the processes of its program, also those of earlier incarnations. */
-  clear?(): void;
+  /**
+   * After an erasure at a live node: ends the processes of its program, also those of earlier incarnations. The
+   * simulator names the `node`, and only the processes of a packed program that no other node uses are ended.
+   */
+  clear?(node?: NodeId): void;
 }
 
 /** The key of a task that only one role knows by this name, in the table of all tasks. */

@@ -157,6 +157,11 @@ export class ProgramPool {
     own.clear();
   }
 
+  /** Ends those of its processes that have no call and no owner. */
+  stopIdle(): void {
+    if (idle?.pool === this) void stopIdlePrograms();
+  }
+
   /** Ends all of its processes, and lets them run no further code. */
   killAll(): void {
     for (const child of this.#calling) child.kill();

@@ -8,10 +8,14 @@ import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import { namedProgram } from './programs.ts';
 
-/** Gives the same text for scenarios that start the same program. A packed program's files lie in the data folder. */
+/**
+ * Gives the same text for scenarios that start the same program. A packed program's files lie in the data folder, and
+ * its settings also say which nodes may run it.
+ */
 function identifyProgram(scenario: ResolvedScenario, registry: Registry): string {
-  const { key, command, isPacked = false } = namedProgram(scenario, registry) ?? {};
-  return JSON.stringify([key, command, scenario.programFolder, isPacked ? scenario.dataFolder : null]);
+  const { section = '', key = '', command, isPacked = false } = namedProgram(scenario, registry) ?? {};
+  const packed = isPacked ? [scenario.dataFolder, scenario.sections[section]![key]] : null;
+  return JSON.stringify([key, command, scenario.programFolder, packed]);
 }
 
 /**

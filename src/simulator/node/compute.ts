@@ -111,7 +111,9 @@ export class SimCompute {
   clear(node: NodeId): void {
     for (const task of this.#tasksOf(node)) task.job = clearedJob;
     const caller = this.#callers.get(node);
-    if (caller !== undefined) this.#callers.set(node, { node, clears: caller.clears + 1 });
+    if (caller === undefined) return;
+    this.#callers.set(node, { node, clears: caller.clears + 1 });
+    this.#runner.clear?.(node);
   }
 
   /** Forgets what a dead incarnation had asked for. */

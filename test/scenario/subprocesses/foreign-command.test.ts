@@ -9,16 +9,21 @@ import { foreignCommand } from '../../../src/scenario/subprocesses/foreign-comma
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const training = { rounds: 1, model: 'trainer' };
+const bundle = { tar: 'code.tar', trainer: 'sh run.sh', installedBy: ['peer-00'] };
 const own = {
   name: 'plants',
   nodes: { peer: 2 },
-  peerWork: { ...training, bundle: { tar: 'code.tar', trainer: 'sh run.sh', installedBy: 'all' } },
+  peerWork: { ...training, bundle },
   expect: [{ eventually: 'the peers finish their training' }],
 };
+const withBundle = (other: object) => ({ peerWork: { ...training, bundle: other } });
 const refused = expect.stringContaining('is started only where');
 
 test.each([
   ['the same bundle', { seed: 2 }, undefined],
+  ['its keys in another order', withBundle(Object.fromEntries(Object.entries(bundle).toReversed())), undefined],
+  ['a further peer that installs it', withBundle({ ...bundle, installedBy: ['peer-00', 'peer-01'] }), refused],
+  ['an installation by all peers', withBundle({ ...bundle, installedBy: 'all' }), refused],
   ['an archive of the same name in another folder', { dataFolder: 'downloads' }, refused],
   ['a trainer that reads like the bundle', { peerWork: { ...training, trainer: 'sh run.sh in code.tar' } }, refused],
 ])('%s', async (_, changes, expected) => {

@@ -17,7 +17,7 @@ import {
 import type { PacketSource } from '../../../protocols/peers/ueps/acts.ts';
 import { intents, type Intent } from '../../../protocols/peers/ueps/dispatcher.ts';
 import type { PeerName } from '../part.ts';
-import { answered, continuation, isError, saveThen } from './continuations.ts';
+import { answered, continuation, isError, saveThen, type Fallible } from './continuations.ts';
 import { installationFields, listInstallations } from './installation-operations.ts';
 import { uninstallBundle } from './installations.ts';
 import {
@@ -279,6 +279,16 @@ function withBundle(
   } else use(bundle, path);
 }
 
+/** A bundle is deleted only once the withdrawal of its installations is on the disk. */
+const uninstalledForRemoval = continuation(
+  'uninstalledForRemoval',
+  (node, { id, path, root }: { id: string; path: string; root: string }, outcome: Fallible) => {
+    if (isError(outcome)) return node.decline(id, outcome.reason);
+    take(node, 'bundles', path);
+    saveThen(node, `bundle/${path}`, null, answered({ id, result: { root } }));
+  },
+);
+
 const bundleOperations = [
   operation({
     name: 'bundle.send',
@@ -303,11 +313,9 @@ const bundleOperations = [
     input: bundleFields,
     result: { root: DigestSchema },
     run: (node, { peer, name }, id) =>
-      withBundle(node, id, peer, name, ({ root }, path) => {
-        uninstallBundle(node, path);
-        take(node, 'bundles', path);
-        saveThen(node, `bundle/${path}`, null, answered({ id, result: { root } }));
-      }),
+      withBundle(node, id, peer, name, ({ root }, path) =>
+        uninstallBundle(node, path, uninstalledForRemoval({ id, path, root })),
+      ),
   }),
 ];
 

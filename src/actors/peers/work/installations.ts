@@ -4,13 +4,14 @@
  */
 
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { microsPerSecond } from '../../../kernel/time.ts';
 import { findModelCode, hasModel, trainerModel } from '../../../protocols/learning/learner/installed-models.ts';
 import { isPieceName, stopBundles } from '../../../protocols/peers/bundles/acts.ts';
 import { installedCodeOf } from '../../../protocols/peers/bundles/code.ts';
 import { requestError } from '../../../protocols/peers/requests/messages.ts';
 import { orderedModelOf, type Allowed, type Settings } from '../../../protocols/peers/training/rules.ts';
 import type { PeerTask, WithBundle } from '../../../protocols/peers/training/tasks.ts';
-import { computeThen, continuation, resume, saveThen } from './continuations.ts';
+import { after, computeThen, continuation, gather, isError, resume, saveThen, type Fallible } from './continuations.ts';
 import {
   addToLog,
   change,
@@ -122,21 +123,53 @@ export function stopBundleCode(node: WorkNode): void {
   node.vault(ignored(null), stopBundles.call({}));
 }
 
-/** Ends an installation at once. `next` follows when that is on the disk. */
+type Withdrawal = { readonly model: string; readonly next: Continuation };
+
+const withdrawalRetryDelay = 5 * microsPerSecond;
+
+/** Removes the record of an installation. Since a restart would bring it back, a failed save is repeated. */
+function saveWithdrawal(node: WorkNode, withdrawal: Withdrawal): void {
+  saveThen(node, `installed/${withdrawal.model}`, null, withdrawalSaved(withdrawal));
+}
+
+const withdrawalSaved = continuation('withdrawalSaved', (node, { model, next }: Withdrawal, outcome: Fallible) => {
+  if (isError(outcome)) after(node, `withdrawal/${model}`, withdrawalRetryDelay, withdrawalDue(model));
+  resume(node, next, outcome);
+});
+
+const withdrawalDue = continuation('withdrawalDue', (node, model: string) => {
+  if (installationNamed(node, model) === undefined) saveWithdrawal(node, { model, next: ignored(null) });
+});
+
+/** Ends an installation at once. `next` follows when that is on the disk, or when the first save has failed. */
 export function uninstall(node: WorkNode, model: string, next: Continuation = ignored(null)): void {
   const { [model]: installation, ...installed } = node.state.installed!;
   change(node, { installed });
   stopBundleCode(node);
   addToLog(node, `uninstalled the model ${model}`);
   node.observe('bundle-uninstalled', { model, digest: installation!.digest });
-  saveThen(node, `installed/${model}`, null, next);
+  saveWithdrawal(node, { model, next });
 }
 
 /** The installations of a received bundle, by its key in `bundles`. */
 export const installationsOf = ({ state }: WorkNode, source: string): [model: string, installation: Installation][] =>
   entriesOf(state.installed ?? {}).filter(([, installation]) => installation.source === source);
 
-/** Ends the installations of a received bundle that is being removed. */
-export function uninstallBundle(node: WorkNode, source: string): void {
-  for (const [model] of installationsOf(node, source)) uninstall(node, model);
+/** A successful save gives null, which `gather` would take for a missing reply. */
+const withdrawalEnded = continuation('withdrawalEnded', (node, next: Continuation, outcome: Fallible) =>
+  resume(node, next, outcome ?? {}),
+);
+
+const withdrawalsEnded = continuation('withdrawalsEnded', (node, next: Continuation, outcomes: readonly ValueMap[]) =>
+  resume(node, next, outcomes.find(isError) ?? null),
+);
+
+/** Ends the installations of a received bundle that is being removed. `next` gets the first failure of a save. */
+export function uninstallBundle(node: WorkNode, source: string, next: Continuation): void {
+  gather(
+    node,
+    installationsOf(node, source),
+    ([model], ended) => uninstall(node, model, withdrawalEnded(ended)),
+    withdrawalsEnded(next),
+  );
 }

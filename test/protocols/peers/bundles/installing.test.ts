@@ -176,6 +176,39 @@ test.each([
   expect([network.disks['bob']!['installed/trainer'], network.stops]).toEqual([undefined, 1]);
 });
 
+test.each([
+  [
+    'the bundle',
+    (network: Deployment) => {
+      const remove = () => network.ask('bob', 'bundle.remove', { peer: 'ann', name: 'code' });
+      expect(remove).toThrow('could not be saved');
+      expect(network.ask('bob', 'bundle.get', { peer: 'ann', name: 'code' })['root']).toBe(network.digest);
+    },
+  ],
+  ['its sender', (network: Deployment) => ((network.names = ['bob']), network.start('bob'))],
+])('a withdrawal that was not saved at the removal of %s is saved later', (_, remove) => {
+  const network = installed();
+  network.fullDisks.add('bob');
+  remove(network);
+  network.run(6);
+  expect(network.ask('bob', 'work.status')).not.toHaveProperty('installed');
+  expect(network.disks['bob']!['installed/trainer']).toBeDefined();
+
+  network.fullDisks.clear();
+  network.run(6);
+  expect(network.disks['bob']!['installed/trainer']).toBeUndefined();
+});
+
+test('a repeated withdrawal spares a new installation of the same model', () => {
+  const network = installed();
+  network.fullDisks.add('bob');
+  expect(() => network.ask('bob', 'bundle.uninstall', { model: 'trainer' })).toThrow('could not be saved');
+  network.fullDisks.clear();
+  network.ask('bob', 'bundle.install', { digest: network.digest, trainer: 'bob' });
+  network.run(6);
+  expect(network.disks['bob']!['installed/trainer']).toBeDefined();
+});
+
 test('a coordinator that withdraws its installation within a round runs no further code', () => {
   const network = installed();
   network.ask('ann', 'training.start', { model: 'trainer' });
