@@ -74,9 +74,10 @@ function applyRule(
 export function adviceOf(scenario: ResolvedScenario, registry: Registry, root: SourceNode): string[] {
   const { sections, siteRules } = scenario;
   const bandwidth = scenario.world === 'sim' ? scenario.weather.network.bandwidthBitsPerSecond : undefined;
+  const phrases = scenario.expect.flatMap((line) => ('phrase' in line && line.kind !== 'breaks' ? [line.phrase] : []));
   const sentences = Object.entries(sections).flatMap(
     ([key, section]) =>
-      registry.sections.get(key)?.advise?.(section, countsOf(scenario), sections, siteRules, bandwidth) ?? [],
+      registry.sections.get(key)?.advise?.(section, countsOf(scenario), sections, siteRules, bandwidth, phrases) ?? [],
   );
   return sentences.map((message) => {
     const path = /^[\w-]+(?:\.[\w-]+)+/u.exec(message)?.[0].split('.');

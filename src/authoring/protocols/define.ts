@@ -384,6 +384,7 @@ export interface SectionDefinition {
     beside?: PrepareInput['beside'],
     siteRules?: PrepareInput['siteRules'],
     simulatedBitsPerSecond?: number,
+    expectedPhrases?: readonly string[],
   ) => readonly string[];
 }
 

@@ -63,6 +63,13 @@ function whyNameIsRefused(node: WorkNode, model: string): string | undefined {
     : `${installationsMax} models are installed; withdraw one with bundle.uninstall first`;
 }
 
+/** Other commands take the first digits of an id. Here they are too few, because the digest decides which code runs. */
+const WholeDigest = Schema.String.check(
+  Schema.isPattern(/^[0-9a-f]{64}$/u, {
+    expected: "all 64 lower-case digits, which work.status shows as the bundle's root",
+  }),
+);
+
 const bundleInstall = operation({
   name: 'bundle.install',
   about:
@@ -70,7 +77,7 @@ const bundleInstall = operation({
     'It replaces an installed model of the same name.',
   runsCode: true,
   input: {
-    digest: optional(DigestSchema, 'The whole digest of the bundle, which work.status shows as its root.'),
+    digest: optional(WholeDigest, 'The whole digest of the bundle, which work.status shows as its root.'),
     trainer: field(trainerOptionFields.trainer, 'A shell command, run among the files. Its model is named trainer.'),
     model: optional(
       Schema.String.check(Schema.isMaxLength(bundleLimits.pathBytesMax)),

@@ -14,3 +14,10 @@ export function describePauses(block: Pauses & { readonly height: number }): str
     `The chain was paused for ${counted(block.pausedBlocks, 'block')}, which deadlines do not count: their clock is at block ${clockOf(block)}.`,
   ];
 }
+
+/** What a command that is waiting says when a pause begins or ends. */
+export function describePauseChange(isPaused: boolean): string {
+  return isPaused
+    ? 'The council has paused the chain. Transactions wait, and no deadline runs.'
+    : 'The council has resumed the chain.';
+}

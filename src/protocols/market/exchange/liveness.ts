@@ -9,6 +9,9 @@ type PartyData = { 'participant-declared': { account: string }; 'post-accepted':
 
 const { property } = observing<MarketData & MarketEvents & PartyData>();
 
+/** The name of the expectation that counts only the jobs of `market.jobs` and `market.surge`, and no posted job. */
+export const scenarioJobsPhrase = 'every job of the requesters is settled';
+
 type Memory = {
   readonly nodeOfAccount: { [account: string]: NodeId };
   readonly isDown: { [node: NodeId]: boolean };

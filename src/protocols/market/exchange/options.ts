@@ -29,6 +29,7 @@ import { packTable } from '../posting/material.ts';
 import { networkLimits } from '../work-proof/contracts.ts';
 import { jobDefaults, JobRefused } from '../work-proof/kinds.ts';
 import { pickWitnessLimit, type WitnessLimit } from '../work-proof/referee.ts';
+import { presentRequestersAreServed, scenarioJobsPhrase } from './liveness.ts';
 import { bundleBatchesMax, bundleBytesMax } from './messages.ts';
 import { jobFrom } from './tasks.ts';
 
@@ -202,7 +203,16 @@ function prepare(section: ValueMap, input: PrepareInput): RequesterOptions {
   };
 }
 
-function advise(_: ValueMap, counts: PrepareInput['counts'], beside?: ValueMap): string[] {
+/** A requester observes `requester-finished` only if the scenario has jobs, and the expectation waits for that. */
+function adviseOnExpectations(workload: Workload, expectedPhrases: readonly string[]): string[] {
+  if (jobCountOf(workload) > 0 || !expectedPhrases.includes(scenarioJobsPhrase)) return [];
+  return [
+    `market.jobs is 0, so "${scenarioJobsPhrase}" cannot hold: it counts no job of market.post. ` +
+      `Write "eventually: ${presentRequestersAreServed.name}", which counts those too.`,
+  ];
+}
+
+const advise: NonNullable<SectionDefinition['advise']> = (_section, counts, beside, _rules, _speed, phrases = []) => {
   if (beside === undefined) return [];
   const { market } = ledgerOptionsOf(beside);
   const isSteady = beside[simplexSection.key] === undefined || simplexOptionsOf(beside).steadyBlocks === true;
@@ -215,8 +225,9 @@ function advise(_: ValueMap, counts: PrepareInput['counts'], beside?: ValueMap):
     ...(market === undefined || jobCountOf(workloadOf(beside)) === 0
       ? []
       : tradeAdvice(workloadOf(beside), market, counts['provider'] ?? 0)),
+    ...(market === undefined ? [] : adviseOnExpectations(workloadOf(beside), phrases)),
   ];
-}
+};
 
 export const requestersSection: SectionDefinition = {
   key: 'requesters',

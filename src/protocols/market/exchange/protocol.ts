@@ -10,7 +10,7 @@ import { irrelevant, observing, satisfied, unmet, violated, type Property } from
 import type { MarketEvents } from '../events.ts';
 import type { MarketData } from '../observations.ts';
 import { marketWork } from '../result/watch.ts';
-import { presentRequestersAreServed } from './liveness.ts';
+import { presentRequestersAreServed, scenarioJobsPhrase } from './liveness.ts';
 import { exchangeMessages } from './messages.ts';
 import { roundsAverageSettledPieces } from './shard-properties.ts';
 
@@ -20,7 +20,7 @@ const bringsModel = ({ status, state }: ValueMap): boolean => status === 'settle
 
 /** `settled` has the requester of each job that brought it a model, and `finished` those that got all of theirs. */
 const allJobsSettle: Property<{ settled: { [job: string]: NodeId }; finished: { [node: NodeId]: true } }> = property({
-  name: 'every job of the requesters is settled',
+  name: scenarioJobsPhrase,
   kind: 'eventually',
   watches: ['job-concluded', 'requester-finished'],
   start: () => ({ settled: {}, finished: {} }),

@@ -81,6 +81,32 @@ test.each([
   expect(market.events('dispute-resolved')).toMatchObject([{ by, height: firstPartAt + blocks }]);
 });
 
+test.each([
+  ['goes on with its upload is acquitted', 1, { by: 'referee', winner: digest('wen') }],
+  ['is too slow loses when the rest of its time is over', 39, { by: 'deadline', winner: digest('sponsor') }],
+])('after a pause that outlasts the time for an upload, a defender that %s', (_, blocksBetweenParts, resolved) => {
+  const parameters = { rules: 5, witnessBytesMax: 32 * kibibyte, moveBlocks: 40, sweepBlocks: 1 };
+  const market = new TestMarket(parameters, 2, [], { council: { mayPause: true } });
+  const dispute = new LargeDispute(market, 15, 1);
+  market.call('wen', dispute.nextPart);
+  const uploadDeadline = market.height + 40 + 7 * 16;
+
+  market.send('stranger', market.council({ type: 'pause' }));
+  const pausedBlocks = 200;
+  market.until(market.height + pausedBlocks - 1);
+  market.send('stranger', market.council({ type: 'resume' }));
+  expect(market.height).toBeGreaterThan(uploadDeadline);
+  expect(market.job(dispute.job).dispute).toMatchObject({ uploadDeadline });
+
+  while (market.job(dispute.job).dispute !== null) {
+    market.call('wen', dispute.nextPart);
+    if (market.job(dispute.job).dispute !== null) market.until(market.height + blocksBetweenParts);
+  }
+  const height = resolved.by === 'deadline' ? uploadDeadline + pausedBlocks + 1 : market.height;
+  expect(market.events('dispute-resolved')).toMatchObject([{ ...resolved, height }]);
+  expect(market.violations()).toEqual([]);
+});
+
 test('a sponsor gets a block for reading each part of a delivered result', () => {
   const blocksLeft = (rules: number): number => {
     const dispute = new LargeDispute(marketOf({ rules }), 15, 1, 'delivery');

@@ -71,3 +71,15 @@ test('the phrases of the exchange hold in a job with a dispute', async () => {
   const { fields, seed } = await story({ expect: phrases }, { set });
   expect(fields('dispute-resolved', 'by'), seed).toEqual(['referee']);
 });
+
+test.each<[object, string, number]>([
+  [{ jobs: 0 }, 'every job of the requesters is settled', 1],
+  [{ jobs: 0 }, 'every job of a present requester is settled', 0],
+  [{ jobs: 1 }, 'every job of the requesters is settled', 0],
+  [{ jobs: 0, surge: { jobs: 1 } }, 'every job of the requesters is settled', 0],
+])('with %j, the expectation "%s" gets %i warnings that it cannot hold', async (jobs, eventually, count) => {
+  const market = { ...smallMarket.market, ...jobs };
+  const { notes } = await scenarioOf({ ...smallMarket, market, expect: [{ eventually }] });
+  const remedy = /cannot hold.*Write "eventually: every job of a present requester is settled"/u;
+  expect(notes.filter((note) => remedy.test(note))).toHaveLength(count);
+});

@@ -1,4 +1,5 @@
 /** Tells in plain lines what a party's node does. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ValueMap } from '../../../../../kernel/codec.ts';
 import { counted, printable, printableJson } from '../../../../../kernel/text/plain-words.ts';
@@ -8,6 +9,7 @@ import { isLess } from '../../../../../protocols/chain/ledger/amounts.ts';
 import { memberOperations } from '../../../../../protocols/market/exchange/party-operations.ts';
 import { decimal, type Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed } from '../../../../chain/cli/outcomes.ts';
+import { describePauseChange } from '../../../../chain/cli/pauses.ts';
 import { partyOf } from '../party.ts';
 
 export const pollMs = 500;
@@ -32,13 +34,7 @@ const sentences = new Map<string, (data: ValueMap) => string>([
   ['job-concluded', ({ job, status }) => `Job ${job} has ended: ${status}.`],
   ['lease-round-trained', ({ lease, round }) => `Trained round ${round} of lease ${lease}.`],
   ['lease-given-up', ({ lease, reason, details }) => `Ending lease ${lease}: ${printable(`${details || reason}`)}`],
-  [
-    'pause-noticed',
-    ({ isPaused }) =>
-      isPaused === true
-        ? 'The council has paused the chain. Transactions wait, and no deadline runs.'
-        : 'The council has resumed the chain.',
-  ],
+  ['pause-noticed', ({ isPaused }) => describePauseChange(isPaused === true)],
   ['checkpoint-expired', () => 'Its checkpoint has expired. It needs one from a validator that --trust names.'],
   ['checkpoint-trusted', ({ height }) => `It has taken that validator's word for block ${height}.`],
 ]);

@@ -6,10 +6,12 @@ import { counted, printable } from '../../../../../kernel/text/plain-words.ts';
 import { deliveryFaults } from '../../../../../protocols/market/data-leases/delivery.ts';
 import { leaseOperations, type LeaseReport } from '../../../../../protocols/market/data-leases/operations.ts';
 import { ownerReasons } from '../../../../../protocols/market/home/reasons.ts';
+import { requesterOperations } from '../../../../../protocols/market/posting/operations.ts';
 import { Name } from '../../../../../protocols/personal-data/documents.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { countOf, decimal, type Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed, tableLines, type Shown } from '../../../../chain/cli/outcomes.ts';
+import { describePauseChange } from '../../../../chain/cli/pauses.ts';
 import { modelCommandOf, partyOf, type PartyNode } from '../party.ts';
 
 export type LeasingNode = PartyNode<typeof leaseOperations>;
@@ -148,6 +150,12 @@ export async function findLease(call: Call, written: string): Promise<LeaseRepor
 export const timeoutMsOf = ({ flags }: Call): number =>
   1_000 * countOf(flags.timeout!.replace(/s$/u, ''), '--timeout', 0, 86_400);
 
+/** Whether the requester has seen that the council has paused the chain. It says so with the list of its jobs. */
+async function askIfPaused(call: Call): Promise<boolean> {
+  const { isChainPaused = false } = await partyOf(call, 'requester', requesterOperations).ask('market.jobs', {});
+  return isChainPaused;
+}
+
 /** Outlasts a restart of the node. Throws `ChainFailed` as `pending` when `--timeout` has passed. */
 export async function awaitLease(
   call: Call,
@@ -158,6 +166,7 @@ export async function awaitLease(
   const untilMs = terminal.nowMs() + timeoutMsOf(call);
   let report = first;
   let trouble = '';
+  let wasPaused = false;
   while (!isAwaited(report)) {
     if (terminal.nowMs() >= untilMs || terminal.interrupted.aborted) {
       const state = `lease ${report.lease} is still ${statusWords(report)}, after ${counted(report.done, 'round')}`;
@@ -167,7 +176,10 @@ export async function awaitLease(
     await sleep(pauseMs);
     try {
       report = (await findLease(call, first.lease)) ?? report;
-      trouble = '';
+      const isPaused = await askIfPaused(call);
+      if (isPaused !== wasPaused) terminal.words(describePauseChange(isPaused));
+      wasPaused = isPaused;
+      trouble = isPaused ? '. But the council has paused the chain' : '';
     } catch (error) {
       if (!(error instanceof ChainFailed)) throw error;
       trouble = `. But ${error.message}`;
