@@ -6,9 +6,9 @@
  */
 import { getHeapStatistics } from 'node:v8';
 import { limits } from '../kernel/limits.ts';
+import type { BlobRef } from '../kernel/storage/blobs.ts';
 import { countReusedBytes, reusedBlobBytesMax } from '../kernel/storage/reused-buffers.ts';
 import { collectGarbage, collectYoungGarbage } from '../platform/memory.ts';
-import type { NamedBlob } from './thread-messages.ts';
 
 /** The bytes of blobs between two collections of each kind. */
 export interface Intervals {
@@ -56,7 +56,7 @@ export class BlobGarbage {
   }
 
   /** Counts blobs, less those in reused memory, and collects if that is due. */
-  count(blobs: readonly NamedBlob[]): void {
+  count(blobs: readonly (readonly [ref: BlobRef, bytes?: Uint8Array])[]): void {
     const bytes = blobs.reduce((sum, [ref]) => sum + ref.bytes, 0);
     this.#bytesSinceYoung += bytes;
     this.#bytesSinceFull += bytes - (countReusedBytes() - this.#reusedBytes);

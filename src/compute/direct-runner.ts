@@ -11,9 +11,10 @@ import { encode, type Value } from '../kernel/codec.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
 import type { TaskDefinition } from '../kernel/node/tasks.ts';
 import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/storage/blobs.ts';
-import { releaseBuffer, withPlainMemoryReused } from '../kernel/storage/reused-buffers.ts';
+import { withPlainMemoryReused } from '../kernel/storage/reused-buffers.ts';
 import { computeLargeTask } from '../platform/watchdog.ts';
 import type { BlobRoots } from '../simulator/direct/world.ts';
+import { runTaskOnBorrowedBlobs } from './borrowed-blobs.ts';
 import type { DirectGarbage } from './direct-garbage.ts';
 import { runTask } from './inline-runner.ts';
 
@@ -113,27 +114,15 @@ export class DirectRunner implements TaskRunner {
   #computeHere(task: TaskDefinition, input: Value, putTransient?: Write): TaskAnswer {
     const blobs = this.#blobs;
     const mayBorrow = task.keepsNoBlobs === true && this.#mayReuse;
-    // By buffer, because a task that writes back what it has read holds those bytes only once.
-    const held = new Map<ArrayBufferLike, Uint8Array>();
-    const hold = (bytes: Uint8Array): Uint8Array => {
-      if (mayBorrow) held.set(bytes.buffer, bytes);
-      return bytes;
-    };
-    const borrow = (ref: BlobRef): Uint8Array => {
-      const bytes = blobs.borrow(ref);
-      if (held.has(bytes.buffer)) releaseBuffer(bytes);
-      return hold(bytes);
-    };
-    const compute = (): TaskAnswer =>
-      runTask(task, input, {
+    return computeLargeTask(task.name, () => {
+      if (mayBorrow) return withPlainMemoryReused(() => runTaskOnBorrowedBlobs(task, input, blobs, putTransient));
+      return runTask(task, input, {
         sha256: blobs.sha256,
-        get: (ref) => (mayBorrow ? borrow(ref) : blobs.get(ref)),
-        put: (bytes) => blobs.put(hold(bytes)),
-        putTransient: putTransient && ((bytes) => putTransient(hold(bytes))),
+        get: (ref) => blobs.get(ref),
+        put: (bytes) => blobs.put(bytes),
+        putTransient,
       });
-    const answer = computeLargeTask(task.name, mayBorrow ? () => withPlainMemoryReused(compute) : compute);
-    for (const bytes of held.values()) releaseBuffer(bytes);
-    return answer;
+    });
   }
 
   /** A thread gains nothing for a task that is alone, such as the evaluation of a round, so only several go there. */

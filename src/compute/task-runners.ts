@@ -19,6 +19,12 @@ const cacheBytesMax = 512 * 1024 * 1024;
 /** The same for a single run, which repeats only recent tasks, as when several nodes verify one result. */
 const singleRunBytesMax = 32 * 1024 * 1024;
 
+/** A task with fewer floating-point operations is light: it takes a few milliseconds. */
+const lightWorkMax = 10_000_000;
+
+/** Starting the kernels on the event loop's thread pays only in a run that waits for light tasks again and again. */
+const waitsBeforeLightRunner = 20;
+
 /** Threads that know the tasks of the built-in roles and of the given role files. See `ThreadSetup`. */
 export function computeThreads(
   size: number,
@@ -71,6 +77,29 @@ export function taskMemory(bytesMax: number = cacheBytesMax): TaskCache {
   return new TaskCache({ sha256: sha256Node, bytesMax });
 }
 
+/** Passes tasks to the threads. Once a simulation has often waited for light ones, it computes those itself. */
+function runnerByWork(pool: ThreadPool, blobs: BlobStore): TaskRunner {
+  const threads = pool.runner(blobs);
+  let lightRunner: TaskRunner | undefined;
+  let waits = 0;
+  const countWait = async (): Promise<void> => {
+    waits += 1;
+    if (waits !== waitsBeforeLightRunner) return;
+    const { startLightRunner } = await import('./light-runner.ts');
+    lightRunner = await startLightRunner(blobs);
+  };
+  return {
+    begin(task, input, caller) {
+      const isLight = task.hasReliableWork === true && pool.lendsBlobsTo(task) && task.work(input) < lightWorkMax;
+      if (!isLight) return threads.begin(task, input, caller);
+      if (lightRunner !== undefined) return lightRunner.begin(task, input, caller);
+
+      const job = threads.begin(task, input, caller);
+      return { answer: () => job.answer(), ready: () => job.ready().then(countWait) };
+    },
+  };
+}
+
 /** Makes runners that put results into the blob store of their caller. All of them share one cache of results. */
 export function cachedRunners(
   pool: ThreadPool,
@@ -78,7 +107,7 @@ export function cachedRunners(
 ): (blobs: BlobStore) => TaskRunner {
   return (blobs) => {
     const inline = new InlineRunner(blobs);
-    const cached = cache.over(pool.runner(blobs), blobs);
+    const cached = cache.over(runnerByWork(pool, blobs), blobs);
     return { begin: (task, input, caller) => (task.small(input) ? inline : cached).begin(task, input, caller) };
   };
 }

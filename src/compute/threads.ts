@@ -117,12 +117,17 @@ export class ThreadPool {
     return roleFiles.length === 0 || (stockTasks.has(task) && !roleFiles.some(({ name }) => isModulePath(name)));
   }
 
+  /** Whether the memory of a task's blobs may be reused once the task has ended. */
+  lendsBlobsTo(task: TaskDefinition): boolean {
+    return task.keepsNoBlobs === true && this.#servesSimulations && this.#isStock(task);
+  }
+
   #begin(task: TaskDefinition, input: Value, blobs: BlobStore, signal: AbortSignal | undefined): TaskJob {
     signal?.addEventListener('abort', this.#dropAborted);
     this.#number += 1;
     const inputBlobs: [BlobRef, Uint8Array][] = [];
     const isStock = this.#isStock(task);
-    const mayBorrow = task.keepsNoBlobs === true && this.#servesSimulations && isStock;
+    const mayBorrow = this.lendsBlobsTo(task);
     forEachBlobRef(input, (ref) => {
       // A user's data may look like a reference.
       if (blobs.has(ref)) inputBlobs.push([ref, mayBorrow ? blobs.borrow(ref) : blobs.get(ref)]);

@@ -49,6 +49,8 @@ export interface TaskDefinition {
   readonly isResident?: boolean;
   /** Whether it keeps no view of a blob after a call, so that the blob's memory may be reused. */
   readonly keepsNoBlobs?: boolean;
+  /** @internal Whether little `work` also means little real time, so that a simulation may run it on the event loop. */
+  readonly hasReliableWork?: boolean;
   /** @internal The part of an input that decides the answer. Inputs that agree in it need only one computation. */
   decidingPartOf?(input: Value): Value;
   /** Whether it calls the scenario's program for this input (kernel/user-code/programs). */

@@ -8,6 +8,17 @@ export function setSharedBytesMin(bytes: number): void {
   sharedBytesMin = bytes;
 }
 
+/** Calls `compute` with another such size. */
+export function withSharedBytesMin<Result>(bytes: number, compute: () => Result): Result {
+  const before = sharedBytesMin;
+  sharedBytesMin = bytes;
+  try {
+    return compute();
+  } finally {
+    sharedBytesMin = before;
+  }
+}
+
 const allocated = new WeakSet<ArrayBufferLike>();
 
 /** Zeros, which must not change once they are a blob. Most web pages have no shared memory. */

@@ -33,6 +33,8 @@ interface LearningTask<Input extends { readonly model: Model }> {
   readonly input: Schema.Codec<Input, unknown> & InputSchema;
   /** Floating-point operations. */
   work(input: Input): number;
+  /** See `TaskDefinition.hasReliableWork`. */
+  readonly hasReliableWork?: boolean;
   /** See `TaskDefinition.decidingPartOf`. Undefined where all of the input decides. */
   decidingPartOf?(input: Input): Value | undefined;
   run(input: Input, context: TaskContext): Value;
@@ -71,6 +73,7 @@ function definitionOf<Input extends { readonly model: Model }>(
     name: `learning/${task.name}`,
     version: task.version,
     keepsNoBlobs: true,
+    hasReliableWork: task.hasReliableWork ?? false,
     work(value) {
       const decoded = decode(value);
       try {

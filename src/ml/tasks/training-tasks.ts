@@ -53,6 +53,7 @@ export const trainTask = defineLearningTask({
   name: 'train',
   version: 1,
   input: TrainInput,
+  hasReliableWork: true,
   // The backward pass has two multiplications per forward one: for the weight gradient and for the input gradient.
   work({ model, shard, epochs, steps, batch, claimedSamples }) {
     if (claimedSamples !== undefined) return parameterCount(model);
