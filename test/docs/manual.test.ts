@@ -46,9 +46,6 @@ for (const path of ['CHANGELOG.md', 'SECURITY.md', 'sdk/python/README.md']) {
 
 const pageOfCommits = 'docs/compatibility.md';
 
-/** Pages that name commits until they are rewritten. */
-const pagesWithHistory: readonly string[] = ['docs/project/performance.md'];
-
 /**
  * The commits that a page names. In prose, that is any word that looks like a hash. Blocks and quoted phrases of output
  * are full of ids, so there a word counts only if it is a `known` commit, or follows "commit" or `--compare`.
@@ -65,7 +62,7 @@ function findCommits(text: string, known: readonly string[]): string[] {
 test('only compatibility.md names commits, because users have versions', () => {
   // The page lists every release, so this needs no git history, which a shallow clone lacks.
   const known = pages.get(pageOfCommits)!.match(/\b[\da-f]{7,40}\b/gu)!;
-  const checked = [...allPages].filter(([path]) => path !== pageOfCommits && !pagesWithHistory.includes(path));
+  const checked = [...allPages].filter(([path]) => path !== pageOfCommits);
   const named = checked.flatMap(([path, text]) => findCommits(text, known).map((commit) => `${path}: ${commit}`));
   expect(named).toEqual([]);
 });
