@@ -1,4 +1,4 @@
-/** What the comparisons with pfl and ByzFL share: each measures Orrery's two worlds and one Python program. */
+/** What the comparisons with Flower, pfl and ByzFL share: each measures Orrery's two worlds and one Python program. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

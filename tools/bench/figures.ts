@@ -75,7 +75,11 @@ export const figures: readonly FigureSource[] = [
     byNameOnly: true,
     take: async (repeat) => (await import('./large-models.ts')).largeModelFigures(repeat),
   },
-  { name: 'flower', byNameOnly: true, take: async (repeat) => (await import('./flower.ts')).besideFlower(repeat) },
+  {
+    name: 'flower',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./flower-rounds.ts')).besideFlower(repeat),
+  },
   {
     name: 'flower-hunt',
     byNameOnly: true,

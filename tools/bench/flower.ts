@@ -1,12 +1,10 @@
 /**
- * The main job without its faults beside Flower's simulation: the same samples, shards, first weights and optimiser.
+ * What the comparisons with Flower and other Python tools share: the samples, and the measuring of a whole command.
  *
- * Both run as whole commands in a network namespace with loopback only, and flower/measure.py counts all their
- * processes. `ORRERY_PYTHON` names a Python that has `flwr[simulation]` and PyTorch.
+ * Each command runs in a network namespace with loopback only, and flower/measure.py counts all its processes.
  */
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { makeNodeId } from '../../src/kernel/ids.ts';
@@ -16,17 +14,12 @@ import { samplesOfShares } from '../../src/ml/data/partitions.ts';
 import { firstWeights } from '../../src/ml/models/first-weights.ts';
 import type { Model } from '../../src/ml/models/models.ts';
 import type { Figure } from './figure.ts';
-import { bySize, isTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
-const name = 'flower';
 export const python = process.env['ORRERY_PYTHON'] ?? 'python3';
 export const orrery = join(import.meta.dirname, '..', '..', 'bin', 'orrery.mjs');
 /** The flags of `unshare` for a network namespace. */
 export const isolated = process.getuid?.() === 0 ? ['--net'] : ['--net', '--map-root-user'];
-const training = { hidden: 100, localEpochs: 2, batch: 32, rate: 0.1, momentum: 0.9, seed: 1 };
-/** The two sides draw different batches. A tiny run ends before they converge, so it allows any difference. */
-const accuracyTolerance = bySize(0.02, 1);
 
 /** What a whole command took, and the accuracy that it reached. */
 export interface Usage {
@@ -59,31 +52,10 @@ export function writeSamples<Settings extends { readonly seed: number }>(
   }
   writeFileSync(join(folder, 'weights'), firstWeights(model, seed));
   const workers = Array.from({ length: count }, (_, index) => makeNodeId('worker', index));
-  const shares = samplesOfShares({ partition: { name: 'iid' }, seed, workers, data: name }, train);
+  const shares = samplesOfShares({ partition: { name: 'iid' }, seed, workers, data: 'flower' }, train);
   const shards = workers.map((worker) => [...shares.get(worker)!]);
   const labels = { train: [...train.labels], test: [...test.labels] };
   writeFileSync(join(folder, 'job.json'), JSON.stringify({ ...settings, shards, labels }));
-}
-
-function writeJob(folder: string, count: number, rounds: number): void {
-  writeSamples(folder, { name: 'mlp', inputs: 784, hidden: training.hidden, classes: 10 }, count, {
-    ...training,
-    rounds,
-  });
-  writeFileSync(
-    join(folder, 'job.yaml'),
-    JSON.stringify({
-      name,
-      about: 'Every worker trains in every round.',
-      draws: 2,
-      nodes: { bootstrap: 3, aggregator: 5, worker: count, client: 2 },
-      training: { dataset: 'digits', model: 'mlp', ...training, rounds, quorum: '100%' },
-      committee: { checkpointEvery: Math.ceil(rounds / 4) },
-      network: { profile: 'wan' },
-      expect: [{ sometimes: 'the committee took a checkpoint' }, { eventually: 'training finished' }],
-    }),
-  );
-  copyFileSync(join(import.meta.dirname, 'flower', 'federation.py'), join(folder, 'federation.py'));
 }
 
 /** Runs a command with loopback only, and gives the usage of all its processes and its standard output. */
@@ -136,16 +108,6 @@ export function measureBoth(folder: string, module: string): Pair {
   ];
 }
 
-function measurePair(workers: number, rounds: number): Pair {
-  const folder = mkdtempSync(join(tmpdir(), 'flower-'));
-  try {
-    writeJob(folder, workers, rounds);
-    return measureBoth(folder, 'federation');
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
-}
-
 /** Prints the versions of Python's packages, or that a benchmark is skipped without them or network namespaces. */
 export function hasPackages(benchmark: string, packages: readonly string[]): boolean {
   const script =
@@ -156,13 +118,6 @@ export function hasPackages(benchmark: string, packages: readonly string[]): boo
   const skipped = `skipped; it needs "unshare --net", and ${packages.join(', ')} in the Python of ORRERY_PYTHON\n`;
   process.stdout.write(`${benchmark}: ${status === 0 ? stdout : skipped}`);
   return status === 0;
-}
-
-export async function besideFlower(repeat: number): Promise<readonly Figure[]> {
-  if (!hasPackages(name, ['flwr', 'ray', 'torch'])) return [];
-  if (!isTiny) measurePair(2, 2); // Fills the caches of compiled code on both sides.
-  const pairs = Array.from({ length: repeat }, () => measurePair(bySize(40, 2), bySize(20, 2)));
-  return comparedFigures(name, pairs, accuracyTolerance);
 }
 
 /** Throws if the accuracies of a pair differ by more than `tolerance`. */
