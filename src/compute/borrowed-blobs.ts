@@ -13,7 +13,7 @@ export function runTaskOnBorrowedBlobs(
   blobs: BlobStore,
   putTransient?: (bytes: Uint8Array) => BlobRef,
 ): TaskAnswer {
-  // By buffer, because a task that writes back what it has read holds those bytes only once.
+  // The key is the buffer, so that bytes which the task reads and then writes back are released only once.
   const held = new Map<ArrayBufferLike, Uint8Array>();
   const hold = (bytes: Uint8Array): Uint8Array => {
     held.set(bytes.buffer, bytes);

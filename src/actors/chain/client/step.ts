@@ -135,8 +135,8 @@ export class ChainStep extends Step<ClientState> {
   }
 
   /**
-   * The ledger's clock at the trusted block, with which deadlines compare. It also orders proofs, because only the
-   * council changes the state while the clock stands still.
+   * The ledger's clock at the trusted block. Compare deadlines with this value, and headers with `blockHeight`. Parts
+   * also use the clock to tell which of two proofs is newer: while it stands still, only the council changes the state.
    */
   get height(): number {
     return clockOf(this.context.follower.trusted);

@@ -21,7 +21,7 @@ import type { Continuation, ValidatorStep } from './step.ts';
 const followersMax = 4_096;
 /** The places beyond this are kept for the nodes of the roster. */
 const followersWithStrangersMax = 1_024;
-/** Places beyond `chain.mempool`, so that the transactions which wait out a pause cannot keep out its end. */
+/** Places for the council's orders beyond `chain.mempool`, so that a full mempool cannot block the order `resume`. */
 const councilPlacesInPause = 16;
 
 /** Who brought a transaction: a client, the validator that passes it on, or an operation of the owner. */
@@ -42,8 +42,8 @@ function refuse(step: ValidatorStep, source: Source, transaction: Transaction, r
  * The signature is verified last, because it costs most. A client's repetition is passed on again, once in a status
  * period.
  *
- * During a pause, a command is told so at once. The transaction of a node waits in the mempool, so that it is in the
- * first block after the pause: it may have a deadline.
+ * During a pause, a transaction that an operation brings is refused at once, unless it is an order of the council. A
+ * transaction from another node may have a deadline, so it waits in the mempool for the first block after the pause.
  */
 export function takeTransaction(step: ValidatorStep, source: Source, transaction: Transaction): void {
   const { context } = step;
@@ -68,7 +68,10 @@ export function takeTransaction(step: ValidatorStep, source: Source, transaction
   if (source.by === 'owner') step.answer(source.id, { id });
 }
 
-/** Only an order at its sender's next nonce has been tried, and is known to have the council's approvals. */
+/**
+ * The size up to which the mempool takes this transaction. An order gets the council's places only at its sender's next
+ * nonce, because only then does admission count the order's approvals.
+ */
 function capacityFor({ context: { profile, tip } }: ValidatorStep, { action, from, nonce }: Transaction): number {
   const isOrderInPause = isPausedAfter(tip) && action.type === 'council' && nonce === nonceOf(tip, from);
   return profile.options.mempool + (isOrderInPause ? councilPlacesInPause : 0);

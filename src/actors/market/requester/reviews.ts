@@ -31,7 +31,10 @@ import { numberLabel, type RequesterState } from './state.ts';
 
 type At = JobScopeOf<RequesterState>;
 
-/** Each join leaves a blob with all bytes so far, so the many parts of a result under rules 5 are joined in groups. */
+/**
+ * How many parts of a delivered result one task appends under rules 5. Each such task writes a blob with all bytes so
+ * far, so one task for each part of a large result would take too much memory.
+ */
 const partsPerJoin = 32;
 
 export const partLabel = (part: number): string => `part ${part}`;

@@ -5,7 +5,7 @@ import { witnessLimitOf } from '../work-proof/referee.ts';
 
 /** An honest party needs up to four blocks for a part, and its wallet may have to serve three uploads in turn. */
 const blocksPerPartMin = 16;
-/** A market with long moves has fast blocks or slow parties, so its parts get more blocks too. */
+/** A part gets at least `moveBlocks` divided by this: a market with long moves has fast blocks or slow parties. */
 const partsPerMove = 8;
 
 /** The parts of the largest witness. */

@@ -93,7 +93,7 @@ function largestBatch(model: Model, most: number): number {
   return fitting;
 }
 
-/** A step of `least` rows may exceed that gas, because the requester then judges it by its market's own limit. */
+/** The batch never falls below `least`. If that step exceeds the market's gas, the requester refuses the job. */
 function fitToMachine(model: Model, wanted: number, least: number): number {
   const largest = largestBatch(model, wanted);
   if (largest >= least) return largest;

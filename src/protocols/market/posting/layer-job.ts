@@ -147,8 +147,9 @@ export function fitLayers(data: Dataset, { layers = [defaultHiddenWidth] }: Laye
 }
 
 /**
- * How many shuffles of the rows a job's batches hold, given the batches of one. Shards that repeat a small part of the
- * rows fit those, and their mean learns little. With a shuffle for each shard, or for each pass of a round, they do not.
+ * How many shuffles of the rows a job holds. `batches` are those of one shuffle. A shard that repeats a small part of
+ * the rows overfits them, and the mean of such shards learns little. So a job has one shuffle for each shard, unless a
+ * round makes fewer passes over the rows, or the bundle has no room for so many.
  */
 function countShuffles(batches: readonly Uint8Array[], steps: number, { shards, rounds }: Matching): number {
   const bytes = batches.reduce((sum, { length }) => sum + length, 0);

@@ -35,7 +35,7 @@ type Preparation = {
   readonly input: PostInput;
   /** Set under the tuning `scaled`. */
   readonly scalesRate?: true;
-  /** Set under the tuning `matched`: the requester's open jobs of the ledger whose posts it has lost. */
+  /** The ledger jobs whose posts the requester has lost. Even an empty list means the tuning `matched`. */
   readonly lostJobs?: readonly WorkDigests[];
   readonly limits?: StepLimits;
 };
@@ -51,7 +51,10 @@ function writeJob(job: PlannedJob, { write, sha256 }: TaskContext): Omit<Prepare
   };
 }
 
-/** A lost post may have been made before an upgrade. It then keeps its earlier tuning, or it would be paid twice. */
+/**
+ * Plans a job under the requester's tuning. If an earlier tuning gives one of the lost jobs, the post repeats one from
+ * before an upgrade. The post then keeps that tuning, because a different job would be paid a second time.
+ */
 function planWithTuning(data: Dataset, preparation: Preparation, { sha256 }: TaskContext): PlannedJob {
   const { input, scalesRate, lostJobs, limits } = preparation;
   if (lostJobs === undefined) return planTableJob(data, input, scalesRate ? 'scaled' : 'fixed', limits);

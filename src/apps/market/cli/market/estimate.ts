@@ -141,7 +141,7 @@ function linesOf(plan: JobPlan, { gas, units, auditBudget, now, atWorst, lease, 
   ];
 }
 
-/** Says that an amount exceeds the first balance of a node, if it does. `orrery chain init` states each node's own. */
+/** Says that an amount exceeds a node's balance in the genesis, if it does. */
 function describeExcess(amount: Unsigned, node: string, { balance, balances }: LedgerOptions): string | undefined {
   const key = balances[node] === undefined ? 'ledger.balance' : `ledger.balances.${node}`;
   const held = amountOf(String(balances[node] ?? balance), key);
