@@ -11,7 +11,7 @@ import { fitLayers, layerJob, type LayerJob } from './layer-job.ts';
 import type { ContractMaterial } from './material.ts';
 import type { Form, PostInput } from './operations.ts';
 import { divideJob } from './shard-tasks.ts';
-import { bundleOfPiece, placesIn, prologueGas, type Sharding } from './shards.ts';
+import { bundleOfPiece, placesOf, prologueGas, type Sharding } from './shards.ts';
 import { triedStepGas, type Tried } from './trial.ts';
 
 /** A job with the gas that it declares for a step. Only a job on several providers has a `sharding`. */
@@ -67,10 +67,10 @@ export function planContractJob(
   return tryAndDivide(job, Math.max(triedStepsMin, batches.length), input);
 }
 
-/** Whether the job, or a piece of its first round, is one of these jobs of the ledger. */
+/** Whether the job, or a piece of any of its rounds, is one of these jobs of the ledger. */
 export function isAmong(job: PlannedJob, posted: readonly WorkDigests[], sha256: Sha256 | undefined): boolean {
   const { sharding } = job;
-  const bundles = sharding ? placesIn(sharding, 0).map((place) => bundleOfPiece(job, sharding, place)) : [job];
+  const bundles = sharding ? placesOf(sharding).map((place) => bundleOfPiece(job, sharding, place)) : [job];
   return bundles.some((bundle) => {
     const { contract, data } = termsOf({ ...bundle, stepGas: 0 }, sha256);
     return posted.some((other) => other.contract === contract && other.data === data);

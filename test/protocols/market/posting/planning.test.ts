@@ -74,9 +74,9 @@ test.each([
   expect(advice ?? 'nothing').toContain(words);
 });
 
-test('a job is found among those of the ledger by itself, or by a piece of its first round', () => {
+test.each([0, 1])('a job is found among those of the ledger by itself, or by a piece of its round %i', (round) => {
   const [whole, sharded] = [plan({ layers: [4] }), plan({ layers: [4], providers: 2 }, 'scaled')];
-  const piece = termsOf({ ...bundleOfPiece(sharded, sharded.sharding, { round: 0, shard: 1 }), stepGas: 0 });
+  const piece = termsOf({ ...bundleOfPiece(sharded, sharded.sharding, { round, shard: 1 }), stepGas: 0 });
   expect([isAmong(whole, [termsOf(whole)]), isAmong(sharded, [piece])]).toEqual([true, true]);
   expect(isAmong(plan({ layers: [4], providers: 2 }), [piece])).toBe(false);
   expect(isAmong(sharded, [{ ...piece, data: termsOf(whole).data }])).toBe(false);
