@@ -2,8 +2,8 @@
  * Editions: a scenario's `edition` selects its defaults and how its run follows from its seed.
  *
  * A released edition never changes, so that a seed that has found a bug goes on finding it. A change that would alter
- * existing runs is therefore a *behaviour* of the newest edition: it gets a row in a table, and its code asks
- * `isEnabled`. The framework's table is below. A system has its own in `protocols/SYSTEM/editions.ts`.
+ * existing runs is therefore a *behaviour* of an edition that is not released yet: it gets a row in a table, and its
+ * code asks `isEnabled`. The framework's table is below. A system has its own in `protocols/SYSTEM/editions.ts`.
  * docs/reference/editions.md is generated from all of them.
  */
 
@@ -16,7 +16,7 @@ export type Edition = (typeof editions)[number];
 /** The edition of a scenario that names none. */
 export const firstEdition = 1 satisfies Edition;
 
-/** The edition that `orrery init` writes, and that new behaviours go into. */
+/** The edition that `orrery init` writes. */
 export const newestEdition = 6 satisfies Edition;
 
 /** Something that changed with an edition. */

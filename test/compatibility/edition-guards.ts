@@ -54,29 +54,21 @@ export const guards: Readonly<Record<string, Pins | NamedTest>> = {
   tunnelQueuesAreShort: pinnedBy('slow-tunnel'),
   tunnelsWaitForLines: pinnedBy('slow-tunnel'),
 
-  rateFollowsNoise: {
-    file: 'protocols/learning/private-training/defaults.test.ts',
-    title: 'edition 5 keeps its steps, and is warned of them',
-  },
-  privateModelsAreScored: {
-    file: 'protocols/learning/private-training/private-sites.test.ts',
-    title: 'edition 5 keeps its results, and is told what edition 6 offers',
-  },
-  providersMatchOne: { file: 'apps/market/cli/market.test.ts', title: 'matches its providers from edition 6 on' },
+  rateFollowsNoise: pinnedBy('private-sites'),
+  privateModelsAreScored: pinnedBy('private-sites'),
+  providersMatchOne: pinnedBy('matched-job'),
   tableDefaults: pinnedBy('sixth-edition'),
   sitesCompare: pinnedBy('sixth-edition'),
-  mixesRenewKeys: { file: 'protocols/mixnet/load.test.ts', title: 'edition 5 keeps its keys, and is warned' },
+  trainingsStateAllFigures: pinnedBy('sixth-edition'),
+  mixesRenewKeys: pinnedBy('renewed-mix-key'),
+  manyWorkersShareByShuffle: pinnedBy('many-workers'),
+  restingWorkersAreSilent: pinnedBy('resting-workers'),
+  // The trace of a Flower project depends on the Python that runs it.
   stalledProjectsEnd: { file: 'scenario/projects.test.ts', title: 'ends at a certain stall' },
   projectHuntsVary: { file: 'actors/flower/baseline.test.ts', title: 'edition 5 keeps its hunt' },
   riskedViolationsCrash: { file: 'testing/dropped-violations.test.ts', title: 'is a crash from edition 6 on' },
-  trainingsStateAllFigures: { file: 'protocols/learning/result/curves.test.ts', title: 'from edition 6 on' },
-  manyWorkersShareByShuffle: { file: 'actors/learning/resting-workers.test.ts', title: 'thousands of workers share' },
-  restingWorkersAreSilent: {
-    file: 'actors/learning/resting-workers.test.ts',
-    title: 'is the default from edition 6 on',
-  },
-  largeRunFilesAreCompressed: { file: 'run/folder/compress.test.ts', title: 'are compressed from edition 6 on' },
   chartObservationsAreChecked: { file: 'authoring/actors/chart/chart.test.ts', title: 'is a crash from edition 6 on' },
+  largeRunFilesAreCompressed: { file: 'run/folder/compress.test.ts', title: 'are compressed from edition 6 on' },
 };
 
 /** The behaviours that a scenario of the folder pins. */

@@ -1,6 +1,6 @@
 /** The scenarios in the folder `editions` keep their traces, and each trace depends on the behaviours that it pins. */
 import { join } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { runScenario } from '../../src/testing/run-scenario.ts';
 import { allBehaviours } from '../../tools/reference/behaviours.ts';
 import { pinnedLines } from '../support/simulations/pinned-traces.ts';
@@ -23,9 +23,13 @@ function postponeBehaviour(name: string): void {
 describe.each(listEditionScenarios())('%s', (name) => {
   const file = join(editionsFolder, name);
   const pinnedBehaviours = listPinnedBy(name);
+  let run;
 
-  test('keeps its trace', async () => {
-    const run = await runScenario(file);
+  beforeAll(async () => {
+    run = await runScenario(file);
+  });
+
+  test('keeps its trace', () => {
     const isRepeatable = process.version === pinnedNode || Object.keys(run.scenario.roles).length === 0;
     const comparable = (pin: string): string => (isRepeatable ? pin : pin.replace(/ \w+/u, ''));
     expect(run.findings).toEqual([]);
@@ -37,12 +41,11 @@ describe.each(listEditionScenarios())('%s', (name) => {
   // A trace's header names the edition, so two hashes would differ even if nothing else did.
   test('has other observations in the edition before', async () => {
     const earlier = await runScenario(file, { set: { edition: readEdition(file)! - 1 } });
-    expect(earlier.observations).not.toEqual((await runScenario(file)).observations);
+    expect(earlier.observations).not.toEqual(run.observations);
   });
 
   test.each(pinnedBehaviours)('has another trace without %s', async (behaviour) => {
-    const { trace } = await runScenario(file);
     postponeBehaviour(behaviour);
-    expect((await runScenario(file)).trace).not.toBe(trace);
+    expect((await runScenario(file)).trace).not.toBe(run.trace);
   });
 });

@@ -127,13 +127,10 @@ export const preparedGuides: Readonly<Record<string, PreparedGuide>> = {
   'learning/accelerators': { filesOf: 'learning/evaluation', prepare: prepareDevice },
   'learning/consent': { prepare: prepareClinic },
   'learning/data': { prepare: (reader) => reader.write('pets.csv', pets) },
-  // The tarball is installed already, and PyTorch is a download of gigabytes.
+  // PyTorch is a download of gigabytes.
   'learning/federation': {
     prepare: (_, context) => ['pip', 'setuptools'].map((name) => needs(context, name)),
-    rewrite: (line) =>
-      line
-        .replace('npm install TARBALL_OR_GIT_URL', '')
-        .replace('torch opacus', '--no-index --no-deps --no-build-isolation --target python'),
+    rewrite: (line) => line.replace('torch opacus', '--no-index --no-deps --no-build-isolation --target python'),
   },
   'learning/site-policy': { filesOf: 'learning/federation', prepare: startGuardedSite, awaited: /approve$/u },
   'learning/statistics': { prepare: startFourSites },
