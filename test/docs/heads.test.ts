@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { findMissingLines, mustSucceed, readFiles, readHead } from './examples.ts';
 import { preparedGuides } from './heads-prepared.ts';
-import { followedGuides, otherGuides } from './heads.ts';
+import { followedGuides, followedSystemGuides, otherGuides } from './heads.ts';
 import { readPages } from './pages.ts';
 
 test('heads.ts names a test for each guide that has commands', () => {
@@ -18,6 +18,14 @@ test('heads.ts names a test for each guide that has commands', () => {
     const source = readFileSync(join(repositoryRoot, 'test', file), 'utf8');
     for (const part of ['readHead(', `docs/${guide}.md`]) expect(source).toContain(part);
   }
+});
+
+test('heads.ts names each guide of a system that begins with the run of a scenario', () => {
+  const guides = [...readPages(repositoryRoot)]
+    .filter(([, text]) => readHead(text).commands[0]?.line.includes('orrery run '))
+    .flatMap(([path]) => /^docs\/(systems\/.*)(?<!README)\.md$/u.exec(path)?.[1] ?? []);
+  expect(guides).toContain('systems/chain/ledger');
+  expect(Object.keys(followedSystemGuides)).toEqual(expect.arrayContaining(guides));
 });
 
 test('files, commands and output are read, and other output does not pass', () => {

@@ -62,6 +62,31 @@ export const followedGuides: Readonly<Record<string, Preparation>> = {
   'operate/proxies': {},
 };
 
+/** The guides in docs/systems that heads-of-systems.long.test.ts follows. The others need a live network or captures. */
+export const followedSystemGuides: Readonly<Record<string, Preparation>> = {
+  'systems/chain/ledger': {},
+  'systems/chain/light-clients': {},
+  'systems/chain/pausing': {},
+  'systems/inference/language-models': {},
+  'systems/inference/placement': {},
+  'systems/inference/receipts': {},
+  'systems/learning/rounds': {},
+  'systems/market/data-products': {},
+  'systems/market/economics': {},
+  'systems/market/roles': {},
+  'systems/market/useful-work': { setUp: 'echo {} > package.json && npx orrery chain init --market' },
+  'systems/market/vm': { setUp: 'mkdir examples && cp -r "$CHECKOUT"/examples/contracts examples' },
+  'systems/peers/bundles': {},
+  'systems/peers/chat': {},
+  'systems/peers/handshakes': {},
+  'systems/swarm/all-reduce': {},
+  'systems/swarm/distributed-checkpoints': {},
+  'systems/swarm/gossip-averaging': {},
+  'systems/tunnels/carrying': {},
+  'systems/tunnels/redundancy': {},
+  'systems/tunnels/transport-manager': {},
+};
+
 /** Guides that make or continue a project, with the file below test that reads and runs their commands. */
 export const otherGuides: Readonly<Record<string, string>> = {
   'start/break-a-training': 'docs/path.long.test.ts',

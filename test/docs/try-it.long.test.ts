@@ -1,20 +1,24 @@
-/** The commands with which a reader begins work in an empty folder. */
+/** The three commands with which a reader tries a system in an empty folder pass, and print what the page shows. */
 import { expect, test } from 'vitest';
 import { orrery } from '../end-to-end/orrery-process.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
+import { findMissingLines, readHead } from './examples.ts';
 import { blocksOf, commandsOf, readPages } from './pages.ts';
 
 const pages = readPages(repositoryRoot);
 
-async function expectThreeToPass(block: string, folder: string): Promise<void> {
-  expect(commandsOf(block)).toHaveLength(3);
-  for (const words of commandsOf(block)) {
+test.each([...pages.keys()].filter((path) => /^docs\/systems\/.*README/u.test(path)))('%s', async (path) => {
+  const page = pages.get(path)!;
+  const commands = commandsOf(blocksOf(page, 'sh')[0]!);
+  expect(commands).toHaveLength(3);
+
+  const folder = temporaryFolder();
+  let printed = '';
+  for (const words of commands) {
     const { exitCode, stdout, stderr } = await orrery(words, { folder });
     expect(exitCode, `${words.join(' ')}\n${stdout}${stderr}`).toBe(0);
+    printed += stderr + stdout;
   }
-}
-
-test.each([...pages.keys()].filter((path) => /^docs\/systems\/.*README/u.test(path)))('%s', async (path) => {
-  await expectThreeToPass(blocksOf(pages.get(path)!, 'sh')[0]!, temporaryFolder());
+  expect(findMissingLines(readHead(page).shown, printed), printed).toEqual([]);
 });

@@ -1,6 +1,6 @@
 /**
- * How sites learn from tables, from edition 5 on. docs/learning/tables.md compares these defaults with training on
- * pooled rows.
+ * How sites learn from tables, from edition 5 on. docs/reference/topics/table-defaults.md compares these defaults with
+ * training on pooled rows.
  */
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';

@@ -1,6 +1,7 @@
 /**
  * Warns of a model that is probably worse than one trained on the pooled rows, by the figures that sites have reported.
- * docs/learning/tables.md says how often these warnings are right, and what their remedies have gained.
+ * docs/learning/tables.md explains these warnings, and docs/reference/topics/table-defaults.md says on which tables
+ * they appear.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { isFlower } from '../training/flower.ts';
