@@ -16,6 +16,8 @@ const vectors = 50;
 const dimensions = bySize(100_000, 1_000);
 const repetitionsLeast = bySize(7, 1);
 const settings = { byzantine: 10, clippingRadius: 1, clippingIterations: 3, smoothing: 1e-6, smoothingIterations: 8 };
+/** SMEA tries every subset. With ten Byzantine updates those are 10^10, and a scenario would be refused. */
+const smeaByzantine = 2;
 
 /** The updates of one round; their coordinates are uniform in ±1. */
 function drawUpdates(): Float32Array[] {
@@ -58,7 +60,7 @@ export function ruleFigures(repeat: number): Promise<readonly Figure[]> {
   const aids = { stream: streamOf({ low: 0, high: 2 }), root: updates[0] };
   const taken: Figure[] = [];
   for (const name of aggregationRuleNames) {
-    const rule = aggregationRuleOf(name, settings);
+    const rule = aggregationRuleOf(name, name === 'smea' ? { ...settings, byzantine: smeaByzantine } : settings);
     const work = rule.name === 'mean' ? merge : () => aggregateUpdates(rule, updates, undefined, aids);
     const times: number[] = [];
     const ratios: number[] = [];
