@@ -15,6 +15,9 @@ const store = { setUp: 'cp node_modules/orrery/dist/examples/kv-store/* .' };
 const untilServing =
   '> ui.log 2>&1 & while kill -0 $! && ! grep -q ^ui= ui.log; do sleep 1; done; kill $!; wait; cat ui.log';
 
+const writePlants = `node -p "require('$CHECKOUT/test/support/networks/bundles.ts').plantsTable" > plants.csv`;
+const packTrainer = 'cp "$CHECKOUT"/test/end-to-end/journeys/bundle-trainer.py train.py && tar -cf code.tar train.py';
+
 /** The guides that heads.long.test.ts and heads-of-others.long.test.ts follow with the packed package. */
 export const followedGuides: Readonly<Record<string, Preparation>> = {
   'start/first-role': {},
@@ -76,7 +79,7 @@ export const followedSystemGuides: Readonly<Record<string, Preparation>> = {
   'systems/market/roles': {},
   'systems/market/useful-work': { setUp: 'echo {} > package.json && npx orrery chain init --market' },
   'systems/market/vm': { setUp: 'mkdir examples && cp -r "$CHECKOUT"/examples/contracts examples' },
-  'systems/peers/bundles': {},
+  'systems/peers/bundles': { setUp: `${writePlants} && ${packTrainer}`, pythonModule: 'numpy' },
   'systems/peers/chat': {},
   'systems/peers/handshakes': {},
   'systems/swarm/all-reduce': {},

@@ -55,7 +55,12 @@ const entryOf = (adversaries: Registry['adversaries']) =>
     count: optional(
       Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)).annotate({ description: 'How many nodes the seed selects.' }),
     ),
-    who: optional(Schema.String.annotate({ description: 'A range of indices such as 3..7, or all.' })),
+    who: optional(
+      Schema.String.annotate({
+        description:
+          'A range of indices such as 3..7, or all. Node 3 alone is 3..3, because a single number is a count.',
+      }),
+    ),
     ids: optional(Schema.Array(Schema.String).annotate({ description: 'The ids of the nodes.' })),
     from: optional(
       Schema.String.annotate({ description: 'The first round of an attack on learning, such as round 4.' }),
