@@ -16,7 +16,7 @@ test.each([...pages.keys()].filter((path) => /^docs\/systems\/.*README/u.test(pa
   const folder = temporaryFolder();
   let printed = '';
   for (const words of commands) {
-    const { exitCode, stdout, stderr } = await orrery(words, { folder });
+    const { exitCode, stdout, stderr } = await orrery(words, { folder, report: true });
     expect(exitCode, `${words.join(' ')}\n${stdout}${stderr}`).toBe(0);
     printed += stderr + stdout;
   }
