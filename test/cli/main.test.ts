@@ -28,7 +28,7 @@ describe('usage', () => {
     [['run'], 'Choose one: npx orrery run NAME'],
     [['run', 'a.yaml', 'b.yaml'], 'orrery: too many arguments'],
     [['run', 'a.yaml', '--seed', 'x'], 'a seed is an integer from 0 to 2^53'],
-    [['run', 'a.yaml', '--world', 'moon'], 'Allowed choices are sim, memory, tcp.'],
+    [['run', 'a.yaml', '--world', 'moon'], 'Allowed choices are sim, direct, memory, tcp.'],
   ])('%j is one message on standard error and exit code 2', async (argv, message) => {
     const ended = await orrery(argv);
     expect(ended).toMatchObject({ exitCode: 2, results: [expect.stringMatching(usageLine)] });

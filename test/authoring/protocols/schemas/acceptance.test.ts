@@ -32,7 +32,9 @@ function meantBy(schema: MessageSchema): (value: unknown) => boolean {
 function hasUndeclared(ast: AST, value: unknown): boolean {
   const fits = (type: AST): boolean => Schema.is(Schema.make<Schema.Codec<unknown>>(type))(value);
   if (ast._tag === 'Union') return ast.types.filter(fits).every((type) => hasUndeclared(type, value));
-  if (ast._tag === 'Arrays') return Array.isArray(value) && value.some((item) => hasUndeclared(ast.rest[0]!, item));
+  if (ast._tag === 'Arrays') {
+    return Array.isArray(value) && value.some((item, at) => hasUndeclared(ast.elements[at] ?? ast.rest[0]!, item));
+  }
   if (ast._tag !== 'Objects' || typeof value !== 'object' || value === null) return false;
   const [record] = ast.indexSignatures;
   if (record !== undefined) return Object.values(value).some((item) => hasUndeclared(record.type, item));
