@@ -65,7 +65,10 @@ export const followedGuides: Readonly<Record<string, Preparation>> = {
   'operate/proxies': {},
 };
 
-/** The guides in docs/systems that heads-of-systems.long.test.ts follows. The others need a live network or captures. */
+/**
+ * The guides in docs/systems that heads-of-systems.long.test.ts follows. Most other guides there need a live network
+ * or a capture of packets.
+ */
 export const followedSystemGuides: Readonly<Record<string, Preparation>> = {
   'systems/chain/ledger': {},
   'systems/chain/light-clients': {},
