@@ -30,6 +30,8 @@ _WRITING_EVENTS = {
     "os.truncate", "shutil.rmtree", "subprocess.Popen", *_ATTRIBUTE_EVENTS,
 }
 _ABSOLUTE_PATH = re.compile(r"""(?<![^\s"'!=])(/\w+)[^\s"']*""")
+_OPENING_WORDS = re.compile(r"open\(|File\(|\bmode *=")
+_FILE_MODE = re.compile(r"""(["'])[rwxa][bt+]{0,2}\1""")
 _PATH_WORDS = re.compile(r"\.\.|/|parent|dirname|join")
 _LIBRARY_FOLDER = re.compile(r"/(?:\.cache|__pycache__|site-packages)(?:/|$)")
 _SYSTEM_FOLDERS = {"/dev", "/proc", "/run", "/sys", "/tmp", "/usr", "/var"}
@@ -53,6 +55,11 @@ def is_small(top: Path) -> bool:
     except OSError:
         return False
     return True
+
+
+def _drop_file_modes(line: str) -> str:
+    """The "w" of `open(path, "w")` names no neighbour, even if the user has a folder of that name."""
+    return _FILE_MODE.sub("", line) if _OPENING_WORDS.search(line) else line
 
 
 def _split_names(text: str) -> "set[str]":
@@ -108,7 +115,8 @@ class Overlay:
 
     def protect_neighbours(self, text: str) -> None:
         """Copies the small neighbours that code or a command names. Large ones are watched, if named as a path."""
-        in_paths = _split_names("\n".join(filter(_PATH_WORDS.search, text.splitlines())))
+        path_lines = filter(_PATH_WORDS.search, text.splitlines())
+        in_paths = _split_names("\n".join(map(_drop_file_modes, path_lines)))
         for name in self._neighbours.keys() & _split_names(text):
             for link in self._neighbours.pop(name) if name in in_paths else self._neighbours[name]:
                 if link.is_symlink() and realpath(link) not in _SYSTEM_FOLDERS:

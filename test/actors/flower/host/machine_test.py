@@ -129,6 +129,25 @@ class Files(InProject):
                 self.run_body(body)
         self.assertEqual((results / "sub/old").read_text(), "old")
 
+    def test_a_file_mode_names_no_neighbour(self):
+        unrelated = [self.make_results(mode) for mode in ("w", "a", "rb", "r+")]
+        self.make_results("x")
+        opens = [
+            "open('out/new', 'w')",
+            "Path('out/new').open('a', encoding='utf-8')",
+            "open(os.path.join('out', 'new'), mode='rb')",
+            "h5py.File('out/new', 'r+')",
+        ]
+        write = "os.system('echo new >> ' + os.path.join('..', 'x') + '/old')"
+        self.start(["pass", write, *opens], ORRERY_PROTECT_FILES="project")
+        self.run_body("pass")
+
+        for folder in unrelated:
+            (folder / "old").write_text("changed by another program")
+        self.run_body("pass")
+        with self.assertRaisesRegex(Refused, "aborted userFile.*x/old has changed"):
+            self.run_body(write)
+
     def test_a_hunt_destroys_no_file_by_its_absolute_path(self):
         # Like compiled code, these stand-ins raise no audit event for the file.
         libraries = {
