@@ -147,7 +147,8 @@ test('hospitals rehearse, train behind masks, grow, lose one, train privately an
   expect((await hub.run(command('training list'))).stdout).toMatch(/hospitals.*running/u);
 
   await siteNodes[1]!.kill();
-  for (const site of sites) site.write({ gate: '6' });
+  // After the last round each site trains a model on its rows alone, and numbers the stages of that training as rounds.
+  for (const site of sites) site.write({ gate: '1000' });
   await closed(6, 3);
   await runWithoutWarning(command('training submit'));
   siteNodes.push(sites[1]!.start(command('node.yaml')));
