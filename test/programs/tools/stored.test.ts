@@ -83,7 +83,7 @@ test.each([
 });
 
 test.each([
-  ['"format":1', '"format":4', 'was written by a later Orrery, in format 4, and this one reads format 3'],
+  ['"format":1', '"format":5', 'was written by a later Orrery, in format 5, and this one reads format 4'],
   ['hello', 'hullo', 'is damaged or was edited'],
   [/.{20}\n$/u, '', 'is damaged or was edited'],
   [/^.*/u, '[]', 'is not a program that Orrery has stored'],

@@ -25,7 +25,7 @@ it.each([
   ['orrery ex', ['export']],
   ['orrery export latest --fo', ['--format']],
   ['orrery export --format ', ['perfetto', 'shiviz', 'otel', 'jsonl', 'csv', 'tensorboard', 'jepsen']],
-  ['orrery run a.yaml --world ', ['sim', 'memory', 'tcp']],
+  ['orrery run a.yaml --world ', ['sim', 'direct', 'memory', 'tcp']],
   ['orrery data f', ['fetch']],
   ['orrery data show digits --part', ['--partition', '--partition-by']],
   ['orrery peer key', ['key-exchange']],
