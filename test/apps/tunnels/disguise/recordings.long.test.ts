@@ -27,6 +27,9 @@ function sizesOf(session: SeenSession): { hello: number; request: number; server
 const smallestOf = (sessions: readonly SeenSession[]): number =>
   Math.min(...sessions.flat().map(([bytes]) => Math.abs(bytes)));
 
+const shortestHandshakeOf = (sessions: readonly SeenSession[]): number =>
+  Math.min(...sessions.flatMap((session) => sizesOf(session)?.serverHandshake ?? []));
+
 const recorded = {
   'editor-node': applications['editor-node'],
   mimic: tunnelOver({ carrier: 'websocket', shaping: 'mimic' }),
@@ -35,7 +38,7 @@ const recorded = {
 test.skipIf(chromiumPath === undefined)(
   'fresh sessions of mimic and of the editor have the stored sizes (needs Chromium)',
   async () => {
-    await withSurroundings('tcp', (surroundings) =>
+    const growths = await withSurroundings('tcp', (surroundings) =>
       Promise.all(
         Object.entries(recorded).map(async ([name, application]) => {
           const stored = readRecording('websocket')[name]!;
@@ -48,10 +51,9 @@ test.skipIf(chromiumPath === undefined)(
             fresh.push(...sessions.filter((session) => sizesOf(session) !== undefined));
           }
           const advice = `${name} has changed: record it again with node tools/bench/record-traffic.ts websocket`;
-          // Signatures and certificates differ by a few bytes, and requests are drawn at random.
+          // Requests are drawn at random.
           for (const [key, slack] of [
             ['hello', 0],
-            ['serverHandshake', 8],
             ['request', 60],
           ] as const) {
             const known = stored.flatMap((session) => sizesOf(session)?.[key] ?? []);
@@ -63,8 +65,14 @@ test.skipIf(chromiumPath === undefined)(
             ).toEqual([]);
           }
           expect(smallestOf(fresh), advice).toBeGreaterThanOrEqual(smallestOf(stored) - 2);
+          return shortestHandshakeOf(fresh) - shortestHandshakeOf(stored);
         }),
       ),
+    );
+    // Both servers send the same certificate, so its length tells them apart only if one handshake grows more than the
+    // other. Signatures differ by a few bytes.
+    expect(Math.max(...growths) - Math.min(...growths), 'the handshake of one server has changed').toBeLessThanOrEqual(
+      8,
     );
   },
 );
