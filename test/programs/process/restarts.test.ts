@@ -150,7 +150,7 @@ describe('a crash loop', () => {
 test.each([
   `try { cp.spawn('ls'); } catch {}`,
   `process.on('exit', () => cp.spawn('ls')); throw 1;`,
-  `eval('import("./a.node")');`,
+  `eval('import("./a.node")').then((addon) => addon.default.work());`,
 ])('no restart hides the refusal of %s', async (program) => {
   const ran = await run(`import cp from 'node:child_process'; ${program}`);
   expect(ran.findings[0]).toMatchObject({ property: '', message: expect.stringContaining('Orrery does not simulate') });
