@@ -17,7 +17,10 @@ export const cases: SystemCases = {
       clippingNorm dncCoordinates dncIterations rootSamples aggregateOptions strategy strategies serverRate serverRateSchedule
       sites siteMetrics privacy consent secureAggregation awaitSites result figures trainAlone weighting`,
   },
-  storingScenarios: { 'scenarios/half-of-them-slow.yaml': ['asynchronous.model=bowl'] },
+  storingScenarios: {
+    'scenarios/half-of-them-slow.yaml': ['asynchronous.model=bowl'],
+    'scenarios/private-fedbuff.yaml': ['asynchronous.siteMetrics=noised', 'asynchronous.result=full'],
+  },
   cuts: [
     {
       name: 'asynchronous',

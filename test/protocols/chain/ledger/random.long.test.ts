@@ -8,5 +8,7 @@ import { actionTypes, checkHistories } from './histories.ts';
 test('the books of many random histories match those of an oracle', () => {
   const seen = checkHistories(80, 60);
   const kinds = Object.keys(eventWords).filter((kind) => !(kind in marketEventWords || kind in dataEventWords));
-  expect([...actionTypes, ...kinds].filter((kind) => !seen.has(kind))).toEqual(['genesis-account', 'turns-shared']);
+  // The genesis of these histories allows no pause, which pause.test.ts covers.
+  const absent = ['genesis-account', 'turns-shared', 'chain-paused', 'chain-resumed'];
+  expect([...actionTypes, ...kinds].filter((kind) => !seen.has(kind))).toEqual(absent);
 });
