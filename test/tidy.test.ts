@@ -5,7 +5,7 @@
  */
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, test } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import { formatFinding, type Finding } from './tidy/finding.ts';
 import { browserEntries, pageBuilder } from './tidy/folders.ts';
 import { findDeadFiles, findNodeBehind } from './tidy/import-graph.ts';
@@ -29,6 +29,9 @@ for (const source of readSources()) {
   textFindings.push(...checkText(source));
   if (isCode(source.path)) sources.set(source.path, parseSource(source));
 }
+
+// The worker keeps this module, and every later garbage collection would have to mark its 500 MB of facts.
+afterAll(() => sources.clear());
 
 /** Fails with all findings at once, one a line. */
 function expectNone(findings: readonly Finding[]): void {

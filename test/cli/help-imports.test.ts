@@ -1,31 +1,30 @@
 import { fileURLToPath } from 'node:url';
-import { build } from 'esbuild';
+import { build, type Plugin } from 'esbuild';
 import { expect, it } from 'vitest';
+
+/** Keeps esbuild from following `import(…)`, behind which lies nearly all of the source. */
+const staticImportsOnly: Plugin = {
+  name: 'static imports only',
+  setup: (bundler) =>
+    bundler.onResolve({ filter: /^/ }, ({ kind }) => (kind === 'dynamic-import' ? { external: true } : undefined)),
+};
 
 /** Packages and built-in modules that a file imports before any verb is asked for. */
 async function importedAtStart(file: string): Promise<string[]> {
-  const { outputs } = await build({
+  const { metafile } = await build({
     entryPoints: [file],
     // The default is the working folder at esbuild's first import, which another test may have removed.
     absWorkingDir: process.cwd(),
     bundle: true,
-    splitting: true,
     format: 'esm',
     platform: 'node',
     packages: 'external',
-    outdir: 'nowhere',
+    plugins: [staticImportsOnly],
     write: false,
     metafile: true,
-  }).then(({ metafile }) => metafile);
-  const start = Object.keys(outputs).find((name) => outputs[name]!.entryPoint?.endsWith('src/cli/main.ts'));
-  const seen = new Set<string>();
-  const visit = (name: string): void => {
-    if (seen.has(name)) return;
-    seen.add(name);
-    for (const { path, kind } of outputs[name]?.imports ?? []) if (kind === 'import-statement') visit(path);
-  };
-  visit(start!);
-  return [...seen].filter((name) => outputs[name] === undefined).sort();
+  });
+  const imports = Object.values(metafile.outputs).flatMap((output) => output.imports);
+  return [...new Set(imports.filter(({ kind }) => kind === 'import-statement').map(({ path }) => path))].sort();
 }
 
 it('--help loads the option parser and nothing heavy', async () => {

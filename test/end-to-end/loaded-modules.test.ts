@@ -11,8 +11,11 @@ test('a small run loads no system, nothing of programs, and few modules, nearly 
   expect(main!.uncached).toBeLessThan(40);
 });
 
-test('the run of `npm start` does not load the matcher of .gitignore', async () => {
-  const threads = await loadedBy('run', join(repositoryRoot, 'scenarios/kill-five-workers.yaml'));
+test('the scenario of `npm start` does not load the matcher of .gitignore', async () => {
+  // The whole training takes half a minute under the debugger, so only its first round runs.
+  const settings = ['training.rounds=1', 'faults=[]', 'expect=[{ sometimes: round-opened }]'];
+  const firstRound = settings.flatMap((setting) => ['--set', setting]);
+  const threads = await loadedBy('run', join(repositoryRoot, 'scenarios/kill-five-workers.yaml'), ...firstRound);
   const packages = threads.flatMap((thread) => [...thread.packages]);
   expect(packages).toContain('yaml');
   expect(packages).not.toContain('ignore');
