@@ -30,7 +30,8 @@ for (const source of readSources()) {
   if (isCode(source.path)) sources.set(source.path, parseSource(source));
 }
 
-// The worker keeps this module, and every later garbage collection would have to mark its 500 MB of facts.
+// Vitest's worker keeps this module while it runs other test files. The parsed sources take 500 MB, which each later
+// garbage collection would have to mark.
 afterAll(() => sources.clear());
 
 /** Fails with all findings at once, one a line. */
