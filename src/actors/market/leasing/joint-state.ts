@@ -12,7 +12,7 @@ import type { CommonModel } from '../../../protocols/market/joint-leases/merge.t
 import type { Happened, Own } from '../../chain/client/part.ts';
 import type { ChainStep } from '../../chain/client/step.ts';
 import { withoutEntry } from '../party/state.ts';
-import { allHeld, type CheckedRound, type HeldLease, type LeasingState } from './state.ts';
+import { allHeld, slotsByAge, type CheckedRound, type HeldLease, type LeasingState } from './state.ts';
 
 /** One of the products that the user named. */
 export type JointMember = {
@@ -96,9 +96,7 @@ export function addJoint(own: Own<LeasingState>, call: string, joint: Joint): vo
 }
 
 export function eraseJoint(step: ChainStep, own: Own<LeasingState>, id: Digest): void {
-  // The older record goes first, so that a crash cannot leave it as the newest.
-  const { turn } = own.state.joints![id]!;
-  for (const one of [turn, 1 - turn]) step.save(recordOf(id, one), null);
+  for (const turn of slotsByAge(own.state.joints![id]!)) step.save(recordOf(id, turn), null);
   own.set({ joints: withoutEntry(own.state.joints!, id) });
 }
 

@@ -155,12 +155,15 @@ export function updateLeaseRecord(own: Own<LeasingState>, id: Digest, changes: P
   changeHeldLease(own, id, { kept: { ...kept, ...changes, serial: kept.serial + 1 } });
 }
 
+/** Both slots of a record, the older first. Erased in this order, a crash cannot leave the older as the only one. */
+export const slotsByAge = ({ turn }: { readonly turn: number }): readonly number[] => [turn, 1 - turn];
+
 function makeRoom(step: ChainStep, own: Own<LeasingState>): void {
   const all = allHeld(own.state);
   const single = all.filter(({ kept }) => own.state.joints?.[kept.training.joint?.id ?? ''] === undefined);
   const oldest = single.find((held) => hasLeaseEnded(held.kept) && isOnDisk(held) && held.checking === null);
   if (all.length < heldMax || oldest === undefined) return;
-  for (const turn of [0, 1]) step.save(recordOf(oldest.kept.id, turn), null);
+  for (const turn of slotsByAge(oldest)) step.save(recordOf(oldest.kept.id, turn), null);
   own.set({ held: withoutEntry(own.state.held, oldest.kept.id) });
 }
 
