@@ -195,6 +195,21 @@ describe('an aggregator in a round', () => {
     expect(actor.isIn('merging')).toBe(false);
   });
 
+  it('refuses only the updates that the failed task was given', () => {
+    const actor = collecting({ training: { quorum: '60%' } })
+      .hear('worker-00', update(1))
+      .fire('roundTimeout');
+    for (const worker of ['worker-01', 'worker-02']) actor.hear(worker, update(1));
+    expect(actor.refuse('sum-updates', 'no').recorded).toEqual(['task-failed', 'update-refused']);
+    const sum = { sum: blobNamed('5'), samples: 200, fingerprint: 7, counted: ['worker-01', 'worker-02'], refused: [] };
+    expect(
+      actor
+        .fire('computeAgain')
+        .finish('sum-updates', () => sum)
+        .isIn('merging'),
+    ).toBe(true);
+  });
+
   it('closes at the time-out with a quorum, and waits for one without', () => {
     const actor = collecting({ training: { quorum: '60%' } })
       .hear('worker-00', update(1))

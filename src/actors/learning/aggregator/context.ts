@@ -170,6 +170,8 @@ export interface AggregatorContext extends WithPresence, SiteContext {
     readonly version: number;
     readonly round: number;
     readonly attempt: number;
+    /** The workers whose updates the task was given. A checkpoint of 0.4.0 or earlier lacks them. */
+    readonly workers?: readonly NodeId[];
     /** The sum, while the list of its updates is written as a blob. */
     readonly summed?: PartSum;
   } | null;

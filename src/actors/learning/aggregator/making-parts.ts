@@ -175,6 +175,7 @@ function makePart(step: AggregatorStep): void {
   if (offered !== null && mayReuse && holdsSameUpdates(context, offered, updates.length)) {
     return offerPart(step, { ...offered, counted: updates.map(({ worker }) => worker), refused: [] }, offered.list);
   }
+  step.set({ making: { ...making, workers: updates.map(({ worker }) => worker) } });
   if (options.secureAggregation !== undefined) {
     const transcript = present(context.ledger.selection?.sum, 'the transcript of a secure sum');
     return step.compute(addMaskedTask.name, making.key, { options: options.secureAggregation, transcript, updates });
@@ -209,17 +210,19 @@ function updatesOf({ workers }: AggregatorContext, counted: readonly NodeId[]): 
 }
 
 /**
- * Making a part failed. A device failure is retried; otherwise all updates that this member has taken in the open
- * round are refused, so that the round continues without them.
+ * Making a part failed. A device failure is retried; otherwise the updates that the task was given are refused, so
+ * that the round continues without them. Updates that have arrived since, or in a later round, go into the next part.
  */
 function giveUpPart(step: AggregatorStep, { key, task, reason }: EventOf<'computeFailed'>): void {
-  const { workers } = step.state;
+  const { workers, openRound } = step.state;
   const making = present(step.state.making, 'the part that could not be made');
   assert(key === making.key, 'the failed task is not the one that makes the part');
   step.set({ making: null });
   step.observe('task-failed', { task, round: making.round, reason });
-  if (reason === deviceFailed) return;
-  for (const { node } of listDelivering(workers)) refuseUpdate(step, node, 'uncountableUpdate');
+  if (reason === deviceFailed || making.round !== openRound) return;
+  const delivering = listDelivering(workers).map(({ node }) => node);
+  const given = new Set(making.workers ?? delivering);
+  for (const node of delivering) if (given.has(node)) refuseUpdate(step, node, 'uncountableUpdate');
 }
 
 /** The fields of a part that worker selection needs. */
