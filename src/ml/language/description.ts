@@ -32,7 +32,7 @@ export function readDescription(textOf: (name: string) => string | undefined, wi
     settings: textOf('tokenizer_config.json') ?? '{}',
     chatTemplate: textOf('chat_template.jinja') ?? null,
   };
-  const tokenizer = tokenizerOf(tokenizerFiles, vocabulary, within);
+  const tokenizer = tokenizerOf(tokenizerFiles, config.shape, within);
   const generation = textOf('generation_config.json') ?? '{}';
   const ends = [
     ...endTokensIn('config.json', configText),

@@ -2,6 +2,7 @@
 import { Tokenizer as LibraryTokenizer } from '@huggingface/tokenizers';
 import * as Schema from 'effect/Schema';
 import { groupDigits } from '../../kernel/text/plain-words.ts';
+import type { TransformerShape } from '../transformer/shape.ts';
 import { renderChat, type ChatMessage } from './chat-template.ts';
 import { decodeJson, maybe, parseJsonObject, type JsonObject } from './json-files.ts';
 import type { LocalTime } from './local-time.ts';
@@ -61,8 +62,16 @@ const Settings = Schema.Struct({
   ),
 });
 
-/** `vocabulary` is the number of tokens that the model has. Throws `LanguageModelRefused`. */
-export function tokenizerOf(files: TokenizerFiles, vocabulary: number, within: Deadline = (work) => work()): Tokenizer {
+/** What a tokenizer needs to know of its model. Only BitNet has `hasSubNorms`. */
+export type TokenizedModel = Pick<TransformerShape, 'vocabulary' | 'hasSubNorms'>;
+
+/** `model` may be just the number of tokens that the model has. Throws `LanguageModelRefused`. */
+export function tokenizerOf(
+  files: TokenizerFiles,
+  model: TokenizedModel | number,
+  within: Deadline = (work) => work(),
+): Tokenizer {
+  const { vocabulary, hasSubNorms: isBitNet = false } = typeof model === 'number' ? { vocabulary: model } : model;
   const settings = decodeJson(
     'tokenizer_config.json',
     Settings,
@@ -105,15 +114,25 @@ export function tokenizerOf(files: TokenizerFiles, vocabulary: number, within: D
     encodeChat: (messages, now) => {
       if (template === undefined) refuse('this model has no chat template: it only continues a text');
       const render = (): string => renderChat(template, messages, specialTokens, now);
-      return encode(
+      const chat = encode(
         refusingAs('the chat template fails', () => within(render)),
         false,
       );
+      return isBitNet ? withFirstToken(chat, encode) : chat;
     },
     decode,
     newStream: (prompt = []) => newTextStream(decode, hasText, prompt),
     endToken: specialTokens['eos_token'] === undefined ? undefined : inner.token_to_id(specialTokens['eos_token']),
   };
+}
+
+/**
+ * Begins a chat with the token that the tokenizer puts before every text, if it has one. BitNet's template leaves that
+ * token out, and Microsoft's code adds it (microsoft/BitNet, gpu/tokenizer.py, `encode_dialog_prompt`).
+ */
+function withFirstToken(chat: number[], encode: (text: string, addsSpecialTokens: boolean) => number[]): number[] {
+  const first = encode('a', true)[0]!;
+  return first === encode('a', false)[0] || first === chat[0] ? chat : [first, ...chat];
 }
 
 /** The library's Metaspace decoder always drops a leading space, also where the pre-tokenizer has added none. */

@@ -75,11 +75,9 @@ function ask(
   tokenizerBlob: Uint8Array,
   files: PrepareInput['files'],
 ): Asked[] {
-  const {
-    shape: { contextTokens, vocabulary },
-    endTokens,
-  } = manifest;
-  const tokenizer = tokenizerOf(Schema.decodeUnknownSync(TokenizerBlob)(decode(tokenizerBlob)).files, vocabulary);
+  const { shape, endTokens } = manifest;
+  const { contextTokens } = shape;
+  const tokenizer = tokenizerOf(Schema.decodeUnknownSync(TokenizerBlob)(decode(tokenizerBlob)).files, shape);
   const asked = requests.map((words, index) => {
     const { tokensMax, temperature, topK, topP, seed } = words;
     const path = ['requests', String(index)];

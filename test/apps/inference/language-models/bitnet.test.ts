@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { openModel } from '../../../../src/apps/inference/language-models/open-model.ts';
@@ -6,6 +6,7 @@ import { LanguageModelRefused } from '../../../../src/ml/language/refused.ts';
 import { headerOf } from '../../../../src/ml/models/safetensors-reader.ts';
 import { layerBytes, layerCount, type Precision } from '../../../../src/ml/transformer/shape.ts';
 import { fixtures } from '../../../support/inference/reference-logits.ts';
+import { orreryHere } from '../../../support/orrery-here.ts';
 import { bitnetVariants, errorsOfTexts, misreadings } from './bitnet-logits.ts';
 import { modelFolder, type Changes } from './model-folders.ts';
 
@@ -126,4 +127,44 @@ it.each<[string, string, Changes]>([
     .catch((thrown: unknown) => thrown);
   expect(error).toBeInstanceOf(LanguageModelRefused);
   expect((error as Error).message).toContain(words);
+});
+
+describe('the first token of a chat', () => {
+  const first = '<|im_start|>';
+  const single = [{ SpecialToken: { id: first, type_id: 0 } }, { Sequence: { id: 'A', type_id: 0 } }];
+  const special_tokens = { [first]: { id: first, ids: [1], tokens: [first] } };
+  const post_processor = { type: 'TemplateProcessing', single, pair: single, special_tokens };
+  const folderOf = (model: string, opening: string, addsFirst: boolean): string =>
+    modelFolder(model, {
+      ...(addsFirst && { 'tokenizer.json': { post_processor } }),
+      'tokenizer_config.json': JSON.stringify({ chat_template: `${opening}User: {{ messages[0].content }}` }),
+    });
+
+  it.each([
+    ['is added for BitNet', 'bitnet/autobitlinear', '', true, [1]],
+    ['is not doubled', 'bitnet/autobitlinear', first, true, [1]],
+    ['is not invented', 'bitnet/autobitlinear', '', false, []],
+    ['is left to the template of another model, as in transformers', 'tiny', '', true, []],
+  ])('%s', async (_about, model, opening, addsFirst, expected) => {
+    const { tokenizer } = await openModel(folderOf(model, opening, addsFirst), { environment: {} });
+    const text = tokenizer.encode('User: Hi').slice(addsFirst ? 1 : 0);
+    expect(tokenizer.encodeChat([{ role: 'user', content: 'Hi' }])).toEqual([...expected, ...text]);
+  });
+
+  it("is the same in a scenario's request", async () => {
+    const folder = folderOf('bitnet/autobitlinear', '', true);
+    const { tokenizer, shape } = await openModel(folder, { environment: {} });
+    // The refusal of a request that is too long states the length of its prompt.
+    const requests = [{ prompt: 'Hi', chat: true, at: '1s', tokensMax: shape.contextTokens }];
+    const nodes = { 'layer-server': 1, 'inference-client': 1 };
+    const scenario = {
+      name: 'chat',
+      nodes,
+      inference: { model: folder, requests },
+      expect: [{ sometimes: 'a dead server was replaced' }],
+    };
+    writeFileSync(join(folder, 'chat.yaml'), JSON.stringify(scenario));
+    const { stderr } = await orreryHere(['run', 'chat.yaml'], { folder });
+    expect(stderr).toContain(`its prompt of ${tokenizer.encode('User: Hi').length} tokens`);
+  });
 });
