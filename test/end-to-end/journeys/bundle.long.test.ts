@@ -72,6 +72,14 @@ test('peers: a deployed trainer runs once it is installed, and a scenario gives 
   const train = 'peer training start --model trainer --rounds 6 --rate 0.3 --fresh --data peer';
   expect((await alice.start(train).ended).stderr).toContain('"orrery peer bundle install --tar FILE"');
   expect(hasMarker(alice)).toBe(false);
+  const mistyped = (trainer: string) =>
+    alice.start([...'peer bundle install --tar code.tar --data peer --trainer'.split(' '), trainer]).ended;
+  expect(await mistyped('python3 trian.py')).toMatchObject({
+    exitCode: 3,
+    stderr: expect.stringContaining('trian.py'),
+  });
+  expect((await mistyped('pyton3 train.py')).stderr).toContain('this shell finds no program pyton3');
+  expect((await mistyped('sh train.py')).stderr).toBe('');
   await install(alice, '--tar code.tar');
   await alice.run(train);
   const advice = `the peer's owner has not installed the bundle, and must run: orrery peer bundle install ${root}`;

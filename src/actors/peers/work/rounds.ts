@@ -43,6 +43,7 @@ import {
   entriesOf,
   nameOf,
   newId,
+  noteAttempt,
   put,
   take,
   type Continuation,
@@ -113,8 +114,18 @@ const contributed = continuation('contributed', (node, asked: Asked, reply: Cont
 const inspected = continuation(
   'inspected',
   (node, asked: Asked & { update: BlobRef }, result: Fallible<{ fault: string | null }>) => {
-    if (isError(result)) return resume(node, asked.next, result);
-    if (result.fault === null) return resume(node, asked.next, { update: asked.update });
+    if (isError(result)) {
+      noteAttempt(
+        node,
+        asked.shard.key,
+        `${nameOf(node, asked.shard.key)}: its update was not checked: ${result.reason}`,
+      );
+      return resume(node, asked.next, result);
+    }
+    if (result.fault === null) {
+      noteAttempt(node, asked.shard.key, null);
+      return resume(node, asked.next, { update: asked.update });
+    }
     score(node, asked.shard.key, 'failure');
     node.blame(nameOf(node, asked.shard.key), result.fault);
     leaveOut(node, asked, requestError('invalid', `its update is refused (${result.fault})`));
@@ -122,7 +133,9 @@ const inspected = continuation(
 );
 
 function leaveOut(node: WorkNode, { shard, next }: Asked, error: RequestError): void {
-  put(node, 'absent', shard.key, errorWords(nameOf(node, shard.key), error));
+  const words = errorWords(nameOf(node, shard.key), error);
+  put(node, 'absent', shard.key, words);
+  noteAttempt(node, shard.key, words);
   if (error.code === errorCodes.notFound) sendShardPieces(node, shard, probeLater(shard.key));
   else resume(node, probeLater(shard.key), null);
   resume(node, next, error);
@@ -209,6 +222,7 @@ const merged = continuation(
   'merged',
   (node, { attempt, workers, updates, submitters, ...counted }: Merge, model: Fallible<Evaluated>) => {
     if (node.state.attempt !== attempt) return;
+    noteAttempt(node, node.key, isError(model) && isTransient(model) ? `the merge failed: ${model.reason}` : null);
     if (isError(model)) return isTransient(model) ? endAttempt(node) : halt(node, model.reason);
     const before = node.state.training!;
     const { weights, accuracy, loss } = model;

@@ -121,6 +121,11 @@ export type WorkState = {
   readonly attempt: string | null;
   /** Workers that rounds do not wait for, with the reason. */
   readonly absent: WorkTable<string>;
+  /**
+   * Why the last attempt of a peer failed, until one succeeds. A worker that answers a probe is no longer absent, but
+   * may fail again. This node's own entry is about a merge.
+   */
+  readonly failures?: WorkTable<string>;
   /** Submitted gradients for the next round. */
   readonly submitted: readonly (Update & { readonly submitter: Submitter })[];
   readonly problem: string | null;
@@ -209,6 +214,12 @@ export function take<Name extends TableName>(
   const { [key]: entry, ...others } = node.state[table] as WorkTable<unknown>;
   if (entry !== undefined) change(node, { [table]: others });
   return entry as WorkState[Name][string] | undefined;
+}
+
+/** Notes why the attempt of a peer has failed. Null stands for a success. */
+export function noteAttempt(node: WorkNode, key: string, failure: string | null): void {
+  const { [key]: before = null, ...others } = node.state.failures ?? {};
+  if (failure !== before) change(node, { failures: failure === null ? others : { ...others, [key]: failure } });
 }
 
 /** The entries whose keys begin with `prefix`, without it, in the order of the keys. */

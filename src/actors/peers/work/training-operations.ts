@@ -106,9 +106,11 @@ const statusFields = {
 };
 
 function statusOf(node: WorkNode): ValueMap {
-  const { training, dataset, curve, absent, problem } = node.state;
+  const { training, dataset, curve, absent, failures = {}, problem } = node.state;
   const { phase = 'idle', round = 0, rounds = 0 } = training ?? {};
-  const absences = remoteShards(node).flatMap(({ key }) => absent[key] ?? []);
+  const failureOf = (key: string): string[] =>
+    phase === 'running' && key in failures ? [`${failures[key]}, and a new attempt follows`] : [];
+  const obstacles = [...failureOf(node.key), ...remoteShards(node).flatMap(({ key }) => absent[key] ?? failureOf(key))];
   return {
     phase,
     round,
@@ -117,7 +119,7 @@ function statusOf(node: WorkNode): ValueMap {
     parameters: training === null ? 0 : parametersOf(training.settings),
     dataset: dataset?.name ?? null,
     workers: remoteShards(node).map(({ key }) => nameOf(node, key)),
-    problem: problem ?? (absences.slice(0, 3).join('; ') || null),
+    problem: problem ?? (obstacles.slice(0, 3).join('; ') || null),
   };
 }
 
@@ -236,7 +238,7 @@ const trainingStart = operation({
     if (obstacle !== undefined) return node.decline(id, obstacle);
 
     const request = { id, rounds, timeoutSeconds };
-    change(node, { absent: {}, problem: null });
+    change(node, { absent: {}, problem: null, ...(node.state.failures && { failures: {} }) });
     if (unbuilt === undefined && before?.settings.hidden === settings.hidden) {
       change(node, { training: { ...before, ...planRounds(node, settings, request), rounds: before.round + rounds } });
       saveThen(node, 'training', node.state.training, statusSaved(id));

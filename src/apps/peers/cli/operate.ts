@@ -1,4 +1,5 @@
 /** `orrery peer …`: sends one operation to the running peer, and prints its result. */
+import { spawnSync } from 'node:child_process';
 import { createReadStream } from 'node:fs';
 import type { Command } from 'commander';
 import { printable, printableJson } from '../../../kernel/text/plain-words.ts';
@@ -6,6 +7,7 @@ import { keepEarlierContent, isReplaceable, type FileKind } from '../../../platf
 import { FolderRefused, orRefuse } from '../../../platform/refused.ts';
 import { shellWord } from '../../../platform/user-shell.ts';
 import { replaceFile } from '../../../platform/whole-file.ts';
+import { readCommandNeeds } from '../../../protocols/peers/bundles/trainer-command.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../terminal/terminal.ts';
 import { writeResultBeside } from '../../learning/cli/result-file.ts';
@@ -72,11 +74,12 @@ export function printPage(flags: PeerFlags, terminal: Terminal): Promise<number>
 }
 
 export function operate(operation: string, command: Command, terminal: Terminal): Promise<number> {
-  const flags = command.opts<PeerFlags & { out?: string }>();
+  const flags = command.opts<PeerFlags & { out?: string; trainer?: string }>();
   return reporting(flags, terminal, async () => {
     const { call } = runningPeer(flags, terminal);
     const result = { ...(await call(operation, await inputOf(command, terminal), terminal.interrupted)) };
-    const { out, json } = flags;
+    const { out, json, trainer } = flags;
+    if (operation === 'bundle.install' && trainer !== undefined) warnOfMissingProgram(trainer, terminal);
     for (const field of fileFields.filter((name) => name in result)) {
       const bytes = Buffer.from(result[field] as string, 'base64');
       if (out !== undefined) save(out, field, bytes, terminal);
@@ -87,6 +90,18 @@ export function operate(operation: string, command: Command, terminal: Terminal)
     const lines = operation === 'model.get' ? await reportModel(result, out, terminal) : resultLines(result);
     for (const line of json === true ? [printableJson(result)] : lines) terminal.result(line);
   });
+}
+
+/** Only a warning, because the peer may have been started with another PATH than this command. */
+function warnOfMissingProgram(command: string, { words }: Terminal): void {
+  const { program } = readCommandNeeds(command);
+  if (program === undefined) return;
+  const { status } = spawnSync('sh', ['-c', 'command -v -- "$0"', program], { stdio: 'ignore' });
+  if (status === 0 || status === null) return;
+  words(
+    `warning: this shell finds no program ${program}. If the peer does not find it either, every training will fail: ` +
+      'install the bundle again with the right command.',
+  );
 }
 
 /** Writes a coordinator's result beside the saved model, and gives the lines for a terminal. */

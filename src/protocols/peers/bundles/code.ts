@@ -14,6 +14,7 @@ import { faultOfModelName, trainerModel, type Installed } from '../../learning/l
 import { rootOf } from './acts.ts';
 import { refusalWords } from './limits.ts';
 import { readTar, writeTar, type BundleFile } from './tar.ts';
+import { readCommandNeeds } from './trainer-command.ts';
 
 /** What runs of a bundle: the command of a trainer, or the path of a TypeScript model among its files. */
 export type BundleEntry = { readonly trainer: string } | { readonly model: string };
@@ -56,12 +57,26 @@ function readFiles(archive: Uint8Array): BundleFile[] {
   }
 }
 
+function checkScript(command: string, files: readonly BundleFile[]): void {
+  const { program, file } = readCommandNeeds(command);
+  if (file === undefined) return;
+  // Interpreters also run a folder, and Node adds a missing ending.
+  const prefixes = [`${file}/`, ...(program?.endsWith('node') === true ? [`${file}.`] : [])];
+  const paths = files.map(({ path }) => path);
+  if (paths.some((path) => path === file || prefixes.some((prefix) => path.startsWith(prefix)))) return;
+  const ending = /\.\w+$/u.exec(file)?.[0] ?? '';
+  const alike = paths.filter((path) => path.endsWith(ending));
+  const shown = (alike.length > 0 ? alike : paths).slice(0, 5).join(', ');
+  throw new TaskRefused(`the command runs ${file}, which the bundle lacks: name one of its files, such as ${shown}`);
+}
+
 /** Gives the digest of a tar archive, and the archive as a receiver stores it. Runs nothing. Throws `TaskRefused`. */
 export function inspectBundle(
   tar: Uint8Array,
   entry: BundleEntry,
 ): { readonly digest: string; readonly archive: Uint8Array } {
   const files = readFiles(tar);
+  if ('trainer' in entry) checkScript(entry.trainer, files);
   if ('model' in entry && !files.some(({ path }) => path === entry.model)) {
     const modules = files.map(({ path }) => path).filter(isModulePath);
     const others = modules.length === 0 ? 'nor any other TypeScript file' : `but ${modules.slice(0, 5).join(', ')}`;

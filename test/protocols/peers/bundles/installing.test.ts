@@ -106,6 +106,37 @@ test('a bundle runs only once it is installed, and the waiting training then goe
   ]);
 });
 
+test('a command whose script the bundle lacks is refused, and the earlier installation stays', () => {
+  const network = installed();
+  const install = (trainer: string): ValueMap =>
+    network.ask('bob', 'bundle.install', { digest: network.digest, trainer });
+  expect(() => install('python3 trian.py')).toThrow(
+    'runs trian.py, which the bundle lacks: name one of its files, such as train.py',
+  );
+  for (const trainer of [
+    'python3 train',
+    'A=1 /usr/bin/python3.11 -u src/train.py --fast',
+    './train.sh',
+    'sh run.sh && x',
+  ]) {
+    expect(() => install(trainer), trainer).toThrow('which the bundle lacks');
+  }
+  expect(network.train()).toEqual(trainedWith('first'));
+
+  const possible = [
+    'python3 -u ./train.py --out new.py',
+    'python3 -m train',
+    'python3 models',
+    'python3 /elsewhere/train.py',
+    'python3 "$SCRIPT"',
+    'node models/svm',
+    'cd models && node svm.ts',
+    'python3 old.py || python3 train.py',
+    'touch new.py && python3 train.py',
+  ];
+  for (const trainer of possible) expect(install(trainer), trainer).toMatchObject({ state: 'ready' });
+});
+
 test('an installation outlasts a restart, and so does its withdrawal', () => {
   const network = installed();
   network.start('bob');

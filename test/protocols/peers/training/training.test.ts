@@ -1,8 +1,9 @@
 /** The six operations of learning, with failing and lying peers. */
-import { beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import type { CurvePoint } from '../../../../src/actors/peers/work/state.ts';
 import { predictorOf } from '../../../../src/apps/learning/cli/data/table-model.ts';
 import { decode, encode, type ValueMap } from '../../../../src/kernel/codec.ts';
+import { deviceFailed, TaskRefused } from '../../../../src/kernel/node/tasks.ts';
 import type { BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import { startBackend } from '../../../../src/ml/backend.ts';
 import { bytesOfFloats } from '../../../../src/ml/floats.ts';
@@ -15,6 +16,7 @@ import {
   requestsEndOnce,
   roundsOnlyGrow,
 } from '../../../../src/protocols/peers/training/invariants.ts';
+import { inspectTask, nextModelTask } from '../../../../src/protocols/peers/training/tasks.ts';
 import { signPacket, verifyPacket } from '../../../../src/protocols/peers/ueps/acts.ts';
 import { session, WorkNetwork } from '../../../support/networks/work-network.ts';
 import { observed } from '../../../support/simulations/observations.ts';
@@ -157,6 +159,30 @@ test('the nearest willing peers become workers', () => {
   });
 });
 
+test.each([
+  ['peers.locate', { peer: 'bob', hops: 3, km: 120 }, 'peers.nearest'],
+  ['work.authorize', { peer: 'bob' }, 'work.status'],
+  ['work.stop', {}, 'work.status'],
+  ['dataset.distribute', { samples: 40 }, 'training.status'],
+])('%s is answered only once it is on the disk, and outlasts a restart', (operation, input, reading) => {
+  const create = (): WorkNetwork => new WorkNetwork('ann', ['bob']);
+  const network = create();
+  const read = (): unknown => {
+    const { state, authorized, dataset, peers = [] } = network.ask('ann', reading);
+    return [state, authorized, dataset, (peers as ValueMap[]).map(({ hops, km }) => [hops, km])];
+  };
+  const before = read();
+  network.ask('ann', operation, input);
+  const after = read();
+  expect(after).not.toEqual(before);
+  network.start('ann');
+  expect(read()).toEqual(after);
+
+  const full = create();
+  full.fullDisks.add('ann');
+  expect(() => full.ask('ann', operation, input)).toThrow('diskFull');
+});
+
 test('restarts, a lost shard, a pause, a full disk and a stop change neither the model nor the curve', () => {
   const calm = started(['bob'], 6);
   const expected = [statusAfter(calm, 20), weightsOf(calm)];
@@ -201,6 +227,39 @@ test('a silent worker delays one round, and takes part again when it returns', (
   expect(statusAfter(network, 4).curve.at(-1)).toMatchObject({ round: 9, updates: 2 });
   network.alter = (message) => message;
   expect(statusAfter(network, 10).curve.at(-1)).toMatchObject({ round: 60, updates: 3 });
+});
+
+/** The problems of a training that must stay at round 0, in 200 statuses over 20 seconds. */
+function problemsOfStandstill(network: WorkNetwork): unknown[] {
+  const statuses = Array.from({ length: 200 }, () => statusAfter(network, 0.1));
+  expect(statuses.at(-1)).toMatchObject({ phase: 'running', round: 0 });
+  return [...new Set(statuses.map(({ problem }) => problem))];
+}
+
+test('the status keeps naming a worker that answers every probe and fails every round', () => {
+  const network = started(['bob'], 2);
+  network.alter = (message) => (message.kind === 'Gradient' ? undefined : message);
+  network.run(4);
+  const [failure, ...others] = problemsOfStandstill(network);
+  expect(failure).toMatch(/^bob: /u);
+  expect(others).toEqual([`${failure}, and a new attempt follows`]);
+  network.alter = (message) => message;
+  expect(statusAfter(network, 10)).toMatchObject({ phase: 'finished', problem: null });
+});
+
+test.each([
+  [nextModelTask, /^the merge failed: /u],
+  [inspectTask, /^bob: its update was not checked: /u],
+])("the status names a task that keeps failing on the coordinator's device", (task, words) => {
+  const network = started(['bob'], 60);
+  const failing = vi.spyOn(task, 'run').mockImplementation(() => {
+    throw new TaskRefused(deviceFailed);
+  });
+  onTestFinished(() => failing.mockRestore());
+  network.run(1);
+  expect(problemsOfStandstill(network)).toEqual([expect.stringMatching(words)]);
+  failing.mockRestore();
+  expect(statusAfter(network, 1)).toMatchObject({ phase: 'running', problem: null });
 });
 
 test.each(['ann', 'bob'])('a worker that cannot be dialled calls back after a restart of %s', (name) => {
