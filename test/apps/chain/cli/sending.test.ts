@@ -35,6 +35,22 @@ it('after a time-out the printed flags repeat a transfer without doubling it', a
   expect((await served.chain('account', 'bob')).json).toMatchObject({ balance: '601' });
 });
 
+it('a transaction that stays pending is submitted again after every ten polls', async () => {
+  const served = await ServedLedger.open();
+  served.isLive = false;
+  const pollsAfter: number[] = [];
+  served.forgeries['chain.submit'] = (result) => {
+    if (pollsAfter.push(0) === 3) served.finalize();
+    return result;
+  };
+  served.forgeries['chain.prove'] = (result) => {
+    if (pollsAfter.length > 0) pollsAfter.push(pollsAfter.pop()! + 1);
+    return result;
+  };
+  expect(await served.chain(...pay, '--timeout', '500')).toMatchObject({ exitCode: 0, json: { status: 'final' } });
+  expect(pollsAfter.slice(0, -1)).toEqual([10, 10]);
+});
+
 it('a validator that claims a high block and shows an old state gets no transfer reported twice, and renews no checkpoint', async () => {
   const served = await ServedLedger.open();
   const mine = served.file('mine.json');
