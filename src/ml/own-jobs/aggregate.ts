@@ -3,7 +3,7 @@ import { compareNodeIds } from '../../kernel/ids.ts';
 import type { TaskContext } from '../../kernel/node/tasks.ts';
 import { warnOnce } from '../../kernel/user-code/user-calls.ts';
 import type { WeightedUpdate } from '../merging/merge.ts';
-import { refusalOf } from '../rules/aggregation-rule.ts';
+import { refusalOf, scoresModels } from '../rules/aggregation-rule.ts';
 import { ruleOfRound } from '../tasks/rule-merging.ts';
 import type { OwnJobInput } from './job-input.ts';
 import {
@@ -66,6 +66,9 @@ export function aggregateTensors(
 ): Named | undefined {
   if (rule.name === 'fltrust') {
     throw new Error('FLTrust compares updates of the whole model with its own: use the job merge, or another rule');
+  }
+  if (scoresModels(rule)) {
+    throw new Error("the scenario's rule calls score, which needs a whole model: use the job merge, or another rule");
   }
   const parts = Array.from(given, ({ from, tensors, samples = 1 }) => {
     if (typeof from !== 'string') throw new Error('each part of aggregate needs its sender: write { from, tensors }');

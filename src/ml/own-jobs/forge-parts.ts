@@ -151,8 +151,9 @@ class PartsForger {
     const vectors = honest.map((vector) => vector && write(vector));
     const { origin: _, defence, ...common } = withHonest(this.#input, vectors) as Input;
     const weights = write(origin ?? new Float32Array(own.length));
-    // FLTrust trains the whole model, so it never aggregates tensors.
-    const rule = defence?.rule['name'] === 'fltrust' ? { name: 'mean' } : defence?.rule;
+    // A rule with root rows trains or scores the whole model, so it never aggregates tensors.
+    const rule =
+      defence?.rule['name'] === 'fltrust' || defence?.rule['root'] !== undefined ? { name: 'mean' } : defence?.rule;
     const forged = this.#forge({
       ...common,
       model: makeFlatModel(own.length),

@@ -22,6 +22,7 @@ import { leastDiameterSubset } from './minimum-diameter.ts';
 import { monna } from './monna.ts';
 import { bucketMeans, clipAdaptively, clipToNorm, mixNeighbours } from './pre-aggregation.ts';
 import { RootTraining } from './root-training.ts';
+import { ServerRows } from './server-score.ts';
 import { signGuard } from './sign-guard.ts';
 import { averageLeastVarying, divideAndConquer, droppedBy, filterByCovariance } from './spectral-rules.ts';
 import { trimmedMean } from './trimmed-mean.ts';
@@ -99,6 +100,8 @@ const RobustRule = Schema.Union([
     module: Schema.String,
     options,
     least: integer(1, limits.nodesMax),
+    /** Given if the rule calls `score`. */
+    root: Schema.optionalKey(ServerRows),
   }),
 ]);
 /** A rule that needs all updates in one place and weighs them alike. */
@@ -354,6 +357,9 @@ function applyStep(
 export function readsRound(rule: AggregationRule): boolean {
   return 'seed' in rule;
 }
+
+/** Whether a user's rule scores models on rows of the server. */
+export const scoresModels = (rule: AggregationRule): boolean => rule.name === 'file' && rule.root !== undefined;
 
 export function hasBuckets({ preAggregate = [] }: RobustRule): boolean {
   return preAggregate.some(({ name }) => name === 'bucketing');

@@ -1,5 +1,6 @@
 /** A user's rule in a TypeScript file: what it is given, and the checks of what it returns. */
 import { seedKey } from '../../kernel/draws.ts';
+import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { makeNodeId } from '../../kernel/ids.ts';
 import { TaskRefused } from '../../kernel/node/tasks.ts';
 import { printable, truncated } from '../../kernel/text/plain-words.ts';
@@ -8,7 +9,9 @@ import { asyncMistake, isPromise } from '../../kernel/user-code/user-calls.ts';
 import { copyOf } from '../../kernel/values/plain-values.ts';
 import { coordinateMax, isMergeable } from '../merging/merge.ts';
 import { drawBetween, streamOf } from '../streams.ts';
-import { checkMemory, type RuleMemory } from './rule-memory.ts';
+import { dot } from './geometry.ts';
+import { checkMemory, encodeMemory, isEmptyMemory, type RuleMemory } from './rule-memory.ts';
+import { makeScore, refuseScore, ScoreRefused, type Score } from './server-score.ts';
 
 /** What an aggregation rule knows of a round besides its updates. */
 export interface OwnRuleContext {
@@ -42,7 +45,35 @@ export interface OwnRuleContext {
  */
 export type OwnRule = (updates: Float32Array[], context: OwnRuleContext) => ArrayLike<number>;
 
-/** Calls the rule of a file with copies, which it may change. Throws `TaskRefused` unless it returns a valid update. */
+/**
+ * An `OwnRule` that needs `memory` or `score`, which are not optional in its context. `Memory` is the type of what it
+ * remembers. Each field of that is missing until the rule sets it.
+ *
+ * @example
+ * ```ts
+ * import type { ServerRule } from 'orrery/ml';
+ *
+ * // Takes the update with the lowest loss, and skips a round that would not beat the best loss so far.
+ * export const aggregate: ServerRule<{ best: number }> = (updates, { memory, score }) => {
+ *   const losses = updates.map((update) => score(update).loss);
+ *   const lowest = Math.min(...losses);
+ *   if (lowest >= (memory.best ?? Infinity)) return updates[0]!.fill(0);
+ *   memory.best = lowest;
+ *   return updates[losses.indexOf(lowest)]!;
+ * };
+ * ```
+ */
+export type ServerRule<Memory extends RuleMemory = RuleMemory> = (
+  updates: Float32Array[],
+  context: Required<Omit<OwnRuleContext, 'memory'>> & { readonly memory: Partial<Memory> },
+) => ArrayLike<number>;
+
+const scoreWithoutServer = refuseScore('there are no rows of a server here: try the rule in a scenario');
+
+/**
+ * Calls the rule of a file with copies, which it may change, and with the memory itself. Throws `TaskRefused` unless it
+ * returns a valid update, and leaves a memory that can be stored.
+ */
 export function runOwnRule(
   file: string,
   exports: ModuleExports,
@@ -57,20 +88,25 @@ export function runOwnRule(
   if (rule.constructor.name === 'AsyncFunction') {
     throw new TaskRefused(`the rule of ${file} must return at once: remove "async"`);
   }
-  const { weights, lastAggregate, options, round } = context;
+  const { weights, lastAggregate, options, round, memory = {}, score = scoreWithoutServer } = context;
   const copies = { weights: weights.slice(), lastAggregate: lastAggregate?.slice(), options: { ...options } };
   const where = `the rule of ${file}, given ${updates.length} updates in round ${round},`;
+  const given = { ...context, ...copies, memory, score, senders: copyOf(context.senders) };
   let result: unknown;
   try {
     result = rule(
       updates.map((update) => update.slice()),
-      { ...context, ...copies, senders: copyOf(context.senders) },
+      given,
     );
   } catch (error) {
+    if (error instanceof ScoreRefused) throw new TaskRefused(`${where} ${error.message}`);
     throw new TaskRefused(`${where} threw ${truncated(printable(String(error)), 200)}`);
   }
   if (isPromise(result)) throw new TaskRefused(asyncMistake(`the rule of ${file}`).message);
-  if (context.memory !== undefined) checkMemory(context.memory, where);
+  if (given.memory !== memory) {
+    throw new TaskRefused(`${where} replaced context.memory: change that object in place, as in memory.count = 1`);
+  }
+  checkMemory(memory, where);
   return checkedUpdate(result, weights.length, where);
 }
 
@@ -104,33 +140,45 @@ export function leastOfOwnRule({ file, byzantine }: Settings, { leastUpdates = 1
   throw new TaskRefused(`leastUpdates(${byzantine}) of ${file} gave ${found}: expected a whole number from 1`);
 }
 
-/** Runs a rule twice on the same random updates. Throws `TaskRefused` if it fails, or if the results differ. */
+/**
+ * Runs a rule twice on the same random updates, and a rule with a memory for a second round too. Says whether it has
+ * called `score`, which has no rows here. Throws `TaskRefused` if the rule fails, or if the results differ.
+ */
 export function tryOwnRule(
   { file, byzantine, options }: Settings,
   exports: ModuleExports,
   trial: { count: number; dimensions: number; hasSenders: boolean },
-): void {
+): { readonly callsScore: boolean } {
   const stream = streamOf(seedKey(1, 0));
   const weights = new Float32Array(trial.dimensions).map(() => drawBetween(stream, -0.1, 0.1));
   const updates = Array.from({ length: trial.count }, () => weights.map((weight) => weight * stream()));
-  const run = (): Float32Array =>
-    runOwnRule(file, exports, updates, {
-      byzantine,
-      options,
-      weights,
-      round: 1,
-      lastAggregate: undefined,
-      memory: {},
-      random: streamOf(seedKey(2, 0)),
-      senders: trial.hasSenders
-        ? updates.map((_, place) => ({ worker: makeNodeId('worker', place), samples: 100 }))
-        : [],
-    });
-  const first = run();
-  const second = run();
-  if (first.every((value, index) => value === second[index])) return;
+  const senders = trial.hasSenders
+    ? updates.map((_, place) => ({ worker: makeNodeId('worker', place), samples: 100 }))
+    : [];
+  let callsScore = false;
+  // The model of the trial improves as its weights grow, which every one of its updates makes them do.
+  const score: Score = makeScore(trial.dimensions, (update) => {
+    callsScore = true;
+    const moved = update === undefined ? weights : weights.map((weight, index) => weight + update[index]!);
+    const loss = 1 / (1 + dot(moved, moved) / dot(weights, weights));
+    return { loss, accuracy: 1 - loss };
+  });
+
+  const run = (): { results: Float32Array[]; memory: Uint8Array } => {
+    const memory = {};
+    const shared = { byzantine, options, weights, senders, memory, score };
+    const runRound = (round: number, lastAggregate?: Float32Array): Float32Array =>
+      runOwnRule(file, exports, updates, { ...shared, round, lastAggregate, random: streamOf(seedKey(1 + round, 0)) });
+    const first = runRound(1);
+    const results = isEmptyMemory(memory) ? [first] : [first, runRound(2, first)];
+    return { results, memory: encodeMemory(memory) };
+  };
+  const [one, other] = [run(), run()];
+  const isSame = (result: Float32Array, round: number): boolean =>
+    result.every((value, index) => value === other.results[round]?.[index]);
+  if (one.results.every(isSame) && equalBytes(one.memory, other.memory)) return { callsScore };
   throw new TaskRefused(
     `the rule of ${file} gave two results for the same updates, so the committee could not agree: ` +
-      'keep no state between calls, and draw with context.random()',
+      'keep state only in context.memory, and draw with context.random()',
   );
 }

@@ -26,6 +26,7 @@ import { addUp } from '../training/held-out-sums.ts';
 import { operationsOfCoding } from './compressed-updates.ts';
 import { applyMean } from './merging-tasks.ts';
 import { aggregateByRule, workOfRule } from './rule-merging.ts';
+import { joinState, splitState } from './stored-memory.ts';
 import { readVector } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { Blob, Round } from './task-inputs.ts';
@@ -46,6 +47,8 @@ const CombineInput = Schema.Struct({
   /** The weights of the merge before this one, from which centered clipping derives its centre; null at first. */
   before: Schema.NullOr(Blob),
   rule: AggregationRule,
+  /** The memory of a user's rule, as an earlier merge gave it. */
+  memory: Schema.optionalKey(Blob),
   round: Round,
   parts: Schema.Array(Part).check(Schema.isMaxLength(limits.nodesMax)),
 });
@@ -58,6 +61,8 @@ type Rejection = DeltaFault | 'wrongSize' | 'wrongSamples' | 'malformed';
 export type Combined = {
   readonly update: BlobRef;
   readonly weights: BlobRef;
+  /** Present if a user's rule remembers something. */
+  readonly memory?: BlobRef;
   readonly samples: number;
   readonly counted: readonly number[];
   readonly rejected: readonly { readonly index: number; readonly reason: Rejection }[];
@@ -103,7 +108,7 @@ function aggregate(
   input: CombineInput,
   updates: readonly WeightedUpdate[],
   context: TaskContext,
-): Pick<Combined, 'update' | 'weights'> {
+): Pick<Combined, 'update' | 'weights' | 'memory'> {
   const { model, rule } = input;
   const write = (vector: Float32Array): BlobRef => context.write(bytesOfFloats(vector));
   if (rule.name === 'mean') {
@@ -111,9 +116,11 @@ function aggregate(
     const sum = sumUpdates(updates, parameterCount(model), unit === 1 ? undefined : unit);
     return { update: write(new Float32Array(meanOf(sum))), weights: applyMean(input, sum, context).weights };
   }
-  const change = aggregateByRule(rule, input, updates, context);
+  const { memory } = splitState(input.memory ?? null, context);
+  const change = aggregateByRule(rule, { ...input, memory }, updates, context);
   const weights = applyUpdate(model, readVector(model, input.weights, 'weights', context), change);
-  return { update: write(change), weights: write(weights) };
+  const stored = joinState(undefined, memory, context);
+  return { update: write(change), weights: write(weights), ...(stored && { memory: stored }) };
 }
 
 function combine(input: CombineInput, context: TaskContext): Combined {

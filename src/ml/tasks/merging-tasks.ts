@@ -33,8 +33,9 @@ import { kernelsRunHere } from '../training/kernel-memory.ts';
 import { applySums, applyUpdates, isChunked, writeSumOfUpdates, type WrittenSum } from './chunked-sums.ts';
 import { operationsOfCoding, readUpdate, updateOrFault, type UpdateForm } from './compressed-updates.ts';
 import { stepByProcess } from './process-step.ts';
-import { aggregateByRule, aggregateReports, workOfRule } from './rule-merging.ts';
+import { aggregateByRule, aggregateReports, workOfRule, type RuleInput } from './rule-merging.ts';
 import { lastAggregateOf, stepServer, type NextModel, type StepInput } from './server-step.ts';
+import { joinState, splitState } from './stored-memory.ts';
 import { readSum, readVector, writeSum } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { ApplySumInput, MergeInput, MergeSumsInput, UpdatesInput } from './task-inputs.ts';
@@ -154,6 +155,20 @@ export function applyMean(input: StepInput, sum: PartialSum, context: TaskContex
 export function applyRule(
   rule: RobustRule,
   input: Omit<typeof MergeInput.Type, 'updates'>,
+  updates: readonly WeightedUpdate[],
+  context: TaskContext,
+): NextModel {
+  if (rule.name !== 'file') return stepByRule(rule, input, updates, context);
+  const { state, memory } = splitState(input.state ?? null, context);
+  const next = stepByRule(rule, { ...input, state, memory }, updates, context);
+  const joined = joinState(next.state, memory, context);
+  return joined === undefined ? next : { ...next, state: joined };
+}
+
+/** Here `state` is that of the strategy alone, in the input and in the result. */
+function stepByRule(
+  rule: RobustRule,
+  input: Omit<typeof MergeInput.Type, 'updates'> & Pick<RuleInput, 'memory'>,
   updates: readonly WeightedUpdate[],
   context: TaskContext,
 ): NextModel {

@@ -132,7 +132,7 @@ const serverFields = {
   serverRate: Schema.optionalKey(Schema.Finite),
   /** See `PartialSum`. */
   samplesUnit: Schema.optionalKey(integer(1, samplesUnitMax)),
-  /** Null before the first step. */
+  /** Null before the first step. It also holds the memory of a user's rule: see stored-memory.ts. */
   state: Schema.optionalKey(Schema.NullOr(Blob)),
 } as const;
 

@@ -16,8 +16,14 @@ type DeliveryRecord = Omit<RoundModel, 'predict'> & {
 };
 
 /** The first weights change with the model and the seed, and the test rows with the data. More rounds change neither. */
-function identifyTraining({ firstWeights, test }: PreparedTraining): string {
+export function identifyTraining({ firstWeights, test }: PreparedTraining): string {
   return [firstWeights, test].map((blob) => shortNameOf(blob?.blob ?? '')).join(' ');
+}
+
+/** Throws for a record of another training, from which a node must not go on. `what` is what the record holds. */
+export function refuseOtherTraining(what: string): never {
+  const why = `its records have ${what} of a training with other data or other first weights`;
+  throw new Error(`this node cannot go on, because ${why}: give it an empty data folder, or its earlier scenario`);
 }
 
 /** The record that a delivery writes. */
@@ -38,8 +44,7 @@ export function readDeliveryRecords(training: PreparedTraining, records: ValueMa
     if (record === undefined) return { round: 0, weights: training.firstWeights };
     const { round, weights, predict } = record;
     if (record.training === identifyTraining(training)) return { round, weights, ...(predict && { predict }) };
-    const why = 'its records have a model of a training with other data or other first weights';
-    throw new Error(`this node cannot go on, because ${why}: give it an empty data folder, or its earlier scenario`);
+    return refuseOtherTraining('a model');
   };
   const named = Object.keys(records).filter((key) => key.startsWith(keys.namedPrefix));
   return {

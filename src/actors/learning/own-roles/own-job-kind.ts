@@ -1,9 +1,16 @@
 /** What the task of a user's own job or predictor gets, and what such a job observes and tells its role. */
 import { ownJobPrefix, type OwnJobInput, type RowSet } from '../../../ml/own-jobs/job-input.ts';
 import type { OwnJobResult } from '../../../ml/own-jobs/job-task.ts';
+import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { chooseSettings, findDrawName, findPackedForm, findRows, isOfShare, observeDone } from './job-node.ts';
 import type { JobLabel, JobNode, LearningJobKind, PlannedTask } from './job-runner.ts';
 import type { JobSettings, OwnPrediction } from './job-types.ts';
+
+/** Only testers have the root rows, and no own job can use a rule that needs them. */
+function withoutRootRows(rule: AggregationRule): AggregationRule {
+  if (rule.name === 'fltrust') return { name: 'fltrust', byzantine: 0 };
+  return rule.name === 'file' && rule.root !== undefined ? { ...rule, root: { ...rule.root, data: null } } : rule;
+}
 
 /** The request of a user's job. */
 export type OwnRequest = JobLabel & JobSettings & OwnPrediction & { readonly on?: RowSet };
@@ -35,8 +42,7 @@ export function planOwnJob(node: JobNode, request: OwnRequest, delivers?: OwnJob
     rows: on && findRows(node, job, on),
     ...(party !== undefined && !hasWholeRows && { party: { ...party, labelsAt: labelsAt! } }),
     settings: { ...hyperparameters, ...(steps !== undefined && { steps }) },
-    // Only testers have the root rows of FLTrust, and no own job can use that rule.
-    rule: aggregate.name === 'fltrust' ? { name: 'fltrust', byzantine: 0 } : aggregate,
+    rule: withoutRootRows(aggregate),
     ...(delivers && { delivers }),
   };
   return { task: ownJobPrefix + job, input };

@@ -7,7 +7,7 @@ import { freezeRich, readOnlyFromPlain } from '../../../kernel/values/read-only.
 import { toPlain } from '../../../kernel/values/rich-values.ts';
 import { memoizeByIdentity } from '../../protocols/remembered.ts';
 import { save } from '../define.ts';
-import { splitRecords, type JobContext } from '../jobs.ts';
+import { recallJobs, splitRecords, type JobContext } from '../jobs.ts';
 import { makeSpeaker, type EventHandler, type HandlerStep, type RoleFacts, type Transition } from './context.ts';
 import { unknownName } from './mistakes.ts';
 import type { AfterSave, RoleNode, RoleTypes } from './node-types.ts';
@@ -142,6 +142,7 @@ export function checkDiskNames(owner: string, disk: object): void {
 export function makeRestoreHandler({ start }: AnyParts, role: RoleFacts): EventHandler {
   checkDiskNames(role.owner, role.disk);
   return (node, event, step) => {
+    recallJobs(role.jobs, step, event);
     const { records, damaged } = readDisk(role, step.state, event);
     return start?.(node, records, damaged);
   };

@@ -38,9 +38,10 @@ function describeRows(section: Section): string[] {
   if (publicSamples !== undefined) {
     sentences.push(`Every node gets the ${counted(publicSamples, 'public row')} with all columns and labels.`);
   }
-  if (aggregate.name === 'fltrust' && aggregate.root !== undefined && testers.length > 0) {
+  if ('root' in aggregate && aggregate.root !== undefined && testers.length > 0) {
     const root = counted(aggregate.root.samples, 'root row');
-    sentences.push(`For FLTrust, ${who} also gets ${root}, which are drawn from the training rows of all learners.`);
+    const use = aggregate.name === 'file' ? `the rule of ${aggregate.file}` : 'FLTrust';
+    sentences.push(`For ${use}, ${who} also gets ${root}, which are drawn from the training rows of all learners.`);
   }
   return sentences;
 }

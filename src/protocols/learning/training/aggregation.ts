@@ -12,6 +12,7 @@ import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
 import { TaskRefused } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { isModulePath } from '../../../kernel/user-code/modules.ts';
+import { warnOnce } from '../../../kernel/user-code/user-calls.ts';
 import { decodeDataset, encodeDataset, selectSamples } from '../../../ml/data/dataset.ts';
 import { parameterCount, type Model } from '../../../ml/models/models.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
@@ -32,6 +33,7 @@ import {
 import { leastOfOwnRule, tryOwnRule } from '../../../ml/rules/own-rule.ts';
 import type { RootTraining } from '../../../ml/rules/root-training.ts';
 import { excessOf } from '../../../ml/rules/rule-work.ts';
+import type { ServerRows } from '../../../ml/rules/server-score.ts';
 import type { LocalOptions } from '../../../ml/strategies/schedules.ts';
 import { permutation, streamOf } from '../../../ml/streams.ts';
 import { countQuorum } from './rules.ts';
@@ -85,7 +87,10 @@ export const aggregationOptionFields = {
     Schema.String,
     'MoNNA: the worker whose update is trusted; by default the one nearest to the median.',
   ),
-  rootSamples: optional(between(1, 1_000_000), 'FLTrust: samples of the root data set; 100 by default.'),
+  rootSamples: optional(
+    between(1, 1_000_000),
+    'Rows of the server, for FLTrust and for `score` in a rule of your own; 100 by default.',
+  ),
   aggregateOptions: optional(aggregationFields.options, 'What the rule of a TypeScript file gets as its options.'),
 } as const;
 
@@ -119,6 +124,8 @@ interface Training extends LocalOptions {
   readonly seed: number;
   readonly model: Model;
   readonly train: BlobRef | null;
+  readonly privacy?: unknown;
+  readonly consent?: unknown;
 }
 
 type Input = PrepareInput & { readonly read: (written: BlobRef) => Uint8Array };
@@ -147,7 +154,7 @@ export function prepareAggregation(
   if (excess !== undefined) throw new SectionRefused(excess, ['aggregate']);
   if (rule.name === 'monna') refuseUntrustable(rule, input.counts['worker'] ?? 0);
   if (rule.name === 'fltrust') return { ...rule, seed, root: writeRootTraining(raw, training, input) };
-  return { ...(rule.name === 'file' ? importAndTryRule(rule, model, updates, input) : rule), seed };
+  return { ...(rule.name === 'file' ? importAndTryRule(rule, raw, training, { ...input, updates }) : rule), seed };
 }
 
 function refuseUntrustable(rule: Extract<RobustRule, { name: 'monna' }>, workers: number): void {
@@ -166,16 +173,26 @@ function refuseUntrustable(rule: Extract<RobustRule, { name: 'monna' }>, workers
   ]);
 }
 
-/**
- * Draws the root data set from the training data. As in the paper, the committee takes about as many steps as a worker.
- */
-function writeRootTraining(
+/** Draws the root data set from the training data, which has `all` rows. */
+function writeRootRows(
   { rootSamples }: RawAggregationOptions,
-  training: Training,
-  { counts, read, write }: Input,
-): RootTraining {
-  const { model, train, seed, rounds, localEpochs, batch, rate, momentum, rateSchedule, optimizer, weightDecay } =
-    training;
+  { train, seed }: Training,
+  { read, write }: Input,
+): { readonly rows: ServerRows; readonly all?: number } {
+  if (train === null) return { rows: { data: null, samples: quadraticSamplesPerWorker } };
+  const dataset = decodeDataset(read(train), 'training set');
+  const all = dataset.labels.length;
+  const samples = rootSamples ?? Math.min(100, all);
+  if (samples > all) {
+    throw new SectionRefused(`${samples} root samples cannot be drawn from ${all} training samples`, ['rootSamples']);
+  }
+  const drawn = [...permutation(all, streamOf(childKey(seedKey(seed, 0), 'root data'))).subarray(0, samples)];
+  return { rows: { samples, data: write(encodeDataset(selectSamples(dataset, drawn))) }, all };
+}
+
+/** How FLTrust trains on the root data set. As in the paper, the committee takes about as many steps as a worker. */
+function writeRootTraining(raw: RawAggregationOptions, training: Training, input: Input): RootTraining {
+  const { model, rounds, localEpochs, batch, rate, momentum, rateSchedule, optimizer, weightDecay } = training;
   if (model.name === 'process') {
     throw new SectionRefused(
       'FLTrust trains at the committee, which runs no trainer process: take another rule or model',
@@ -192,34 +209,56 @@ function writeRootTraining(
     ...(weightDecay !== undefined && { weightDecay }),
     ...(training.rootSteps !== undefined && { localSteps: training.rootSteps }),
   };
-  if (train === null) return { ...options, localEpochs, data: null, samples: quadraticSamplesPerWorker };
-  const dataset = decodeDataset(read(train), 'training set');
-  const all = dataset.labels.length;
-  const samples = rootSamples ?? Math.min(100, all);
-  if (samples > all) {
-    throw new SectionRefused(`${samples} root samples cannot be drawn from ${all} training samples`, ['rootSamples']);
-  }
-  const drawn = [...permutation(all, streamOf(childKey(seedKey(seed, 0), 'root data'))).subarray(0, samples)];
-  const steps = localEpochs * Math.ceil(all / (counts['worker'] ?? 1) / batch);
-  const epochs = Math.min(1_000, Math.max(1, Math.round(steps / Math.ceil(samples / batch))));
-  return { ...options, localEpochs: epochs, samples, data: write(encodeDataset(selectSamples(dataset, drawn))) };
+  const { rows, all } = writeRootRows(raw, training, input);
+  if (all === undefined) return { ...options, localEpochs, ...rows };
+  const steps = localEpochs * Math.ceil(all / (input.counts['worker'] ?? 1) / batch);
+  const epochs = Math.min(1_000, Math.max(1, Math.round(steps / Math.ceil(rows.samples / batch))));
+  return { ...options, localEpochs: epochs, ...rows };
 }
 
-/** Imports a user's rule and tries it, so that its mistakes show before the run. */
+/** Why the server of a training cannot score a model, with the remedy; undefined if it can. */
+function whyNoScore({ model, train, privacy, consent }: Training): string | undefined {
+  const otherRule = 'take a rule without score';
+  if (train === null && model.name !== 'bowl') {
+    return `the server has no rows where all data stay at their sites: ${otherRule}, or simulate with a data set`;
+  }
+  if (model.name === 'process') {
+    return `a merge cannot ask a trainer process: take a built-in model or one in TypeScript, or ${otherRule}`;
+  }
+  const key = privacy === undefined ? consent && 'consent' : 'privacy';
+  if (!key) return undefined;
+  return `the server's rows are copies of training rows, which training.${key} would not cover: remove it, or ${otherRule}`;
+}
+
+/** Only the trial shows whether a rule scores, so the rules for idle keys cannot give this warning. */
+function warnOfIdleRows(file: string): void {
+  const remedy = 'remove the key, or add "export const usesScore = true" if the rule calls score in later rounds';
+  warnOnce(`rootSamples has no effect, because the rule of ${file} does not call score: ${remedy}`);
+}
+
+/** Imports a user's rule and tries it, so that its mistakes show before the run. A rule that scores gets its rows. */
 function importAndTryRule(
   named: Extract<RobustRule, { name: 'file' }>,
-  model: Model,
-  updates: number,
-  input: Input,
+  raw: RawAggregationOptions,
+  training: Training,
+  input: Input & { readonly updates: number },
 ): RobustRule {
+  const { updates } = input;
   const { id, exports } = input.module(named.file);
   try {
     const rule = { ...named, module: id, least: leastOfOwnRule(named, exports) };
     const refusal = refusalOf(rule, updates, 'Byzantine worker');
     if (refusal !== undefined) throw new SectionRefused(refusal, ['byzantine']);
     const count = Math.min(updates, Math.max(rule.least, 4 * rule.byzantine + 3, 50));
-    tryOwnRule(rule, exports, { count, dimensions: parameterCount(model), hasSenders: !hasBuckets(rule) });
-    return rule;
+    const trial = { count, dimensions: parameterCount(training.model), hasSenders: !hasBuckets(rule) };
+    if (!tryOwnRule(rule, exports, trial).callsScore && exports['usesScore'] !== true) {
+      if (raw.rootSamples !== undefined) warnOfIdleRows(named.file);
+      return rule;
+    }
+
+    const why = whyNoScore(training);
+    if (why !== undefined) throw new TaskRefused(`the rule of ${named.file} calls score, but ${why}`);
+    return { ...rule, root: writeRootRows(raw, training, input).rows };
   } catch (error) {
     throw error instanceof TaskRefused ? new SectionRefused(error.message, ['aggregate']) : error;
   }

@@ -7,6 +7,8 @@ import { limits } from '../../../kernel/limits.ts';
 import { packedSumBytesMax } from '../../../ml/merging/packed-sums.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { contributionLength } from '../../../ml/privacy/contribution.ts';
+import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import { storedMemoryBytesMax } from '../../../ml/tasks/stored-memory.ts';
 import { broadcastBytesMax, stateBytesMax } from '../../../ml/training/attachments.ts';
 import type { PrivateOptions } from '../private-training/options.ts';
 import { largestBodyOf, tablesBytesMax } from '../secure-sum/options.ts';
@@ -18,7 +20,7 @@ import { vectorsOfUpdate, type StrategyOptions } from './strategy.ts';
 type Learned = Pick<LearningOptions, 'model' | 'train'> &
   StrategyOptions &
   CompressionOptions &
-  Pick<PrivateOptions, 'secureAggregation'>;
+  Pick<PrivateOptions, 'secureAggregation'> & { readonly aggregate?: AggregationRule };
 
 /** Falls back to the global limit: a role may use these messages without a `training` section. */
 const boundBy =
@@ -54,12 +56,14 @@ export const largestOfSecureSum = boundBy((learned) =>
   learned.secureAggregation === undefined ? 0 : largestBodyOf(learned.secureAggregation, maskedLengthOf(learned)),
 );
 
-/** What a strategy keeps beside the model, or the part of it that workers get. */
-export const largestState = boundBy(({ model, strategy }) =>
-  strategy?.process === undefined
-    ? 4 * parameterCount(model) * (strategy?.stateVectors ?? 0)
-    : stateBytesMax(parameterCount(model)),
-);
+/** What a strategy and a user's rule keep beside the model, or the part of it that workers get. */
+export const largestState = boundBy(({ model, strategy, aggregate }) => {
+  const ofStrategy =
+    strategy?.process === undefined
+      ? 4 * parameterCount(model) * (strategy?.stateVectors ?? 0)
+      : stateBytesMax(parameterCount(model));
+  return ofStrategy + (aggregate?.name === 'file' ? storedMemoryBytesMax : 0);
+});
 
 /** A share of the training set: all of it, where one worker has everything. */
 export const largestShard = boundBy(({ train }) => train?.bytes ?? 0);

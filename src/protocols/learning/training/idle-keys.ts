@@ -86,7 +86,12 @@ export const idleRuleKeys: readonly IdleKeys[] = [
   onlyWith('aggregate', ['geometric-median'], ['smoothing', 'smoothingIterations']),
   onlyWith('aggregate', ['dnc'], ['dncFilter', 'dncCoordinates', 'dncIterations']),
   onlyWith('aggregate', ['monna'], ['trustedWorker']),
-  onlyWith('aggregate', ['fltrust'], ['rootSamples']),
+  idleIf(
+    ['rootSamples'],
+    ({ at }) => at('aggregate') !== 'fltrust' && !isModulePath(String(at('aggregate'))),
+    'aggregate is not fltrust',
+    'set aggregate to fltrust',
+  ),
   onlyWith('preAggregate', ['bucketing'], ['bucketSize']),
   onlyWith('preAggregate', ['static-clipping'], ['clippingNorm']),
   idleIf(

@@ -11,6 +11,7 @@ import { printable } from '../../../kernel/text/plain-words.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
+import { holdsMemory } from '../../../ml/tasks/stored-memory.ts';
 import type { CarriedState } from '../round-commit/carried.ts';
 import { parseCheckpointFile, type TrainingCheckpoint } from './checkpoint-file.ts';
 import type { TrainingConfig } from './options.ts';
@@ -89,6 +90,11 @@ function fromCheckpoint(folder: string, options: TrainingConfig, input: PrepareI
   // bytes, because floats are read in place and must be aligned.
   if (start.blob !== weights || read.blobs.some((blob) => input.write(new Uint8Array(blob.bytes)).blob !== blob.name)) {
     refuse(`${name} is damaged: its content does not match its checksums; ${instead}`);
+  }
+  const state = read.blobs.find((blob) => blob.name === (carried as CarriedState).state?.blob);
+  if (state !== undefined && holdsMemory(state.bytes) && options.aggregate.name !== 'file') {
+    const found = `the memory of a rule of your own, and the scenario has the rule ${options.aggregate.name}`;
+    refuse(`${name} holds ${found}; ${instead}`);
   }
   const hasWorkers = Object.keys(workers).length > 0;
   const wanted = describeStrategy(options);

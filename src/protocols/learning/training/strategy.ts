@@ -280,6 +280,8 @@ type MergeFields = StrategyOptions & {
 export function mergeFields(options: ServerOptions, round: number, state: BlobRef | null): MergeFields {
   const { strategy, serverRate = 1, serverRateSchedule, rounds } = options;
   const unit = unitField(options);
+  // Without a strategy, the state is the memory of a user's rule.
+  if (strategy === undefined && state !== null && options.aggregate.name === 'file') return { round, state, ...unit };
   if (strategy === undefined) return readsRound(options.aggregate) ? { round, ...unit } : unit;
   return { strategy, round, state, ...unit, serverRate: serverRate * factorOf(serverRateSchedule, round, rounds) };
 }

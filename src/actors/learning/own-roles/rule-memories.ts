@@ -1,0 +1,95 @@
+/**
+ * The memories that a user's rule has left after the latest merges of one node. docs/compatibility.md lists the record.
+ *
+ * A role may repeat a round, go back to its last saved model after a restart, or merge several models side by side. So
+ * the node keeps the memory after each merge, and a new merge continues from the one that led to it.
+ */
+import type { JobContext, JobStep } from '../../../authoring/actors/jobs.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { limits } from '../../../kernel/limits.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { warnOnce } from '../../../kernel/user-code/user-calls.ts';
+import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';
+import { identifyTraining, refuseOtherTraining } from './delivery-records.ts';
+import { changeMemory, readMemory, trainingOf, type SavedField } from './job-runner.ts';
+
+/** One merge: the SHA-256 of the weights that it took and gave, and the memory after it, which is null if empty. */
+type RememberedMerge = {
+  readonly round: number;
+  readonly took: string;
+  readonly gave: string;
+  readonly memory: BlobRef | null;
+};
+
+type RuleMemories = {
+  readonly training: string;
+  /** The lowest round that has left a memory. Before it, the memory was empty. */
+  readonly firstRound: number;
+  readonly merges: readonly RememberedMerge[];
+};
+
+type Merge = { readonly round: number; readonly weights: Vector };
+
+/** The 1 is the version of the record's format. */
+const saved: SavedField = { key: '1/rule-memories', field: 'ruleMemories' };
+
+const mergesMax = 32;
+
+const readRuleMemories = (context: JobContext): RuleMemories | undefined =>
+  readMemory<{ readonly ruleMemories?: RuleMemories }>(context).ruleMemories;
+
+/** The memory from which a merge continues; null if that is empty. */
+export function findRuleMemory(context: JobContext, { round, weights }: Merge): BlobRef | null {
+  const { firstRound = Infinity, merges = [] } = readRuleMemories(context) ?? {};
+  // A merge of this round that took the same weights is an earlier attempt, which must not count twice.
+  const earlier = merges.filter(
+    (merge) => merge.round < round || (merge.round === round && merge.took !== weights.blob),
+  );
+  const last =
+    earlier.findLast(({ gave }) => gave === weights.blob) ?? earlier.findLast((merge) => merge.round < round);
+  if (last !== undefined || round <= firstRound) return last?.memory ?? null;
+
+  const oldest = merges[0]!;
+  const subject = "the rule's memory counts some rounds twice";
+  warnOnce(
+    `${subject}: ${context.self} merges round ${round} again, and its oldest memory is from after round ` +
+      `${oldest.round}. Save the model more often, so that the node goes back fewer rounds`,
+    subject,
+  );
+  return oldest.memory;
+}
+
+/** The latest merges whose memories together fit one record. */
+function keepLatest(merges: readonly RememberedMerge[]): readonly RememberedMerge[] {
+  const kept = merges.slice(-mergesMax);
+  const countBytes = (): number => kept.reduce((sum, { memory }) => sum + (memory?.bytes ?? 0), 0);
+  while (kept.length > 2 && countBytes() > limits.recordBytesMax) kept.shift();
+  return kept;
+}
+
+/** Keeps the memory after a merge, and names what the job must save. It saves nothing for a rule without a memory. */
+export function keepRuleMemory(
+  step: JobStep,
+  { round, weights }: Merge,
+  result: { readonly weights: Vector; readonly memory?: BlobRef | undefined },
+): SavedField | undefined {
+  const known = readRuleMemories(step.state);
+  if (known === undefined && result.memory === undefined) return undefined;
+  const { firstRound = round, merges = [] } = known ?? {};
+  const merge = { round, took: weights.blob, gave: result.weights.blob, memory: result.memory ?? null };
+  const ruleMemories: RuleMemories = {
+    training: identifyTraining(trainingOf(step.state)),
+    firstRound: Math.min(firstRound, round),
+    merges: keepLatest([...merges, merge]),
+  };
+  changeMemory(step, { ruleMemories });
+  return saved;
+}
+
+/** Takes up the memories on a node's disk at its start. Throws if they are those of another training. */
+export function recallRuleMemories(step: JobStep, records: ValueMap): void {
+  const ruleMemories = records[saved.key] as RuleMemories | undefined;
+  if (ruleMemories === undefined) return;
+  if (ruleMemories.training !== identifyTraining(trainingOf(step.state))) refuseOtherTraining("a rule's memory");
+  changeMemory(step, { ruleMemories });
+}

@@ -1,0 +1,38 @@
+/** From the package, a user defends a training on a table of their own by a rule that remembers or scores. */
+import { expect, test } from 'vitest';
+import type { VerdictFile } from '../../../src/run/folder/verdict-file.ts';
+import { writePatients } from './patients.ts';
+import { installForFile } from './user.ts';
+
+const createUser = installForFile();
+
+test.for([
+  ['foolsgold', { partition: 'dirichlet', alpha: 0.5 }, { count: 4, as: 'ipm', factor: 3 }],
+  ['zeno', { byzantine: 6 }, { count: 6, as: 'sign-flip' }],
+] as const)('%s stops an attack that breaks the mean, under kills and over TCP', async ([rule, keys, attack]) => {
+  const user = createUser();
+  user.write('rule.ts', user.read(`node_modules/orrery/examples/own-rule/${rule}.ts`));
+  user.write('patients.csv', writePatients(0, 900));
+  const data = { dataset: 'csv:patients.csv', label: 'stage', model: 'softmax' };
+  const study = {
+    name: 'study',
+    edition: 7,
+    nodes: { bootstrap: 1, aggregator: 3, worker: 10, client: 1 },
+    training: { ...data, ...keys, rounds: 6, aggregate: './rule.ts', quorum: '100%' },
+    expect: [{ always: 'one model per round' }, { eventually: 'training finished' }],
+  };
+  user.write('attacked.yaml', {
+    ...study,
+    wrap: { worker: attack },
+    chaos: { until: '3s', atOnce: { aggregator: 2 }, kinds: ['kill'], lasting: '100ms..1s' },
+    expect: [...study.expect, { atEnd: { accuracy: '>= 0.6' } }],
+  });
+  expect(await user.run('run attacked.yaml --no-report --set training.aggregate=mean', 20)).toContain('✗ atEnd');
+  await user.run('hunt attacked.yaml --seeds 1..6 --jobs 1 --run-seconds 500');
+
+  user.write('study.yaml', study);
+  const { modelHash } = await user.runForJson<VerdictFile>('run study.yaml --no-report');
+  const faults = [{ id: 'leader', at: 'round 3', kill: { aggregator: 'leader' }, restart: '1s' }];
+  user.write('live.yaml', { ...study, faults });
+  expect(await user.runForJson('run live.yaml --no-report --world tcp')).toMatchObject({ verdict: 'pass', modelHash });
+});
