@@ -11,7 +11,7 @@ test.for([
   ['zeno', { byzantine: 6 }, { count: 6, as: 'sign-flip' }],
 ] as const)('%s stops an attack that breaks the mean, under kills and over TCP', async ([rule, keys, attack]) => {
   const user = createUser();
-  user.write('rule.ts', user.read(`node_modules/orrery/examples/own-rule/${rule}.ts`));
+  user.write('rule.ts', user.read(`node_modules/orrery/dist/examples/own-rule/${rule}.ts`));
   user.write('patients.csv', writePatients(0, 900));
   const data = { dataset: 'csv:patients.csv', label: 'stage', model: 'softmax' };
   const study = {
