@@ -25,9 +25,12 @@ test.for([
     ...study,
     wrap: { worker: attack },
     chaos: { until: '3s', atOnce: { aggregator: 2 }, kinds: ['kill'], lasting: '100ms..1s' },
-    expect: [...study.expect, { atEnd: { accuracy: '>= 0.6' } }],
+    // Guessing gives a third. FoolsGold also takes weight from honest workers whose data are alike, so the bound is low.
+    expect: [...study.expect, { atEnd: { accuracy: '>= 0.5' } }],
   });
-  expect(await user.run('run attacked.yaml --no-report --set training.aggregate=mean', 20)).toContain('✗ atEnd');
+  const mean = await user.runForJson<VerdictFile>('run attacked.yaml --no-report --set training.aggregate=mean', 20);
+  expect(mean).toMatchObject({ rounds: 6, accuracy: expect.any(Number) });
+  expect(mean.accuracy).toBeLessThan(0.4);
   await user.run('hunt attacked.yaml --seeds 1..6 --jobs 1 --run-seconds 500');
 
   user.write('study.yaml', study);
