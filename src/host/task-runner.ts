@@ -30,7 +30,8 @@ export interface TaskCaller {
 
 /** Runs tasks: in threads, in this thread, or from a cache. */
 export interface TaskRunner {
-  begin(task: TaskDefinition, input: Value, caller?: TaskCaller): TaskJob;
+  /** A simulated world also names the `node` that asks, for a runner that watches the tasks. */
+  begin(task: TaskDefinition, input: Value, caller?: TaskCaller, node?: NodeId): TaskJob;
   /**
    * After an erasure at a live node: ends the processes of its program, also those of earlier incarnations. The
    * simulator names the `node`, and only the processes of a packed program that no other node uses are ended.

@@ -19,10 +19,12 @@ import { sha256Node } from '../platform/sha256.ts';
 import { tabulateOperations } from '../run/call-outcomes.ts';
 import { openRunFolder, type OpenOptions, type OpenRun } from '../run/folder/open.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
+import type { RunMerges } from '../scenario/merge-watch.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { artifactWordsIn, artifactSection } from './artifact-words.ts';
 import { clockOf } from './chart.ts';
 import { slugOf, type PageChart } from './figure.ts';
+import { makeMergesSection, readMerges } from './merges-section.ts';
 import { nodeMetricsOf } from './node-metrics-words.ts';
 import { pageOf, type PageSection } from './page.ts';
 import { readResultWords, renderResult } from './result-words.ts';
@@ -56,6 +58,8 @@ export interface RunMaterial {
   readonly scenario: StoredScenario;
   readonly tables: RunTables;
   readonly story?: FailureStory | undefined;
+  /** Of a run under attack. A text says why its file is unusable. */
+  readonly merges?: RunMerges | string | undefined;
   readonly result?: ResultSummary | undefined;
   readonly artifact?: ArtifactSummary | undefined;
   readonly statistics?: StatisticsSection | undefined;
@@ -101,6 +105,7 @@ function materialOf(run: OpenRun, folder: string, registry: Registry, verifies: 
     artifact,
     statistics,
     story: readStory(folder, verdict) ?? sketchStory(verdict, tables.faults),
+    merges: readMerges(folder, verdict.trace),
     result: readResultWords(folder, registry),
   };
 }
@@ -150,22 +155,23 @@ export async function runReportOf(material: RunMaterial): Promise<string> {
   return maskKnown(page);
 }
 
-/** What broke, and the training. A missed bound is better explained by the learning curve than by single steps. */
+/** What broke, the attack and the training. A missed bound is better explained by the learning curve than by single steps. */
 function listOpeningSections(
-  { verdict: { findings }, scenario, story, result }: RunMaterial,
+  { verdict: { findings }, scenario, story, merges, result }: RunMaterial,
   charts: ReportCharts,
 ): PageSection[] {
   const training = { title: 'Training', charts: charts.training, ...(result && { body: renderResult(result) }) };
-  if (findings.length === 0) return [training];
-  if (story === undefined) return [{ title: 'Findings', body: findingsOf(findings) }, training];
+  const attack = merges === undefined ? [] : [makeMergesSection(merges)];
+  if (findings.length === 0) return [training, ...attack];
+  if (story === undefined) return [{ title: 'Findings', body: findingsOf(findings) }, ...attack, training];
 
   const whole = html`<${StoryView} story=${story} />` as VNode;
   const isOfBound = scenario.expect.some((one) => 'measure' in one && nameExpectation(one) === findings[0]!.property);
   if (!isOfBound || charts.training.length === 0) {
-    return [{ title: 'What broke', body: findingsOf(findings, whole) }, training];
+    return [{ title: 'What broke', body: findingsOf(findings, whole) }, ...attack, training];
   }
   const brief = findingsOf(findings, html`<${StoryNeeds} story=${story} />` as VNode);
-  return [{ title: 'What broke', body: brief }, training, { title: 'Steps to the failure', body: whole }];
+  return [{ title: 'What broke', body: brief }, ...attack, training, { title: 'Steps to the failure', body: whole }];
 }
 
 function sectionsOf(

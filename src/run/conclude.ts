@@ -71,6 +71,7 @@ export async function concludeRun(
     if (artifact !== undefined) folder.writeArtifact(artifact.document);
     if (result !== undefined) folder.writeMetrics(result.document);
     if (statistics !== undefined) folder.writeStatistics(statistics);
+    if (execution.merges !== undefined) folder.writeMerges(verdict.trace, execution.merges);
     if (rowList !== undefined) folder.writeDealtRows(rowList);
     writeJobs(folder, scenario, jobs, verdict.virtualSeconds);
     outputNotes = [

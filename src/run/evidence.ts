@@ -14,6 +14,16 @@ export interface WeakenedAttack {
   readonly example: string;
 }
 
+/** The final value of a measure that the scenario bounds. */
+export interface BoundedValue {
+  readonly measure: string;
+  /** The side on which values miss the bound. */
+  readonly worse: 'lower' | 'higher';
+  /** Null if the run has no such figure. */
+  readonly value: number | null;
+  readonly isMissed: boolean;
+}
+
 /** An attack on learning in one run. */
 export interface TriedAttack {
   readonly as: string;
@@ -21,6 +31,10 @@ export interface TriedAttack {
   readonly words: string;
   /** How good the run's last model is; null if the run has no such figure. */
   readonly quality: number | null;
+  /** In the order of the scenario's bounds. */
+  readonly bounded?: readonly BoundedValue[];
+  /** The rule that the scenario names, if no role has applied it. */
+  readonly unusedRule?: string;
 }
 
 /** The evidence of one run. */

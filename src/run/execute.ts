@@ -29,6 +29,7 @@ import { dimensions, writeQuantity } from '../kernel/text/units.ts';
 import { microsPerSecond } from '../kernel/time.ts';
 import { createAbort, findAbort, showsLackOfMemory, type Abort } from '../kernel/verdicts/aborts.ts';
 import { figuresOf } from '../scenario/machines/carry.ts';
+import { watchRunner, type MergeWatch } from '../scenario/merge-watch.ts';
 import { prepare, type Prepared, type Supplies } from '../scenario/prepare.ts';
 import { listFinalReads, loadJudges } from '../scenario/properties/ready-properties.ts';
 import type { Registry } from '../scenario/registry.ts';
@@ -78,6 +79,8 @@ export interface ExecutePorts extends Omit<Supplies, 'sha256' | 'publicKeyOf'> {
   readonly recorder?: RunRecorder;
   /** Collects figures during the run. */
   readonly watch?: RunWatch;
+  /** Is shown the tasks of the run, to measure its merges. */
+  readonly mergeWatch?: MergeWatch | undefined;
   /** Is notified of everything that happens, so that the run can be explained. */
   readonly witness?: Witness;
   /** Runs a slice of the loop and ends it when a step is stuck (see watchdog.ts); without it, just runs it. */
@@ -252,11 +255,12 @@ class RunningScenario {
   }
 
   #makeWorld(registry: Registry, signer: SignerPort, owners: Owners): RunningWorld {
-    const { makeWorld = (options) => new SimWorld(options) } = this.#ports;
+    const { makeWorld = (options) => new SimWorld(options), mergeWatch } = this.#ports;
+    const runner = this.#ports.runnerFor(this.#blobs);
     return makeWorld({
       ...worldOptionsOf(this.#scenario, registry, this.#prepared, this.#ports),
       ...owners,
-      runner: this.#ports.runnerFor(this.#blobs),
+      runner: mergeWatch === undefined ? runner : watchRunner(runner, this.#blobs, mergeWatch),
       blobs: this.#blobs,
       signer,
       watcher: this.#judged.watcher,
@@ -287,6 +291,8 @@ class RunningScenario {
         withCorruptionRemark(withCookieRemark(finding, this.#scenario), counters.corruptions, this.#scenario),
         counters.interruptions,
       );
+    const { mergeWatch } = this.#ports;
+    const { unusedRule } = judged.outcome;
     const execution: Execution = {
       ...judged,
       summary: { ...judged.summary, findings: judged.summary.findings.map(remarked) },
@@ -303,6 +309,7 @@ class RunningScenario {
       pendingPeak: this.#pendingPeak,
       data: this.#prepared.data,
       ...(recreation === undefined ? {} : { recreation }),
+      ...(mergeWatch && { merges: { ...mergeWatch.end(), ...(unusedRule !== undefined && { unusedRule }) } }),
     };
     const abort = this.#abort ?? this.#findTroubleBehind([...execution.findings, ...execution.summary.findings]);
     if (abort !== undefined && !this.#ports.signal.aborted) {

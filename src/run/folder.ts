@@ -179,6 +179,11 @@ export class RunFolder implements RunRecorder {
     this.#write(runFiles.metrics, `${JSON.stringify(document, null, 2)}\n`);
   }
 
+  /** `trace` is the hash of the run's trace, by which a reader knows that the file belongs to the run. */
+  writeMerges(trace: string, merges: object): void {
+    this.#write(runFiles.merges, `${JSON.stringify({ format: 1, trace, ...merges }, null, 2)}\n`);
+  }
+
   writeStatistics({ document, lines }: RunStatistics): void {
     this.#write(runFiles.statistics, `${JSON.stringify(document, null, 2)}\n`);
     this.#write(runFiles.statisticsText, `${lines.join('\n')}\n`);

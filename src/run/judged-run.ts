@@ -28,6 +28,7 @@ import { isStateKind } from '../kernel/verdicts/node-states.ts';
 import { weakenedKind } from '../kernel/verdicts/notes.ts';
 import type { SupervisedRole } from '../programs/restarts/restarter.ts';
 import { listAttacksOnLearning, nameAttack } from '../scenario/faults/attack-ladder.ts';
+import type { RunMerges } from '../scenario/merge-watch.ts';
 import type { Prepared } from '../scenario/prepare.ts';
 import { programNodesOf } from '../scenario/programs/program-roles.ts';
 import { evaluationOptions, programInvariantsOf } from '../scenario/properties/evaluation-options.ts';
@@ -41,7 +42,7 @@ import type { Watcher, Witness } from '../simulator/watching/recorder.ts';
 import { bothWitnesses } from './both-witnesses.ts';
 import { CallOutcomeCounter } from './call-outcomes.ts';
 import { CallTally, type CallCounts } from './call-tally.ts';
-import type { RunEvidence, TriedAttack, WeakenedAttack } from './evidence.ts';
+import type { BoundedValue, RunEvidence, TriedAttack, WeakenedAttack } from './evidence.ts';
 import { TriggerFields } from './fault-remarks.ts';
 import { JobOutcomeWatch, OutcomeWatch, type Outcome } from './outcome.ts';
 import type { RunRecorder } from './recorder.ts';
@@ -119,6 +120,8 @@ export interface FinishedRun extends Judged {
   readonly data: Prepared['data'];
   /** For a re-created live run, how much of it was reproduced. */
   readonly recreation?: Recreation;
+  /** For a run whose merges were watched. */
+  readonly merges?: RunMerges;
   /** For a run through WebGPU. */
   readonly acceleration?: Acceleration;
 }
@@ -152,7 +155,7 @@ export class JudgedRun {
   #appliedBeforeFault: ReadonlyMap<string, number> | undefined;
   readonly #triggerFields: TriggerFields;
   readonly #unexplored: readonly string[];
-  readonly #attacks: readonly Omit<TriedAttack, 'quality'>[];
+  readonly #attacks: readonly Pick<TriedAttack, 'as' | 'words'>[];
   /** By attack and cause. */
   readonly #weakened = new Map<string, WeakenedAttack>();
   /** For unexplored.ts: waits of queries, later stops of nodes, and the run's settling. */
@@ -362,7 +365,7 @@ export class JudgedRun {
     const finalValues = end.complete ? outcome.measures : {};
     const expectations = evidence.expectations.map((one) => this.#describeBound(one, finalValues, judged.findings));
     if (end.complete && summary.findings.length === 0) summary.findings.push(...this.#judgeResult(outcome, end));
-    const attacks = this.#attacks.map((attack) => ({ ...attack, quality: outcome.quality }));
+    const attacks = this.#attacks.map((attack) => ({ ...attack, ...this.#measureHarm(outcome, judged.findings) }));
     this.#writeCheckpoint(false);
     const hashes = this.#writer.finish();
     return {
@@ -383,6 +386,19 @@ export class JudgedRun {
       ancestors: (event, count) => this.#causes.ancestors(event, count).map((cause) => this.#told(cause)),
       ...(this.#programs.size > 0 && { timesApplied: this.#evaluation.timesApplied() }),
     };
+  }
+
+  /** What an attacked run has ended with. A bound by `==` or `!=` does not say which values are worse. */
+  #measureHarm(outcome: Outcome, findings: readonly Finding[]): Omit<TriedAttack, 'as' | 'words'> {
+    const { quality, measures, unusedRule } = outcome;
+    const bounded = [...this.#bounds].flatMap(([name, { measure, comparison }]): BoundedValue[] => {
+      if (comparison === '==' || comparison === '!=') return [];
+      const isMissed = findings.some((finding) => finding.property === name && finding.class !== 'vacuous');
+      return [
+        { measure, worse: comparison.startsWith('>') ? 'lower' : 'higher', value: measures[measure] ?? null, isMissed },
+      ];
+    });
+    return { quality, bounded, ...(unusedRule !== undefined && { unusedRule }) };
   }
 
   /** Marks the judgement of an `atEnd`, and that of an `eventually` whose bound no longer holds at the end. */

@@ -31,7 +31,10 @@ import { findAdversary, measuresUnder, vocabularyOf, type Registry } from '../sc
 import type { Expectation, ResolvedScenario } from '../scenario/resolved.ts';
 import type { RunProgress } from './result.ts';
 
-export interface Outcome extends Pick<DeliveredResult, 'legacyMeasures' | 'whyOmitted' | 'filesOfNodes' | 'rowList'> {
+export interface Outcome extends Pick<
+  DeliveredResult,
+  'legacyMeasures' | 'whyOmitted' | 'filesOfNodes' | 'rowList' | 'unusedRule'
+> {
   /** Rounds that were finished; null where the scenario has none. */
   readonly rounds: number | null;
   /** The last value of the measure that says how good the result is; null where there is none. */

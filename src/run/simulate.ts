@@ -21,6 +21,7 @@ import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { ownRolesOf } from '../scenario/roles/role-files.ts';
 import { programOf } from '../scenario/subprocesses/programs.ts';
+import { startAttackWatch } from './attack-watch.ts';
 import { learnBaseline } from './baseline.ts';
 import { breakingRecorder } from './break-point.ts';
 import { concludeRun, takeFolder } from './conclude.ts';
@@ -78,6 +79,7 @@ export async function simulateScenario(
       },
       ...(options.onObservation === undefined ? {} : { watch: { observe: options.onObservation } }),
       ...(folder === undefined ? {} : { recorder: recorderOf(folder, options) }),
+      mergeWatch: folder && (await startAttackWatch(scenario, registry)),
       // A step that is stopped in the debugger may take any time.
       ...(options.breakPoint === undefined ? { watched } : {}),
       pure: options.pure ?? false,

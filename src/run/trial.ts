@@ -23,6 +23,7 @@ import { primitivesNode } from '../platform/primitives.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { AnswersInMemory } from '../platform/subprocesses/kept-answers.ts';
 import { computeLargeTask, watched } from '../platform/watchdog.ts';
+import type { MergeWatch } from '../scenario/merge-watch.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { SectionCache } from '../scenario/section-cache.ts';
@@ -57,6 +58,7 @@ export interface TrialOptions {
   readonly files: ReadonlyMap<string, Uint8Array>;
   readonly watch?: RunWatch;
   readonly witness?: Witness;
+  readonly mergeWatch?: MergeWatch | undefined;
   readonly recorder?: RunRecorder;
   readonly signal?: AbortSignal;
   readonly onProgress?: (progress: RunProgress) => void;
@@ -121,7 +123,7 @@ export class TrialRunner {
 
   async #execute(scenario: ResolvedScenario, options: TrialOptions, digest?: 'fingerprint'): Promise<Execution> {
     const { registry, files, watch, witness, recorder, signal, intent, quick = false, onProgress = () => {} } = options;
-    const restores = quick && (watch ?? witness ?? recorder) === undefined;
+    const restores = quick && (watch ?? witness ?? recorder ?? options.mergeWatch) === undefined;
     const opened = programOf(files);
     const program = new ProgramRunner(opened, options.asksAgain === true ? new AnswersInMemory() : this.#answers);
     const mayReplay = opened?.stored !== undefined && !restores;
@@ -145,6 +147,7 @@ export class TrialRunner {
       ...(witness === undefined ? {} : { witness }),
       ...(recorder === undefined ? {} : { recorder }),
       ...(intent === undefined ? {} : { honestRole: intent.honestRole, coverage: intent }),
+      mergeWatch: options.mergeWatch,
       digest: digest ?? (quick ? 'fingerprint' : 'sha256'),
       start: restores ? this.#startsOf(registry).slotOf(scenario, [files, intent]) : undefined,
       watched,

@@ -10,6 +10,7 @@ import type { ValueMap } from '../kernel/codec.ts';
 import type { TaskPlacement, TaskDefinition } from '../kernel/node/tasks.ts';
 import type { BlobStore } from '../kernel/storage/blobs.ts';
 import type { JobQueue } from './invitations/stewardship.ts';
+import type { FirstAttackRounds, MergeWatch } from './merge-watch.ts';
 import type { KeyPath } from './problems.ts';
 import type { Registry } from './registry.ts';
 
@@ -24,6 +25,8 @@ export interface SystemServices {
   readonly queue?: () => Promise<JobQueue>;
   /** Loads what the system's rounds can do in the world `direct`. */
   readonly directRounds?: () => Promise<DirectRounds>;
+  /** Begins to follow the merges of one run. */
+  readonly watchMerges?: (attackers: FirstAttackRounds) => Promise<MergeWatch>;
   /** `changed` is called when a device was taken, or has failed. */
   readonly accelerator?: (changed?: (placement: TaskPlacement) => void) => Promise<Accelerator>;
 }

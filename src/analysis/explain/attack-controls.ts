@@ -3,19 +3,28 @@
  *
  * The baseline shows what the training reaches undisturbed. If the run with dead attackers fails too, the loss of their
  * data is enough to explain the failure. If the reference rule fails too, the attack is too strong for more than one rule.
+ * A control counts only if it fails in the same way (control-ends.ts).
  */
 import type { ReferenceRule } from '../../authoring/actors/system.ts';
 import { SectionRefused } from '../../authoring/protocols/define.ts';
 import type { Fault } from '../../faults/faults.ts';
 import { measureWords } from '../../judge/measures.ts';
 import { RunAborted } from '../../kernel/verdicts/aborts.ts';
+import { startMergeWatch } from '../../run/attack-watch.ts';
 import { baselineOf, needsBaseline } from '../../run/baseline.ts';
+import type { Execution } from '../../run/execute.ts';
 import { trialEnd, TrialRunner, type TrialOptions } from '../../run/trial.ts';
 import { describeAttack, listAttacksOnLearning } from '../../scenario/faults/attack-ladder.ts';
 import type { Registry } from '../../scenario/registry.ts';
-import { withoutAttackers, type ResolvedScenario, type Wrap } from '../../scenario/resolved.ts';
+import {
+  withoutAttackers,
+  type MeasureExpectation,
+  type ResolvedScenario,
+  type Wrap,
+} from '../../scenario/resolved.ts';
 import { refusalOfVariants } from '../../scenario/subprocesses/programs.ts';
-import { baselineGapMax, findLowestQuality, type Evidence } from '../results/evidence.ts';
+import { baselineGapMax, findLowestQuality, findUnusedRule, type Evidence } from '../results/evidence.ts';
+import { describeFinding, describeOtherEnd, type WantedFailure } from './control-ends.ts';
 
 /** A run that has failed. `property` is empty if its failure concerns none, as that of a stall does. */
 export interface AttackedRun extends Pick<TrialOptions, 'registry' | 'files' | 'signal'> {
@@ -28,6 +37,16 @@ interface Control {
   readonly scenario: ResolvedScenario;
   /** What follows if this run has the failure too. */
   readonly conclusion: string;
+  readonly isOfOtherRule?: boolean;
+}
+
+interface ControlRunner {
+  readonly execute: (scenario: ResolvedScenario) => Promise<Execution>;
+  /** Runs the failing scenario, once. Only a control that misses the same expectation has to be compared with it. */
+  readonly repeatFailure: () => Promise<Execution>;
+  /** The measure that is shown if the failure is not that of a bound. */
+  readonly quality: string;
+  readonly signal: AbortSignal | undefined;
 }
 
 const deathsId = 'attackers-are-dead';
@@ -43,8 +62,14 @@ export async function runAttackControls(run: AttackedRun): Promise<string[]> {
   const options = { registry, files, quick: true, ...(signal && { signal }) };
   // All controls are held to the bound of the failing run, and not to a baseline under their own rule.
   const scenario = await trials.learnBaseline(run.scenario, options);
+  const execute: ControlRunner['execute'] = async (one) =>
+    trials.execute(one, { ...options, mergeWatch: await startMergeWatch() });
+  let failed: Promise<Execution> | undefined;
+  const repeatFailure = (): Promise<Execution> => (failed ??= execute(scenario));
+  const runner = { execute, repeatFailure, quality: registry.progress?.quality ?? '', signal };
+  const wanted = { property: run.property, bound: findMissedBound(scenario, run.property) };
   for (const control of listControls({ ...run, scenario }, attacks)) {
-    lines.push(`${control.title}: ${await judgeControl(control, run, trials, options)}`);
+    lines.push(`${control.title}: ${await judgeControl(control, wanted, runner)}`);
   }
   return lines;
 }
@@ -57,6 +82,7 @@ export async function warnOfLowBaseline(
   { scenario, registry, files, signal }: Omit<AttackedRun, 'property'>,
   evidence: Evidence,
 ): Promise<string | undefined> {
+  if (findUnusedRule(evidence) !== undefined) return undefined;
   const measure = registry.progress?.quality ?? '';
   const [mean] = listReferenceRules(scenario, registry, 0);
   if (mean === undefined || !needsBaseline(scenario) || refusalOfVariants(files) !== undefined) return undefined;
@@ -113,42 +139,48 @@ function listControls({ scenario, registry }: AttackedRun, attacks: readonly Wra
       title: `the same attack on ${name}`,
       scenario: { ...scenario, sections },
       conclusion: 'the attack breaks more than this rule',
+      isOfOtherRule: true,
     })),
   ];
 }
 
 async function judgeControl(
-  { scenario, conclusion }: Control,
-  run: AttackedRun,
-  trials: TrialRunner,
-  options: TrialOptions,
+  { scenario, conclusion, isOfOtherRule = false }: Control,
+  wanted: WantedFailure,
+  { execute, repeatFailure, quality, signal }: ControlRunner,
 ): Promise<string> {
   try {
-    const execution = await trials.execute(scenario, options);
-    if (options.signal?.aborted === true) return 'not finished in time';
+    const execution = await execute(scenario);
+    const isLate = (): boolean => signal?.aborted === true;
+    if (isLate()) return 'not finished in time';
     if (execution.summary.faultHits[deathsId] === 0) return 'not shown, because no attacker was up to be killed';
+    if (isOfOtherRule && execution.outcome.unusedRule !== undefined) {
+      return 'not shown, because no role applies the rule of training.aggregate, so no rule is to blame';
+    }
 
-    const measure = findMissedBound(run) ?? run.registry.progress?.quality ?? '';
+    const measure = wanted.bound?.measure ?? quality;
     const value = execution.outcome.measures[measure];
-    const figure = value === undefined ? [] : [`${measure} ${value.toFixed(3)}`];
+    const figure = value === undefined ? '' : `${measure} ${value.toFixed(3)}, `;
+    const { findings } = trialEnd(execution);
     // Without attackers, an expectation about them is vacuous.
-    const failures = trialEnd(execution).findings.filter((finding) => finding.class !== 'vacuous');
-    const hasSameFailure = failures.some(({ property }) => property === run.property);
-    if (hasSameFailure && findMissedBound(run) !== undefined && value === undefined) {
-      return `not shown, because the run ended without ${measure}, as it does if too few nodes are left for a quorum`;
+    const failures = findings.filter((finding) => finding.class !== 'vacuous');
+    if (!failures.some(({ property }) => property === wanted.property)) {
+      if (failures.length > 0) return `${figure}fails in another way (${describeFinding(failures[0]!)})`;
+      const unjudged = findings.find(({ property }) => property === wanted.property);
+      return unjudged === undefined ? `${figure}passes` : `not shown, because the run is ${describeFinding(unjudged)}`;
     }
-    if (hasSameFailure) {
-      return [...figure, `fails too, so ${conclusion}`].join(', ');
-    }
-    return [...figure, failures.length === 0 ? 'passes' : `fails in another way (${failures[0]!.class})`].join(', ');
+
+    const failed = await repeatFailure();
+    if (isLate()) return 'not finished in time';
+    const otherEnd = describeOtherEnd(execution, failed, wanted);
+    return otherEnd === undefined ? `${figure}fails too, so ${conclusion}` : `not shown, because ${otherEnd}`;
   } catch (error) {
     if (error instanceof SectionRefused || error instanceof RunAborted) return `not run: ${error.message}`;
     throw error;
   }
 }
 
-/** The measure whose bound the run has missed; undefined if its failure is of another kind. */
-function findMissedBound({ scenario, property }: AttackedRun): string | undefined {
-  const bounds = scenario.expect.filter((line) => 'measure' in line);
-  return bounds.find((bound) => measureWords(bound.measure, bound) === property)?.measure;
+/** The bound that a run has missed; undefined if its failure is of another kind. */
+function findMissedBound({ expect }: ResolvedScenario, property: string): MeasureExpectation | undefined {
+  return expect.filter((line) => 'measure' in line).find((bound) => measureWords(bound.measure, bound) === property);
 }

@@ -16,9 +16,11 @@ import type { Micros } from '../../kernel/time.ts';
 import { judgeNotePrefix } from '../../kernel/verdicts/notes.ts';
 import { isWorldKind } from '../../kernel/verdicts/world-kinds.ts';
 import { Traffic } from '../../programs/wire/traffic.ts';
+import { startAttackWatch } from '../../run/attack-watch.ts';
 import { bothWitnesses } from '../../run/both-witnesses.ts';
 import type { RunProgress } from '../../run/result.ts';
 import { trialEnd, type TrialOptions, type TrialRunner } from '../../run/trial.ts';
+import type { RunMerges } from '../../scenario/merge-watch.ts';
 import { nearestWord } from '../../scenario/nearest-word.ts';
 import { programNodesOf } from '../../scenario/programs/program-roles.ts';
 import { maskerOfScenario } from '../../scenario/programs/program-secrets.ts';
@@ -59,6 +61,8 @@ export interface WhyRequest {
   readonly signal: AbortSignal;
   /** Allows the runs that test which faults are needed. */
   readonly reruns?: Reruns | undefined;
+  /** Whether the merges of a run under attack are measured. */
+  readonly measuresMerges?: boolean;
   /** Called with the progress of each execution. */
   readonly onProgress?: (run: 'first' | 'second', progress: RunProgress) => void;
 }
@@ -88,6 +92,8 @@ export interface Explanation {
   readonly story: Story;
   /** Present if the finding is a broken law: what its model consists of, beside the model without faults. */
   readonly contents?: ContentsTable;
+  /** Present if the run is under attack, and the request has asked for it. */
+  readonly merges?: RunMerges | undefined;
   /** In a long run, values are followed only from this time on; otherwise 0. */
   readonly followedFrom: Micros;
 }
@@ -95,7 +101,7 @@ export interface Explanation {
 export type WhyAnswer =
   | { readonly kind: 'told'; readonly explanation: Explanation }
   /** There is nothing to explain; the message says why, as a sentence without a full stop. */
-  | { readonly kind: 'nothing'; readonly message: string; readonly trace: string }
+  | { readonly kind: 'nothing'; readonly message: string; readonly trace: string; readonly merges?: RunMerges }
   | { readonly kind: 'interrupted' };
 
 /** Explains the failure of a run. */
@@ -124,13 +130,15 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
     signal,
     witness: maskWitness(omitLawNotes(bothWitnesses(witnessOf(seen), witnessOfSteps(seen.steps))), programs, traffic),
     ...(comparison && { watch: comparison }),
+    mergeWatch: request.measuresMerges === true ? await startAttackWatch(scenario, registry) : undefined,
     ...progressOf(request, 'first'),
   });
   if (signal.aborted) return { kind: 'interrupted' };
   const { verdict, findings, shape } = trialEnd(execution);
   const { trace } = execution.hashes;
+  const merges = execution.merges && { merges: execution.merges };
   const finding = chooseFinding(findings, property);
-  if (typeof finding === 'string') return { kind: 'nothing', message: finding, trace };
+  if (typeof finding === 'string') return { kind: 'nothing', message: finding, trace, ...merges };
   const focus = focusOf(seen.log, seen.calls.anchorFailedCalls(finding, seen.log));
   const first = windowStart(focus?.facts.at(-1) ?? stallEnd(basisOf(request, seen, finding, focus), seen.hits));
   const isPredicted = isDeepStrictEqual(focus, predicted) && first === seen.steps.first;
@@ -147,7 +155,7 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
   );
   if (signal.aborted) return { kind: 'interrupted' };
   const about = { verdict, ...failure, trace, forgotten: seen.log.forgotten, needs, isOfBound };
-  const explanation = { ...about, ...tell(request, seen, about, focus), ...(contents && { contents }) };
+  const explanation = { ...about, ...tell(request, seen, about, focus), ...(contents && { contents }), ...merges };
   return { kind: 'told', explanation: { ...explanation, finding: maskFinding(finding, traffic) } };
 }
 

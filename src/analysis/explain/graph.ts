@@ -35,6 +35,7 @@ export function whyGraph(explanation: Explanation, { scenario }: { readonly scen
     needs,
     story,
     ...(explanation.contents && { contents: explanation.contents }),
+    ...(explanation.merges && { merges: explanation.merges }),
   };
   return graph as unknown as Value as ValueMap;
 }

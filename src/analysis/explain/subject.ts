@@ -51,7 +51,7 @@ export interface Subject {
 export type FoundSubject =
   | { readonly kind: 'found'; readonly subject: Subject }
   /** The stored run passed, so there is no need to run it again. */
-  | { readonly kind: 'passed'; readonly scenario: string }
+  | { readonly kind: 'passed'; readonly scenario: string; readonly folder: string; readonly trace: string }
   | { readonly kind: 'refused'; readonly messages: readonly string[] };
 
 const refused = (...messages: readonly string[]): FoundSubject => ({ kind: 'refused', messages });
@@ -77,7 +77,7 @@ export async function findSubject(request: SubjectRequest): Promise<FoundSubject
       const passed = await load(request, join(stored.path, runFiles.scenario), stored.verdict.trace);
       return passed.kind === 'found' && expectsViolation(passed.subject)
         ? passed
-        : { kind: 'passed', scenario: stored.verdict.scenario };
+        : { kind: 'passed', scenario: stored.verdict.scenario, folder: stored.path, trace: stored.verdict.trace };
     }
     const findings = stored.verdict.findings.map((finding) => ({ facts: [], ...finding }));
     return await load(request, join(stored.path, runFiles.scenario), stored.verdict.trace, {

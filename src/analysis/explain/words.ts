@@ -8,6 +8,8 @@ import { reportColumnsMax, reportLinesMax, wrapped } from '../../judge/failure-r
 import { abridged, counted, printable, truncated } from '../../kernel/text/plain-words.ts';
 import { microsPerSecond, toSecondsText } from '../../kernel/time.ts';
 import { timelineLines } from '../../kernel/verdicts/call-timeline.ts';
+import type { RunMerges } from '../../scenario/merge-watch.ts';
+import { describeMerges } from '../results/merge-words.ts';
 import { contentsLines } from './contents/lines.ts';
 import type { Explanation } from './explain.ts';
 import type { FaultNeed, Needs } from './needed-faults.ts';
@@ -38,11 +40,18 @@ export function whyLines(explanation: Explanation, names: WhyNames): string[] {
   const head = headLines(explanation, names);
   const { moments } = explanation.story;
   const shown = fittingMoments(explanation, head);
-  // The table has a bounded size of its own, so it takes no room from the story. It stands above the legend.
+  // These two have bounded sizes of their own, so they take no room from the story. They stand above the legend.
   const table = explanation.contents === undefined ? [] : ['', ...contentsLines(explanation.contents), ''];
-  const lines = [...head.toSpliced(-1, 0, ...table), ...moments.flatMap((moment) => shown.get(moment) ?? [])];
+  const attack = explanation.merges === undefined ? [] : ['', ...mergeLines(explanation.merges), ''];
+  const inserted = [...attack, ...table.slice(attack.length === 0 ? 0 : 1)];
+  const lines = [...head.toSpliced(-1, 0, ...inserted), ...moments.flatMap((moment) => shown.get(moment) ?? [])];
   const hidden = moments.length - shown.size;
   return hidden === 0 ? lines : [...lines, `  … and ${hidden} more, in --json`];
+}
+
+/** What the attackers have sent, and what the merges made of it. Each paragraph begins a line. */
+export function mergeLines(merges: RunMerges): string[] {
+  return describeMerges(merges).flatMap((paragraph) => wrapped(paragraph, '  ', 8));
 }
 
 /** How many moments of the story `whyLines` shows. The names always take one line. */

@@ -11,6 +11,20 @@ import type { FinishedRun } from '../../run/judged-run.ts';
 
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
 
+/** The worst final value that a bounded measure has had under one attack. */
+export type WorstValue = typeof WorstValue.Type;
+const WorstValue = Schema.Struct({
+  measure: Schema.String,
+  /** The side on which values miss the bound. */
+  worse: Schema.Literals(['lower', 'higher']),
+  /** The runs that missed the bound. */
+  missedRuns: Count,
+  /** Absent if no run has a finite value. */
+  value: Schema.optionalKey(Schema.Finite),
+  /** The attack with the strength that it had in the run of that value. */
+  attack: Schema.String,
+});
+
 /** What the runs under one attack on learning have shown. */
 export type AttackCounts = typeof AttackCounts.Type;
 const AttackCounts = Schema.Struct({
@@ -22,6 +36,10 @@ const AttackCounts = Schema.Struct({
   qualityMin: Schema.optionalKey(Schema.Finite),
   /** The attack with the strength that it had in the run of that model. */
   worst: Schema.String,
+  /** In the order of the scenario's bounds. Absent if it has none. */
+  bounded: Schema.optionalKey(Schema.Array(WorstValue)),
+  /** The rule that the scenario names. Present only if no role has applied it in any of these runs. */
+  unusedRule: Schema.optionalKey(Schema.String),
 });
 
 /** The evidence of any number of runs, as ledgers, queues and hunt.json have it. */
@@ -123,9 +141,47 @@ export function findLowestQuality({ attacks = [] }: Evidence): number {
 /** Whether some attacked run ended so low that the mean could be far better. Only then is a comparison worth its runs. */
 export const mayLearnBadly = (evidence: Evidence): boolean => findLowestQuality(evidence) < 1 - baselineGapMax;
 
-function countAttack({ as, words, quality }: TriedAttack, hasFailed: boolean): AttackCounts {
+/** The rule that the scenario names, if no role has applied it in any attacked run. */
+export function findUnusedRule({ attacks = [] }: Evidence): string | undefined {
+  return findCommonUnusedRule(attacks);
+}
+
+function findCommonUnusedRule(attacks: readonly AttackCounts[]): string | undefined {
+  return attacks.every(({ unusedRule }) => unusedRule !== undefined) ? attacks[0]?.unusedRule : undefined;
+}
+
+/** Orders values of one measure, the worst first. A missing value comes last. */
+export function compareWorstValues(a: WorstValue | undefined, b: WorstValue | undefined): number {
+  if (a?.value === undefined || b?.value === undefined) {
+    return Number(a?.value === undefined) - Number(b?.value === undefined);
+  }
+  return a.worse === 'lower' ? a.value - b.value : b.value - a.value;
+}
+
+/** The worst of the values for each measure and side. */
+function chooseWorstValues(values: readonly WorstValue[], countMissed: (group: WorstValue[]) => number): WorstValue[] {
+  return Array.from(Map.groupBy(values, ({ measure, worse }) => `${worse} ${measure}`).values(), (group) => {
+    const [worst] = group.toSorted((a, b) => compareWorstValues(a, b) || compareText(a.attack, b.attack));
+    return { ...worst!, missedRuns: countMissed(group) };
+  });
+}
+
+function countAttack({ as, words, quality, bounded = [], unusedRule }: TriedAttack, hasFailed: boolean): AttackCounts {
   const figure = quality !== null && Number.isFinite(quality) && { qualityMin: quality };
-  return { name: as, runs: 1, failedRuns: Number(hasFailed), ...figure, worst: words };
+  const values = bounded.map(({ measure, worse, value, isMissed }) => {
+    const finite = value !== null && Number.isFinite(value) && { value };
+    return { measure, worse, missedRuns: Number(isMissed), ...finite, attack: words };
+  });
+  return {
+    name: as,
+    runs: 1,
+    failedRuns: Number(hasFailed),
+    ...figure,
+    worst: words,
+    // A scenario may bound one measure twice, as by a fixed number and by its baseline.
+    ...(values.length > 0 && { bounded: chooseWorstValues(values, (group) => Math.sign(sum(group, 'missedRuns'))) }),
+    ...(unusedRule !== undefined && { unusedRule }),
+  };
 }
 
 function countWeakening({ attack, cause, example }: WeakenedAttack): NonNullable<Evidence['weakened']>[number] {
@@ -256,7 +312,16 @@ function chooseReason(items: readonly { readonly because: string }[]): string {
 function sumAttack(group: readonly AttackCounts[]): AttackCounts {
   const qualityOf = ({ qualityMin = Number.MAX_VALUE }: AttackCounts): number => qualityMin;
   const [worst] = group.toSorted((a, b) => qualityOf(a) - qualityOf(b) || compareText(a.worst, b.worst));
-  return { ...worst!, runs: sum(group, 'runs'), failedRuns: sum(group, 'failedRuns') };
+  const { bounded: _values, unusedRule: _rule, ...ofWorst } = worst!;
+  const values = group.flatMap(({ bounded = [] }) => bounded);
+  const unusedRule = findCommonUnusedRule(group);
+  return {
+    ...ofWorst,
+    runs: sum(group, 'runs'),
+    failedRuns: sum(group, 'failedRuns'),
+    ...(values.length > 0 && { bounded: chooseWorstValues(values, (same) => sum(same, 'missedRuns')) }),
+    ...(unusedRule !== undefined && { unusedRule }),
+  };
 }
 
 function sumOperations(parts: readonly Evidence[]): Evidence['operations'] {

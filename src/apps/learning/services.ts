@@ -38,6 +38,10 @@ export const services: LiveServices = {
   dataSource: (name) => folderSourceOf(name) ?? policySourceOf(name),
   queue: async () => (await import('./simulated-queue/job-queue.ts')).jobQueue,
   directRounds: async () => (await import('./direct-rounds.ts')).directRounds,
+  async watchMerges(attackers) {
+    const { TrainingWatch } = await import('./merges/training-watch.ts');
+    return new TrainingWatch(attackers);
+  },
   backend: {
     wideKernels: denseKernels,
     async start(compiled) {

@@ -135,15 +135,18 @@ function runJob(job: JobSource, input: OwnJobInput, context: TaskContext): objec
   }
 }
 
+/** The number of rows that a job is given. */
+export function countRows({ model, data, rows, party }: OwnJobInput): number {
+  if (party === undefined || rows === null) return samplesOf(model, rows);
+  return samplesInBytes(rows.bytes, countStoredInputs(data!.shape, party));
+}
+
 /** By default, a job on the training rows costs as much as `train`, and one on other rows as much as `evaluate`. */
 function estimateWork({ passes }: JobSource, input: OwnJobInput): number {
-  const { model, on, rows, party, settings } = input;
+  const { model, on, rows, settings } = input;
   if (passes !== undefined) return passes * forwardOperations(model);
   if (rows === null) return 2 * parameterCount(model);
-  const samples =
-    party === undefined
-      ? samplesOf(model, rows)
-      : samplesInBytes(rows.bytes, countStoredInputs(input.data!.shape, party));
+  const samples = countRows(input);
   if (on !== 'train') return samples * forwardOperations(model);
   const { steps, epochs, batch } = settings;
   return 3 * forwardOperations(model) * (steps === undefined ? epochs * samples : steps * Math.min(batch, samples));

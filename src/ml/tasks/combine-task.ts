@@ -52,7 +52,8 @@ const CombineInput = Schema.Struct({
   round: Round,
   parts: Schema.Array(Part).check(Schema.isMaxLength(limits.nodesMax)),
 });
-type CombineInput = typeof CombineInput.Type;
+/** The input of `learning/combine`. */
+export type CombineInput = typeof CombineInput.Type;
 
 /** Why a part was left out of a merge. */
 type Rejection = DeltaFault | 'wrongSize' | 'wrongSamples' | 'malformed';
@@ -85,7 +86,8 @@ function readNumbers(
   return readVector(input.model, vector, `the vector of ${from}`, context);
 }
 
-function readPart(input: CombineInput, part: typeof Part.Type, context: TaskContext): Float32Array | Rejection {
+/** The update that a part stands for, or why the part is left out. */
+export function readPart(input: CombineInput, part: typeof Part.Type, context: TaskContext): Float32Array | Rejection {
   const { model, weights } = input;
   const { isModel, samples } = part;
   const values = readNumbers(input, part, context);

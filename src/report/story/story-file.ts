@@ -18,16 +18,20 @@ export function writeStory(folder: string, trace: string, story: FailureStory): 
   writeOwnFiles({ path: join(folder, runFiles.story), kind: jsonKind('story', 'format', 'trace', 'story'), content });
 }
 
+/** The content of a small JSON file of a run's folder. Throws if the file is missing, too large or no JSON. */
+export function readJsonFile(path: string): unknown {
+  const found = statSync(path);
+  if (!found.isFile() || found.size > fileBytesMax)
+    throw new Error(`${path} is no file of at most ${fileBytesMax} bytes`);
+  const bytes = readFileSync(path);
+  return JSON.parse(new TextDecoder(detectTextEncoding(bytes)).decode(bytes));
+}
+
 /** The stored story; undefined if its file is missing, damaged, of a later format or of another run. */
 export function readStory(folder: string, run: { verdict: string; trace: string }): FailureStory | undefined {
   if (!isOwnFailure(run.verdict)) return undefined;
-  const path = join(folder, runFiles.story);
   try {
-    const found = statSync(path);
-    if (!found.isFile() || found.size > fileBytesMax) return undefined;
-    const bytes = readFileSync(path);
-    const text = new TextDecoder(detectTextEncoding(bytes)).decode(bytes);
-    const { trace, story } = Schema.decodeUnknownSync(StoryFile)(JSON.parse(text));
+    const { trace, story } = Schema.decodeUnknownSync(StoryFile)(readJsonFile(join(folder, runFiles.story)));
     return trace === run.trace ? story : undefined;
   } catch {
     return undefined;

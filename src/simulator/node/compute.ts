@@ -82,7 +82,7 @@ export class SimCompute {
       () => `${node} has more than ${limits.tasksPerNodeMax} tasks under way`,
     );
     if (task.asksProgram?.(command.input) && !this.#callers.has(node)) this.#callers.set(node, { node, clears: 0 });
-    tasks.push({ incarnation, command, job: this.#runner.begin(task, command.input, this.#callers.get(node)) });
+    tasks.push({ incarnation, command, job: this.#runner.begin(task, command.input, this.#callers.get(node), node) });
     const seconds = (task.work(command.input) / this.#flopsPerSecond(node, medianSpeed)) * slowFactor;
     return Math.max(1, Math.ceil(seconds * microsPerSecond));
   }
@@ -159,7 +159,7 @@ export class SimCompute {
       this.#tasksOf(node).push({
         incarnation,
         command: { type: 'compute', task, key, input },
-        job: isCleared ? clearedJob : this.#runner.begin(definition, input, this.#callers.get(node)),
+        job: isCleared ? clearedJob : this.#runner.begin(definition, input, this.#callers.get(node), node),
       });
     }
   }

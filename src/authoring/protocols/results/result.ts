@@ -32,6 +32,8 @@ export interface DeliveredResult {
   readonly filesOfNodes?: ReadonlyMap<string, Uint8Array>;
   /** @internal The pieces of the CSV file that lists which node has which rows. */
   readonly rowList?: readonly Uint8Array[];
+  /** @internal The rule of aggregation that the scenario names, if no role has applied it or tried to. */
+  readonly unusedRule?: string;
   /** The run's measures, of which those of a model describe the delivered one. */
   readonly measures: Measures;
   /** Values that studies read in place of `measures`, so that existing scenarios keep their results. */

@@ -20,7 +20,7 @@ import {
   withBreaksAsFailures,
   type Subject,
 } from '../../../analysis/explain/subject.ts';
-import { shownMoments, whyLines } from '../../../analysis/explain/words.ts';
+import { mergeLines, shownMoments, whyLines } from '../../../analysis/explain/words.ts';
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { startBackends } from '../../../compute/backends.ts';
 import { withTimerNames } from '../../../kernel/node/timer-names.ts';
@@ -33,6 +33,7 @@ import { namedRun } from '../../../run/folder/named-run.ts';
 import { againLine } from '../../../run/folder/open.ts';
 import { TrialRunner } from '../../../run/trial.ts';
 import { dataFoldersOf } from '../../../scenario/data/data-folders.ts';
+import type { RunMerges } from '../../../scenario/merge-watch.ts';
 import { refusalOfVariants } from '../../../scenario/subprocesses/programs.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
@@ -68,6 +69,8 @@ export async function why(run: string, flags: WhyFlags, surroundings: Surroundin
   }
   if (found.kind === 'passed') {
     terminal.words(`orrery: ${String(chooseFinding([], flags.property))}.`);
+    const { readMerges } = await import('../../../report/merges-section.ts');
+    tellMerges(readMerges(found.folder, found.trace), surroundings);
     return finish({ why: 'nothing', scenario: found.scenario }, exitCodes.invalid);
   }
   let { subject } = found;
@@ -99,6 +102,7 @@ export async function why(run: string, flags: WhyFlags, surroundings: Surroundin
   }
   if (answer.kind === 'nothing') {
     terminal.words(`orrery: ${answer.message}.`);
+    tellMerges(answer.merges, surroundings);
     return finish({ why: 'nothing', scenario }, exitCodes.invalid);
   }
   const { explanation } = answer;
@@ -118,6 +122,12 @@ export async function why(run: string, flags: WhyFlags, surroundings: Surroundin
     { why: 'told', scenario, explanation, ...(certainty === undefined ? {} : { certainty }) },
     exitCodes.pass,
   );
+}
+
+/** A run under attack has no failure to explain if its rule has withstood, but what the rule was given is still told. */
+function tellMerges(merges: RunMerges | string | undefined, { terminal }: Surroundings): void {
+  if (merges === undefined) return;
+  for (const line of typeof merges === 'string' ? [merges] : mergeLines(merges)) terminal.words(line);
 }
 
 type Answer = Awaited<ReturnType<typeof explain>> | { readonly kind: 'refused'; readonly message: string };
@@ -145,6 +155,7 @@ async function answerOf(
       stored,
       trials: new TrialRunner(),
       depth: flags.depth,
+      measuresMerges: true,
       reruns: flags.seconds === 0 ? undefined : reruns,
       signal: terminal.interrupted,
       onProgress: (run, progress) =>

@@ -39,6 +39,8 @@ class OwnRolesWatch implements ResultWatch {
   readonly #losses: DealtLosses;
   #round = 0;
   #isRuleApplied = false;
+  /** Whether a job has failed that may have been applying the rule. The rule may then be the cause. */
+  #mayRuleHaveFailed = false;
 
   constructor(section: ValueMap, edition: number) {
     this.#section = section as Section;
@@ -56,6 +58,10 @@ class OwnRolesWatch implements ResultWatch {
     if (isKind(observation, 'job-done')) this.#lineage?.add(observation.node, observation.data);
     if (isKind(observation, 'job-done')) this.#compressionUse.add(observation.node, observation.data);
     this.#isRuleApplied ||= observation.kind === ruleAppliedKind;
+    if (isKind(observation, 'job-failed') || isKind(observation, 'job-abandoned')) {
+      const { job } = observation.data;
+      this.#mayRuleHaveFailed ||= job === 'merge' || this.#section.ownJobs?.names.includes(job) === true;
+    }
     if (!observation.honest) return;
     if (isKind(observation, 'job-failed')) this.#noteFailure(observation.node, observation.data);
     // The verdict itself tells of a failure that no role handles.
@@ -86,7 +92,11 @@ class OwnRolesWatch implements ResultWatch {
   }
 
   end(model: string | null, latest: DeliveredResult['measures'], read: BlobReader): DeliveredResult {
-    const result = { ...this.#makeDeliveredResult(model, latest, read), ...this.#readRowList(read) };
+    const result = {
+      ...this.#makeDeliveredResult(model, latest, read),
+      ...this.#readRowList(read),
+      ...this.#findUnusedRule(),
+    };
     const ofFailures = Array.from(
       this.#failures,
       ([job, { first, count }]) =>
@@ -98,6 +108,12 @@ class OwnRolesWatch implements ResultWatch {
       ...this.#compressionUse.listWarnings(this.#section.compression),
     ];
     return warnings.length === 0 ? result : { ...result, warnings: [...warnings, ...(result.warnings ?? [])] };
+  }
+
+  #findUnusedRule(): Pick<DeliveredResult, 'unusedRule'> {
+    const rule = this.#section.aggregate;
+    if (rule.name === 'mean' || this.#isRuleApplied || this.#mayRuleHaveFailed) return {};
+    return { unusedRule: rule.name === 'file' ? rule.file : rule.name };
   }
 
   /** Reads the list of which node got which row. A deployed node does not have the list, and so gives none. */
