@@ -60,10 +60,13 @@ export function makeMergesSection(merges: RunMerges | string): PageSection {
 
   const paragraphs = describeMerges(merges).map((text) => html`<p>${text}</p>`);
   const { length } = merges.rounds;
-  if (length === 0) return { title, body: html`<div>${paragraphs}</div>` as VNode };
+  if (length === 0) return { title, body: html`<div class="merges">${paragraphs}</div>` as VNode };
 
   const table = listingOf(tabulateMerges(merges));
   const rounds =
     length > openRowsMax ? html`<details><summary>All ${length} rounds</summary>${table}</details>` : table;
-  return { title, body: html`<div>${paragraphs}${rounds}<p class="quiet">${mergeTerms}</p></div>` as VNode };
+  return {
+    title,
+    body: html`<div class="merges">${paragraphs}${rounds}<p class="quiet">${mergeTerms}</p></div>` as VNode,
+  };
 }

@@ -42,6 +42,8 @@ td.wide { width: 100%; }
 .log time { opacity: 0.7; }
 #log-filter { font: inherit; margin-bottom: 8px; }
 .metrics { margin-top: 24px; } .metrics td { white-space: nowrap; } .metrics th.number { white-space: normal; vertical-align: bottom; }
+.merges > * + * { margin-top: 12px; } .merges p { max-width: 88ch; overflow-wrap: anywhere; }
+.merges td { white-space: nowrap; } .merges th { white-space: normal; vertical-align: bottom; }
 dl.facts { display: grid; grid-template-columns: repeat(auto-fill, minmax(140px, 1fr)); gap: 12px 24px; margin: 0; }
 dl.facts dt { color: var(--quiet); font-size: 12.5px; }
 dl.facts dd { margin: 0; overflow-wrap: anywhere; }

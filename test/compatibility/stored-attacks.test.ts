@@ -4,8 +4,10 @@ import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
-import { Evidence } from '../../src/analysis/results/evidence.ts';
+import { Evidence, findUnusedRule } from '../../src/analysis/results/evidence.ts';
 import { describeResult, isTrainingResult } from '../../src/protocols/learning/result/description.ts';
+import { tabulateAttacks } from '../../src/report/hunt/attacks.ts';
+import { readMerges } from '../../src/report/merges-section.ts';
 import { parseVerdictFile } from '../../src/run/folder/verdict-file.ts';
 
 const stored = (file: string) => join(import.meta.dirname, 'stored', 'attacks', file);
@@ -23,6 +25,24 @@ test("a hunt's stored evidence keeps its attacks", () => {
     attacks: [{ name: 'scaling', runs: 2, failedRuns: 0 }],
     weakened: [{ name: 'scaling (clamped)', runs: 2 }],
   });
+});
+
+test('it keeps the worst values of the bounded measures, and a rule that no role has applied', () => {
+  const evidence = Schema.decodeUnknownSync(Evidence)(
+    JSON.parse(readFileSync(stored('bounded-evidence.json'), 'utf8')),
+  );
+  expect(findUnusedRule(evidence)).toBe('median');
+  expect(tabulateAttacks(evidence).columns).toContain('highest loss');
+});
+
+test('a stored merges.json keeps its rounds and its false rows, and belongs to one run', () => {
+  const { trace } = JSON.parse(readFileSync(stored('merges.json'), 'utf8'));
+  expect(readMerges(stored('.'), trace)).toMatchObject({
+    rounds: [1, 2, 3].map((round) => ({ round, rule: 'mean', rows: { claimed: 68, held: 0, honest: 168 } })),
+  });
+  expect(readMerges(stored('.'), 'another trace')).toMatch(
+    /^merges.json is damaged, of a later format or of another run/u,
+  );
 });
 
 test('a stored metrics.json keeps its backdoor', () => {

@@ -1,9 +1,9 @@
-import { limitOf } from '../../judge/end-bounds.ts';
 /**
  * Decides whether a control run has failed in the same way as the run that it is compared with.
  *
  * A run that stalls, ends early or cannot merge misses a bound on accuracy too, but says nothing about the attack.
  */
+import { limitOf } from '../../judge/end-bounds.ts';
 import { failsTheSameWay } from '../../judge/failure-shape.ts';
 import { compares } from '../../judge/measures.ts';
 import type { Finding } from '../../judge/verdict.ts';

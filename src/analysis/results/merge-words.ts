@@ -16,7 +16,7 @@ const refusalWords: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** A number with three significant digits. */
-export function formatFigure(value: number): string {
+function formatFigure(value: number): string {
   const size = Math.abs(value);
   if (size !== 0 && (size < 0.001 || size >= 1e9)) return value.toExponential(2);
   const rounded = Number(value.toPrecision(3));
@@ -41,7 +41,8 @@ function formatRange(least: number, most: number): string {
 function describeLengths(merge: MeasuredMerge): string {
   const { attackerUpdates, attackerLengthMin: least, attackerLengthMax: most, honestUpdates, honestLength } = merge;
   const whose = attackerUpdates === 1 ? "the attacker's update" : `the ${attackerUpdates} updates of attackers`;
-  const honest = honestUpdates === 1 ? 'that of the honest update' : `the median of the ${honestUpdates} honest ones`;
+  const honest =
+    honestUpdates === 1 ? 'that of the honest update' : `the median length of the ${honestUpdates} honest ones`;
   const length = `${whose} had a length of ${formatRange(least, most)}`;
   if (honestLength === 0) return `${length}, and ${honest} was 0.`;
   const factor = formatRange(least / honestLength, most / honestLength);
@@ -51,7 +52,8 @@ function describeLengths(merge: MeasuredMerge): string {
 function describeRows({ rows, attackerUpdates }: MeasuredMerge): string[] {
   if (rows === undefined) return [];
   const [who, hold] = attackerUpdates === 1 ? ['The attacker', 'holds'] : ['The attackers', 'hold'];
-  const claimed = `${Number.isSafeInteger(rows.claimed) ? groupDigits(rows.claimed) : formatFigure(rows.claimed)} ${rows.claimed === 1 ? 'row' : 'rows'}`;
+  const number = Number.isSafeInteger(rows.claimed) ? groupDigits(rows.claimed) : formatFigure(rows.claimed);
+  const claimed = `${number} ${rows.claimed === 1 ? 'row' : 'rows'}`;
   const honest = `the honest senders hold ${groupDigits(rows.honest)}`;
   return [`${who} claimed ${claimed} but ${hold} ${rows.held === 0 ? 'none' : groupDigits(rows.held)}; ${honest}.`];
 }
@@ -83,17 +85,24 @@ function findWorst(rounds: readonly MeasuredMerge[]): MeasuredMerge {
 
 function summarise({ rounds, mergedRounds, notes }: RunMerges): string[] {
   if (rounds.length === 0) {
-    return notes.length > 0 ? [] : ['No merge of an honest node was seen to take an update straight from an attacker.'];
+    if (notes.length > 0) return [];
+    return mergedRounds === 0
+      ? ["The run has made no merge that can be measured, so there are no figures on the attackers' updates."]
+      : ['No honest node has merged an update that came straight from an attacker.'];
   }
   const mergers = [...new Set(rounds.map(({ rule }) => nameMerger(rule)))].join(' and ');
-  const all = counted(Math.max(mergedRounds, rounds.length), 'round');
-  const merged = `${capitalized(mergers)} was given updates of attackers in ${rounds.length} of ${all}.`;
+  // A job that takes the mean is counted only where it is measured.
+  const some =
+    mergedRounds < rounds.length
+      ? counted(rounds.length, 'round')
+      : `${rounds.length} of ${counted(mergedRounds, 'round')}`;
+  const merged = `${capitalized(mergers)} was given updates of attackers in ${some}.`;
   if (rounds.length === 1) return [merged];
 
   const against = rounds.filter(pointsAgainst).length;
   const often = against === 0 ? 'none' : against === rounds.length ? 'all' : against;
-  const worst = `was furthest from it in round ${findWorst(rounds).round}`;
-  return [`${merged} The result pointed against the honest mean in ${often} of them, and ${worst}.`];
+  const worst = `Relative to the honest spread, it was furthest off in round ${findWorst(rounds).round}.`;
+  return [`${merged} The result pointed against the honest mean in ${often} of them. ${worst}`];
 }
 
 function chooseRounds(rounds: readonly MeasuredMerge[]): readonly MeasuredMerge[] {
@@ -132,7 +141,7 @@ export const mergeTerms: string =
   "Lengths and distances are Euclidean. The honest spread is the root mean square of the honest updates' distances " +
   'from their mean. Where a merge takes a weighted mean, the honest mean and the spread have its weights.';
 
-/** One row for each measured round. */
+/** One row for each measured round. The result comes first, because a narrow screen shows only the first columns. */
 export function tabulateMerges({ rounds }: RunMerges): Table {
   const round3 = (value: number): number => Number(value.toPrecision(3));
   const hasClaims = rounds.some(({ rows }) => rows !== undefined);
@@ -140,15 +149,15 @@ export function tabulateMerges({ rounds }: RunMerges): Table {
     const spreads = countSpreads(merge);
     return {
       round: merge.round,
-      'merged at': merge.node,
-      attackers: merge.attackerUpdates,
-      honest: merge.honestUpdates,
-      'longest of attackers': round3(merge.attackerLengthMax),
-      'honest length': round3(merge.honestLength),
-      ...(hasClaims && { 'rows claimed': merge.rows?.claimed ?? '', 'rows held': merge.rows?.held ?? '' }),
       distance: round3(merge.distance),
       'in spreads': spreads === undefined ? '' : round3(spreads),
       cosine: merge.cosine === null ? '' : Number(merge.cosine.toFixed(2)),
+      'longest of attackers': round3(merge.attackerLengthMax),
+      'honest length': round3(merge.honestLength),
+      ...(hasClaims && { 'rows claimed': merge.rows?.claimed ?? '', 'rows held': merge.rows?.held ?? '' }),
+      attackers: merge.attackerUpdates,
+      honest: merge.honestUpdates,
+      'merged at': merge.node,
     };
   });
   return tableOf(Object.keys(records[0] ?? {}), records);

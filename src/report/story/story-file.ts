@@ -21,8 +21,9 @@ export function writeStory(folder: string, trace: string, story: FailureStory): 
 /** The content of a small JSON file of a run's folder. Throws if the file is missing, too large or no JSON. */
 export function readJsonFile(path: string): unknown {
   const found = statSync(path);
-  if (!found.isFile() || found.size > fileBytesMax)
+  if (!found.isFile() || found.size > fileBytesMax) {
     throw new Error(`${path} is no file of at most ${fileBytesMax} bytes`);
+  }
   const bytes = readFileSync(path);
   return JSON.parse(new TextDecoder(detectTextEncoding(bytes)).decode(bytes));
 }

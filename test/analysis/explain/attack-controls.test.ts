@@ -10,8 +10,9 @@ async function runControls(scenario: object) {
 }
 
 test('controls that pass leave the blame with the rule', async () => {
-  for (const line of Object.values(await runControls(starScenario())))
+  for (const line of Object.values(await runControls(starScenario()))) {
     expect(line).toMatch(/: accuracy [\d.]+, passes$/u);
+  }
 });
 
 test('a control that runs as far, and misses the bound, counts', async () => {

@@ -322,8 +322,9 @@ export class TrainingWatch implements MergeWatch {
     const entries = (input['updates'] ?? input['neighbours']) as readonly ValueMap[];
     const senders = entries.map((entry) => String(entry['worker'] ?? entry['node']));
     if (!this.#admit({ round, node }, senders, [node, result['weights']!])) return;
-    if (input['rows'] !== undefined)
+    if (input['rows'] !== undefined) {
       throw new Error('sites that gossip mix their models by their rows, without a rule');
+    }
 
     const rows = new Map(entries.map((entry, index) => [senders[index]!, entry['samples'] as number | undefined]));
     this.#measureAgain(done, { round, node, rule: nameRule(input['rule'] as AggregationRule) }, rows);

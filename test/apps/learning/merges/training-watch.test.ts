@@ -14,10 +14,11 @@ async function watch(written: object, world = 'sim') {
   const vectors = new Map<string, number[]>();
   const mergeWatch = await startAttackWatch(scenario, registry);
   const keepVectors = (value, read): void => {
-    if (typeof value?.blob === 'string' && value.bytes % 4 === 0)
+    if (typeof value?.blob === 'string' && value.bytes % 4 === 0) {
       vectors.set(value.blob, [...floatsOfBytes(read(value))]);
-    else if (typeof value === 'object' && value !== null)
+    } else if (typeof value === 'object' && value !== null) {
       for (const part of Object.values(value)) keepVectors(part, read);
+    }
   };
   const see = (answered, read): void => {
     const { task, node, input, answer } = answered;
@@ -27,7 +28,8 @@ async function watch(written: object, world = 'sim') {
   };
   const options = { registry, files, mergeWatch: { see, end: () => mergeWatch.end() } };
   const { merges, hashes } = await new TrialRunner().execute({ ...scenario, world }, options);
-  if (world === 'sim') expect(hashes.trace).toBe(trace);
+  // The trace of the world direct has only the answers of tasks.
+  expect(hashes.trace === trace).toBe(world === 'sim');
   return { merges, tasks, vectorOf: ({ blob }) => vectors.get(blob) };
 }
 
@@ -136,7 +138,7 @@ test('the job sum counts as a mean, and the rule that it passes over is named', 
     /^No role applied the rule median of training.aggregate, so this run says nothing about that rule/u,
   );
   expect(text).toContain('The result of the job sum lay');
-  expect(text.match(/median(?! of the)|rule median/gu)).toHaveLength(1);
+  expect(text.match(/median(?! length)|rule median/gu)).toHaveLength(1);
 });
 
 test('a rule that fails is not called unused', async () => {
@@ -243,7 +245,7 @@ test('of each round the worst merge is kept, and of a long run the worst rounds'
   ]);
   expect(paragraphs[2]).toBe(
     "In round 7, in the worst of 3 merges, at peer-01, the attacker's update had a length of 2, which is 2 times the " +
-      'median of the 3 honest ones (1). The result of the rule median lay 4 from the honest mean, which is 8 times the ' +
+      'median length of the 3 honest ones (1). The result of the rule median lay 4 from the honest mean, which is 8 times the ' +
       'honest spread (0.5). It pointed against the honest mean (cosine -0.50).',
   );
 });
