@@ -38,6 +38,12 @@ const needed = {
   dig: '',
   'systemd-analyze': '',
   promtool: '',
+  buildah: '',
+  mmdebstrap: '',
+  runc: '',
+  ip: '',
+  'docker-registry': '',
+  cosign: '',
   'ssh-keygen': '',
   python3: 'if [[ $2 == venv ]]; then mkdir -p "$4/bin"; ln -s "$0" "$4/bin/python"; else echo "python $*"; fi',
 };
@@ -274,6 +280,17 @@ describe('Tor', () => {
     expect(status).toBe(0);
     expect(stdout).toContain('the test with Tor is skipped');
   });
+});
+
+test('containers get their programs from Debian and conda-forge, and the registry is only unpacked', () => {
+  const { buildah: _builder, 'docker-registry': _registry, cosign: _signer, ...others } = needed;
+  const says = Object.fromEntries(['apt-get', 'dpkg-deb', 'micromamba'].map((name) => [name, `echo "${name} $*"`]));
+  const { stdout } = runWith(allWell, { ...others, ...says, id: 'echo 0' });
+  expect(stdout.match(/^(?:apt-get (?!update)|micromamba).*(?:buildah|registry|cosign).*$/gmu)).toEqual([
+    'apt-get install -y -qq --no-install-recommends buildah',
+    'apt-get download -qq docker-registry',
+    expect.stringMatching(/^micromamba create .* -c conda-forge cosign=3\./u),
+  ]);
 });
 
 describe('outside software', () => {

@@ -2,7 +2,7 @@
 import { parseNodeId } from '../kernel/ids.ts';
 import { isWindows, shellWord } from '../platform/user-shell.ts';
 import { composeText, controlPorts, peerPorts, type ComposePlan } from './compose-network.ts';
-import { imageWords } from './image.ts';
+import { dataFolder, imageWords } from './image.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
 import {
   countWords,
@@ -56,6 +56,9 @@ function readme(plan: ComposePlan): string {
     `  ${compose} ps`,
     `  ${compose} logs --follow --tail=20 ${ids[0]}`,
     ...statusWords(plan),
+    '',
+    'A node writes its results into its volume. To copy the model that a node has delivered after the last round:',
+    `  ${compose} cp NODE:${dataFolder}/model.safetensors .`,
     '',
     'Stop it; records and journals stay in the volumes, and the next start goes on from there:',
     `  ${compose} down`,

@@ -9,6 +9,9 @@ import { posix } from 'node:path';
 import { posixShellWord } from '../kernel/text/plain-words.ts';
 import { shellWord } from '../platform/user-shell.ts';
 
+/** The image that Orrery's images are built on. */
+export const baseImage = 'docker.io/library/node:24-bookworm-slim';
+
 /** The working folder in the image. */
 export const imageFolder = '/srv/orrery';
 
@@ -59,7 +62,8 @@ export interface ImageContents {
   readonly needsDev?: boolean;
 }
 
-const onlyOrrery: ImageContents = {
+/** An image with nothing but the installed packages. */
+export const onlyOrrery: ImageContents = {
   packages: [],
   files: [],
   brought: [],
@@ -160,7 +164,7 @@ export function imageFiles(isCheckout: boolean, contents: ImageContents = onlyOr
   const lines = [
     '# Built in the folder that has package.json and package-lock.json, so that every pod has the same code.',
     '# Only the files named here enter the image. orrery deploy --include PATH adds more.',
-    'FROM docker.io/library/node:24-bookworm-slim',
+    `FROM ${baseImage}`,
     ...installLines(contents),
     `WORKDIR ${imageFolder}`,
     'ENV NODE_ENV=production',
@@ -170,6 +174,8 @@ export function imageFiles(isCheckout: boolean, contents: ImageContents = onlyOr
     `RUN ${mount}npm ci --${needsDev ? 'include' : 'omit'}=dev ${workspaces} --no-audit --no-fund`,
     ...pythonLines(contents),
     ...copyLines(files),
+    "# COPY keeps a file's permissions and makes root its owner, so nodes could not read a file that is private to you.",
+    String.raw`RUN find /srv -name node_modules -prune -o \( ! -perm -o=r -o -perm -u=x ! -perm -o=x \) -exec chmod a+rX {} +`,
     '# A new volume copies these permissions, and a live node may run as any user.',
     `RUN install -d -m 1777 ${dataFolder} ${cacheFolder}`,
     '# The user "node" of that image.',

@@ -22,6 +22,7 @@ const exceptions = [
   'api/c/example',
   'docs/reader',
   'end-to-end/deployed/',
+  'support/containers/',
   'support/live/behind-routers',
   'support/live/hostile-peer',
   'support/live/flooding-program',
