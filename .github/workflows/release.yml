@@ -1,5 +1,6 @@
-# Builds and verifies the release of a tag (docs/project/releases.md). The job has no secret and publishes nothing: the
-# scripts of dependencies run in it, so the publisher signs the manifest afterwards, on their own machine.
+# Builds and verifies the release of a tag (docs/project/releases.md). The job `release` has no secret and publishes
+# nothing, because the scripts of dependencies run in it. The job `sign-image` has the key for images, and runs no such
+# code. The publisher signs the release's manifest afterwards, on their own machine.
 name: Release
 
 on:
@@ -15,17 +16,17 @@ defaults:
 
 jobs:
   release:
-    runs-on: ubuntu-24.04
-    container:
-      image: node:24-trixie
+    runs-on: ubuntu-24.04 # It has buildah, which an unprivileged container could not run.
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # The release is built in a clone that shares this checkout's objects.
           persist-credentials: false
-      - name: Own the checkout, as git requires
-        run: chown -R "$(id -u):$(id -g)" .
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
       - name: Compare the tag with the version
         run: |
           version="$(node -p 'require("./package.json").version')"
@@ -49,6 +50,8 @@ jobs:
           node_modules/.bin/orrery verify "$GITHUB_WORKSPACE/$RELEASE" --key "$RUNNER_TEMP/key.pub" --installed --locked
       - name: Verify the SBOM against the installation
         run: node tools/release/check-sbom.ts "$RUNNER_TEMP/installed"
+      - name: Build the image, with its SBOM and its provenance
+        run: node tools/release/build-image.ts "$RELEASE" releases/image
       - name: Remove the signature of this job's key
         run: rm "$RELEASE/manifest.json.sig"
       - uses: actions/upload-artifact@v4
@@ -56,3 +59,42 @@ jobs:
           name: orrery-${{ github.ref_name }}
           path: ${{ env.RELEASE }}
           if-no-files-found: error
+      - uses: actions/upload-artifact@v4
+        with:
+          name: image
+          path: releases/image
+          if-no-files-found: error
+
+  sign-image:
+    needs: release
+    if: ${{ vars.IMAGE_REPOSITORY != '' }}
+    runs-on: ubuntu-24.04
+    environment: release # It holds the secrets, so no other job can read them.
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - name: Install cosign
+        run: |
+          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/cosign" --override-channels --channel conda-forge cosign=3.0.4
+          echo "$RUNNER_TEMP/cosign/bin" >>"$GITHUB_PATH"
+      - uses: actions/download-artifact@v4
+        with:
+          name: image
+          path: ${{ runner.temp }}/image # Outside of the checkout, so that it cannot replace the script.
+      - name: Push and sign the image
+        env:
+          IMAGE_REPOSITORY: ${{ vars.IMAGE_REPOSITORY }}
+          REGISTRY_USER: ${{ secrets.REGISTRY_USER }}
+          REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}
+          COSIGN_PRIVATE_KEY: ${{ secrets.COSIGN_PRIVATE_KEY }}
+          COSIGN_PASSWORD: ${{ secrets.COSIGN_PASSWORD }}
+        run: |
+          cosign login "${IMAGE_REPOSITORY%%/*}" --username "$REGISTRY_USER" --password-stdin <<<"$REGISTRY_PASSWORD"
+          node tools/release/sign-image.ts "$RUNNER_TEMP/image" --to "$IMAGE_REPOSITORY:${GITHUB_REF_NAME#v}" \
+            --key env://COSIGN_PRIVATE_KEY --commit "$(git rev-parse HEAD)"

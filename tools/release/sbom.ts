@@ -20,7 +20,7 @@ function componentAt(lock: Lock, folder: string): object {
 }
 
 /** A UUID of version 8 from SHA-256 (RFC 9562 §5.8), so that equal contents have the same serial number. */
-function uuidOf(text: string): string {
+export function uuidOf(text: string): string {
   const bytes = hash('sha256', text, 'buffer');
   bytes[6] = (bytes[6]! & 0x0f) | 0x80;
   bytes[8] = (bytes[8]! & 0x3f) | 0x80;

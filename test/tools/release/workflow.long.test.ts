@@ -1,4 +1,7 @@
-/** All shell steps of the job that releases a tag, in a clone of the current commit, and then the publisher's part. */
+/**
+ * The shell steps of the job that releases a tag, in a clone of the current commit, and then the publisher's part.
+ * image.long.test.ts has the steps for the image.
+ */
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,19 +9,18 @@ import { expect, test } from 'vitest';
 import { hasSshKeygen, makeSshKey } from '../../support/releases/signed-release.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
-import { Runner, steps } from './workflow.ts';
+import { imageStep, Runner, steps } from './workflow.ts';
 
 test.skipIf(!hasSshKeygen)(
   'the job leaves a release that verifies once it is signed (needs ssh-keygen)',
   { timeout: 1_800_000 },
   () => {
     const workspace = temporaryFolder();
-    // Without hard links, because a step changes the owner of every file.
-    execFileSync('git', ['clone', '--quiet', '--no-hardlinks', repositoryRoot, workspace]);
+    execFileSync('git', ['clone', '--quiet', repositoryRoot, workspace]);
     const { version } = JSON.parse(readFileSync(join(workspace, 'package.json'), 'utf8'));
     const runner = new Runner(workspace, `v${version}`);
     let printed = '';
-    for (const script of steps.flatMap(({ run }) => run ?? [])) {
+    for (const script of steps.filter((step) => step !== imageStep).flatMap(({ run }) => run ?? [])) {
       const { status, stdout, stderr } = runner.run(script);
       expect(status, `${script}\n${stdout}\n${stderr}`).toBe(0);
       printed += stdout;

@@ -5,7 +5,7 @@ import { parse } from 'yaml';
 import { writeFiles } from '../../support/releases/signed-release.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
-import { Runner, steps, workflowText } from './workflow.ts';
+import { imageStep, Runner, signingSteps, steps, workflowText } from './workflow.ts';
 
 const hasActionlint = spawnSync('actionlint', ['-version']).error === undefined;
 
@@ -18,14 +18,24 @@ test.skipIf(!hasActionlint)('actionlint accepts the workflows (needs actionlint)
 });
 
 test("the job may only read, has no secret, and uses GitHub's own actions by their major versions", () => {
-  const text = workflowText('release');
-  const { permissions, jobs } = parse(text);
+  const { permissions, env, jobs } = parse(workflowText('release'));
   expect([permissions, jobs.release.permissions]).toEqual([{ contents: 'read' }, undefined]);
-  expect(text).not.toContain('secrets.');
-  for (const uses of steps.flatMap((step) => step.uses ?? [])) expect(uses).toMatch(/^actions\/[a-z-]+@v\d+$/u);
+  expect(JSON.stringify([env, jobs.release])).not.toMatch(/secrets|"environment"/u);
+  const all = [...steps, ...signingSteps];
+  for (const uses of all.flatMap((step) => step.uses ?? [])) expect(uses).toMatch(/^actions\/[a-z-]+@v\d+$/u);
   expect(workflowText('ci')).toContain(steps[0]!.uses);
   // An expression is pasted into the script, where the name of a tag could be a command.
-  expect(steps.filter(({ run }) => run?.includes('${{'))).toEqual([]);
+  expect(all.filter(({ run }) => run?.includes('${{'))).toEqual([]);
+});
+
+test('the job that signs installs no package of npm, and only its last step has secrets', () => {
+  const { steps: _, ...settings } = parse(workflowText('release')).jobs['sign-image'];
+  expect(JSON.stringify([settings, signingSteps.slice(0, -1)])).not.toContain('secrets');
+  expect(settings).not.toHaveProperty('permissions');
+  expect(signingSteps.filter(({ run }) => /\b(?:npm|npx|buildah|docker)\b/u.test(run ?? ''))).toEqual([]);
+  const download = signingSteps.find(({ uses }) => uses?.includes('download-artifact'))!;
+  expect(download.with).toEqual({ name: steps.at(-1)!.with!['name'], path: '${{ runner.temp }}/image' });
+  expect(imageStep.run).toContain(steps.at(-1)!.with!['path']);
 });
 
 test.each([
