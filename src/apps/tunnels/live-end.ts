@@ -63,7 +63,12 @@ function folderInMemory(path: string): NodeFolder {
     path,
     secret: randomBytes(32), // The tunnel's own keys reach the vault through an operation.
     lives: 0,
-    records: { restore: () => ({ records: {}, damaged: [] }), save: refuseSave, saveAll: refuseSave },
+    records: {
+      restore: () => ({ records: {}, damaged: [] }),
+      findBlob: () => undefined,
+      save: refuseSave,
+      saveAll: refuseSave,
+    },
     beginLife: () => {
       folder.lives += 1;
       return { append: () => {}, flush: () => {}, close: () => {} };

@@ -18,11 +18,8 @@ import { PlacementTally } from '../../judge/acceleration.ts';
 import { calledWords, concludedWords, type Finding } from '../../judge/verdict.ts';
 import { assert } from '../../kernel/assert.ts';
 import { seedKey } from '../../kernel/draws.ts';
-import { toHex } from '../../kernel/encoding/bytes.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { BlobStore } from '../../kernel/storage/blobs.ts';
 import type { NodeReport } from '../../live/node/host/orders.ts';
-import { openNodeFolder } from '../../live/node/storage/open-node-folder.ts';
 import type { Peer } from '../../live/node/transport/transport.ts';
 import { lastLogLines, withLastLines } from '../../live/service/monitoring/last-lines.ts';
 import { attachedFor, castOf, runClock, type LiveNetwork } from '../../live/service/network/live-network.ts';
@@ -35,7 +32,7 @@ import { stopIdlePrograms } from '../../platform/subprocesses/program-pool.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
 import { codeId } from '../../scenario/identity.ts';
 import { liveRefusals } from '../../scenario/live-refusals.ts';
-import { prepareSections } from '../../scenario/prepare.ts';
+import { digestOfFile, prepareSections } from '../../scenario/prepare.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { ownRolesOf } from '../../scenario/roles/role-files.ts';
@@ -44,7 +41,7 @@ import { concludeRun, takeFolder } from '../conclude.ts';
 import { listAwaited } from '../execute.ts';
 import type { RunFolder } from '../folder.ts';
 import { nodesFolder, runFiles } from '../folder/place.ts';
-import { JudgedRun, type FinishedRun } from '../judged-run.ts';
+import { JudgedRun, type FinishedRun, type Judged, type JudgedEnd } from '../judged-run.ts';
 import { keepInputs } from '../keep-inputs.ts';
 import { OutcomeWatch } from '../outcome.ts';
 import type { RunOptions, RunResult, Standing } from '../result.ts';
@@ -57,6 +54,7 @@ import { NodeBackups } from './fault-injection/node-backups.ts';
 import { LocalLauncher } from './local-launcher.ts';
 import { isPortFree, reservePorts } from './ports.ts';
 import { ProcessLauncher } from './process-launcher.ts';
+import { RunBlobs } from './run-blobs.ts';
 import { ToldRun } from './told-run.ts';
 
 /**
@@ -104,6 +102,8 @@ async function runOnFreePorts(
   }
 }
 
+type RunNetwork = LiveNetwork & { readonly shared: RunBlobs };
+
 /** A network with new keys, and their secret seeds. `ports` has one for each node in the world `tcp`. */
 export function networkOnThisMachine(
   scenario: ResolvedScenario,
@@ -111,8 +111,8 @@ export function networkOnThisMachine(
   options: Pick<RunOptions, 'files' | 'webGpu'>,
   ports: readonly number[],
   originNs: bigint,
-): { readonly network: LiveNetwork; readonly secrets: ReadonlyMap<NodeId, Uint8Array> } {
-  const shared = new BlobStore(sha256Node);
+): { readonly network: RunNetwork; readonly secrets: ReadonlyMap<NodeId, Uint8Array> } {
+  const shared = new RunBlobs(sha256Node);
   const sections = prepareSections(scenario, registry, { ...options, gunzip: gunzipData }, shared);
   const secrets = new Map(
     nodeIdsOf(scenario.nodes).map((id) => [id, crypto.getRandomValues(new Uint8Array(secretBytes))]),
@@ -140,7 +140,7 @@ type LiveEnd = InjectedEnd | { readonly kind: 'interrupted' } | { readonly kind:
 class LiveRun {
   readonly #options: RunOptions;
   readonly #folder: RunFolder;
-  readonly #network: LiveNetwork;
+  readonly #network: RunNetwork;
   readonly #secrets: ReadonlyMap<NodeId, Uint8Array>;
   readonly #ports: readonly number[];
   readonly #originNs = process.hrtime.bigint();
@@ -279,7 +279,9 @@ class LiveRun {
   #judge(place: string, end: LiveEnd, injector: FaultInjector): FinishedRun {
     const { scenario, registry, sections, shared } = this.#network;
     const cast = castOf(this.#network);
-    const data = Object.fromEntries([...this.#options.files].map(([name, bytes]) => [name, toHex(sha256Node(bytes))]));
+    const data = Object.fromEntries(
+      [...this.#options.files].map(([name, bytes]) => [name, digestOfFile(bytes, sha256Node)]),
+    );
     const prepared = { specifications: [...cast.values()], sections, data, pinned: [] };
     const judged = new JudgedRun(scenario, registry, prepared, {
       sha256: sha256Node,
@@ -293,9 +295,9 @@ class LiveRun {
     const event = (end.kind === 'crashed' ? told.lastInputOf(end.node) : undefined) ?? judged.lastEvent;
     const finding = findingOf(end, injector.unfinished(), listAwaited(injector.waits()), { at: now, event });
     const complete = end.kind !== 'crashed' && end.kind !== 'interrupted';
-    bringModel(judged, place, cast.keys(), shared);
+    const folders = Array.from(cast.keys(), (node) => join(place, node));
     return {
-      ...judged.finish(shared, {
+      ...finishWithModels(judged, folders, shared, {
         at: now,
         complete,
         because: endWords[end.kind],
@@ -341,15 +343,17 @@ function findingOf(
   return { ...base, class: 'stalled', node: unfinished[0]!, message: [message, ...awaited].join('\n') };
 }
 
-/** Looks for the last models and the checkpoint among what nodes kept on their disks, and puts them into the store. */
-function bringModel(judged: JudgedRun, place: string, nodes: Iterable<NodeId>, blobs: BlobStore): void {
-  for (const node of nodes) {
-    const models = [judged.model ?? [], judged.namedModels].flat();
-    const isComplete = models.every((model) => blobs.named(model) !== undefined) && !judged.lacksCheckpoint;
-    if (models.length === 0 || isComplete) return;
-    const folder = openNodeFolder(join(place, node));
-    folder.records.restore((bytes) => void blobs.put(bytes));
-    folder.close();
+/** Finishes the judging with the last models and the checkpoint, which it looks for in the folders of the nodes. */
+function finishWithModels(judged: JudgedRun, folders: readonly string[], blobs: RunBlobs, end: JudgedEnd): Judged {
+  const models = [judged.model ?? [], judged.namedModels].flat();
+  try {
+    for (const folder of models.length === 0 ? [] : folders) {
+      if (models.every((model) => blobs.named(model) !== undefined) && !judged.lacksCheckpoint) break;
+      blobs.openFolder(folder);
+    }
+    return judged.finish(blobs, end);
+  } finally {
+    blobs.closeFolders();
   }
 }
 

@@ -26,7 +26,7 @@ export interface AllRecords {
 export function readAllRecords(store: RecordStore): AllRecords {
   const blobs = new BlobStore(sha256Node);
   // host/node-records stores each value with its revision, and a removal without a value.
-  const values = Object.entries(store.restore((bytes) => void blobs.put(bytes)).records).map(
+  const values = Object.entries(store.restore((bytes, ref) => blobs.putHashed(ref, bytes)).records).map(
     ([key, record]) => [key, (record as ValueMap | null)?.['value'] ?? null] as const,
   );
   const {

@@ -59,7 +59,7 @@ export class NodeRecords {
     const { blobs, journal } = this.#parts;
     const lost: string[] = [];
     this.#store.bitRot = (key) => !isHostRecord(key) && this.#rots(key, incarnation) && lost.push(actorKeyOf(key)) > 0;
-    const kept = this.#store.restore((bytes) => void blobs.put(bytes));
+    const kept = this.#store.restore((bytes, ref) => blobs.putHashed(ref, bytes));
     const records: Record<string, Value> = {};
     const revisions: Record<string, number> = {};
     const removed: Record<string, number> = {};

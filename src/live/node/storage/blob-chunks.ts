@@ -44,8 +44,9 @@ export function freeChunks(database: DatabaseSync): void {
 
 /** The length of the largest blob on the disk, and whether any is in chunks. */
 export function surveyBlobs(database: DatabaseSync): { readonly largestBytes: number; readonly hasChunks: boolean } {
-  const each =
-    'SELECT sum(length(bytes)) AS bytes, max(length(name)) AS letters FROM blobs GROUP BY substr(name, 1, 64)';
+  // Grouping the table itself would make SQLite sort the bytes of every blob.
+  const lengths = 'WITH lengths AS MATERIALIZED (SELECT name, length(bytes) AS bytes FROM blobs)';
+  const each = `${lengths} SELECT sum(bytes) AS bytes, max(length(name)) AS letters FROM lengths GROUP BY substr(name, 1, 64)`;
   const found = database.prepare(`SELECT max(bytes) AS bytes, max(letters) AS letters FROM (${each})`).get()!;
   return { largestBytes: Number(found['bytes']), hasChunks: Number(found['letters']) > 64 };
 }

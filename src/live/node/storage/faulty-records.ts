@@ -6,7 +6,7 @@
  */
 import type { Value } from '../../../kernel/codec.ts';
 import type { RecordChange } from '../../../kernel/contract.ts';
-import { blobsNamedBy, type ReadBlob, type Restored, type RecordStore } from './node-folder.ts';
+import { blobsNamedBy, type PutBlob, type ReadBlob, type Restored, type RecordStore } from './node-folder.ts';
 import { SaveFailed } from './save-failed.ts';
 
 /** Resolves after some milliseconds. */
@@ -48,7 +48,11 @@ export class FaultyRecords implements RecordStore {
     this.#stall = stalls ? { ended: promise, end: resolve } : undefined;
   }
 
-  restore(putBlob: (bytes: Uint8Array) => void): Restored {
+  findBlob(blob: string): Uint8Array | undefined {
+    return this.#records.findBlob(blob);
+  }
+
+  restore(putBlob: PutBlob): Restored {
     const { records, damaged } = this.#records.restore(putBlob);
     const entries = Object.entries(records).map(([key, value]) => ({ key, value, isRotten: this.bitRot(key) }));
     const rotten = entries.filter(({ isRotten }) => isRotten).map(({ key }) => key);

@@ -69,6 +69,9 @@ export interface Restored {
   readonly damaged: readonly string[];
 }
 
+/** Takes a restored blob. The store has checked it against `ref`, so it need not be hashed again. */
+export type PutBlob = (bytes: Uint8Array, ref: BlobRef) => void;
+
 /** The bytes of a blob. Undefined if the node holds none of that name: what looks like a reference is then data. */
 export type ReadBlob = (ref: BlobRef) => Uint8Array | undefined;
 
@@ -88,7 +91,9 @@ export interface RecordStore {
   /** Whether the store is known to have taken every save of its node: it is no restored copy and no replacement. */
   readonly isOriginal?: boolean;
   /** Returns all records; `putBlob` receives the blobs that they name. */
-  restore(putBlob: (bytes: Uint8Array) => void): Restored;
+  restore(putBlob: PutBlob): Restored;
+  /** Reads the stored blob with this SHA-256. Undefined if it is missing or damaged. */
+  findBlob(blob: string): Uint8Array | undefined;
   /**
    * Stores a record, or removes it where the value is null, together with the blobs that it names. Resolves
    * when the record is on disk, so that it survives a power loss. Saves become durable in the order in which

@@ -16,7 +16,7 @@ import { diskBytesFor, namesBlobs } from '../../../kernel/storage/blobs.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
 import { chunksOf, freeChunks, isKeptInChunks, joinChunks, surveyBlobs, type BlobRow } from './blob-chunks.ts';
 import { checksumOf } from './checksum.ts';
-import { blobsNamedBy, type ReadBlob, type RecordStore, type Restored } from './node-folder.ts';
+import { blobsNamedBy, type PutBlob, type ReadBlob, type RecordStore, type Restored } from './node-folder.ts';
 import {
   damagedFile,
   isOriginalFile,
@@ -89,10 +89,19 @@ export class SqliteRecords implements RecordStore {
   }
 
   /** Throws `RecordsRefused` where the file cannot be read any more. */
-  restore(putBlob: (bytes: Uint8Array) => void): Restored {
+  restore(putBlob: PutBlob): Restored {
+    return this.#read(() => restoreRecords(this.#database, putBlob));
+  }
+
+  /** Throws `RecordsRefused` where the file cannot be read any more. */
+  findBlob(blob: string): Uint8Array | undefined {
+    return this.#read(() => readWholeBlob(this.#database, blob));
+  }
+
+  #read<Result>(read: () => Result): Result {
     this.#commitWaiting();
     try {
-      return restoreRecords(this.#database, putBlob);
+      return read();
     } catch (error) {
       throw isOfSqlite(error) ? damagedFile(this.#path, error.message, error) : error;
     }
@@ -258,7 +267,7 @@ interface RecordRow {
 }
 
 /** All records in the order of their keys; `putBlob` receives each blob of the intact records once. */
-export function restoreRecords(database: DatabaseSync, putBlob: (bytes: Uint8Array) => void): Restored {
+export function restoreRecords(database: DatabaseSync, putBlob: PutBlob): Restored {
   const rows = database.prepare('SELECT key, value, checksum FROM records').all() as unknown as RecordRow[];
   const blobs = new BlobsOnDisk(database, putBlob);
   const records: [string, Value][] = [];
@@ -271,18 +280,23 @@ export function restoreRecords(database: DatabaseSync, putBlob: (bytes: Uint8Arr
   return { records: Object.fromEntries(records), damaged };
 }
 
+/** Undefined if the blob is missing or damaged. */
+function readWholeBlob(database: DatabaseSync, blob: string): Uint8Array | undefined {
+  const row = database.prepare('SELECT bytes FROM blobs WHERE name = ?').get(blob);
+  const bytes = (row?.['bytes'] as Uint8Array | undefined) ?? joinChunks(database, blob);
+  return bytes !== undefined && sha256Node.hex!(bytes) === blob ? bytes : undefined;
+}
+
 class BlobsOnDisk {
   readonly #database: DatabaseSync;
-  readonly #select;
-  readonly #putBlob: (bytes: Uint8Array) => void;
+  readonly #putBlob: PutBlob;
   /** By the key of a record, the rows of the blobs that were saved with it. */
   readonly #mentions;
   /** The blobs that were checked already, with the result. */
   readonly #known = new Map<string, boolean>();
 
-  constructor(database: DatabaseSync, putBlob: (bytes: Uint8Array) => void) {
+  constructor(database: DatabaseSync, putBlob: PutBlob) {
     this.#database = database;
-    this.#select = database.prepare('SELECT bytes FROM blobs WHERE name = ?');
     this.#putBlob = putBlob;
     this.#mentions = Map.groupBy(database.prepare('SELECT key, blob FROM mentions').all(), (row) => row['key']);
   }
@@ -295,9 +309,9 @@ class BlobsOnDisk {
   #isWhole(blob: string): boolean {
     const known = this.#known.get(blob);
     if (known !== undefined) return known;
-    const bytes = (this.#select.get(blob)?.['bytes'] as Uint8Array | undefined) ?? joinChunks(this.#database, blob);
-    const isWhole = bytes !== undefined && sha256Node.hex!(bytes) === blob;
-    if (isWhole) this.#putBlob(bytes);
+    const bytes = readWholeBlob(this.#database, blob);
+    const isWhole = bytes !== undefined;
+    if (isWhole) this.#putBlob(bytes, { blob, bytes: bytes.length });
     this.#known.set(blob, isWhole);
     return isWhole;
   }

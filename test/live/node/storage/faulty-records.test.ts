@@ -14,6 +14,8 @@ class MemoryRecords implements RecordStore {
     return { records: Object.fromEntries(this.values), damaged: ['m'] };
   }
 
+  findBlob(): undefined {}
+
   async save(key: string, value: Value): Promise<void> {
     this.asked.push(key);
     this.values.set(key, value);

@@ -143,6 +143,7 @@ describe('the records of a node', () => {
     const damaged = ['changed blob', 'checksum', 'missing blob', 'value'];
     expect(restored(path)).toEqual({ records: { sound: ['sound', blobOf(4)] }, damaged, blobs: [4] });
     const again = open(path);
+    expect([2, 3, 4].map((fill) => again.findBlob(blobOf(fill).blob)?.[0])).toEqual([undefined, undefined, 4]);
     await again.save('value', 'new', readBlob);
     expect(again.restore(() => {}).damaged).toEqual(damaged.slice(0, 3));
     // Whatever is acknowledged is whole, also where its blob was there already and had changed.
