@@ -63,6 +63,11 @@ function* chunksOfSum(updates: readonly WeightedUpdate[], samplesUnit: number | 
   }
 }
 
+/** The sum that this thread wrote last. A single aggregator applies it next, and need not fingerprint it again. */
+let lastWritten: { readonly key: string; readonly fingerprint: number } | undefined;
+
+const keyOf = ({ blob }: BlobRef, { seed, round }: Round): string => `${blob} ${seed} ${round}`;
+
 /** Adds at least one update. Throws `UpdateRefused`. */
 export function writeSumOfUpdates(updates: readonly WeightedUpdate[], input: Round, context: TaskContext): WrittenSum {
   const fingerprints: number[] = [];
@@ -75,7 +80,9 @@ export function writeSumOfUpdates(updates: readonly WeightedUpdate[], input: Rou
     }
   }
   const sum = writeChunks(chunks, updates[0]!.delta.length, input, context, updates);
-  return { sum, samples: samplesOf(updates), fingerprint: combineFingerprints(fingerprints) };
+  const fingerprint = combineFingerprints(fingerprints);
+  lastWritten = { key: keyOf(sum, input), fingerprint };
+  return { sum, samples: samplesOf(updates), fingerprint };
 }
 
 interface Basis {
@@ -123,13 +130,16 @@ export function applySums(
 ): WrittenSum & { readonly weights: BlobRef } {
   const length = parameterCount(input.model);
   const next = nextWeights(input, context);
-  const fingerprints: number[] = [];
+  const isKnown = parts.length === 1 && lastWritten?.key === keyOf(parts[0]!.sum, input);
+  const fingerprints: number[] = isKnown ? [lastWritten!.fingerprint] : [];
   function* chunks(): Generator<Float64Array> {
     const readers = parts.map((part) => readChunks(part, length, input, context));
     for (let first = 0; first < length; first += chunkCoordinates) {
       const total = readers.map((reader) => reader.next().value!).reduce(addInPlace);
       next.apply(total, first);
-      fingerprints[first / chunkCoordinates] ??= fingerprintOf(total.sums, input.seed, input.round, first);
+      if (!isKnown) {
+        fingerprints[first / chunkCoordinates] ??= fingerprintOf(total.sums, input.seed, input.round, first);
+      }
       yield total.sums;
     }
   }
