@@ -21,6 +21,9 @@ const mebibyte = 1024 * 1024;
 /** A task's blobs and scratch buffers mostly die young. */
 export const computeThreadIntervals: Intervals = { youngBytes: 3 * mebibyte, fullBytes: 256 * mebibyte };
 
+/** A live node's thread may run for months, and keeps a shared blob alive until it collects. Its heap is small. */
+export const liveThreadIntervals: Intervals = { youngBytes: Infinity, fullBytes: 64 * mebibyte };
+
 /** Results stay in a blob store until they are old. */
 export const eventLoopIntervals: Intervals = { youngBytes: Infinity, fullBytes: 160 * mebibyte };
 

@@ -15,7 +15,7 @@ import { UserMistake } from '../kernel/user-code/user-calls.ts';
 import { availableMemoryBytes, collectGarbage } from '../platform/memory.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { startBackends } from './backends.ts';
-import { BlobGarbage, collectSoonAfter, computeThreadIntervals } from './blob-garbage.ts';
+import { BlobGarbage, collectSoonAfter, computeThreadIntervals, liveThreadIntervals } from './blob-garbage.ts';
 import { demandBlob } from './blobs-on-demand.ts';
 import { runTask } from './inline-runner.ts';
 import {
@@ -36,7 +36,7 @@ const tell = (message: FromThread): void => port.postMessage(message);
 if (roleFiles.length > 0) Object.assign(console, new console.Console(process.stderr));
 const sharedBytesMin = sharedBytesMinFor(servesSimulations);
 setSharedBytesMin(sharedBytesMin);
-const garbage = new BlobGarbage(computeThreadIntervals);
+const garbage = new BlobGarbage(servesSimulations ? computeThreadIntervals : liveThreadIntervals);
 const tasks = new ThreadTasks({ roleFiles, roleNames });
 
 let started: Promise<unknown> = startBackends(modules);
@@ -103,7 +103,7 @@ port.on('message', (message: ToThread) => {
       const made = answer.kind === 'answered' ? answer.blobs : [];
       port.postMessage(answer, buffersToMove(made));
       const passed = [...message.blobs, ...made];
-      if (!collectSoonAfter(passed, servesSimulations) && servesSimulations) garbage.count(passed);
+      if (!collectSoonAfter(passed, servesSimulations)) garbage.count(passed);
     },
     (error: unknown) => {
       const thrown = error instanceof Error ? (error.stack ?? error.message) : String(error);

@@ -241,8 +241,8 @@ export class ThreadPool {
     waiting.answer = message.answer;
     waiting.done();
     this.#spread();
-    const isSimulated = this.#servesSimulations;
-    if (!collectSoonAfter(message.blobs, isSimulated) && isSimulated) eventLoopGarbage.count(message.blobs);
+    // A live node collects when it drops blobs.
+    if (this.#servesSimulations && !collectSoonAfter(message.blobs, true)) eventLoopGarbage.count(message.blobs);
   }
 
   /** Lets a simulation reuse a blob that `task` has made. A user's model or strategy might keep a view of it. */

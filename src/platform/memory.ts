@@ -2,6 +2,7 @@
 import { freemem } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { limits } from '../kernel/limits.ts';
 
 /**
  * What the machine has free, within the limit of a container. `process.availableMemory` would count the container's
@@ -41,4 +42,60 @@ export function collectYoungGarbage(): void {
 /** Collects all garbage, and gives the free pages of both generations back to the system. It marks the heap thrice. */
 export function shrinkHeap(): void {
   collector()({ type: 'major', flavor: 'last-resort' });
+}
+
+const droppedDelayMs = 10_000;
+
+let droppedBytes = 0;
+let droppedTimer: NodeJS.Timeout | undefined;
+
+/**
+ * Notes that this thread has dropped large blobs, and plans a collection if they are worth one. V8 does not count shared
+ * memory, so it would let them pile up. Marking the heap takes a tenth of a second, so one collection serves many blobs.
+ */
+export function countDroppedBytes(bytes: number): void {
+  droppedBytes += bytes;
+  if (droppedBytes < limits.liveBlobBytesReturnedSoon) return;
+
+  const isUrgent = droppedBytes >= limits.liveBlobBytesReturnedAtOnce;
+  if (droppedTimer !== undefined && !isUrgent) return;
+  clearTimeout(droppedTimer);
+  // Even an urgent collection waits until the caller has returned, and so holds none of the blobs.
+  droppedTimer = setTimeout(collectDropped, isUrgent ? 0 : droppedDelayMs).unref();
+}
+
+function collectDropped(): void {
+  droppedBytes = 0;
+  droppedTimer = undefined;
+  collectGarbage();
+}
+
+const transferredBytesPerCollection = 2 * 1024 * 1024;
+const wideMarginMs = 10_000;
+
+let transferredBytes = 0;
+let marginTimer: NodeJS.Timeout | undefined;
+
+/**
+ * Notes bytes of a large transfer, each of which leaves several dead buffers in sockets and ciphers.
+ *
+ * V8 counts those buffers against the margin by which the heap may grow, about 10 MB in a node, and would mark the whole
+ * heap again and again. So the young buffers are freed early, and the margin is wider while transfers go on.
+ */
+export function countTransferredBytes(bytes: number): void {
+  transferredBytes += bytes;
+  if (transferredBytes < transferredBytesPerCollection) return;
+  transferredBytes = 0;
+  widenHeapMargin();
+  collectYoungGarbage();
+}
+
+/** The flag is cleared again, for the reason given at `collector`. */
+function widenHeapMargin(): void {
+  if (marginTimer !== undefined) return void marginTimer.refresh();
+  setFlagsFromString('--heap-growing-percent=150');
+  marginTimer = setTimeout(() => {
+    marginTimer = undefined;
+    setFlagsFromString('--heap-growing-percent=0');
+  }, wideMarginMs).unref();
 }

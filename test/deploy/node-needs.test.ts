@@ -115,8 +115,9 @@ it('a training with a trainer finishes when only the aggregator has the data', a
 });
 
 it("a trainer inherits the user's variables, but neither the allocator's nor Orrery's secrets", async () => {
-  const withheld = [...Object.keys(nodeEnvironment), 'ORRERY_QUEUE', 'ORRERY_NODE_PROXY', 'ORRERY_VAULT_PASSPHRASE'];
-  const inherited = ['CUDA_VISIBLE_DEVICES', 'HF_TOKEN', 'ORRERY_NODE_ID'];
+  const ofAllocator = Object.keys(nodeEnvironment).filter((name) => name.startsWith('MALLOC_'));
+  const withheld = [...ofAllocator, 'ORRERY_QUEUE', 'ORRERY_NODE_PROXY', 'ORRERY_VAULT_PASSPHRASE'];
+  const inherited = ['CUDA_VISIBLE_DEVICES', 'GLIBC_TUNABLES', 'HF_TOKEN', 'ORRERY_NODE_ID'];
   for (const name of [...withheld, ...inherited]) vi.stubEnv(name, '4096');
   const project = new Project();
   const trainer = new ProgramProcess('env | grep =4096$ > seen', project.folder);

@@ -142,11 +142,11 @@ export class LiveNodes {
     return new LiveNodes(medium, peers);
   }
 
-  /** Starts one of them, or starts it again. */
-  async start(index: number, changes: Partial<TransportOptions> = {}): Promise<LiveNode> {
+  /** Starts one of them, or starts it again. `start` may be that of another release. */
+  async start(index: number, changes: Partial<TransportOptions> = {}, start = startTransport): Promise<LiveNode> {
     const { id, addresses } = this.peers[index]!;
     const node = new LiveNode(id);
-    node.transport = await startTransport({
+    node.transport = await start({
       ...node.options,
       secret: secretOf(id),
       peers: this.peers,

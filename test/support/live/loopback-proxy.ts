@@ -1,5 +1,5 @@
 /**
- * Stands between two nodes on loopback. It can fall silent, as a cable does, and remembers what was said.
+ * Stands between two nodes on loopback. It can fall silent, as a cable does, or break connections, and remembers what was said.
  */
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 
@@ -9,6 +9,12 @@ export class LoopbackProxy {
   #isSilent = false;
   /** What those who connected have sent, in order. */
   readonly heard: Uint8Array[] = [];
+  /** A connection is broken when it has carried more than this, in both directions together. */
+  breaksAfterBytes = Infinity;
+  /** How many connections it has broken. */
+  breaks = 0;
+  /** The bytes of all connections, in both directions. */
+  carriedBytes = 0;
 
   private constructor(target: number) {
     this.#server = createServer((near) => {
@@ -16,11 +22,21 @@ export class LoopbackProxy {
       near.on('data', (chunk) => this.heard.push(new Uint8Array(chunk)));
       near.pipe(far);
       far.pipe(near);
+      let bytes = 0;
+      const count = ({ length }: Uint8Array): void => {
+        bytes += length;
+        this.carriedBytes += length;
+        if (bytes <= this.breaksAfterBytes || near.destroyed) return;
+        this.breaks += 1;
+        near.destroy();
+        far.destroy();
+      };
       for (const [socket, other] of [
         [near, far],
         [far, near],
       ] as const) {
         this.#sockets.add(socket);
+        socket.on('data', count);
         socket.on('error', () => {}).on('close', () => void (this.#isSilent || other.destroy()));
       }
     });

@@ -29,7 +29,7 @@ import type { TaskDefinition } from '../../../kernel/node/tasks.ts';
 import { tolerateStrayViolations } from '../../../kernel/properties.ts';
 import type { BlobStore, Sha256 } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { collectGarbage } from '../../../platform/memory.ts';
+import { countDroppedBytes } from '../../../platform/memory.ts';
 import type { NodeFolder } from '../storage/node-folder.ts';
 import type { MayTalk, Transport, TransportEvents, TransportHost } from '../transport/transport.ts';
 import { Arrivals } from './arrivals.ts';
@@ -361,7 +361,9 @@ export class LiveNode {
     const { blobs } = this.#options;
     const before = blobs.residentBytes;
     blobs.collect(this.#roots());
-    if (before - blobs.residentBytes >= limits.liveBlobBytesReturnedAtOnce) collectGarbage();
+    const droppedBytes = before - blobs.residentBytes;
+    // Smaller blobs lie in ordinary memory, which V8 counts by itself.
+    if (droppedBytes >= limits.liveBlobBytesBeforeCollection) countDroppedBytes(droppedBytes);
   }
 
   #launch(frame: Frame): void {

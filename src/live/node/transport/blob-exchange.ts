@@ -1,20 +1,19 @@
 /**
- * Transfers blobs between nodes: the request has name and length, the answer the bytes in chunks.
+ * Transfers blobs between nodes: the request has name and length, the answer the bytes in pieces (blob-streams.ts).
  *
  * The requesting node checks the digest, so that a peer can withhold a blob but not change it. The
  * name of a blob may be public, so knowing it gives no right: a peer gets only blobs that a message to it has named.
+ *
+ * A transfer that is cut off fails, and the message that named the blob counts as lost. When the peer names the blob
+ * again, the transfer goes on where it stopped.
  */
-import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Stream } from '@libp2p/interface';
-import { decode, encode } from '../../../kernel/codec.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
-import { limits as allLimits } from '../../../kernel/limits.ts';
-import { isBlobRef, type BlobRef, type BlobStore } from '../../../kernel/storage/blobs.ts';
-import { allocateBlob } from '../../../kernel/storage/shared-bytes.ts';
-import { collectYoungGarbage } from '../../../platform/memory.ts';
-import { joinPieces, piecesOf, resume } from './framing.ts';
+import { isStrangerId, type NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef, BlobStore } from '../../../kernel/storage/blobs.ts';
+import { pieceBytesMax, readAnswer, readRequest, sendRequest, writeAnswer } from './blob-streams.ts';
 import type { TransportLimits } from './options.ts';
+import { PartialBlobs, type PartialBlob } from './partial-blobs.ts';
 import { patiently } from './questions.ts';
 import { Turns } from './turns.ts';
 
@@ -22,9 +21,6 @@ export const blobStreamName = '/orrery/blobs/1';
 
 /** Maximum number of blobs that a node requests from one peer at the same time. */
 export const blobsAtOnceMax = 8;
-
-const pieceBytesMax = 64_000;
-const questionBytesMax = 256;
 
 export interface BlobExchangeParts {
   readonly blobs: BlobStore;
@@ -63,6 +59,9 @@ export class BlobExchange {
   /** Blobs that are being received, by name; if several peers were asked, the latest one. */
   readonly #coming = new Map<string, ComingBlob>();
   readonly #turns = new Map<NodeId, Turns>();
+  readonly #partial = new PartialBlobs();
+  /** For each peer, how far the answers to it had come that were cut off, by the bytes of their blobs. */
+  readonly #cutOffsets = new Map<NodeId, WeakMap<Uint8Array, number>>();
 
   constructor(parts: BlobExchangeParts) {
     this.#parts = parts;
@@ -81,6 +80,12 @@ export class BlobExchange {
 
   forget(peer: NodeId): void {
     this.#turns.delete(peer);
+    this.#cutOffsets.delete(peer);
+  }
+
+  /** Drops what was kept of transfers that were cut off. */
+  close(): void {
+    this.#partial.dropWhere(() => true);
   }
 
   async #bring(peer: NodeId, ref: BlobRef, signal: AbortSignal): Promise<void> {
@@ -116,44 +121,71 @@ export class BlobExchange {
   }
 
   async #ask(peer: NodeId, ref: BlobRef, deadline: AbortSignal): Promise<void> {
-    const { blobs, limits, connectionTo, progressed } = this.#parts;
+    const { blobs, limits, connectionTo } = this.#parts;
     if (ref.bytes > limits.blobBytesMax) {
       throw new BlobsMissing(peer, `${ref.bytes} bytes are more than ${limits.blobBytesMax}`);
     }
     const connection = await connectionTo(peer);
     if (connection === undefined) throw new BlobsMissing(peer, 'there is no connection');
-    let bytes: Uint8Array | undefined;
-    const digest = createHash('sha256');
+
+    const partial = this.#partial.take(ref, peer);
+    try {
+      await this.#receive(partial, connection, deadline);
+    } catch (error) {
+      // Anybody can be a stranger, and could push the blobs of members out.
+      if (isStrangerId(peer)) partial.discard();
+      else this.#partial.keep(partial);
+      throw error;
+    }
+
+    const { bytes, digest } = partial.finish();
+    if (!blobs.putNamed(ref, bytes, digest)) {
+      partial.discard();
+      throw new BlobsMissing(peer, `the received data is not ${ref.blob.slice(0, 12)}`);
+    }
+    if (blobs.find(ref) !== bytes) partial.discard(); // Another peer was faster.
+    blobs.share(ref, peer);
+    this.#partial.dropWhere((other) => !blobs.mustFetch(other.ref, other.peer));
+  }
+
+  /** Requests and receives the bytes that a blob lacks. Throws `BlobsMissing` unless all of them arrive. */
+  async #receive(partial: PartialBlob, connection: Connection, deadline: AbortSignal): Promise<void> {
+    const { limits, progressed } = this.#parts;
+    const { ref, peer } = partial;
     // The deadline of a large model is days away, so a transfer also ends when no chunk comes any more.
     const stalled = new AbortController();
     const stall = setTimeout(() => stalled.abort(), stallTimeoutMs(limits)).unref();
     const signal = AbortSignal.any([deadline, stalled.signal]);
-    const received = (piece: Uint8Array): void => {
-      digest.update(piece);
-      stall.refresh();
-      progressed(connection);
-    };
+    let hasProgressed = false;
+    let failure: unknown;
     try {
       const stream = await connection.newStream(blobStreamName, { signal, runOnLimitedConnection: true });
-      bytes = await patiently(stream, signal, async () => {
-        stream.send(joinPieces([encode(ref)]));
-        const whole = await readWhole(stream, ref.bytes, received);
-        abortOnMoreBytes(stream);
+      await patiently(stream, signal, async () => {
+        sendRequest(stream, partial);
+        await readAnswer(stream, partial, () => {
+          hasProgressed = true;
+          stall.refresh();
+          progressed(connection);
+        });
         await stream.close({ signal });
-        return whole;
       });
     } catch (error) {
-      throw new BlobsMissing(peer, signal.aborted ? 'it took too long' : 'the connection broke', error);
+      failure = error;
     } finally {
       clearTimeout(stall);
     }
-    if (signal.aborted) throw new BlobsMissing(peer, 'it took too long');
-    if (bytes === undefined) throw new BlobsMissing(peer, `it no longer has ${ref.blob.slice(0, 12)}`);
-    if (blobs.putNamed(ref, bytes, digest.digest('hex'))) return blobs.share(ref, peer);
-    throw new BlobsMissing(peer, `the received data is not ${ref.blob.slice(0, 12)}`);
+
+    // A blob that is whole counts even if its stream did not close well.
+    if (partial.missingBytes === 0) return;
+    if (signal.aborted) throw new BlobsMissing(peer, 'it took too long', failure);
+    if (failure !== undefined || hasProgressed) throw new BlobsMissing(peer, 'the connection broke', failure);
+    throw new BlobsMissing(peer, `it no longer has ${ref.blob.slice(0, 12)}`);
   }
 
-  /** Answers one request; a stream that ends without a byte means that this node has no such blob for the peer. */
+  /**
+   * Answers one request; a stream that ends without a byte means that this node has no such blob for the peer. `grants`
+   * gets the blob's name with the number of bytes that count if the request is a repeated one.
+   */
   async answer(
     peer: NodeId,
     stream: Stream,
@@ -163,84 +195,44 @@ export class BlobExchange {
     const { blobs, limits, progressed } = this.#parts;
     const gone = new AbortController();
     stream.addEventListener('close', () => gone.abort(), { once: true });
-    const bytes = await patiently(stream, AbortSignal.timeout(limits.blobTimeoutMs), async () => {
-      const { value: question } = await piecesOf(stream, questionBytesMax).next();
-      const ref = question === undefined ? undefined : decode(question);
-      if (ref === undefined || !isBlobRef(ref) || !blobs.isSharedWith(ref, peer)) return undefined;
-      const held = blobs.find(ref); // The node may drop it while the request waits.
-      return (await grants(ref, gone.signal)) ? held : undefined;
+    const granted = await patiently(stream, AbortSignal.timeout(limits.blobTimeoutMs), async () => {
+      const request = await readRequest(stream);
+      if (request === undefined || !blobs.isSharedWith(request.ref, peer)) return undefined;
+      const { ref, from } = request;
+      const bytes = blobs.find(ref); // The node may drop it while the request waits.
+      if (bytes === undefined) return undefined;
+      const counted = { blob: ref.blob, bytes: this.#takeRepeatedBytes(peer, bytes, from) };
+      return (await grants(counted, gone.signal)) ? { bytes, from } : undefined;
     });
-    await patiently(stream, AbortSignal.timeout(blobsTimeoutMs(bytes?.length ?? 0, limits)), async () => {
-      if (bytes !== undefined) await writeWhole(stream, bytes, () => progressed(connection));
+    await patiently(stream, AbortSignal.timeout(blobsTimeoutMs(granted?.bytes.length ?? 0, limits)), async () => {
+      if (granted !== undefined) {
+        const { bytes, from } = granted;
+        let offset = from;
+        await writeAnswer(stream, bytes, from, {
+          wrote: (end) => void (offset = end),
+          progressed: () => progressed(connection),
+        }).catch((error: unknown) => {
+          this.#noteCut(peer, bytes, offset);
+          throw error;
+        });
+      }
       await stream.close();
     });
   }
-}
 
-const bytesBetweenCollections = 512 * 1024;
-let bytesSinceCollection = 0;
-
-/** Each chunk leaves several dead buffers. V8 would mark the whole heap for them, again and again during a large blob. */
-function collectAfter(chunkBytes: number, blobBytes: number): void {
-  if (blobBytes < allLimits.largeBlobBytes) return;
-  bytesSinceCollection += chunkBytes;
-  if (bytesSinceCollection < bytesBetweenCollections) return;
-  bytesSinceCollection = 0;
-  collectYoungGarbage();
-}
-
-/** Reads a response; undefined if its length is not the requested one. */
-async function readWhole(
-  stream: Stream,
-  length: number,
-  received: (piece: Uint8Array) => void,
-): Promise<Uint8Array | undefined> {
-  if (length === 0) return new Uint8Array(0);
-  let whole: Uint8Array | undefined;
-  let offset = 0;
-  for await (const piece of piecesOf(stream, pieceBytesMax)) {
-    // Memory is allocated when the first bytes arrive, not for an announced length alone.
-    whole ??= length > allLimits.blobBytesMax ? allocateBlob(length) : new Uint8Array(length);
-    if (offset + piece.length > length) {
-      stream.abort(tooMuch());
-      return undefined;
-    }
-    whole.set(piece, offset);
-    offset += piece.length;
-    received(piece);
-    collectAfter(piece.length, length);
-    if (offset === length) return whole;
+  #noteCut(peer: NodeId, bytes: Uint8Array, offset: number): void {
+    this.#cutOffsets.set(peer, (this.#cutOffsets.get(peer) ?? new WeakMap()).set(bytes, offset));
   }
-  return undefined;
-}
 
-const tooMuch = (): Error => new Error('more bytes arrived than were requested');
-
-/** Aborts a stream as soon as more bytes arrive: they are not expected and would fill a buffer. */
-function abortOnMoreBytes(stream: Stream): void {
-  stream.addEventListener('message', () => stream.abort(tooMuch()), { once: true });
-  resume(stream);
-}
-
-async function writeWhole(stream: Stream, bytes: Uint8Array, progressed: () => void): Promise<void> {
-  for (let offset = 0; offset < bytes.length; offset += pieceBytesMax) {
-    stream.send(joinPieces([bytes.subarray(offset, offset + pieceBytesMax)]));
-    collectAfter(pieceBytesMax, bytes.length);
-    if (!stream.writableNeedsDrain) continue;
-    await drained(stream);
-    progressed();
-  }
-}
-
-/** Resolves when a stream can be written again. From its second use on, libp2p's own `onDrain` resolves at once. */
-async function drained(stream: Stream): Promise<void> {
-  while (stream.writableNeedsDrain) {
-    const { promise, resolve, reject } = Promise.withResolvers<void>();
-    const end = (): void => reject(new Error('the stream ended before everything was sent'));
-    // libp2p sends its own buffer right after the event, and may be full again at once.
-    stream.addEventListener('drain', () => queueMicrotask(resolve), { once: true });
-    stream.addEventListener('close', end, { once: true });
-    await promise.finally(() => stream.removeEventListener('close', end));
+  /**
+   * The bytes of a request that the peer may have been sent before. A request that continues a cut answer repeats only
+   * what was in transit, so a link that breaks often does not use up the peer's allowance. Each cut serves one request.
+   */
+  #takeRepeatedBytes(peer: NodeId, bytes: Uint8Array, from: number): number {
+    const offsets = this.#cutOffsets.get(peer);
+    const cutOffset = from === 0 ? undefined : offsets?.get(bytes);
+    offsets?.delete(bytes);
+    return Math.max(0, (cutOffset ?? bytes.length) - from);
   }
 }
 

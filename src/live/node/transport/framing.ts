@@ -5,6 +5,7 @@
  * paused while enough bytes wait, and then the sender has to wait too.
  */
 import type { Stream, StreamMessageEvent } from '@libp2p/interface';
+import { Uint8ArrayList } from 'uint8arraylist';
 import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 
 const headBytes = 4;
@@ -25,10 +26,16 @@ export function reportHeld(stream: Stream, heldBytes: () => number): void {
 /** Undefined unless the stream's reader reports it. */
 export const heldByReaderOf = (stream: Stream): number | undefined => readers.get(stream)?.();
 
-/** What `piecesOf` has taken from a stream and not yet passed on. */
+/** What a reader of this file has taken from a stream and not yet passed on. */
 interface Held {
   bytes: number;
   chunks: number;
+}
+
+function startHolding(stream: Stream): Held {
+  const held: Held = { bytes: 0, chunks: 0 };
+  reportHeld(stream, () => (held.bytes === 0 ? 0 : held.bytes + held.chunks * chunkOverheadBytes));
+  return held;
 }
 
 /** Joins byte arrays, each with its length before it. */
@@ -44,6 +51,18 @@ export function joinPieces(pieces: readonly Uint8Array[]): Uint8Array {
   return whole;
 }
 
+/** Cuts bytes into pieces, each with its length before it. Nothing is copied, so the bytes must not change. */
+export function listPieces(bytes: Uint8Array, pieceBytes: number): Uint8ArrayList {
+  const list = new Uint8ArrayList();
+  for (let offset = 0; offset < bytes.length; offset += pieceBytes) {
+    const piece = bytes.subarray(offset, offset + pieceBytes);
+    const head = Buffer.allocUnsafe(headBytes);
+    head.writeUInt32BE(piece.length);
+    list.append(head, piece);
+  }
+  return list;
+}
+
 /** A length prefix exceeds the reader's limit. */
 export class PieceTooLong extends Error {
   constructor(length: number, lengthMax: number) {
@@ -54,21 +73,23 @@ export class PieceTooLong extends Error {
 
 /**
  * The bytes of a stream as they arrive. Ends with the stream, however that ends; bytes that had arrived by
- * then are still returned, unless this end aborted the stream itself.
+ * then are still returned, unless this end aborted the stream itself. What arrives at one time is one chunk if it is
+ * `joined`, which takes a copy.
  */
-async function* chunksOf(stream: Stream, held: Held): AsyncGenerator<Uint8Array, void> {
+async function* chunksOf(stream: Stream, held: Held, form: 'joined' | 'apart'): AsyncGenerator<Uint8Array, void> {
   let chunks: Uint8Array[] = [];
   let waitingBytes = 0;
   let wake = (): void => {};
   const take = ({ data }: StreamMessageEvent): void => {
-    const bytes = data.subarray();
-    // Sockets return Buffers, whose `slice` copies nothing; the parts that are read here may be kept for
-    // longer than the rest.
-    const chunk = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
-    chunks.push(chunk);
-    waitingBytes += chunk.length;
-    held.bytes += chunk.length;
-    held.chunks += 1;
+    for (const bytes of form === 'joined' || data instanceof Uint8Array ? [data.subarray()] : data) {
+      // Sockets return Buffers, whose `slice` copies nothing; the parts that are read here may be kept for
+      // longer than the rest.
+      const chunk = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
+      chunks.push(chunk);
+      waitingBytes += chunk.length;
+      held.bytes += chunk.length;
+      held.chunks += 1;
+    }
     if (waitingBytes >= readAheadBytes && stream.readStatus === 'readable') stream.pause();
     wake();
   };
@@ -122,9 +143,8 @@ export async function* piecesOf(stream: Stream, lengthMax: number): AsyncGenerat
   let partsBytes = 0;
   /** The number of bytes that must be there before parsing can continue: a length, or a whole frame. */
   let awaitedBytes = headBytes;
-  const held: Held = { bytes: 0, chunks: 0 };
-  reportHeld(stream, () => (held.bytes === 0 ? 0 : held.bytes + held.chunks * chunkOverheadBytes));
-  for await (const chunk of chunksOf(stream, held)) {
+  const held = startHolding(stream);
+  for await (const chunk of chunksOf(stream, held, 'joined')) {
     parts.push(chunk);
     partsBytes += chunk.length;
     if (partsBytes < awaitedBytes) continue;
@@ -145,5 +165,37 @@ export async function* piecesOf(stream: Stream, lengthMax: number): AsyncGenerat
     held.chunks -= parts.length - 1;
     parts = [bytes.subarray(offset)];
     partsBytes = bytes.length - offset;
+  }
+}
+
+/** Consecutive bytes of one piece. They are empty only if the piece is. */
+export interface PiecePart {
+  readonly part: Uint8Array;
+  /** How many bytes of the piece are still to come. */
+  readonly restBytes: number;
+}
+
+/** As `piecesOf`, but gives each piece in the parts in which it arrives, so that nothing is copied. */
+export async function* partsOfPieces(stream: Stream, lengthMax: number): AsyncGenerator<PiecePart, void> {
+  const held = startHolding(stream);
+  let missingHeadBytes = headBytes;
+  let restBytes = 0;
+  for await (const chunk of chunksOf(stream, held, 'apart')) {
+    for (let offset = 0; offset < chunk.length;) {
+      for (; missingHeadBytes > 0 && offset < chunk.length; missingHeadBytes -= 1, offset += 1) {
+        restBytes = 256 * restBytes + chunk[offset]!;
+      }
+      if (missingHeadBytes > 0) break;
+      if (restBytes > lengthMax) throw new PieceTooLong(restBytes, lengthMax);
+      if (restBytes > 0 && offset === chunk.length) break;
+
+      const part = chunk.subarray(offset, offset + restBytes);
+      offset += part.length;
+      restBytes -= part.length;
+      if (restBytes === 0) missingHeadBytes = headBytes;
+      yield { part, restBytes };
+    }
+    held.bytes -= chunk.length;
+    held.chunks -= 1;
   }
 }

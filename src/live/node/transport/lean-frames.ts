@@ -9,13 +9,13 @@ import { assert } from '../../../kernel/assert.ts';
 import { withoutStackTraces } from '../../../platform/primitives.ts';
 
 /**
- * Joins the parts of each write to a stream. The errors that Noise and Node's ciphers throw and catch for every message
- * get no stack traces.
+ * Joins the parts of each write to a stream, unless the write is longer than `joinedBytesMax`. The errors that Noise and
+ * Node's ciphers throw and catch for every message get no stack traces.
  */
-export function joinWrites(stream: MessageStream): void {
+export function joinWrites(stream: MessageStream, joinedBytesMax: number = Infinity): void {
   const send = stream.send.bind(stream);
   const dispatch = stream.dispatchEvent.bind(stream);
-  stream.send = (data) => withoutStackTraces(() => send(data.subarray()));
+  stream.send = (data) => withoutStackTraces(() => send(data.byteLength > joinedBytesMax ? data : data.subarray()));
   stream.dispatchEvent = (event) =>
     event.type === 'message' ? withoutStackTraces(() => dispatch(event)) : dispatch(event);
 }

@@ -27,6 +27,7 @@ import { memberBufferLimits, outsiderBufferLimits, type BufferLimits, type Buffe
 import type { Gater } from './connection-gater.ts';
 import { withHandshakeLimit } from './handshake-bytes.ts';
 import { HolePunching, type HolePunchingComponents } from './hole-punching.ts';
+import { leanCrypto } from './lean-cipher.ts';
 import { batchWindowUpdates, joinWrites } from './lean-frames.ts';
 import { peersMaxOf, type Relaying, type TransportLimits, type TransportOptions } from './options.ts';
 import { proxiedTcp } from './proxied-tcp.ts';
@@ -52,6 +53,9 @@ const circuitsMaxOf = (peers: number): number => 2 * peers;
  */
 const unreadBytesMax = 16 * 1_024 * 1_024;
 
+/** Encrypting a longer write part by part costs less than joining it first. */
+const joinedPlaintextBytesMax = 16 * 1_024;
+
 /** The peer of each encrypted connection, which libp2p does not tell the multiplexer. */
 const peersOfStreams = new WeakMap<MessageStream, PeerId>();
 
@@ -62,10 +66,10 @@ type NoiseParts = Parameters<ReturnType<typeof noise>>[0];
  * open before the other end has accepted it, and a refusal would look like a link that comes and goes.
  */
 function unhurriedNoise(parts: NoiseParts): ConnectionEncrypter {
-  const inner = noise()(parts);
+  const inner = noise({ crypto: leanCrypto })(parts);
   const bounded = <Secured extends SecuredConnection>(stream: MessageStream, secured: Secured): Secured => {
     joinWrites(stream);
-    joinWrites(secured.connection);
+    joinWrites(secured.connection, joinedPlaintextBytesMax);
     secured.connection.maxWriteBufferLength = unreadBytesMax;
     peersOfStreams.set(secured.connection, secured.remotePeer);
     return secured;

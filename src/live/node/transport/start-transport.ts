@@ -276,6 +276,7 @@ class Libp2pTransport implements Transport {
     const { node, events, life } = this.#parts;
     events.hush();
     life.abort();
+    this.#blobs.close();
     return (this.#stopped ??= Promise.resolve(node.stop()));
   }
 
