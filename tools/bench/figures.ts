@@ -77,6 +77,21 @@ export const figures: readonly FigureSource[] = [
     take: async (repeat) => (await import('./large-models.ts')).largeModelFigures(repeat),
   },
   {
+    name: 'large-live',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./large-live.ts')).compareWithRelease(repeat),
+  },
+  {
+    name: 'large-live-flower',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./large-live.ts')).compareWithFlower(repeat),
+  },
+  {
+    name: 'large-live-scaling',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./large-live.ts')).compareSizes(repeat),
+  },
+  {
     name: 'flower',
     byNameOnly: true,
     take: async (repeat) => (await import('./flower-rounds.ts')).besideFlower(repeat),

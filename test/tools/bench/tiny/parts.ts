@@ -5,7 +5,7 @@ import { workloads } from '../../../../tools/bench/workloads.ts';
 /** The first pattern that matches a name decides. The last matches every name, so a new benchmark has a run. */
 const patterns = {
   workloads: new RegExp(`^(${workloads.map(({ name }) => name).join('|')})$`, 'u'),
-  'flower-numpy': /^flower-|^large-models$/u,
+  'flower-numpy': /^flower-|^large-(models|live)/u,
   'outside-tools': /^(flower|pfl|byzfl|pytorch|tfjs-job|simpy|llama-cpp)$/u,
   commands: /npm-start|^lossy-ring|^(rumours-1000|main-job|help|report)$/u,
   bugs: /-(bugs|twins)$/u,
